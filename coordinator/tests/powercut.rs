@@ -16,7 +16,6 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result, bail, ensure};
 use catalog::access::caller::Caller;
-use catalog::cluster::node::{Node, Role};
 use coordinator::raft::{
     Batch, Durability, Error, NoPeers, OpenError, Options, open, open_storage, types,
 };
@@ -24,6 +23,7 @@ use openraft::EntryPayload;
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt};
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
+use testkit::cluster::voter;
 use tokio_util::sync::CancellationToken;
 
 /// `EXT4_IOC_SHUTDOWN`, `_IOR('X', 125, __u32)`.
@@ -502,21 +502,6 @@ fn write_commands(dir: &Path, how: &str) -> Result<ExitCode> {
 
 fn announce(id: u64) -> catalog::Command {
     catalog::Command::AnnounceNode {
-        node: Box::new(Node {
-            id: NodeId(id),
-            name: format!("node-{id}"),
-            site: String::new(),
-            role: Role::Voter,
-            version: String::new(),
-            slots: 1,
-            cpu_cores: 1,
-            encoders: Vec::new(),
-            sandbox: String::new(),
-            draining: false,
-            announced_at: Timestamp::default(),
-            address: String::new(),
-            removed_at: None,
-            no_replica: protocol::cluster::format_level::Since(false),
-        }),
+        node: Box::new(voter(NodeId(id))),
     }
 }

@@ -6,7 +6,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::Context;
 use catalog::Command;
-use catalog::cluster::node::{Node, Role};
+use catalog::cluster::node::Node;
 use catalog::command::JobResult;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::{ChangeMarker, CreateMarker};
@@ -15,9 +15,11 @@ use coordinator::raft::Handle;
 use protocol::cluster::format_level::Since;
 use protocol::id::{BlobHash, MarkerId, NodeId, UploadId, VideoId};
 use protocol::marker::Colour;
-use protocol::media::probe::{Probe, VideoTrack, Web};
-use protocol::media::{FrameRange, FrameRate, Resolution};
+use protocol::media::FrameRange;
+use protocol::media::probe::Probe;
 use protocol::time::{Span, Timestamp};
+use testkit::cluster::voter;
+use testkit::probe::ProbeBuilder;
 
 /// Maximum number of clients.
 const CLIENTS: u64 = 256;
@@ -85,7 +87,7 @@ pub(crate) async fn tell(catalog: &Handle) -> anyhow::Result<()> {
                 job,
                 epoch: 1,
                 node,
-                result: JobResult::Probe(Box::new(probe()?)),
+                result: JobResult::Probe(Box::new(probe())),
             }),
         )
         .await?;
@@ -112,56 +114,17 @@ pub(crate) async fn tell(catalog: &Handle) -> anyhow::Result<()> {
 
 fn announced(id: NodeId) -> Node {
     Node {
-        id,
         name: "n1".to_owned(),
-        site: String::new(),
-        role: Role::Voter,
-        version: String::new(),
-        slots: 1,
-        cpu_cores: 1,
         encoders: vec!["x264enc".to_owned()],
-        sandbox: String::new(),
-        address: String::new(),
-        draining: false,
-        announced_at: Timestamp::default(),
-        removed_at: None,
-        no_replica: Since(false),
+        ..voter(id)
     }
 }
 
-fn probe() -> anyhow::Result<Probe> {
-    let size = Resolution {
-        width: 1920,
-        height: 1080,
-    };
-    Ok(Probe {
-        container: "mov".to_owned(),
-        web: Web::default(),
-        video: VideoTrack {
-            codec: "h264".to_owned(),
-            coded: size,
-            display: size,
-            pixel_aspect: (1, 1),
-            rotation: 0,
-            frame_rate: FrameRate::new(25, 1).context("a rate")?,
-            variable_frame_rate: false,
-            frames: 1500,
-            duration_ns: 60_000_000_000,
-            bit_depth: 8,
-            chroma: "4:2:0".to_owned(),
-            field_order: "progressive".to_owned(),
-            colorimetry: "bt709".to_owned(),
-            colour: protocol::media::probe::Colour::default(),
-            hdr: false,
-            random_access: true,
-        },
-        audio: Vec::new(),
-        timecode: None,
-        reel: None,
-        found: protocol::media::probe::Found::default(),
-        remarks: Vec::new(),
-        subtitles: Vec::new(),
-    })
+fn probe() -> Probe {
+    ProbeBuilder::new(1920, 1080, 1500)
+        .container("mov")
+        .random_access(true)
+        .build()
 }
 
 pub(crate) fn change(client: u64, turn: u64) -> Command {

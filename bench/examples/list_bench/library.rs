@@ -12,9 +12,10 @@ use protocol::cluster::format_level::Since;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, GenerationId, NodeId, VideoId};
 use protocol::job::Unit;
-use protocol::media::probe::{AudioTrack, Probe, VideoTrack};
-use protocol::media::{FrameRange, FrameRate, Rendition, Resolution};
+use protocol::media::probe::Probe;
+use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::time::Timestamp;
+use testkit::probe::{ProbeBuilder, stereo_track};
 
 /// Records for `videos` videos, and the generations of the published ones.
 pub(crate) fn records(videos: u64, name: fn(u64) -> String) -> impl Iterator<Item = Record> {
@@ -187,45 +188,13 @@ fn scattered(number: u64) -> u64 {
 }
 
 fn probe() -> Probe {
-    let size = Resolution {
-        width: 1920,
-        height: 1080,
-    };
-    Probe {
-        container: "mov".to_owned(),
-        web: protocol::media::probe::Web::default(),
-        video: VideoTrack {
-            codec: "prores".to_owned(),
-            coded: size,
-            display: size,
-            pixel_aspect: (1, 1),
-            rotation: 0,
-            frame_rate: FrameRate::new(25, 1).expect("not zero"),
-            variable_frame_rate: false,
-            frames: 15_000,
-            duration_ns: 600_000_000_000,
-            bit_depth: 10,
-            chroma: "4:2:2".to_owned(),
-            field_order: "progressive".to_owned(),
-            colorimetry: "bt709".to_owned(),
-            colour: protocol::media::probe::Colour::default(),
-            hdr: false,
-            random_access: true,
-        },
-        audio: vec![AudioTrack {
-            codec: "pcm".to_owned(),
-            channels: 2,
-            sample_rate: 48_000,
-            language: None,
-            duration_ns: 600_000_000_000,
-            label: None,
-            layout: "stereo".to_owned(),
-            sample_bits: 0,
-        }],
-        timecode: None,
-        reel: None,
-        found: protocol::media::probe::Found::default(),
-        remarks: Vec::new(),
-        subtitles: Vec::new(),
-    }
+    let mut probe = ProbeBuilder::new(1920, 1080, 15_000)
+        .container("mov")
+        .random_access(true)
+        .audio(stereo_track("pcm", 600_000_000_000))
+        .build();
+    "prores".clone_into(&mut probe.video.codec);
+    probe.video.bit_depth = 10;
+    "4:2:2".clone_into(&mut probe.video.chroma);
+    probe
 }

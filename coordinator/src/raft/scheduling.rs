@@ -175,12 +175,13 @@ mod tests {
 
     use protocol::id::{BlobHash, JobId, UploadId, VideoId};
 
-    use catalog::cluster::node::{Node, Role};
+    use catalog::cluster::node::Node;
     use catalog::render::job::State;
     use catalog::upload::OpenUpload;
 
     use super::*;
     use catalog::command::CompleteUpload;
+    use testkit::cluster::render_node;
 
     const NODE: NodeId = NodeId(1);
 
@@ -212,23 +213,13 @@ mod tests {
         }
 
         fn report(&self) {
+            let at = Timestamp::from_millis(self.now.load(Ordering::Relaxed));
             let vitals = StatusReport {
-                node: NODE,
-                at: Timestamp::from_millis(self.now.load(Ordering::Relaxed)),
-                cpu_permille: 0,
                 memory_total_bytes: 1 << 30,
-                memory_used_bytes: 0,
                 disk_total_bytes: 1 << 40,
                 disk_free_bytes: 1 << 39,
-                applied: 0,
                 disk_reserve_bytes: 1 << 30,
-                link_bytes_per_s: 0,
-                rest: None,
-                links: Vec::new(),
-                cache_bytes: 0,
-                scratch_bytes: 0,
-                installed: protocol::cluster::format_level::Since::default(),
-                wrong_passwords: protocol::cluster::format_level::Since::default(),
+                ..StatusReport::empty(NODE, at)
             };
             self.statuses
                 .send_replace(Arc::new(BTreeMap::from([(NODE, vitals)])));
@@ -247,20 +238,10 @@ mod tests {
             let upload = UploadId::derived(at, 1, 0);
             self.propose(Command::AnnounceNode {
                 node: Box::new(Node {
-                    id: NODE,
                     name: "one".to_owned(),
-                    site: String::new(),
-                    role: Role::Voter,
-                    version: String::new(),
                     slots: 2,
                     cpu_cores: 2,
-                    encoders: vec!["x264enc".to_owned()],
-                    sandbox: "full".to_owned(),
-                    draining: false,
-                    announced_at: Timestamp::default(),
-                    address: String::new(),
-                    removed_at: None,
-                    no_replica: protocol::cluster::format_level::Since(false),
+                    ..render_node(NODE)
                 }),
             })
             .await;

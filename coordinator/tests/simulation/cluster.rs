@@ -22,6 +22,7 @@ use protocol::codec;
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 use tempfile::TempDir;
+use testkit::cluster::{render_node, status_report};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
@@ -443,7 +444,7 @@ impl Cluster {
                     tokio::spawn(async move {
                         sleep(delay).await;
                         statuses.send_modify(|reports| {
-                            Arc::make_mut(reports).insert(id, vitals(id, clock()));
+                            Arc::make_mut(reports).insert(id, status_report(id, clock()));
                         });
                     });
                 }
@@ -529,7 +530,7 @@ impl Cluster {
                     handle.record_clock(id, shown);
                     statuses.send_modify(|reports| {
                         // The receiving node timestamps the report with its own clock.
-                        Arc::make_mut(reports).insert(id, vitals(id, clock()));
+                        Arc::make_mut(reports).insert(id, status_report(id, clock()));
                     });
                 });
             }
@@ -689,7 +690,6 @@ async fn announce(handle: Handle, id: NodeId, address: String, levels: FormatLev
         Version { program, levels }.to_string()
     };
     let node = Node {
-        id,
         name: format!("node-{id}"),
         site: if id.0.is_multiple_of(2) {
             "even"
@@ -699,41 +699,15 @@ async fn announce(handle: Handle, id: NodeId, address: String, levels: FormatLev
         .to_owned(),
         role,
         version,
-        slots: 1,
         cpu_cores: 2,
-        encoders: vec!["x264enc".to_owned()],
-        sandbox: "full".to_owned(),
-        draining: false,
-        announced_at: Timestamp::default(),
         address,
-        removed_at: None,
         no_replica: Since(role == Role::Worker),
+        ..render_node(id)
     };
     let command = Command::AnnounceNode {
         node: Box::new(node),
     };
     while handle.propose(Caller::Node, command.clone()).await.is_err() {
         sleep(Duration::from_millis(500)).await;
-    }
-}
-
-fn vitals(node: NodeId, at: Timestamp) -> StatusReport {
-    StatusReport {
-        node,
-        at,
-        cpu_permille: 100,
-        memory_total_bytes: 8 << 30,
-        memory_used_bytes: 1 << 30,
-        disk_total_bytes: 100 << 30,
-        disk_free_bytes: 50 << 30,
-        applied: 0,
-        disk_reserve_bytes: 1 << 30,
-        link_bytes_per_s: 0,
-        rest: None,
-        links: Vec::new(),
-        cache_bytes: 0,
-        scratch_bytes: 0,
-        installed: Since::default(),
-        wrong_passwords: Since::default(),
     }
 }

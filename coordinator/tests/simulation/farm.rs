@@ -74,7 +74,7 @@ async fn run(workers: u64, jobs: u64) -> Latencies {
     let second = analysed(&cluster, videos + 2).await;
     let leader = leader_of(&cluster).await.handle;
     let round = leader.read(|catalog| {
-        let (reports, now) = (world::fresh_vitals(catalog, catalog.at()), catalog.at());
+        let (reports, now) = (world::fresh_reports(catalog, catalog.at()), catalog.at());
         let began = std::time::Instant::now();
         let decisions = scheduler::plan(&View::of(catalog, &reports, now), now);
         drop(decisions);

@@ -19,9 +19,6 @@ mod random;
 mod system;
 mod work;
 
-#[path = "../../../crates/catalog/tests/catalog/world.rs"]
-mod world;
-
 use catalog::access::caller::Caller;
 use catalog::command::{CompleteUpload, RenameVideo};
 use std::ops::Range;
@@ -37,6 +34,7 @@ use coordinator::raft::{Change, Error};
 use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{NodeId, UploadId, VideoId};
 use protocol::time::{Span, Timestamp};
+use testkit::world;
 use tokio::time::{Instant, sleep, timeout};
 
 use cluster::{Cluster, Contact};

@@ -10,7 +10,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 
-use catalog::cluster::node::{Node, Role};
 use catalog::{Command, Rejection};
 use coordinator::raft::{
     ENTRY_MAX, Error, Handle, LogStore, Machine, NoPeers, OpenError, Options, Service,
@@ -22,6 +21,7 @@ use openraft::testing::log::{StoreBuilder, Suite};
 use protocol::id::{BlobHash, ClusterId, NodeId, VideoId};
 use protocol::time::Timestamp;
 use tempfile::TempDir;
+use testkit::cluster::voter;
 use tokio_util::sync::CancellationToken;
 
 fn options(dir: &Path) -> Options {
@@ -49,22 +49,7 @@ async fn the_store_passes_the_conformance_suite_of_openraft() {
 
 fn announce(id: u64) -> Command {
     Command::AnnounceNode {
-        node: Box::new(Node {
-            id: NodeId(id),
-            name: format!("node-{id}"),
-            site: String::new(),
-            role: Role::Voter,
-            version: String::new(),
-            slots: 1,
-            cpu_cores: 1,
-            encoders: Vec::new(),
-            sandbox: String::new(),
-            draining: false,
-            announced_at: Timestamp::default(),
-            address: String::new(),
-            removed_at: None,
-            no_replica: protocol::cluster::format_level::Since(false),
-        }),
+        node: Box::new(voter(NodeId(id))),
     }
 }
 

@@ -13,7 +13,8 @@ use protocol::id::BlobHash;
 /// `level-N.txt` lists the samples whose bytes are new or different at that level, in hexadecimal
 /// and without the level byte. The file of a released level never changes. After adding a variant
 /// or field, run the test with `REELMESH_BLESS=1` to append the missing lines to the newest file.
-pub(crate) struct Golden {
+#[derive(Debug)]
+pub struct Golden {
     folder: &'static str,
     /// Keyed by format level, then by sample name.
     known: BTreeMap<u8, BTreeMap<String, String>>,
@@ -22,7 +23,7 @@ pub(crate) struct Golden {
 }
 
 impl Golden {
-    pub(crate) fn read(folder: &'static str) -> Self {
+    pub fn read(folder: &'static str) -> Self {
         let lines = |level| {
             let text = std::fs::read_to_string(path(folder, level)).unwrap_or_default();
             text.lines()
@@ -41,7 +42,7 @@ impl Golden {
 
     /// Checks one sample at every format level.
     #[track_caller]
-    pub(crate) fn check<T>(&mut self, name: &str, value: &T)
+    pub fn check<T>(&mut self, name: &str, value: &T)
     where
         T: Encode + Decode<()> + PartialEq + Debug,
     {
@@ -79,7 +80,7 @@ impl Golden {
     /// Fails if a sample is in none of the files, or if the file of a released level has changed.
     /// `released` has the hashes of those files, starting with level 1.
     #[track_caller]
-    pub(crate) fn finish(self, released: &[&str]) {
+    pub fn finish(self, released: &[&str]) {
         assert!(
             released.len() + 1 >= usize::from(FormatLevel::NEWEST.number()),
             "every level below the newest is released: add the hash of its file"

@@ -1,11 +1,9 @@
-//! Test helpers: a catalogue with its log, short ids, and random commands.
+//! A catalogue with its log, short ids, and random commands.
 
 #![allow(
-    dead_code,
-    unreachable_pub,
     clippy::cast_possible_truncation,
     clippy::too_many_lines,
-    reason = "each test binary uses its own share"
+    reason = "test numbers are small, and each generator is one table of commands"
 )]
 
 use catalog::command::{
@@ -14,7 +12,7 @@ use catalog::command::{
 };
 use std::collections::BTreeMap;
 
-use catalog::cluster::node::{Node, Role};
+use catalog::cluster::node::Node;
 use catalog::command::{JobResult, UnitTotals};
 use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::invariant;
@@ -40,13 +38,16 @@ use protocol::id::{
 };
 use protocol::job::{Progress, Unit};
 use protocol::marker::Colour;
-use protocol::media::probe::{AudioTrack, Probe, VideoTrack};
-use protocol::media::{FrameRange, FrameRate, Resolution};
+use protocol::media::FrameRange;
+use protocol::media::probe::{AudioTrack, Probe};
 use protocol::preset::{BurnIn, EditCodec, Preset};
 use protocol::subclip::Mode;
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::Place;
 use protocol::upload::{ChunkHash, FileKey};
+
+use crate::cluster::{render_node, status_report};
+use crate::probe::{ProbeBuilder, stereo_track};
 
 /// Start time of all scripts.
 pub const START_MS: i64 = 1_795_377_600_000;
@@ -150,82 +151,32 @@ pub fn file_key(number: u64) -> FileKey {
 
 pub fn node(id: u64) -> Node {
     Node {
-        id: NodeId(id),
         name: char::from(b'a' + (id as u8 - 1) % 26).to_string(),
         site: "here".to_owned(),
-        role: Role::Voter,
         version: "0.1.0".to_owned(),
-        slots: 1,
         cpu_cores: 4,
-        encoders: vec!["x264enc".to_owned()],
-        sandbox: "full".to_owned(),
-        draining: false,
-        announced_at: Timestamp::default(),
-        address: String::new(),
-        removed_at: None,
-        no_replica: Since(false),
+        ..render_node(NodeId(id))
     }
 }
 
-pub fn vitals(node: NodeId, at: Timestamp) -> StatusReport {
-    StatusReport {
-        cpu_permille: 100,
-        memory_total_bytes: 8 << 30,
-        memory_used_bytes: 1 << 30,
-        disk_total_bytes: 100 << 30,
-        disk_free_bytes: 50 << 30,
-        disk_reserve_bytes: 1 << 30,
-        ..StatusReport::empty(node, at)
-    }
-}
-
-pub fn fresh_vitals(catalog: &Catalog, at: Timestamp) -> BTreeMap<NodeId, StatusReport> {
+/// A current status report for every node of `catalog`.
+pub fn fresh_reports(catalog: &Catalog, at: Timestamp) -> BTreeMap<NodeId, StatusReport> {
     (catalog.nodes())
-        .map(|node| (node.id, vitals(node.id, at)))
+        .map(|node| (node.id, status_report(node.id, at)))
         .collect()
 }
 
 pub fn probe(width: u32, height: u32, frames: u64, has_audio: bool) -> Probe {
-    let size = Resolution { width, height };
-    let track = AudioTrack {
-        codec: "aac".to_owned(),
-        channels: 2,
-        sample_rate: 48_000,
-        language: Some("eng".to_owned()),
-        duration_ns: 1_000_000_000,
-        label: None,
-        layout: "stereo".to_owned(),
-        sample_bits: 0,
-    };
-    Probe {
-        container: "mp4".to_owned(),
-        web: protocol::media::probe::Web::default(),
-        video: VideoTrack {
-            codec: "h264".to_owned(),
-            coded: size,
-            display: size,
-            pixel_aspect: (1, 1),
-            rotation: 0,
-            frame_rate: FrameRate::new(25, 1).expect("not zero"),
-            variable_frame_rate: false,
-            frames,
-            duration_ns: frames * 40_000_000,
-            bit_depth: 8,
-            chroma: "4:2:0".to_owned(),
-            field_order: "progressive".to_owned(),
-            colorimetry: "bt709".to_owned(),
-            colour: protocol::media::probe::Colour::default(),
-            hdr: false,
-            // Varies with the frame count, so that only some videos are split into pieces.
-            random_access: !frames.is_multiple_of(2),
-        },
-        audio: if has_audio { vec![track] } else { Vec::new() },
-        timecode: None,
-        reel: None,
-        found: protocol::media::probe::Found::default(),
-        remarks: Vec::new(),
-        subtitles: Vec::new(),
+    // Random access varies with the frame count, so that only some videos are split into pieces.
+    let mut builder =
+        ProbeBuilder::new(width, height, frames).random_access(!frames.is_multiple_of(2));
+    if has_audio {
+        builder = builder.audio(AudioTrack {
+            language: Some("eng".to_owned()),
+            ..stereo_track("aac", 1_000_000_000)
+        });
     }
+    builder.build()
 }
 
 pub fn failure(class: FailureClass) -> Failure {

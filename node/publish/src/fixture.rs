@@ -4,7 +4,7 @@ use catalog::access::caller::Caller;
 use catalog::command::{AssignJob, CompleteUpload, FinishJob};
 use std::path::{Path, PathBuf};
 
-use catalog::cluster::node::{Node, Role};
+use catalog::cluster::node::Node;
 use catalog::command::{JobResult, UnitTotals};
 use catalog::render::job::{Kind, State};
 use catalog::upload::OpenUpload;
@@ -16,9 +16,11 @@ use protocol::job::Unit;
 use protocol::media::manifest::{
     Cell, Manifest, Object, PeakLevel, Peaks, Segment, Sheet, Still, Track, TrackKind,
 };
-use protocol::media::probe::{AudioTrack, Probe, SourceTimecode, VideoTrack};
+use protocol::media::probe::{Probe, SourceTimecode};
 use protocol::media::{FrameRange, FrameRate, Resolution};
 use protocol::time::Timestamp;
+use testkit::cluster::render_node;
+use testkit::probe::{ProbeBuilder, stereo_track};
 use uuid::Uuid;
 
 pub(crate) const ME: NodeId = NodeId(1);
@@ -42,20 +44,12 @@ pub async fn cluster(folder: &Path) -> Handle {
 
 async fn announced(catalog: Handle) -> Handle {
     let node = Node {
-        id: ME,
         name: "alpha".to_owned(),
         site: "here".to_owned(),
-        role: Role::Voter,
         version: "0.1.0".to_owned(),
         slots: 2,
         cpu_cores: 2,
-        encoders: vec!["x264enc".to_owned()],
-        sandbox: "full".to_owned(),
-        draining: false,
-        announced_at: Timestamp::default(),
-        address: String::new(),
-        removed_at: None,
-        no_replica: protocol::cluster::format_level::Since(false),
+        ..render_node(ME)
     };
     let node = Box::new(node);
     catalog
@@ -349,49 +343,14 @@ pub fn long_probe() -> Probe {
 
 /// Probe result for two seconds of 1080p at 29.97 frames per second, with stereo audio.
 pub fn probe() -> Probe {
-    let size = Resolution {
-        width: 1920,
-        height: 1080,
-    };
-    Probe {
-        container: "mp4".to_owned(),
-        web: protocol::media::probe::Web::default(),
-        video: VideoTrack {
-            codec: "h264".to_owned(),
-            coded: size,
-            display: size,
-            pixel_aspect: (1, 1),
-            rotation: 0,
-            frame_rate: FrameRate::new(30000, 1001).unwrap(),
-            variable_frame_rate: false,
-            frames: 60,
-            duration_ns: 2_002_000_000,
-            bit_depth: 8,
-            chroma: "4:2:0".to_owned(),
-            field_order: "progressive".to_owned(),
-            colorimetry: "bt709".to_owned(),
-            colour: protocol::media::probe::Colour::default(),
-            hdr: false,
-            random_access: false,
-        },
-        audio: vec![AudioTrack {
-            codec: "aac".to_owned(),
-            channels: 2,
-            sample_rate: 48000,
-            language: None,
-            duration_ns: 2_000_000_000,
-            label: None,
-            layout: "stereo".to_owned(),
-            sample_bits: 0,
-        }],
-        timecode: Some(SourceTimecode {
-            text: "01:00:00;00".to_owned(),
-            drop_frame: true,
-            source: "tmcd".to_owned(),
-        }),
-        reel: None,
-        found: protocol::media::probe::Found::default(),
-        remarks: Vec::new(),
-        subtitles: Vec::new(),
-    }
+    let mut probe = ProbeBuilder::new(1920, 1080, 60)
+        .frame_rate(30_000, 1001)
+        .audio(stereo_track("aac", 2_000_000_000))
+        .build();
+    probe.timecode = Some(SourceTimecode {
+        text: "01:00:00;00".to_owned(),
+        drop_frame: true,
+        source: "tmcd".to_owned(),
+    });
+    probe
 }

@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::cluster::node::{Node, Role};
+use catalog::cluster::node::Node;
 use catalog::cluster::settings::Settings;
 use catalog::command::{AssignJob, CompleteUpload, ReleaseJob};
 use catalog::render::generation::UnitState;
@@ -34,14 +34,16 @@ use protocol::cluster::node_status::PauseReason;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, JobId, NodeId, UploadId, VideoId};
 use protocol::job::{Progress, Unit};
+use protocol::media::Resolution;
 use protocol::media::manifest::{Manifest, Object, Still};
-use protocol::media::probe::{Probe, VideoTrack};
-use protocol::media::{FrameRate, Resolution};
+use protocol::media::probe::Probe;
 use protocol::time::{Span, Timestamp};
 use protocol::worker::{
     AvailableChunks, Device, Encoder, Event, Output, Request, Task, read_frame, write_frame,
 };
 use rustix::process::Signal;
+use testkit::cluster::render_node;
+use testkit::probe::ProbeBuilder;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -558,20 +560,10 @@ fn software() -> Device {
 
 fn description() -> Node {
     Node {
-        id: NODE,
         name: "node-1".to_owned(),
         site: "here".to_owned(),
-        role: Role::Voter,
         version: "0".to_owned(),
-        slots: 1,
-        cpu_cores: 1,
-        encoders: vec!["x264enc".to_owned()],
-        sandbox: "full".to_owned(),
-        draining: false,
-        announced_at: Timestamp::default(),
-        address: String::new(),
-        removed_at: None,
-        no_replica: protocol::cluster::format_level::Since(false),
+        ..render_node(NODE)
     }
 }
 
@@ -937,38 +929,7 @@ fn worker(flag: Option<&str>) -> ExitCode {
 }
 
 fn facts() -> Probe {
-    let size = Resolution {
-        width: 1280,
-        height: 720,
-    };
-    Probe {
-        container: "mp4".to_owned(),
-        web: protocol::media::probe::Web::default(),
-        video: VideoTrack {
-            codec: "h264".to_owned(),
-            coded: size,
-            display: size,
-            pixel_aspect: (1, 1),
-            rotation: 0,
-            frame_rate: FrameRate::new(25, 1).expect("not zero"),
-            variable_frame_rate: false,
-            frames: 250,
-            duration_ns: 10_000_000_000,
-            bit_depth: 8,
-            chroma: "4:2:0".to_owned(),
-            field_order: "progressive".to_owned(),
-            colorimetry: "bt709".to_owned(),
-            colour: protocol::media::probe::Colour::default(),
-            hdr: false,
-            random_access: false,
-        },
-        audio: vec![],
-        timecode: None,
-        reel: None,
-        found: protocol::media::probe::Found::default(),
-        remarks: vec![],
-        subtitles: vec![],
-    }
+    ProbeBuilder::new(1280, 720, 250).build()
 }
 
 /// Writes images that consist only of their headers.

@@ -1,8 +1,5 @@
 //! Checks the encoding of every inter-process message at every format level. See [`Golden`].
 
-mod golden;
-
-use golden::Golden;
 use protocol::api_token::Secret;
 use protocol::blob::{RangeResponse, ReadRange};
 use protocol::cluster::format_level::Since;
@@ -13,6 +10,7 @@ use protocol::id::{BlobHash, CardId, NodeId, UploadId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::{self, ChunkHash, ChunkMap, FileKey, Proof, Refused};
 use protocol::upload::{card, spool};
+use testkit::golden::Golden;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/messages/golden");
 

@@ -17,8 +17,7 @@ use protocol::cluster::format_level::{Only, Since};
 use protocol::id::VideoId;
 use protocol::media::FrameRate;
 use protocol::media::probe::{Probe, VideoTrack};
-
-use crate::world::{
+use testkit::world::{
     World, add, at_ms, complete, finish_probe, node, preset, probe, proxy_id, rendered, video_id,
 };
 

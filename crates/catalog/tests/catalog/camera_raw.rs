@@ -10,8 +10,7 @@ use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::NodeId;
 use protocol::upload::card::Place;
-
-use crate::world::{World, add, at_ms, card_id, complete, finish_probe, node, probe, video_id};
+use testkit::world::{World, add, at_ms, card_id, complete, finish_probe, node, probe, video_id};
 
 struct Card(World);
 

@@ -5,8 +5,7 @@ use catalog::{Command, Rejection, Reply};
 use protocol::cluster::format_level::Only;
 use protocol::id::ProjectId;
 use protocol::media::probe::Probe;
-
-use crate::world::{World, add, at_ms, blob, complete, finish_probe, node, probe, video_id};
+use testkit::world::{World, add, at_ms, blob, complete, finish_probe, node, probe, video_id};
 
 struct Library(World);
 

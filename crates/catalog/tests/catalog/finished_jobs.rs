@@ -8,8 +8,7 @@ use catalog::snapshot::Record;
 use catalog::{Catalog, Command};
 use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{GenerationId, JobId};
-
-use crate::world::{World, add, at_ms, complete, finish_probe, node, probe, rendered, video_id};
+use testkit::world::{World, add, at_ms, complete, finish_probe, node, probe, rendered, video_id};
 
 /// Uploads, renders and publishes a video.
 fn rendered_video(world: &mut World, number: u64) -> GenerationId {

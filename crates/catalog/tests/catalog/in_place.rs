@@ -12,8 +12,7 @@ use catalog::{Command, Rejection, Reply};
 use protocol::cluster::format_level::Only;
 use protocol::id::{NodeId, VideoId};
 use protocol::job::Priority;
-
-use crate::world::{World, at_ms, blob, finish_probe, fresh_vitals, node, probe, video_id};
+use testkit::world::{World, at_ms, blob, finish_probe, fresh_reports, node, probe, video_id};
 
 const SAN: &str = "san";
 
@@ -251,7 +250,7 @@ fn only_nodes_at_the_storage_work_on_files_that_are_unread() {
         let catalog = &studio.world.catalog;
         let now = at_ms(studio.now);
         let job = catalog.jobs_of_video(video_id(1)).next().expect("one").id;
-        let view = View::of(catalog, &fresh_vitals(catalog, now), now);
+        let view = View::of(catalog, &fresh_reports(catalog, now), now);
         waiting_because(&view, &Forecast::of(&view, now), job, now).join(" ")
     };
     assert!(

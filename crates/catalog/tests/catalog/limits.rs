@@ -7,8 +7,7 @@ use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::codec;
 use protocol::id::{JobId, NodeId};
 use protocol::media::probe::{Keyframes, Recording, SubtitleTrack};
-
-use crate::world::{at_ms, probe};
+use testkit::world::{at_ms, probe};
 
 #[test]
 fn any_probe_result_fits_into_a_command() {

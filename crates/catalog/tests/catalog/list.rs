@@ -3,9 +3,6 @@
 use catalog::command::RenameVideo;
 use std::collections::BTreeSet;
 
-use crate::world::{
-    World, add, at_ms, bin_id, comment_id, complete, finish_probe, marker_id, node, probe, video_id,
-};
 use catalog::command::Command;
 use catalog::library::bins::{CreateBin, RenameBin};
 use catalog::library::query::{JobQuery, Scope, VideoCursor, VideoOrder, VideoQuery};
@@ -20,6 +17,9 @@ use protocol::id::{ProjectId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::{FrameRange, FrameRate};
 use protocol::name::{fold_for_search, folded};
+use testkit::world::{
+    World, add, at_ms, bin_id, comment_id, complete, finish_probe, marker_id, node, probe, video_id,
+};
 
 const NAMES: [&str; 6] = [
     "b.mp4",

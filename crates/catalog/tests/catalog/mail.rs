@@ -14,10 +14,10 @@ use protocol::id::PersonId;
 use protocol::review_link::Decision;
 use protocol::role::{Concern, MailChoice};
 use protocol::time::Span;
+use testkit::world::{bytes_of, comment_id, marker_id, video_id};
 
 use crate::review::{pin, share, stacked, verdict, video};
 use crate::users::{ADMIN, World, member, person};
-use crate::world::{bytes_of, comment_id, marker_id, video_id};
 
 const VIEWER: u64 = 1;
 const REVIEWER: u64 = 2;

@@ -1,10 +1,6 @@
 //! Tests the public behaviour of the catalogue and the scheduler.
 
-mod world;
-
 mod audio_sync;
-#[path = "../../../../protocol/tests/messages/golden.rs"]
-mod bytes;
 mod camera_raw;
 mod colour_transform;
 mod finished_jobs;

@@ -12,8 +12,7 @@ use catalog::{Rejection, Reply};
 use protocol::cluster::format_level::Only;
 use protocol::id::RuleId;
 use protocol::job::{Priority, Unit};
-
-use crate::world::{
+use testkit::world::{
     World, add, at_ms, complete, finish_probe, node, preset, probe, proxy_id, rendered, video_id,
 };
 

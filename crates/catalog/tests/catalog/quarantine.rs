@@ -3,7 +3,6 @@
 use catalog::command::{CompleteUpload, FailJob, FinishJob, PublishUnit, RenewLease};
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::world::{World, at_ms, failure, node, probe, result_of, vitals};
 use catalog::command::{Command, JobResult};
 use catalog::library::video::Status;
 use catalog::render::job::{Job, Kind, Phase, State, Work};
@@ -12,6 +11,8 @@ use catalog::upload::OpenUpload;
 use protocol::failure::FailureClass;
 use protocol::id::{JobId, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
+use testkit::cluster::status_report;
+use testkit::world::{World, at_ms, failure, node, probe, result_of};
 
 /// Duration of a successful and of a failed attempt; failures happen early.
 const GOOD: Span = Span::from_secs(4);
@@ -55,8 +56,8 @@ impl Cluster {
     fn upload(&mut self, numbers: std::ops::Range<u64>, broken: bool) {
         for number in numbers {
             let (upload, video) = (
-                crate::world::upload_id(number),
-                crate::world::video_id(number),
+                testkit::world::upload_id(number),
+                testkit::world::video_id(number),
             );
             self.apply(Command::OpenUpload(OpenUpload {
                 upload,
@@ -67,7 +68,7 @@ impl Cluster {
             }));
             self.apply(Command::CompleteUpload(CompleteUpload {
                 upload,
-                blob: crate::world::blob(number),
+                blob: testkit::world::blob(number),
                 node: NodeId(1),
             }));
             if broken {
@@ -82,7 +83,7 @@ impl Cluster {
         let now = self.now;
         let is_there = |id: &NodeId| self.away_until.get(id).is_none_or(|until| *until <= now);
         let here = self.world.catalog.nodes().map(|node| node.id);
-        let vitals = here.filter(is_there).map(|id| (id, vitals(id, now)));
+        let vitals = here.filter(is_there).map(|id| (id, status_report(id, now)));
         let mut view = View::of(&self.world.catalog, &vitals.collect(), now);
         view.leader_since = at_ms(0);
         for decision in plan(&view, now) {

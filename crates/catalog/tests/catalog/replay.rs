@@ -1,6 +1,5 @@
 //! Replaying a log, or a snapshot and the rest of the log, gives the same catalogue.
 
-use crate::world::{World, at_ms, bytes_of, some_command};
 use catalog::invariant;
 use catalog::library::trash::TrashCommand;
 use catalog::snapshot::Record;
@@ -10,6 +9,7 @@ use proptest::prelude::*;
 use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::codec;
 use protocol::time::Span;
+use testkit::world::{World, at_ms, bytes_of, some_command};
 
 type Step = (u8, u16, u8, i16);
 
@@ -157,8 +157,8 @@ proptest! {
 fn a_broken_catalogue_is_noticed() {
     let mut world = World::default();
     let open = Command::OpenUpload(OpenUpload {
-        upload: crate::world::upload_id(1),
-        video: crate::world::video_id(1),
+        upload: testkit::world::upload_id(1),
+        video: testkit::world::video_id(1),
         filename: "a.mp4".to_owned(),
         size_bytes: 1,
         node: protocol::id::NodeId(1),

@@ -24,11 +24,11 @@ use protocol::preset::Lut;
 use protocol::review_link::{Point, Shape};
 use protocol::role::AccessLevel;
 use protocol::upload::card::Place;
+use testkit::world::{at_ms, bin_id, blob, card_id, comment_id, marker_id};
 
 use crate::model::generate::{new_marker, new_share};
 use crate::model::{Proposer, Studio, user};
 use crate::users::{is_denied, member, person, project};
-use crate::world::{at_ms, bin_id, blob, card_id, comment_id, marker_id};
 
 const ADMIN: u64 = 0;
 const VIEWER: u64 = 1;

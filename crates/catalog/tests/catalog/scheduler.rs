@@ -5,7 +5,6 @@
 use catalog::command::{CompleteUpload, FailJob, FinishJob, PublishUnit};
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::world::{World, at_ms, failure, fresh_vitals, node, result_of};
 use catalog::Catalog;
 use catalog::cluster::format_level::RaiseLevel;
 use catalog::command::{Command, JobResult};
@@ -26,6 +25,7 @@ use protocol::failure::FailureClass;
 use protocol::id::{BinId, GenerationId, JobId, NodeId, ProjectId, UploadId, VideoId};
 use protocol::job::{Priority, Unit};
 use protocol::time::{Span, Timestamp};
+use testkit::world::{World, at_ms, failure, fresh_reports, node, result_of};
 
 const CLASSES: [Class; 3] = [Class::Interactive, Class::Sound, Class::Bulk];
 
@@ -55,7 +55,7 @@ fn node_view(id: u64, slots: u16) -> NodeView {
 fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
     WaitingJob {
         id: JobId::derived(at_ms(0), number, 0),
-        video: crate::world::video_id(video),
+        video: testkit::world::video_id(video),
         video_created_at: at_ms(i64::try_from(video).expect("small")),
         created_at: at_ms(i64::try_from(number).expect("small")),
         class,
@@ -187,7 +187,7 @@ fn views() -> impl Strategy<Value = View> {
             let (class, node) = (CLASSES[class], NodeId(node));
             let running = RunningJob {
                 id: JobId::derived(at_ms(0), number, 0),
-                video: crate::world::video_id(video),
+                video: testkit::world::video_id(video),
                 project: Project::Common,
                 class,
                 result_bytes: 0,
@@ -436,7 +436,7 @@ fn an_expired_lease_is_released_one_heartbeat_late_and_frees_its_slot() {
     let mut view = view(vec![node], vec![waiting(1, 1, Class::Bulk)]);
     let running = RunningJob {
         id: JobId::derived(at_ms(0), 2, 0),
-        video: crate::world::video_id(2),
+        video: testkit::world::video_id(2),
         project: Project::Common,
         class: Class::Bulk,
         result_bytes: 0,
@@ -559,8 +559,8 @@ fn whatever_nodes_do_all_videos_become_ready() {
     }
     for number in 0..12 {
         let (upload, video) = (
-            crate::world::upload_id(number),
-            crate::world::video_id(number),
+            testkit::world::upload_id(number),
+            testkit::world::video_id(number),
         );
         let open = Command::OpenUpload(OpenUpload {
             upload,
@@ -572,7 +572,7 @@ fn whatever_nodes_do_all_videos_become_ready() {
         world.apply(at_ms(0), open).reply.unwrap();
         let complete = Command::CompleteUpload(CompleteUpload {
             upload,
-            blob: crate::world::blob(number),
+            blob: testkit::world::blob(number),
             node: NodeId(1),
         });
         world.apply(at_ms(0), complete).reply.unwrap();
@@ -583,7 +583,7 @@ fn whatever_nodes_do_all_videos_become_ready() {
     let ready = |world: &World| world.catalog.count_of_videos(Status::Ready);
     for _ in 0..400 {
         now = now + Span::from_secs(2);
-        let view = View::of(&world.catalog, &fresh_vitals(&world.catalog, now), now);
+        let view = View::of(&world.catalog, &fresh_reports(&world.catalog, now), now);
         for decision in plan(&view, now) {
             world
                 .apply(now, decision.into())
@@ -649,7 +649,7 @@ fn a_flood_of_renders_does_not_hide_a_probe() {
     world.apply(at_ms(0), Command::AnnounceNode { node });
     for number in 0..1200_u64 {
         let (upload, video) = (
-            crate::world::upload_id(number),
+            testkit::world::upload_id(number),
             VideoId::derived(at_ms(0), number, 9),
         );
         let open = Command::OpenUpload(OpenUpload {
@@ -662,14 +662,14 @@ fn a_flood_of_renders_does_not_hide_a_probe() {
         world.apply(at_ms(0), open).reply.unwrap();
         let complete = Command::CompleteUpload(CompleteUpload {
             upload,
-            blob: crate::world::blob(number),
+            blob: testkit::world::blob(number),
             node: NodeId(1),
         });
         world.apply(at_ms(0), complete).reply.unwrap();
     }
     let view = View::of(
         &world.catalog,
-        &fresh_vitals(&world.catalog, at_ms(0)),
+        &fresh_reports(&world.catalog, at_ms(0)),
         at_ms(0),
     );
     assert_eq!(view.waiting.len(), 1000, "a view is bounded");
@@ -764,15 +764,15 @@ fn a_piece_needs_its_share_of_the_original() {
         node: Box::new(node(1)),
     };
     world.apply(at_ms(0), announced).reply.unwrap();
-    crate::world::add(&mut world, 1, "a.mov", 0);
-    crate::world::complete(&mut world, 1);
-    let mut probe = crate::world::probe(1920, 1080, 100_000, true);
+    testkit::world::add(&mut world, 1, "a.mov", 0);
+    testkit::world::complete(&mut world, 1);
+    let mut probe = testkit::world::probe(1920, 1080, 100_000, true);
     probe.video.random_access = true;
-    crate::world::finish_probe(&mut world, 1, probe);
-    let mut video = (**world.catalog.video(crate::world::video_id(1)).unwrap()).clone();
+    testkit::world::finish_probe(&mut world, 1, probe);
+    let mut video = (**world.catalog.video(testkit::world::video_id(1)).unwrap()).clone();
     video.size_bytes = 100 << 30;
     let largest = |catalog: &Catalog, class: Class| {
-        let view = View::of(catalog, &fresh_vitals(catalog, at_ms(0)), at_ms(0));
+        let view = View::of(catalog, &fresh_reports(catalog, at_ms(0)), at_ms(0));
         let jobs = view.waiting.values().filter(|job| job.class == class);
         jobs.map(|job| job.source_bytes >> 30).max()
     };
@@ -800,10 +800,10 @@ fn an_urgent_video_is_not_hidden_by_many_others() {
     let announced = world.apply(at_ms(0), Command::AnnounceNode { node });
     announced.reply.expect("a new node");
     for number in 1..=1100 {
-        crate::world::add(&mut world, number, "a.mov", 1000);
-        crate::world::complete(&mut world, number);
+        testkit::world::add(&mut world, number, "a.mov", 1000);
+        testkit::world::complete(&mut world, number);
     }
-    let last = crate::world::video_id(1100);
+    let last = testkit::world::video_id(1100);
     let job = world
         .catalog
         .jobs_of_video(last)
@@ -815,7 +815,7 @@ fn an_urgent_video_is_not_hidden_by_many_others() {
         priority: Priority::High,
     }));
     world.apply(at_ms(2000), urgent).reply.expect("there");
-    let vitals = fresh_vitals(&world.catalog, at_ms(3000));
+    let vitals = fresh_reports(&world.catalog, at_ms(3000));
     let view = View::of(&world.catalog, &vitals, at_ms(3000));
     let first = plan(&view, at_ms(3000))
         .into_iter()

@@ -5,10 +5,6 @@
 //! subclip's file. A line that starts with `is` checks the state. All invariants are checked after
 //! every line.
 
-use crate::world::{
-    World, at_ms, blob, card_id, clip_id, comment_id, failure, file_key, marker_id, node, preset,
-    probe, proxy_id, upload_id, video_id,
-};
 use catalog::access::api_token::{AccessCommand, CreateApiToken, OpenCharged, SetQuota};
 use catalog::cluster::membership::{ClusterCommand, DrainNode};
 use catalog::command::{
@@ -43,6 +39,10 @@ use protocol::media::FrameRange;
 use protocol::subclip::Mode;
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::Place;
+use testkit::world::{
+    World, at_ms, blob, card_id, clip_id, comment_id, failure, file_key, marker_id, node, preset,
+    probe, proxy_id, upload_id, video_id,
+};
 
 #[track_caller]
 fn check(script: &str) -> World {

@@ -26,8 +26,7 @@ use proptest::prelude::*;
 use protocol::cluster::format_level::{Only, Since};
 use protocol::id::{BlobHash, GroupId, NodeId, PersonId, ProjectId, SearchId, VideoId};
 use protocol::role::AccessLevel;
-
-use crate::world::{at_ms, bin_id, blob, bytes_of, marker_id, upload_id, video_id};
+use testkit::world::{at_ms, bin_id, blob, bytes_of, marker_id, upload_id, video_id};
 
 #[derive(Clone, Default)]
 pub(crate) struct World {
@@ -694,7 +693,7 @@ fn the_preset_of_a_project_stays() {
         })
     };
     let save = ProxyCommand::SavePreset {
-        preset: crate::world::preset("dailies", 720),
+        preset: testkit::world::preset("dailies", 720),
     };
     let delete = || {
         Command::Proxy(ProxyCommand::DeletePreset {

@@ -18,9 +18,9 @@ use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::time::{Span, Timestamp};
 use protocol::webhook::{EventKind, Format};
+use testkit::world::{at_ms, bytes_of, marker_id, video_id};
 
 use crate::users::{ADMIN, EDITOR, World, is_denied, project};
-use crate::world::{at_ms, bytes_of, marker_id, video_id};
 
 const MANAGER: u64 = 4;
 

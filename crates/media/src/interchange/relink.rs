@@ -292,59 +292,28 @@ fn pictures(proxy: &Proxy) -> Rule {
 mod tests {
     use protocol::id::BlobHash;
     use protocol::media::manifest::Object;
-
-    use protocol::media::probe::VideoTrack;
-    use protocol::media::{FrameRate, Resolution};
+    use testkit::probe::{ProbeBuilder, stereo_track};
 
     use super::*;
 
     fn source() -> Probe {
-        let size = Resolution {
-            width: 1920,
-            height: 1080,
-        };
-        Probe {
-            container: "mxf".to_owned(),
-            web: protocol::media::probe::Web::default(),
-            video: VideoTrack {
-                codec: "h264".to_owned(),
-                coded: size,
-                display: size,
-                pixel_aspect: (1, 1),
-                rotation: 0,
-                frame_rate: FrameRate::new(30_000, 1001).unwrap(),
-                variable_frame_rate: false,
-                frames: 100,
-                duration_ns: 3_336_666_667,
-                bit_depth: 8,
-                chroma: "4:2:0".to_owned(),
-                field_order: "progressive".to_owned(),
-                colorimetry: "bt709".to_owned(),
-                colour: protocol::media::probe::Colour {
-                    primaries: 1,
-                    transfer: 1,
-                    matrix: 1,
-                    full_range: false,
-                },
-                hdr: false,
-                random_access: true,
-            },
-            audio: vec![AudioTrack {
-                codec: "pcm".to_owned(),
-                channels: 2,
-                sample_rate: 48_000,
-                language: None,
-                duration_ns: 3_336_666_667,
+        let mut probe = ProbeBuilder::new(1920, 1080, 100)
+            .container("mxf")
+            .frame_rate(30_000, 1001)
+            .random_access(true)
+            .audio(AudioTrack {
                 label: Some("Boom".to_owned()),
-                layout: "stereo".to_owned(),
                 sample_bits: 24,
-            }],
-            timecode: None,
-            reel: None,
-            found: protocol::media::probe::Found::default(),
-            remarks: Vec::new(),
-            subtitles: Vec::new(),
-        }
+                ..stereo_track("pcm", 3_336_666_667)
+            })
+            .build();
+        probe.video.colour = protocol::media::probe::Colour {
+            primaries: 1,
+            transfer: 1,
+            matrix: 1,
+            full_range: false,
+        };
+        probe
     }
 
     fn proxy(facts: Probe) -> Proxy {

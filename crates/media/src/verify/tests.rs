@@ -10,54 +10,20 @@ use protocol::media::manifest::{
     Cell, KeyframeRange, Manifest, Object, PeakLevel, Peaks, Segment, Sheet, Still, Track,
     TrackKind,
 };
-use protocol::media::probe::{AudioTrack, Probe, VideoTrack};
-use protocol::media::{FrameRange, FrameRate, Rendition, Resolution};
+use protocol::media::probe::Probe;
+use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::worker::{AudioOutput, AudioTask, Cells, Encoder, LadderTask, StillsTask, Task};
+use testkit::probe::{ProbeBuilder, stereo_track};
 
 use super::{Error, read_manifest, sheets, unit};
 
 pub(super) fn probe() -> Probe {
-    let size = Resolution {
-        width: 640,
-        height: 360,
-    };
-    Probe {
-        container: "mp4".to_owned(),
-        web: protocol::media::probe::Web::default(),
-        video: VideoTrack {
-            codec: "h264".to_owned(),
-            coded: size,
-            display: size,
-            pixel_aspect: (1, 1),
-            rotation: 0,
-            frame_rate: FrameRate::new(30_000, 1001).expect("not zero"),
-            variable_frame_rate: false,
-            frames: 8,
-            duration_ns: 266_933_333,
-            bit_depth: 8,
-            chroma: "4:2:0".to_owned(),
-            field_order: "progressive".to_owned(),
-            colorimetry: "bt709".to_owned(),
-            colour: protocol::media::probe::Colour::default(),
-            hdr: false,
-            random_access: false,
-        },
-        audio: vec![AudioTrack {
-            codec: "aac".to_owned(),
-            channels: 2,
-            sample_rate: 48_000,
-            language: None,
-            duration_ns: 266_933_333,
-            label: None,
-            layout: "stereo".to_owned(),
-            sample_bits: 0,
-        }],
-        timecode: None,
-        reel: None,
-        found: protocol::media::probe::Found::default(),
-        remarks: vec!["The frame rate is odd.".to_owned()],
-        subtitles: vec![],
-    }
+    let mut probe = ProbeBuilder::new(640, 360, 8)
+        .frame_rate(30_000, 1001)
+        .audio(stereo_track("aac", 266_933_333))
+        .build();
+    probe.remarks = vec!["The frame rate is odd.".to_owned()];
+    probe
 }
 
 fn renditions() -> Vec<Rendition> {

@@ -344,41 +344,13 @@ fn decoder_threads(threads: u16) -> u16 {
 pub(crate) mod tests {
     use super::*;
     use protocol::cluster::format_level::Since;
-    use protocol::media::{FrameRate, Resolution};
+    use protocol::media::Resolution;
+    use testkit::probe::ProbeBuilder;
 
     pub(crate) fn probe() -> Probe {
-        let size = Resolution {
-            width: 1920,
-            height: 1080,
-        };
-        Probe {
-            container: "mp4".to_owned(),
-            web: protocol::media::probe::Web::default(),
-            video: VideoTrack {
-                codec: "h264".to_owned(),
-                coded: size,
-                display: size,
-                pixel_aspect: (1, 1),
-                rotation: 0,
-                frame_rate: FrameRate::new(30000, 1001).expect("not zero"),
-                variable_frame_rate: false,
-                frames: 1800,
-                duration_ns: 60_060_000_000,
-                bit_depth: 8,
-                chroma: "4:2:0".to_owned(),
-                field_order: "progressive".to_owned(),
-                colorimetry: "bt709".to_owned(),
-                colour: protocol::media::probe::Colour::default(),
-                hdr: false,
-                random_access: false,
-            },
-            audio: Vec::new(),
-            timecode: None,
-            reel: None,
-            found: protocol::media::probe::Found::default(),
-            remarks: Vec::new(),
-            subtitles: Vec::new(),
-        }
+        ProbeBuilder::new(1920, 1080, 1800)
+            .frame_rate(30_000, 1001)
+            .build()
     }
 
     fn rendition(name: &str, width: u32, height: u32, video_kbps: u32) -> Rendition {

@@ -1,29 +1,19 @@
 //! Test fixture: commands that fill a catalogue with nodes and originals.
 
 use catalog::Command;
-use catalog::cluster::node::{Node, Role};
+use catalog::cluster::node::Node;
 use catalog::command::CompleteUpload;
 use catalog::upload::OpenUpload;
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::time::Timestamp;
+use testkit::cluster::voter;
 
 /// Announces a voter named `n` and its id.
 pub fn announce(id: NodeId, address: &str) -> Command {
     let node = Box::new(Node {
-        id,
         name: format!("n{id}"),
-        site: String::new(),
-        role: Role::Voter,
-        version: String::new(),
-        slots: 1,
-        cpu_cores: 1,
-        encoders: Vec::new(),
-        sandbox: String::new(),
         address: address.to_owned(),
-        draining: false,
-        announced_at: Timestamp::default(),
-        removed_at: None,
-        no_replica: protocol::cluster::format_level::Since(false),
+        ..voter(id)
     });
     Command::AnnounceNode { node }
 }

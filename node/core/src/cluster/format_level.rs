@@ -94,10 +94,11 @@ pub async fn run(catalog: Handle, after: Option<Span>, shutdown: CancellationTok
 mod tests {
     use catalog::Command;
     use catalog::access::users::{CreateUser, UserCommand};
-    use catalog::cluster::node::{Node, Role};
+    use catalog::cluster::node::Node;
     use catalog::snapshot::Record;
-    use protocol::cluster::format_level::{Only, Since};
+    use protocol::cluster::format_level::Only;
     use protocol::id::{NodeId, PersonId};
+    use testkit::cluster::voter;
 
     use super::*;
 
@@ -107,20 +108,12 @@ mod tests {
     fn a_cluster_with_users_but_no_videos_can_still_roll_back() {
         let announced = Timestamp::from_millis(1000);
         let node = Node {
-            id: NodeId(1),
             name: String::new(),
-            site: String::new(),
-            role: Role::Voter,
             version: "0.1.0 (levels 1-3)".to_owned(),
             slots: 0,
             cpu_cores: 0,
-            encoders: Vec::new(),
-            sandbox: String::new(),
-            address: String::new(),
-            draining: false,
             announced_at: announced,
-            removed_at: None,
-            no_replica: Since(false),
+            ..voter(NodeId(1))
         };
         let records = [
             Record::FormatLevel(Only(FormatLevel::SECOND)),

@@ -22,12 +22,13 @@ use node_core::origin::Origin;
 use protocol::cluster::format_level::Only;
 use protocol::id::{BlobHash, CardId, ClipId, NodeId, ProxyId, UploadId, VideoId};
 use protocol::job::Unit;
+use protocol::media::FrameRange;
 use protocol::media::manifest::{Manifest, Object, Proxy};
-use protocol::media::probe::{Colour, Found, Probe, VideoTrack, Web};
-use protocol::media::{FrameRange, FrameRate, Resolution};
+use protocol::media::probe::Probe;
 use protocol::subclip::Mode;
 use protocol::time::Timestamp;
 use protocol::upload::card::Place;
+use testkit::probe::ProbeBuilder;
 use uuid::Uuid;
 
 const ME: NodeId = NodeId(1);
@@ -251,36 +252,7 @@ impl Cluster {
 }
 
 fn probe() -> Probe {
-    let size = Resolution {
-        width: 1920,
-        height: 1080,
-    };
-    Probe {
-        container: "mov".to_owned(),
-        web: Web::default(),
-        video: VideoTrack {
-            codec: "h264".to_owned(),
-            coded: size,
-            display: size,
-            pixel_aspect: (1, 1),
-            rotation: 0,
-            frame_rate: FrameRate::new(25, 1).unwrap(),
-            variable_frame_rate: false,
-            frames: FRAMES,
-            duration_ns: 400_000_000,
-            bit_depth: 8,
-            chroma: "4:2:0".to_owned(),
-            field_order: "progressive".to_owned(),
-            colorimetry: "bt709".to_owned(),
-            colour: Colour::default(),
-            hdr: false,
-            random_access: false,
-        },
-        audio: Vec::new(),
-        timecode: None,
-        reel: None,
-        found: Found::default(),
-        remarks: Vec::new(),
-        subtitles: Vec::new(),
-    }
+    ProbeBuilder::new(1920, 1080, FRAMES)
+        .container("mov")
+        .build()
 }

@@ -164,7 +164,8 @@ fn narrow(value: u64) -> u32 {
 
 #[cfg(test)]
 pub(crate) mod tests {
-    use protocol::media::{FrameRate, Resolution};
+    use protocol::media::FrameRate;
+    use testkit::probe::ProbeBuilder;
 
     use super::*;
 
@@ -188,37 +189,9 @@ pub(crate) mod tests {
     }
 
     pub(crate) fn probe() -> Probe {
-        let size = Resolution {
-            width: 1920,
-            height: 1080,
-        };
-        Probe {
-            container: "mp4".to_owned(),
-            web: protocol::media::probe::Web::default(),
-            video: protocol::media::probe::VideoTrack {
-                codec: "h264".to_owned(),
-                coded: size,
-                display: size,
-                pixel_aspect: (1, 1),
-                rotation: 0,
-                frame_rate: rate(30, 1),
-                variable_frame_rate: false,
-                frames: 1800,
-                duration_ns: 60_000_000_000,
-                bit_depth: 8,
-                chroma: "4:2:0".to_owned(),
-                field_order: "progressive".to_owned(),
-                colorimetry: "bt709".to_owned(),
-                colour: protocol::media::probe::Colour::default(),
-                hdr: false,
-                random_access: true,
-            },
-            audio: Vec::new(),
-            timecode: None,
-            reel: None,
-            found: protocol::media::probe::Found::default(),
-            remarks: Vec::new(),
-            subtitles: Vec::new(),
-        }
+        ProbeBuilder::new(1920, 1080, 1800)
+            .frame_rate(30, 1)
+            .random_access(true)
+            .build()
     }
 }

@@ -7,8 +7,7 @@ use catalog::editing::audio_sync::{
 };
 use catalog::snapshot::Record;
 use protocol::cluster::format_level::Only;
-
-use crate::world::video_id;
+use testkit::world::video_id;
 
 pub(super) fn commands() -> Vec<Command> {
     let found = AudioSyncCommand::Found(AudioMatches {

@@ -4,9 +4,9 @@ use catalog::Command;
 use catalog::editing::colour_transform::{Camera, Look, SetLook, TransformScope};
 use catalog::snapshot::Record;
 use protocol::cluster::format_level::Only;
+use testkit::world::{blob, video_id};
 
 use super::project_id;
-use crate::world::{blob, video_id};
 
 fn camera() -> TransformScope {
     TransformScope::Camera(Camera {

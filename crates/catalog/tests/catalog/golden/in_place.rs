@@ -9,8 +9,7 @@ use catalog::library::video::Video;
 use catalog::snapshot::Record;
 use protocol::cluster::format_level::{Only, Since};
 use protocol::id::NodeId;
-
-use crate::world::{at_ms, blob, video_id};
+use testkit::world::{at_ms, blob, video_id};
 
 const PATH: &str = "Day 4/A001/名.mov";
 

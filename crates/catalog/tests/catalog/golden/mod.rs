@@ -6,11 +6,6 @@ use catalog::command::{
 };
 use std::collections::BTreeMap;
 
-use crate::bytes::Golden;
-use crate::world::{
-    at_ms, bin_id, blob, card_id, comment_id, failure, file_key, marker_id, node, probe, proxy_id,
-    upload_id, video_id,
-};
 use catalog::access::api_token::{
     AccessCommand, ApiToken, Charge, CreateApiToken, OpenCharged, ReplaceSecret, Scope, SetQuota,
     SetScope,
@@ -69,6 +64,11 @@ use protocol::preset::{BurnIn, EditCodec, Lut, Preset};
 use protocol::role::AccessLevel;
 use protocol::subclip::Mode;
 use protocol::upload::card::Place;
+use testkit::golden::Golden;
+use testkit::world::{
+    at_ms, bin_id, blob, card_id, comment_id, failure, file_key, marker_id, node, probe, proxy_id,
+    upload_id, video_id,
+};
 
 mod audio_sync;
 mod colour_transforms;
@@ -701,7 +701,7 @@ fn cluster_commands() -> [ClusterCommand; 7] {
         }),
         ClusterCommand::AdmitNode(AdmitNode {
             token: blob,
-            key: crate::world::blob(2),
+            key: testkit::world::blob(2),
             name: "edge-2".to_owned(),
             site: "berlin".to_owned(),
             address: "10.0.0.2:7443".to_owned(),

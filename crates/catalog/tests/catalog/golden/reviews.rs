@@ -20,9 +20,9 @@ use protocol::id::{GuestId, ShareId, StackId, StrokeId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::review_link::{Decision, Download, Point, Shape};
+use testkit::world::{at_ms, bin_id, marker_id, video_id};
 
 use super::{clip_id, person_id, project_id};
-use crate::world::{at_ms, bin_id, marker_id, video_id};
 
 fn share_id() -> ShareId {
     ShareId::derived(at_ms(0), 1, 40)

@@ -10,9 +10,9 @@ use catalog::snapshot::Record;
 use protocol::cluster::format_level::{Only, Since};
 use protocol::id::RuleId;
 use protocol::job::Priority;
+use testkit::world::{at_ms, video_id};
 
 use super::project_id;
-use crate::world::{at_ms, video_id};
 
 fn rule_id() -> RuleId {
     RuleId::derived(at_ms(0), 1, 60)

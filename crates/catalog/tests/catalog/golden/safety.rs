@@ -13,10 +13,10 @@ use protocol::cluster::format_level::{Only, Since};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::subclip::Mode;
+use testkit::world::{at_ms, bin_id, blob, clip_id, comment_id, marker_id, video_id};
 
 use super::project_id;
 use crate::model::generate::new_marker;
-use crate::world::{at_ms, bin_id, blob, clip_id, comment_id, marker_id, video_id};
 
 const FRAMES: FrameRange = FrameRange { start: 1, end: 300 };
 

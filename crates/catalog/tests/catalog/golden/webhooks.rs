@@ -15,9 +15,9 @@ use protocol::id::{MessageId, ShareId, WebhookId};
 use protocol::review_link::Decision;
 use protocol::role::{Concern, MailChoice};
 use protocol::webhook::{EventKind, Format};
+use testkit::world::{at_ms, comment_id, marker_id, video_id};
 
 use super::{person_id, project_id};
-use crate::world::{at_ms, comment_id, marker_id, video_id};
 
 fn webhook_id() -> WebhookId {
     WebhookId::derived(at_ms(0), 1, 50)

@@ -53,12 +53,12 @@ use protocol::role::AccessLevel;
 use protocol::subclip::Mode;
 use protocol::time::Span;
 use protocol::upload::card::Place;
-
-use crate::users::{create, person, project};
-use crate::world::{
+use testkit::world::{
     at_ms, bin_id, blob, card_id, clip_id, comment_id, file_key, marker_id, proxy_id, upload_id,
     video_id,
 };
+
+use crate::users::{create, person, project};
 
 /// Number of users; the first is an administrator.
 pub(super) const USERS: u64 = 6;

@@ -24,9 +24,9 @@ use protocol::review_link::Download;
 use protocol::role::AccessLevel;
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::Place;
+use testkit::world::{at_ms, blob, card_id, node, probe};
 
 use crate::users::{create, member, person, project};
-use crate::world::{at_ms, blob, card_id, node, probe};
 use check::{Broken, Step};
 use generate::{Generated, Generator, PROJECTS, Rng, TOKEN, USERS, new_marker, new_share};
 

@@ -21,9 +21,9 @@ use protocol::id::{BinId, GuestId, NodeId, ShareId, StackId, StrokeId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::review_link::{Decision, Download, Point, Shape};
+use testkit::world::{at_ms, bin_id, bytes_of, marker_id, node, probe, video_id};
 
 use crate::users::{EDITOR, World, is_denied, project};
-use crate::world::{at_ms, bin_id, bytes_of, marker_id, node, probe, video_id};
 
 fn share_id(number: u64) -> ShareId {
     ShareId::derived(at_ms(0), number, 40)

@@ -163,47 +163,19 @@ pub(super) fn link_files(from: &Path, to: &Path) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use protocol::id::GenerationId;
-    use protocol::media::probe::{Found as ProbeFound, SourceTimecode, VideoTrack, Web};
-    use protocol::media::{FrameRate, Resolution};
+    use protocol::media::probe::SourceTimecode;
     use protocol::time::Timestamp;
     use protocol::worker::Encoder;
+    use testkit::probe::ProbeBuilder;
 
     use super::*;
     use crate::task::{self, Resources};
 
     fn probe() -> Probe {
-        let size = Resolution {
-            width: 1280,
-            height: 720,
-        };
-        Probe {
-            container: "mov".to_owned(),
-            web: Web::default(),
-            video: VideoTrack {
-                codec: "h264".to_owned(),
-                coded: size,
-                display: size,
-                pixel_aspect: (1, 1),
-                rotation: 0,
-                frame_rate: FrameRate::new(25, 1).unwrap(),
-                variable_frame_rate: false,
-                frames: 1500,
-                duration_ns: 60_000_000_000,
-                bit_depth: 8,
-                chroma: "4:2:0".to_owned(),
-                field_order: "progressive".to_owned(),
-                colorimetry: "bt709".to_owned(),
-                colour: protocol::media::probe::Colour::default(),
-                hdr: false,
-                random_access: true,
-            },
-            audio: Vec::new(),
-            timecode: None,
-            reel: None,
-            found: ProbeFound::default(),
-            remarks: Vec::new(),
-            subtitles: Vec::new(),
-        }
+        ProbeBuilder::new(1280, 720, 1500)
+            .container("mov")
+            .random_access(true)
+            .build()
     }
 
     #[test]
