@@ -86,24 +86,22 @@ fn spawn(role: &str, dir: &Path) -> Child {
         .expect("runs")
 }
 
-fn dir_of_child() -> Option<std::path::PathBuf> {
-    std::env::var_os(DIR).map(Into::into)
+fn dir_of_child() -> std::path::PathBuf {
+    std::env::var_os(DIR)
+        .expect("started by another test")
+        .into()
 }
 
 #[test]
 #[ignore = "run by the tests below as a process to be killed"]
 fn child_that_opens() {
-    if let Some(dir) = dir_of_child() {
-        open(&dir).0.close();
-    }
+    open(&dir_of_child()).0.close();
 }
 
 #[tokio::test]
 #[ignore = "run by the tests below as a process to be killed"]
 async fn child_that_writes() {
-    if let Some(dir) = dir_of_child() {
-        write(&dir, 1_000_000).await;
-    }
+    write(&dir_of_child(), 1_000_000).await;
 }
 
 #[tokio::test]

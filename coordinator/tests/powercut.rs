@@ -2,8 +2,8 @@
 //!
 //! An ext4 file system on a loop device is shut down without flushing its journal, or its image is
 //! copied under load. Then it is mounted again and the log is opened. The test needs root and loop
-//! devices, and prints a notice if they are missing. The control run omits `fdatasync` and must
-//! lose entries, which shows that the test can detect a loss.
+//! devices, and is listed as ignored without them. The control run omits `fdatasync` and must lose
+//! entries, which shows that the test can detect a loss.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -19,6 +19,7 @@ use catalog::access::caller::Caller;
 use coordinator::raft::{
     Batch, Durability, Error, NoPeers, OpenError, Options, open, open_storage, types,
 };
+use libtest_mimic::{Arguments, Trial};
 use openraft::EntryPayload;
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt};
 use protocol::id::NodeId;
@@ -34,19 +35,41 @@ const WITHOUT_FLUSH: u32 = 2;
 /// Exit code of a child that stopped because of a disk error.
 const STOPPED: i32 = 3;
 
+#[derive(Debug, Clone, Copy)]
+enum Case {
+    /// Every acknowledged write of this workload must survive.
+    Durable(Load),
+    /// Without `fdatasync`, this kind of cut must lose entries.
+    Control(Cut),
+}
+
+const CASES: [(&str, Case); 4] = [
+    ("acknowledged_entries_survive", Case::Durable(Load::Entries)),
+    (
+        "acknowledged_commands_survive",
+        Case::Durable(Load::Commands),
+    ),
+    (
+        "without_sync_a_shutdown_loses_entries",
+        Case::Control(Cut::Shutdown),
+    ),
+    (
+        "without_sync_a_copied_image_loses_entries",
+        Case::Control(Cut::CopyImage),
+    ),
+];
+
 fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let result = match arguments.as_slice() {
         ["child", dir, "entries", durability] => write_entries(Path::new(dir), durability),
         ["child", dir, "commands", durability] => write_commands(Path::new(dir), durability),
-        ["inside", work] => run_all(Path::new(work)),
-        // A test runner may ask for the list of tests.
-        _ if arguments.contains(&"--list") => Ok(ExitCode::SUCCESS),
-        _ => enter(),
+        ["inside", name, work] => run_case(name, Path::new(work)).map(|()| ExitCode::SUCCESS),
+        _ => return run_trials(),
     };
     result.unwrap_or_else(|error| {
-        say(&format!("test powercut ... FAILED: {error:#}"));
+        say(&format!("error: {error:#}"));
         ExitCode::FAILURE
     })
 }
@@ -59,29 +82,41 @@ fn say(text: &str) {
 
 // ---- the parent ---------------------------------------------------------------------------
 
-/// Runs the rest in a mount namespace of its own, so that no mounts are left behind.
-fn enter() -> Result<ExitCode> {
-    if let Some(missing) = missing() {
-        let line = format!("!! SKIPPED: the power-cut test did not run: {missing}");
-        say(&format!(
-            "{line}\ntest result: ok. 0 passed; 0 failed; 1 skipped"
-        ));
-        return Ok(ExitCode::SUCCESS);
+#[expect(
+    clippy::print_stderr,
+    reason = "standard output is for the list of tests"
+)]
+fn run_trials() -> ExitCode {
+    let mut arguments = Arguments::from_args();
+    // The control runs depend on timing, so `cargo test` runs the cases one at a time.
+    arguments.test_threads = arguments.test_threads.or(Some(1));
+    // nextest lists the tests, then starts each with `--exact`. A test that ignored itself at that
+    // point would be reported as passed.
+    let is_selected = arguments.exact && !arguments.list;
+    let obstacle = if is_selected { None } else { missing() };
+    if let Some(reason) = &obstacle {
+        eprintln!("The power-cut tests are ignored. They need root and loop devices: {reason}");
     }
+    let trials = CASES.into_iter().map(|(name, _)| {
+        Trial::test(name, move || Ok(run_in_namespace(name)?)).with_ignored_flag(obstacle.is_some())
+    });
+    libtest_mimic::run(&arguments, trials.collect()).exit_code()
+}
+
+/// Runs a case in its own mount namespace, so that no mounts are left behind.
+fn run_in_namespace(name: &str) -> Result<()> {
     let work = tempfile::tempdir()?;
     let status = Command::new("unshare")
         .args(["--mount", "--propagation", "private"])
         .arg(std::env::current_exe()?)
-        .arg("inside")
+        .args(["inside", name])
         .arg(work.path())
         .status()?;
-    Ok(if status.success() {
-        ExitCode::SUCCESS
-    } else {
-        ExitCode::FAILURE
-    })
+    ensure!(status.success(), "{name} ended with {status}");
+    Ok(())
 }
 
+/// Returns the error if this machine cannot mount ext4 on a loop device.
 fn missing() -> Option<String> {
     let dir = tempfile::tempdir().ok()?;
     let probe =
@@ -97,30 +132,27 @@ fn missing() -> Option<String> {
     }
 }
 
-fn run_all(work: &Path) -> Result<ExitCode> {
+fn run_case(name: &str, work: &Path) -> Result<()> {
+    let found = CASES.into_iter().find(|(known, _)| *known == name);
+    let (_, case) = found.context("no such case")?;
     let mut random = Random::new();
     say(&format!("random seed {}", random.0));
-    for work_load in [Load::Entries, Load::Commands] {
-        let mut acknowledged = 0;
-        for cut in [Cut::Shutdown, Cut::Shutdown, Cut::CopyImage].repeat(2) {
-            let after = 30 + random.below(200);
-            let outcome = Round::new(work, work_load, "power", cut, after, &mut random).run()?;
-            acknowledged += outcome.acknowledged;
-            ensure!(
-                outcome.lost == 0,
-                "{work_load:?}, {cut:?} after {after}: {outcome:?}"
-            );
-        }
-        say(&format!(
-            "test every_acknowledged_write_survives_the_cut ({work_load:?}) ... ok \
-             ({acknowledged} in 6 cuts)"
-        ));
+    match case {
+        Case::Durable(load) => durable(work, load, &mut random),
+        Case::Control(cut) => control(work, cut, &mut random),
     }
-    for cut in [Cut::Shutdown, Cut::CopyImage] {
-        control(work, cut, &mut random)?;
+}
+
+fn durable(work: &Path, load: Load, random: &mut Random) -> Result<()> {
+    let mut acknowledged = 0;
+    for cut in [Cut::Shutdown, Cut::Shutdown, Cut::CopyImage].repeat(2) {
+        let after = 30 + random.below(200);
+        let outcome = Round::new(work, load, "power", cut, after, random).run()?;
+        acknowledged += outcome.acknowledged;
+        ensure!(outcome.lost == 0, "{cut:?} after {after}: {outcome:?}");
     }
-    say("test result: ok. 4 passed; 0 failed; 0 skipped");
-    Ok(ExitCode::SUCCESS)
+    say(&format!("{acknowledged} writes survived 6 cuts"));
+    Ok(())
 }
 
 /// Control run without `fdatasync`: if it loses nothing, the test cannot detect a loss.
@@ -130,10 +162,7 @@ fn control(work: &Path, cut: Cut, random: &mut Random) -> Result<()> {
         let outcome = Round::new(work, Load::Entries, "process", cut, 40, random).run()?;
         if outcome.lost > 0 {
             let Outcome { acknowledged, lost } = outcome;
-            say(&format!(
-                "test without_our_sync_entries_are_lost ({cut:?}) ... ok \
-                 ({lost} of {acknowledged} lost, attempt {attempt})"
-            ));
+            say(&format!("{lost} of {acknowledged} lost, attempt {attempt}"));
             return Ok(());
         }
     }

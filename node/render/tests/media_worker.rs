@@ -4,7 +4,7 @@
 //! behaviour. It has its own `main`, because a worker must enter its sandbox while it has only one
 //! thread.
 
-#![expect(clippy::print_stderr, reason = "a test program without a harness")]
+#![expect(clippy::print_stderr, reason = "the parent reads the worker's stderr")]
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -23,6 +23,7 @@ use catalog::render::job::{Job, Kind, State};
 use catalog::upload::OpenUpload;
 use coordinator::raft;
 use futures::future::BoxFuture;
+use libtest_mimic::{Arguments, Trial};
 use media::verify;
 use node_base::config::YieldPolicy;
 use node_core::blob;
@@ -82,20 +83,21 @@ fn main() -> ExitCode {
         ("jobs_are_let_go", || Box::pin(jobs_are_let_go())),
         ("renders_make_way", || Box::pin(renders_make_way())),
     ];
-    let filter = args.iter().skip(1).find(|arg| !arg.starts_with('-'));
-    for (name, test) in tests {
-        if filter.is_some_and(|filter| !name.contains(filter.as_str())) {
-            continue;
-        }
+    let mut arguments = Arguments::from_args();
+    // The cases have short time limits, so `cargo test` runs them one at a time.
+    arguments.test_threads = arguments.test_threads.or(Some(1));
+    libtest_mimic::run(&arguments, tests.into_iter().map(trial).collect()).exit_code()
+}
+
+fn trial((name, test): Case) -> Trial {
+    Trial::test(name, move || {
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
             .enable_all()
-            .build()
-            .expect("a runtime");
+            .build()?;
         runtime.block_on(test());
-        eprintln!("test {name} ... ok");
-    }
-    ExitCode::SUCCESS
+        Ok(())
+    })
 }
 
 // ---- The parent's side ----
