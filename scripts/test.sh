@@ -66,6 +66,8 @@ case ${1:-all} in
     check_web
     check_lint
     check_rust --workspace "${features[@]}"
+    # Ignored by default, because it needs the web UI that check_web builds.
+    cargo nextest run --locked --workspace "${features[@]}" --run-ignored only --no-tests fail the_page_includes_its_initial_data
     ;;
   runner | web | lint) "check_$1" ;;
   rust) check_rust --workspace "${features[@]}" ;;

@@ -415,7 +415,7 @@ fn copied_subclips_show_exactly_the_requested_frames() {
     let mut refused = Vec::new();
     let mut complaints = Vec::new();
     for case in cases() {
-        let Ok(path) = case.try_file() else { continue };
+        let path = case.file();
         let Ok(facts) = probe(&path) else { continue };
         if !matches!(facts.container.as_str(), "mp4" | "mov") {
             continue;

@@ -39,15 +39,16 @@ async fn only_routes_of_the_interface_return_its_page() {
 }
 
 #[tokio::test]
+#[ignore = "needs the built web UI: make test runs it after building that"]
 async fn the_page_includes_its_initial_data() {
     let node = Node::new().await;
     node.ready().await;
     let page = node.get("/").await;
     let text = String::from_utf8(page.body.to_vec()).expect("UTF-8");
-    // If the binary was built without the web UI, there is no page to check.
-    if !text.contains("<!--") && !text.contains("id=\"first\"") {
-        return;
-    }
+    assert!(
+        text.contains("id=\"first\""),
+        "the page has no initial data; is web/dist built?\n{text}"
+    );
     assert_eq!(page.header("cache-control"), "private, no-cache");
     let data = text.split("id=\"first\">").nth(1).expect("data");
     let data = data.split("</script>").next().expect("an end");

@@ -22,17 +22,16 @@ pub(super) fn check_in_subprocess(film: &TestVideo) -> Vec<String> {
 
 pub(super) fn check_file_in_subprocess(path: &Path, expect: &str) -> Vec<String> {
     let program = std::env::current_exe().expect("this program");
-    let log = tempfile::NamedTempFile::new().expect("a temporary file");
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let log = folder.path().join("complaints");
+    // Test names leave out the name of the crate.
+    let (_, module) = module_path!().split_once("::").expect("not the crate root");
+    let test = format!("{module}::one_film");
     let child = Command::new(program)
-        .args([
-            "--exact",
-            "films::apart::one_film",
-            "--ignored",
-            "--nocapture",
-        ])
+        .args(["--exact", test.as_str(), "--ignored", "--nocapture"])
         .env("REELMESH_FILM", path)
         .env("REELMESH_EXPECT", expect)
-        .env("REELMESH_COMPLAINTS", log.path())
+        .env("REELMESH_COMPLAINTS", &log)
         .stdout(Stdio::null())
         .stderr(Stdio::null())
         .spawn();
@@ -49,9 +48,12 @@ pub(super) fn check_file_in_subprocess(path: &Path, expect: &str) -> Vec<String>
         }
         std::thread::sleep(Duration::from_millis(20));
     };
-    let said = std::fs::read_to_string(log.path()).unwrap_or_default();
     match status {
-        Some(status) if status.success() => said.lines().map(str::to_owned).collect(),
+        // The child also succeeds if no test has that name, but then it writes no log.
+        Some(status) if status.success() => match std::fs::read_to_string(&log) {
+            Ok(text) => text.lines().map(str::to_owned).collect(),
+            Err(error) => vec![format!("the test {test} did not run: {error}")],
+        },
         Some(status) => vec![format!("the worker ends with {status}")],
         None => vec![format!("not finished in {} s", TIMEOUT.as_secs())],
     }
