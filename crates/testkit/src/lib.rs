@@ -4,6 +4,7 @@
 //! own types here. The unit tests of `catalog` can use only fixtures with `protocol` types, and
 //! those of `protocol` can use none. Integration tests have no such limit.
 
+pub mod cache;
 pub mod cluster;
 pub mod golden;
 pub mod probe;

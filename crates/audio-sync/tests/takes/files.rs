@@ -17,6 +17,9 @@ pub(crate) fn takes(set: &str, seed: u64) -> PathBuf {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../../target/takes")
         .join(set);
+    // Several test processes use the same set. One generates it while the others wait.
+    let lock = fs::File::open(&folder).expect("make long-test ONLY=takes fetches the audio");
+    lock.lock().expect("the folder can be locked");
     let made = folder.join("made");
     let code = concat!(include_str!("take.rs"), include_str!("scene.rs"));
     if fs::read_to_string(made.join("code")).is_ok_and(|known| known == code) {

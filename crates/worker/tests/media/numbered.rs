@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use gst::prelude::*;
 use gst_video::prelude::*;
+use testkit::cache::lock_folder;
 
 /// One file of the set.
 #[derive(Debug, Clone)]
@@ -94,9 +95,6 @@ fn paint(frame: &mut gst_video::VideoFrameRef<&mut gst::BufferRef>, number: u64)
     }
 }
 
-/// Number of files that were started; tests run in parallel.
-static DRAFTS: AtomicU64 = AtomicU64::new(0);
-
 impl Numbered {
     /// The file, which is created if it does not exist.
     pub(crate) fn file(&self) -> PathBuf {
@@ -104,14 +102,15 @@ impl Numbered {
 
         let mut hasher = DefaultHasher::new();
         (&self.text, self.fields, self.keep, self.change.is_some()).hash(&mut hasher);
-        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("numbered");
-        std::fs::create_dir_all(&folder).expect("a folder");
-        let path = folder.join(format!("{:016x}-{}", hasher.finish(), self.name));
+        let folder = Path::new(env!("CARGO_TARGET_TMPDIR"))
+            .join("numbered")
+            .join(format!("{:016x}", hasher.finish()));
+        let _lock = lock_folder(&folder);
+        let path = folder.join(self.name);
         if path.exists() {
             return path;
         }
-        let number = DRAFTS.fetch_add(1, Ordering::Relaxed);
-        let draft = path.with_extension(format!("{}-{number}.tmp", std::process::id()));
+        let draft = folder.join("draft");
         self.make(&draft);
         if let Some(change) = self.change {
             let bytes = std::fs::read(&draft).expect("it was made");

@@ -8,10 +8,11 @@ mod table;
 use std::fs;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use gst::prelude::*;
+use testkit::cache::lock_folder;
 
 pub(crate) use self::table::cases;
 
@@ -107,17 +108,14 @@ impl Case {
 
     /// Like [`Self::file`], but returns errors of GStreamer.
     pub(crate) fn try_file(&self) -> Result<PathBuf, String> {
-        static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
-        static NUMBER: AtomicU32 = AtomicU32::new(0);
         gst::init().expect("GStreamer is installed");
         let mut hasher = DefaultHasher::new();
         self.recipe.hash(&mut hasher);
         if let Recipe::Derived { from, .. } = &self.recipe {
             case(from).recipe.hash(&mut hasher);
         }
-        let folder = Path::new(env!("CARGO_TARGET_TMPDIR"))
-            .join("media")
-            .join(format!("{:016x}", hasher.finish()));
+        let cache = Path::new(env!("CARGO_TARGET_TMPDIR")).join("media");
+        let folder = cache.join(format!("{:016x}", hasher.finish()));
         let path = folder.join(self.name);
         if path.is_file() {
             return Ok(path);
@@ -127,14 +125,12 @@ impl Case {
             Recipe::Derived { from, .. } => Some(case(from).file()),
             _ => None,
         };
-        let _lock = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
+        let _lock = lock_folder(&cache);
         if path.is_file() {
             return Ok(path);
         }
         fs::create_dir_all(&folder).expect("the folder for test files can be made");
-        // Another test process may be creating the same file.
-        let number = NUMBER.fetch_add(1, Ordering::Relaxed);
-        let draft = folder.join(format!("draft-{}-{number}", std::process::id()));
+        let draft = folder.join("draft");
         match &self.recipe {
             Recipe::Pipeline { text, keep } => run(text, *keep, &draft)?,
             Recipe::Frames {

@@ -4,6 +4,8 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use testkit::cache::lock_folder;
+
 /// A test video.
 #[derive(Debug, Clone)]
 pub(crate) struct TestVideo {
@@ -58,6 +60,7 @@ impl TestVideo {
     /// The file, which is made if it does not exist.
     pub(super) fn file(&self) -> Result<PathBuf, String> {
         let folder = self.folder();
+        let _lock = lock_folder(&folder);
         let path = folder.join(&self.name);
         if path.exists() {
             return Ok(path);
