@@ -4,7 +4,7 @@
 //! behaviour. It has its own `main`, because a worker must enter its sandbox while it has only one
 //! thread.
 
-#![expect(clippy::print_stderr, reason = "a test program without a harness")]
+#![expect(clippy::print_stderr, reason = "the parent reads the worker's stderr")]
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::cluster::node::{Node, Role};
+use catalog::cluster::node::Node;
 use catalog::cluster::settings::Settings;
 use catalog::command::{AssignJob, CompleteUpload, ReleaseJob};
 use catalog::render::generation::UnitState;
@@ -23,6 +23,7 @@ use catalog::render::job::{Job, Kind, State};
 use catalog::upload::OpenUpload;
 use coordinator::raft;
 use futures::future::BoxFuture;
+use libtest_mimic::{Arguments, Trial};
 use media::verify;
 use node_base::config::YieldPolicy;
 use node_core::blob;
@@ -34,14 +35,16 @@ use protocol::cluster::node_status::PauseReason;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, JobId, NodeId, UploadId, VideoId};
 use protocol::job::{Progress, Unit};
+use protocol::media::Resolution;
 use protocol::media::manifest::{Manifest, Object, Still};
-use protocol::media::probe::{Probe, VideoTrack};
-use protocol::media::{FrameRate, Resolution};
+use protocol::media::probe::Probe;
 use protocol::time::{Span, Timestamp};
 use protocol::worker::{
     AvailableChunks, Device, Encoder, Event, Output, Request, Task, read_frame, write_frame,
 };
 use rustix::process::Signal;
+use testkit::cluster::render_node;
+use testkit::probe::ProbeBuilder;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -80,20 +83,21 @@ fn main() -> ExitCode {
         ("jobs_are_let_go", || Box::pin(jobs_are_let_go())),
         ("renders_make_way", || Box::pin(renders_make_way())),
     ];
-    let filter = args.iter().skip(1).find(|arg| !arg.starts_with('-'));
-    for (name, test) in tests {
-        if filter.is_some_and(|filter| !name.contains(filter.as_str())) {
-            continue;
-        }
+    let mut arguments = Arguments::from_args();
+    // The cases have short time limits, so `cargo test` runs them one at a time.
+    arguments.test_threads = arguments.test_threads.or(Some(1));
+    libtest_mimic::run(&arguments, tests.into_iter().map(trial).collect()).exit_code()
+}
+
+fn trial((name, test): Case) -> Trial {
+    Trial::test(name, move || {
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
             .enable_all()
-            .build()
-            .expect("a runtime");
+            .build()?;
         runtime.block_on(test());
-        eprintln!("test {name} ... ok");
-    }
-    ExitCode::SUCCESS
+        Ok(())
+    })
 }
 
 // ---- The parent's side ----
@@ -558,20 +562,10 @@ fn software() -> Device {
 
 fn description() -> Node {
     Node {
-        id: NODE,
         name: "node-1".to_owned(),
         site: "here".to_owned(),
-        role: Role::Voter,
         version: "0".to_owned(),
-        slots: 1,
-        cpu_cores: 1,
-        encoders: vec!["x264enc".to_owned()],
-        sandbox: "full".to_owned(),
-        draining: false,
-        announced_at: Timestamp::default(),
-        address: String::new(),
-        removed_at: None,
-        no_replica: protocol::cluster::format_level::Since(false),
+        ..render_node(NODE)
     }
 }
 
@@ -937,38 +931,7 @@ fn worker(flag: Option<&str>) -> ExitCode {
 }
 
 fn facts() -> Probe {
-    let size = Resolution {
-        width: 1280,
-        height: 720,
-    };
-    Probe {
-        container: "mp4".to_owned(),
-        web: protocol::media::probe::Web::default(),
-        video: VideoTrack {
-            codec: "h264".to_owned(),
-            coded: size,
-            display: size,
-            pixel_aspect: (1, 1),
-            rotation: 0,
-            frame_rate: FrameRate::new(25, 1).expect("not zero"),
-            variable_frame_rate: false,
-            frames: 250,
-            duration_ns: 10_000_000_000,
-            bit_depth: 8,
-            chroma: "4:2:0".to_owned(),
-            field_order: "progressive".to_owned(),
-            colorimetry: "bt709".to_owned(),
-            colour: protocol::media::probe::Colour::default(),
-            hdr: false,
-            random_access: false,
-        },
-        audio: vec![],
-        timecode: None,
-        reel: None,
-        found: protocol::media::probe::Found::default(),
-        remarks: vec![],
-        subtitles: vec![],
-    }
+    ProbeBuilder::new(1280, 720, 250).build()
 }
 
 /// Writes images that consist only of their headers.
