@@ -17,7 +17,7 @@ use protocol::id::{MarkerId, VideoId};
 use protocol::media::FrameRange;
 use serde::Deserialize;
 
-use super::export;
+use super::export::model;
 use crate::error::Error;
 use crate::review::comment;
 use crate::server::extract::{Id, Query};
@@ -66,8 +66,8 @@ pub(crate) async fn import(
         .await
         .map_err(refused)?;
     let (source, mut known) = api.catalog.read(|catalog| {
-        let source = export::source(catalog, id)?;
-        Ok::<_, Error>((source, export::known(catalog, id)))
+        let source = model::source(catalog, id)?;
+        Ok::<_, Error>((source, model::known(catalog, id)))
     })?;
     let video = Video {
         filename: &source.filename,

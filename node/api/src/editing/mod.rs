@@ -2,11 +2,26 @@
 
 pub(crate) mod audio_sync;
 pub(crate) mod colour_transform;
+mod error;
 pub(crate) mod export;
 pub(crate) mod lut;
 pub(crate) mod marker_import;
 pub(crate) mod preset;
 pub(crate) mod proxy;
 pub(crate) mod proxy_rule;
+mod source;
 pub(crate) mod subclip;
 pub(crate) mod timeline_import;
+
+use self::error::EditError;
+use crate::error::Error;
+
+impl From<EditError> for Error {
+    fn from(error: EditError) -> Self {
+        match error {
+            EditError::VideoNotFound(id) => Self::video_not_found(id),
+            EditError::VideoNotProbed(id) => Self::video_not_probed(id),
+            EditError::Invalid { code, detail } => Self::bad_clip(code, detail),
+        }
+    }
+}

@@ -3,17 +3,17 @@
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
+use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::command::{ChangeClip, CreateClip};
-use catalog::{Command, limits};
 use protocol::http::editing::subclip::{Clip, ClipChange, NewClip};
 use protocol::http::problem::Problem;
 use protocol::id::{ClipId, VideoId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
-use protocol::media::probe::Probe;
-use protocol::subclip::{Clock, Mode};
 
+use super::source::checked_name;
+pub(crate) use super::source::{Point, Source};
 use crate::error::Error;
 use crate::server::extract::{Id, Json};
 use crate::server::idempotency::new_id;
@@ -22,7 +22,6 @@ use crate::state::Api;
 use crate::view;
 use media::hls::manifest;
 use media::hls::names;
-use worker::subclip::pipeline::offered;
 
 /// Create a subclip
 #[utoipa::path(post, path = "/api/v1/videos/{id}/clips", tag = "clips",
@@ -197,159 +196,10 @@ pub(crate) fn shown(api: &Api, id: ClipId) -> Result<Clip, Error> {
     })
 }
 
-/// The facts about a video that are needed to validate frame ranges and modes.
-pub(crate) struct Source {
-    filename: String,
-    frames: u64,
-    clock: Option<Clock>,
-    probe: Box<Probe>,
-}
-
-#[derive(Debug, Clone, Copy)]
-pub(crate) enum Point {
-    In,
-    Out,
-}
-
-impl Point {
-    const fn as_str(self) -> &'static str {
-        match self {
-            Self::In => "in",
-            Self::Out => "out",
-        }
-    }
-}
-
 impl Source {
+    /// Looks up a video for a handler.
     pub(crate) fn of(api: &Api, video: VideoId) -> Result<Self, Error> {
-        api.catalog.read(|catalog| {
-            let record = catalog
-                .video(video)
-                .ok_or_else(|| Error::video_not_found(video))?;
-            let probe = record.probe.as_deref();
-            let probe = probe.ok_or_else(|| Error::video_not_probed(video))?;
-            Ok(Self {
-                probe: Box::new(probe.clone()),
-                filename: record.filename.clone(),
-                frames: probe.video.frames,
-                clock: Clock::of(probe),
-            })
-        })
+        let source = api.catalog.read(|catalog| Self::in_catalog(catalog, video));
+        Ok(source?)
     }
-
-    pub(crate) fn filename(&self) -> &str {
-        &self.filename
-    }
-
-    /// Length in frames.
-    pub(crate) const fn frames(&self) -> u64 {
-        self.frames
-    }
-
-    /// Checks that subclips of this video can be rendered in `mode`.
-    pub(crate) fn check_mode(&self, mode: Mode) -> Result<(), Error> {
-        offered(mode, &self.probe).map_err(|error| {
-            Error::bad_clip(
-                "mode_not_offered",
-                format!("This video's subclips cannot be rendered by `{mode}`: {error}."),
-            )
-        })
-    }
-
-    /// Resolves an in or out point that was given as a frame number, as a timecode, or not at all.
-    pub(crate) fn point(
-        &self,
-        point: Point,
-        frame: Option<u64>,
-        timecode: Option<&str>,
-    ) -> Result<Option<u64>, Error> {
-        let name = point.as_str();
-        let text = match (frame, timecode) {
-            (Some(_), Some(_)) => {
-                let detail = format!("Give either {name} or {name}_frame, not both.");
-                return Err(Error::bad_clip("clip_point_twice", detail));
-            }
-            (frame, None) => return Ok(frame),
-            (None, Some(text)) => text,
-        };
-        let Some(clock) = &self.clock else {
-            let detail = format!(
-                "The video's frame rate has no timecode; give {name}_frame, counted from its first frame."
-            );
-            return Err(Error::bad_clip("no_timecode", detail));
-        };
-        clock.frame_of(text).map(Some).map_err(|error| {
-            let text: String = text.chars().take(40).collect();
-            let detail = format!(
-                "{name} is {text:?}, which is not a timecode of this video: {error}. It begins at {}.",
-                clock.start()
-            );
-            Error::bad_clip("bad_timecode", detail)
-        })
-    }
-
-    pub(crate) fn checked(&self, frames: FrameRange) -> Result<FrameRange, Error> {
-        if frames.is_empty() {
-            let detail = format!(
-                "The out point, {}, must come after the in point, {}; it is the first frame that does not belong to the range.",
-                self.format_frame(frames.end),
-                self.format_frame(frames.start),
-            );
-            return Err(Error::bad_clip("clip_empty", detail));
-        }
-        if !frames.is_within(self.frames) {
-            let detail = format!(
-                "The video has {} frames, {} to {}; the range would end at {}.",
-                self.frames,
-                self.format_frame(0),
-                self.format_frame(self.frames),
-                self.format_frame(frames.end),
-            );
-            return Err(Error::bad_clip("clip_out_of_range", detail));
-        }
-        Ok(frames)
-    }
-
-    /// Formats a frame for error messages: as timecode, or as a frame number if the frame rate has
-    /// no timecode.
-    fn format_frame(&self, frame: u64) -> String {
-        match &self.clock {
-            Some(clock) => format!("{} (frame {frame})", clock.at(frame)),
-            None => format!("frame {frame}"),
-        }
-    }
-
-    /// Default name of a subclip that starts at `frame`.
-    pub(crate) fn name_at(&self, frame: u64) -> String {
-        let stem = self.filename.rsplit_once('.');
-        let stem = stem.map_or(self.filename.as_str(), |(stem, _)| stem);
-        let at = match &self.clock {
-            Some(clock) => clock.at(frame).to_string(),
-            None => frame.to_string(),
-        };
-        let room = limits::CLIP_NAME_MAX_CHARS - at.len() - 1;
-        let stem: String = stem.chars().take(room).collect();
-        format!("{stem} {at}").trim().to_owned()
-    }
-}
-
-/// Validates a display name: one line, not empty, not too long.
-pub(crate) fn checked_name(text: &str) -> Result<String, Error> {
-    let text = text.trim();
-    let wrong = |detail: String| Error::bad_clip("bad_clip_name", detail);
-    if text.is_empty() {
-        return Err(wrong("The subclip's name is empty.".to_owned()));
-    }
-    if text.chars().any(char::is_control) {
-        return Err(wrong(
-            "The subclip's name contains a control character.".to_owned(),
-        ));
-    }
-    let max = limits::CLIP_NAME_MAX_CHARS;
-    if text.chars().count() > max {
-        return Err(wrong(format!(
-            "The subclip's name is longer than {max} characters."
-        )));
-    }
-    Ok(text.to_owned())
 }

@@ -25,7 +25,7 @@ use serde::Deserialize;
 use super::original;
 use crate::access::audit_log;
 use crate::access::permissions::Access;
-use crate::editing::export::{MediaFiles, newest_proxy};
+use crate::editing::export::model::{MediaFiles, newest_proxy};
 use crate::editing::proxy;
 use crate::error::Error;
 use crate::server::extract::{Form, Id};

@@ -1,16 +1,21 @@
-//! Collects the candidate videos for a timeline import.
+//! Pure: collects the candidate videos for a timeline import.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
 
 use catalog::Catalog;
-use catalog::access::users::{LIBRARY_NAME, Permission};
+use catalog::access::users::{LIBRARY_NAME, Permission, Permissions};
 use catalog::library::video::Video;
+use media::interchange::Reel;
+use media::interchange::read::{Candidate, Cut, Library, NameFilter};
 use protocol::id::{ProjectId, VideoId};
 use protocol::subclip::Clock;
 
-use super::super::export;
-use crate::access::permissions::Access;
-use crate::error::Error;
-use media::interchange::Reel;
-use media::interchange::read::{Candidate, Cut, Library, NameFilter};
+use crate::editing::error::EditError;
+use crate::editing::export::model;
 
 /// The videos that match a file name or reel in the timeline.
 pub(crate) struct CandidateVideos {
@@ -21,20 +26,18 @@ pub(crate) struct CandidateVideos {
 
 impl CandidateVideos {
     /// Collects the videos that match a file name or reel in `cuts` and for which the account has
-    /// the permission `act`. If `chosen` is set, it is the only candidate.
+    /// the permission `act`. If `chosen` is set, it is the only candidate, and the caller must
+    /// have checked the permission on it.
     pub(super) fn of(
         catalog: &Catalog,
-        access: &Access,
+        permissions: &Permissions,
         act: Permission,
         chosen: Option<VideoId>,
         cuts: &[Cut],
-    ) -> Result<Self, Error> {
+    ) -> Result<Self, EditError> {
         if let Some(id) = chosen {
-            access.check(catalog, act, id)?;
-            let video = catalog
-                .video(id)
-                .ok_or_else(|| Error::video_not_found(id))?;
-            let found = candidate(catalog, video).ok_or_else(|| Error::video_not_probed(id))?;
+            let video = catalog.video(id).ok_or(EditError::VideoNotFound(id))?;
+            let found = candidate(catalog, video).ok_or(EditError::VideoNotProbed(id))?;
             return Ok(Self {
                 ids: vec![(id, *video.project)],
                 library: Library::of_one(found),
@@ -43,7 +46,7 @@ impl CandidateVideos {
         let wanted = NameFilter::of(cuts);
         let videos = catalog.videos();
         let videos = videos.filter(|video| !video.is_kept);
-        let videos = videos.filter(|video| catalog.permits(&access.0, act, *video.project));
+        let videos = videos.filter(|video| catalog.permits(permissions, act, *video.project));
         let (mut ids, mut candidates, mut unprobed) = (Vec::new(), Vec::new(), Vec::new());
         for video in videos {
             let is_named = wanted.has_name(&video.filename);
@@ -84,7 +87,7 @@ fn candidate(catalog: &Catalog, video: &Video) -> Option<Candidate> {
     let project = catalog.project(*video.project);
     Some(Candidate {
         filename: video.filename.clone(),
-        reel: export::reel(catalog, video, probe),
+        reel: model::reel(catalog, video, probe),
         clock: Clock::of(probe)?,
         frames: probe.video.frames,
         card: card(catalog, video).map(str::to_owned),

@@ -1,23 +1,19 @@
 //! Serves `/api/v1/imports/list`: exports confirmed events, in order, as a new timeline.
 
-use std::collections::BTreeMap;
-
 use axum::extract::State;
 use axum::response::Response;
 use catalog::access::users::Permission;
-use media::interchange::read::CUTS_MAX;
-use media::interchange::{Location, Marker, Subclip};
+use media::interchange::Location;
 use node_base::runtime::blocking;
-use protocol::http::editing::timeline_import::{ImportCut, ImportCuts};
+use protocol::http::editing::timeline_import::ImportCuts;
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
-use protocol::media::FrameRange;
 use serde::Deserialize;
 
-use super::super::export::{self, Exported, MediaFiles};
-use super::{delivered, make};
+use super::{delivered, sequence};
 use crate::access::permissions::Access;
-use crate::editing::subclip::Source;
+use crate::editing::export;
+use crate::editing::export::model::MediaFiles;
 use crate::error::Error;
 use crate::server::extract::{Json, Query};
 use crate::state::Api;
@@ -66,30 +62,16 @@ pub(crate) async fn write(
 ) -> Result<Response, Error> {
     let format = export::format(&wanted.format)?;
     let folder = export::folder(wanted.media_folder.as_deref())?;
-    let listed = cuts.cuts.iter().filter(|cut| !cut.markers_only);
-    let mut by_video: BTreeMap<VideoId, Vec<(usize, &ImportCut)>> = BTreeMap::new();
-    let mut order = Vec::new();
-    for (position, cut) in listed.enumerate() {
-        let of_video = by_video.entry(cut.video_id).or_insert_with(|| {
-            order.push(cut.video_id);
-            Vec::new()
-        });
-        of_video.push((position, cut));
-        if position >= CUTS_MAX {
-            let detail = format!("A list has at most {CUTS_MAX} cuts.");
-            return Err(Error::bad_request("too_many_cuts", detail));
-        }
+    let videos = sequence::by_video(&cuts.cuts)?;
+    let mut exported = Vec::with_capacity(videos.len());
+    for events in &videos {
+        exported.push(api.catalog.read(|catalog| {
+            access.check(catalog, Permission::Watch, events.video)?;
+            sequence::exported(catalog, wanted.media, folder, events, cuts.handles)
+                .map_err(Error::from)
+        })?);
     }
-    let mut exported = Vec::with_capacity(order.len());
-    for id in &order {
-        let mut one = api.catalog.read(|catalog| {
-            access.check(catalog, Permission::Watch, *id)?;
-            export::exported(catalog, wanted.media, folder, *id)
-        })?;
-        let source = Source::of(&api, *id)?;
-        only(&mut one, &source, &by_video[id], cuts.handles)?;
-        exported.push(one);
-    }
+    let order: Vec<VideoId> = videos.iter().map(|events| events.video).collect();
     if folder.is_empty() {
         for (id, one) in order.iter().zip(&mut exported) {
             let video = api.catalog.read(|catalog| catalog.video(*id).cloned());
@@ -101,8 +83,8 @@ pub(crate) async fn write(
     }
     if wanted.media == MediaFiles::Proxies && folder.is_empty() {
         let folders = api.delivery_folders.clone();
-        let videos = by_video.keys().copied().collect();
-        let paths = blocking(move || delivered::proxies(&folders, &videos)).await;
+        let ids = order.iter().copied().collect();
+        let paths = blocking(move || delivered::proxies(&folders, &ids)).await;
         for (id, one) in order.iter().zip(&mut exported) {
             if let Some(path) = paths.get(id).filter(|_| one.is_proxy) {
                 one.source.location = Location::Path(path.clone());
@@ -112,42 +94,4 @@ pub(crate) async fn write(
     let title = cuts.title.as_deref().map_or("", str::trim);
     let title = if title.is_empty() { TITLE } else { title };
     export::document(format, title, wanted.media, exported, wanted.bom)
-}
-
-/// Replaces the subclips and markers of an exported video with those of `cuts`.
-fn only(
-    exported: &mut Exported,
-    source: &Source,
-    cuts: &[(usize, &ImportCut)],
-    handles: u64,
-) -> Result<(), Error> {
-    let list = &mut exported.source;
-    let clips = cuts.iter().map(|(position, cut)| {
-        let name = cut.name.clone();
-        Ok::<_, Error>(Subclip {
-            name: name.unwrap_or_else(|| source.filename().to_owned()),
-            frames: make::with_handles(source, cut, handles)?,
-            position: *position,
-        })
-    });
-    list.clips = clips.collect::<Result<_, _>>()?;
-    let markers = cuts.iter().flat_map(|(_, cut)| &cut.markers);
-    let markers = markers.map(|marker| {
-        let frames = source.checked(FrameRange {
-            start: marker.in_frame,
-            end: marker.out_frame,
-        })?;
-        Ok::<_, Error>(Marker {
-            frames,
-            colour: marker.colour,
-            text: marker.text.clone(),
-            author: marker.author.clone(),
-            resolved: false,
-        })
-    });
-    list.markers = markers.collect::<Result<_, _>>()?;
-    list.markers.sort_by_key(|marker| marker.frames.start);
-    list.markers.dedup();
-    list.verdicts.clear();
-    Ok(())
 }

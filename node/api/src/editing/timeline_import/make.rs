@@ -1,12 +1,10 @@
 //! Serves `/api/v1/imports/clips`: creates subclips and markers from confirmed events.
 
 use axum::extract::State;
-use catalog::access::caller::Caller;
-use catalog::command::ChangeClip;
-
-use catalog::access::users::Permission;
-
 use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::access::users::Permission;
+use catalog::command::ChangeClip;
 use protocol::http::editing::timeline_import::{
     ImportCut, ImportCuts, ImportOutcome, ImportedClip, ImportedClips,
 };
@@ -14,15 +12,13 @@ use protocol::http::problem::Problem;
 use protocol::id::ClipId;
 use protocol::subclip::Mode;
 
-use protocol::media::FrameRange;
-
-use crate::editing::subclip::{Source, checked_name};
-use crate::error::Error;
-use crate::server::extract::Json;
-use crate::state::Api;
-
 use super::plan::Plan;
 use crate::access::permissions::Access;
+use crate::editing::source::Source;
+use crate::error::Error;
+use crate::server::extract::Json;
+use crate::server::idempotency::new_id;
+use crate::state::Api;
 
 /// Create subclips from the confirmed events of a timeline
 ///
@@ -69,52 +65,24 @@ async fn one(
     wanted: &ImportCuts,
     cut: &ImportCut,
 ) -> Result<(ImportedClip, u64), Error> {
-    let video = cut.video_id;
-    api.catalog
-        .read(|catalog| access.check(catalog, Permission::Edit, video))?;
-    let source = Source::of(api, video)?;
-    let frames = with_handles(&source, cut, wanted.handles)?;
-    let mut plan = Plan::default();
-    let new_markers = plan.add_markers(api, video, &source, &cut.markers)?;
-    if cut.markers_only {
-        plan.commit(api, caller).await?;
-        let marker = ImportedClip {
-            clip_id: None,
-            outcome: ImportOutcome::Marker,
-            reason: None,
-        };
-        return Ok((marker, new_markers));
-    }
-    let name = cut.name.as_deref().map(checked_name).transpose()?;
-    let (clip, outcome) = plan.add_clip(api, video, &source, frames, name, wanted.mode);
-    plan.commit(api, caller).await?;
-    let reason = if wanted.files {
-        render(api, caller, &source, clip, wanted.mode).await?
-    } else {
-        None
+    let mut plan = Plan::new(new_id);
+    let (source, event) = api.catalog.read(|catalog| {
+        access.check(catalog, Permission::Edit, cut.video_id)?;
+        let source = Source::in_catalog(catalog, cut.video_id)?;
+        let event = plan.add_event(catalog, &source, cut, wanted.handles, wanted.mode)?;
+        Ok::<_, Error>((source, event))
+    })?;
+    api.catalog.propose(caller, plan.into_command()).await?;
+    let reason = match event.clip {
+        Some(clip) if wanted.files => render(api, caller, &source, clip, wanted.mode).await?,
+        _ => None,
     };
     let clip = ImportedClip {
-        clip_id: Some(clip),
-        outcome,
+        clip_id: event.clip,
+        outcome: event.outcome,
         reason,
     };
-    Ok((clip, new_markers))
-}
-
-/// Extends an event's range by `handles` frames on both sides, clamped to the video.
-pub(super) fn with_handles(
-    source: &Source,
-    cut: &ImportCut,
-    handles: u64,
-) -> Result<FrameRange, Error> {
-    let frames = source.checked(FrameRange {
-        start: cut.in_frame,
-        end: cut.out_frame,
-    })?;
-    Ok(FrameRange {
-        start: frames.start.saturating_sub(handles),
-        end: frames.end.saturating_add(handles).min(source.frames()),
-    })
+    Ok((clip, event.new_markers))
 }
 
 /// Queues a render of the subclip unless it already has a file. Returns the reason if it cannot be
@@ -127,7 +95,7 @@ async fn render(
     mode: Mode,
 ) -> Result<Option<String>, Error> {
     if let Err(error) = source.check_mode(mode) {
-        return Ok(Some(error.detail().to_owned()));
+        return Ok(Some(Error::from(error).detail().to_owned()));
     }
     let known = api.catalog.read(|catalog| {
         let clip = catalog.clip(clip)?;

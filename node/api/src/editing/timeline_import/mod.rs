@@ -1,28 +1,27 @@
 //! Serves `/api/v1/imports`: previews a timeline import by matching its events to videos.
 
 mod delivered;
-pub(crate) mod find;
+mod find;
 pub(crate) mod list;
 pub(crate) mod make;
+mod matching;
 pub(crate) mod one_step;
-pub(crate) mod plan;
+mod plan;
+mod sequence;
 
 use axum::extract::State;
-use catalog::Catalog;
 use catalog::access::users::Permission;
-use find::CandidateVideos;
-use media::interchange::read::{self, Candidate, ClipMarker, Cut, List, Match, Offer, stem};
+use media::interchange::read;
 use node_base::runtime::blocking;
-use protocol::http::editing::timeline_import::{
-    Import, ImportCandidate, ImportLine, ImportMarker, ImportMatch,
-};
+use protocol::http::editing::timeline_import::Import;
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
-use protocol::media::FrameRange;
 use serde::Deserialize;
 
+use self::find::CandidateVideos;
+use self::matching::MatchedTimeline;
 use crate::access::permissions::Access;
-use crate::error::{Error, sentence};
+use crate::error::Error;
 use crate::server::extract::Query;
 use crate::state::Api;
 
@@ -53,35 +52,14 @@ pub(crate) async fn read(
     Query(how): Query<ImportQuery>,
     body: axum::body::Bytes,
 ) -> Result<axum::Json<Import>, Error> {
-    let MatchedTimeline {
-        list,
-        matches,
-        videos,
-    } = find(&api, &access, Permission::Watch, how.video, body).await?;
-    let import = api.catalog.read(|catalog| {
-        let lines = list.cuts.iter().zip(matches).zip(1..);
-        let lines =
-            lines.map(|((cut, found), line)| self::line(catalog, &videos, line, cut, found));
-        Import {
-            format: list.kind.as_str().to_owned(),
-            title: list.title.clone(),
-            lines: lines.collect(),
-            remarks: list.remarks(),
-        }
-    });
+    let timeline = find(&api, &access, Permission::Watch, how.video, body).await?;
+    let import = api.catalog.read(|catalog| timeline.preview(catalog));
     Ok(axum::Json(import))
-}
-
-/// A parsed timeline with the matches for each of its events.
-pub(crate) struct MatchedTimeline {
-    pub(crate) list: List,
-    pub(crate) matches: Vec<Match>,
-    pub(crate) videos: CandidateVideos,
 }
 
 /// Parses a timeline and matches it against the videos for which the account has the permission
 /// `act`.
-pub(crate) async fn find(
+async fn find(
     api: &Api,
     access: &Access,
     act: Permission,
@@ -93,120 +71,16 @@ pub(crate) async fn find(
         let detail = format!("This cut list cannot be read: {error}.");
         Error::bad_request("bad_cut_list", detail)
     })?;
-    let mut best: Option<(usize, MatchedTimeline)> = None;
+    let mut encodings = Vec::with_capacity(lists.len());
     for list in lists {
-        let videos = api
-            .catalog
-            .read(|catalog| CandidateVideos::of(catalog, access, act, chosen, &list.cuts))?;
-        let found = blocking(move || {
-            let matches = videos.library.find(&list.cuts);
-            MatchedTimeline {
-                list,
-                matches,
-                videos,
+        let videos = api.catalog.read(|catalog| {
+            if let Some(id) = chosen {
+                access.check(catalog, act, id)?;
             }
-        })
-        .await;
-        let matches = found.matches.iter();
-        let sure = matches.filter(|found| found.reason.is_none()).count();
-        if best.as_ref().is_none_or(|(most, _)| sure > *most) {
-            best = Some((sure, found));
-        }
+            CandidateVideos::of(catalog, &access.0, act, chosen, &list.cuts).map_err(Error::from)
+        })?;
+        encodings.push((list, videos));
     }
-    let (_, found) = best.expect("there is at least one encoding");
-    Ok(found)
-}
-
-fn line(
-    catalog: &Catalog,
-    videos: &CandidateVideos,
-    line: u32,
-    cut: &Cut,
-    found: Match,
-) -> ImportLine {
-    let matched = match &found.reason {
-        _ if cut.is_marker => ImportMatch::Marker,
-        None => ImportMatch::Sure,
-        Some(_) if found.offers.is_empty() => ImportMatch::Missing,
-        Some(_) => ImportMatch::Doubtful,
-    };
-    let first = found.offers.first();
-    let name = given_name(
-        cut,
-        first.map(|offer| videos.library.candidate(offer.index)),
-    );
-    let markers = first.map(|offer| {
-        let candidate = videos.library.candidate(offer.index);
-        markers(cut, candidate, offer.frames).collect()
-    });
-    let candidates = found
-        .offers
-        .iter()
-        .map(|offer| candidate(catalog, videos, cut, offer));
-    let [start, end] = cut.range.told();
-    ImportLine {
-        line,
-        media: cut.media().to_owned(),
-        start,
-        end,
-        matched,
-        candidates: candidates.collect(),
-        markers: markers.unwrap_or_default(),
-        reason: found.reason.map(|reason| sentence(&reason)),
-        name: name.map(str::to_owned),
-    }
-}
-
-fn candidate(
-    catalog: &Catalog,
-    videos: &CandidateVideos,
-    cut: &Cut,
-    offer: &Offer,
-) -> ImportCandidate {
-    let candidate = videos.library.candidate(offer.index);
-    let (video_id, project_id) = videos.ids[offer.index];
-    let name = given_name(cut, Some(candidate));
-    ImportCandidate {
-        video_id,
-        filename: candidate.filename.clone(),
-        card: candidate.card.clone(),
-        project_id,
-        in_frame: offer.frames.start,
-        out_frame: offer.frames.end,
-        start: candidate.clock.at(offer.frames.start).to_string(),
-        end: candidate.clock.at(offer.frames.end).to_string(),
-        reason: offer.doubt.as_ref().map(|doubt| sentence(doubt)),
-        clip_id: plan::known(catalog, video_id, offer.frames, name),
-    }
-}
-
-/// The name of an event, unless it only repeats the file name. Most timelines name every event
-/// after its file, which doesn't distinguish them.
-pub(crate) fn given_name<'a>(cut: &'a Cut, video: Option<&Candidate>) -> Option<&'a str> {
-    let name = cut.name.as_deref()?;
-    let own = stem(name);
-    let is_of_file = cut
-        .files
-        .first()
-        .is_some_and(|file| file != name && stem(file) == own);
-    let is_of_video = video.is_some_and(|video| stem(&video.filename) == own);
-    (!is_of_file && !is_of_video).then_some(name)
-}
-
-/// Maps an event's markers onto `video`, in which the event covers `frames`.
-pub(crate) fn markers(
-    cut: &Cut,
-    video: &Candidate,
-    frames: FrameRange,
-) -> impl Iterator<Item = ImportMarker> {
-    cut.markers.iter().filter_map(move |marker: &ClipMarker| {
-        let frames = marker.on(&video.clock, frames.start, video.frames)?;
-        Some(ImportMarker {
-            in_frame: frames.start,
-            out_frame: frames.end,
-            colour: marker.colour,
-            text: marker.text.clone(),
-            author: marker.author.trim().to_owned(),
-        })
-    })
+    let best = blocking(move || MatchedTimeline::best(encodings)).await;
+    Ok(best.expect("there is at least one encoding"))
 }

@@ -1,23 +1,27 @@
-//! Serves `/api/v1/clips/import`: creates subclips and markers from an NLE timeline.
+//! Serves `/api/v1/clips/import`, the older, one-step form of the timeline import.
+//!
+//! It confirms every unambiguous match of the preview and imports them in a single command.
 
 use axum::extract::State;
+use catalog::Catalog;
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
+use media::interchange::read::{self, Match};
 use protocol::http::editing::subclip::{Cut, CutList, CutOutcome};
-use protocol::http::editing::timeline_import::{ImportMarker, ImportOutcome};
+use protocol::http::editing::timeline_import::ImportOutcome;
 use protocol::http::problem::Problem;
 use protocol::subclip::Mode;
 use serde::Deserialize;
 
-use super::MatchedTimeline;
+use super::matching::MatchedTimeline;
 use super::plan::Plan;
 use crate::access::permissions::Access;
-use crate::editing::subclip::{Source, checked_name};
-use crate::editing::timeline_import;
+use crate::editing::error::EditError;
+use crate::editing::source::Source;
 use crate::error::Error;
 use crate::server::extract::Query;
+use crate::server::idempotency::new_id;
 use crate::state::Api;
-use media::interchange::read::{self, Offer};
 
 /// Maximum size of the timeline file.
 pub(crate) const LIST_MAX_BYTES: usize = 32 << 20;
@@ -49,7 +53,7 @@ pub(crate) async fn import(
     Query(how): Query<ImportQuery>,
     body: axum::body::Bytes,
 ) -> Result<axum::Json<CutList>, Error> {
-    let found = timeline_import::find(&api, &access, Permission::Edit, None, body).await?;
+    let found = super::find(&api, &access, Permission::Edit, None, body).await?;
     if found.list.cuts.is_empty() {
         let detail = format!(
             "This cut list cannot be read: {}",
@@ -57,80 +61,65 @@ pub(crate) async fn import(
         );
         return Err(Error::bad_request("bad_cut_list", detail));
     }
-    let mut list = CutList {
-        new_clips: 0,
-        new_markers: 0,
-        cuts: Vec::with_capacity(found.list.cuts.len()),
-    };
-    let mut plan = Plan::default();
+    let mut plan = Plan::new(new_id);
+    let mut cuts: Vec<Cut> = Vec::with_capacity(found.list.cuts.len());
     for (cut, matched) in found.list.cuts.iter().zip(&found.matches) {
-        let one = match (&matched.reason, matched.offers.first()) {
-            (None, Some(offer)) => planned(&api, &mut plan, &found, cut, offer)?,
-            (reason, _) => {
-                let reason = reason.as_ref().map(ToString::to_string);
-                missed(cut, reason.unwrap_or_default())
-            }
-        };
-        list.new_clips += u64::from(one.outcome == CutOutcome::New);
-        list.new_markers += one.new_markers;
-        list.cuts.push(one);
+        let added = api
+            .catalog
+            .read(|catalog| add(catalog, &mut plan, &found, cut, matched));
+        cuts.push(added?);
     }
     if !how.dry_run {
-        plan.commit(&api, caller).await?;
+        api.catalog.propose(caller, plan.into_command()).await?;
     }
-    Ok(axum::Json(list))
+    let new = cuts.iter().filter(|cut| cut.outcome == CutOutcome::New);
+    Ok(axum::Json(CutList {
+        new_clips: new.count() as u64,
+        new_markers: cuts.iter().map(|cut| cut.new_markers).sum(),
+        cuts,
+    }))
 }
 
-fn missed(cut: &read::Cut, reason: String) -> Cut {
-    Cut {
-        media: cut.media().to_owned(),
-        outcome: CutOutcome::Missed,
-        reason: Some(reason),
-        video_id: None,
-        filename: None,
-        name: cut.name.clone(),
-        in_frame: None,
-        out_frame: None,
-        new_markers: 0,
-    }
-}
-
-/// Adds the event's subclip and markers to `plan`, unless the video already has them.
-fn planned(
-    api: &Api,
+/// Adds an event to `plan` if it matches a video, and reports it in this route's response format.
+fn add(
+    catalog: &Catalog,
     plan: &mut Plan,
-    found: &MatchedTimeline,
+    timeline: &MatchedTimeline,
     cut: &read::Cut,
-    offer: &Offer,
-) -> Result<Cut, Error> {
-    let (video, _) = found.videos.ids[offer.index];
-    let candidate = found.videos.library.candidate(offer.index);
-    let source = Source::of(api, video)?;
-    let frames = offer.frames;
-    // An invalid name in the timeline is ignored; the event is still imported.
-    let given = timeline_import::given_name(cut, Some(candidate));
-    let given = given.and_then(|name| checked_name(name).ok());
-    let name = given
-        .clone()
-        .unwrap_or_else(|| source.name_at(frames.start));
-    let outcome = if cut.is_marker {
-        CutOutcome::Marker
-    } else {
-        match plan.add_clip(api, video, &source, frames, given, Mode::default()) {
-            (_, ImportOutcome::New) => CutOutcome::New,
-            _ => CutOutcome::Known,
-        }
+    matched: &Match,
+) -> Result<Cut, EditError> {
+    let media = cut.media().to_owned();
+    let Some(confirmed) = timeline.confirm(cut, matched) else {
+        let reason = matched.reason.as_ref().map(ToString::to_string);
+        return Ok(Cut {
+            media,
+            outcome: CutOutcome::Missed,
+            reason: Some(reason.unwrap_or_default()),
+            video_id: None,
+            filename: None,
+            name: cut.name.clone(),
+            in_frame: None,
+            out_frame: None,
+            new_markers: 0,
+        });
     };
-    let markers: Vec<ImportMarker> = timeline_import::markers(cut, candidate, frames).collect();
+    let source = Source::in_catalog(catalog, confirmed.video_id)?;
+    let event = plan.add_event(catalog, &source, &confirmed, 0, Mode::default())?;
+    let start = confirmed.in_frame;
+    let name = confirmed.name.unwrap_or_else(|| source.name_at(start));
     Ok(Cut {
-        media: cut.media().to_owned(),
-        outcome,
+        media,
+        outcome: match event.outcome {
+            ImportOutcome::New => CutOutcome::New,
+            ImportOutcome::Marker => CutOutcome::Marker,
+            _ => CutOutcome::Known,
+        },
         reason: None,
-        video_id: Some(video),
-        filename: Some(candidate.filename.clone()),
+        video_id: Some(confirmed.video_id),
+        filename: Some(source.filename().to_owned()),
         name: (!cut.is_marker).then_some(name),
-        in_frame: Some(frames.start),
-        out_frame: Some(frames.end),
-        new_markers: plan.add_markers(api, video, &source, &markers)?,
+        in_frame: Some(start),
+        out_frame: Some(confirmed.out_frame),
+        new_markers: event.new_markers,
     })
 }

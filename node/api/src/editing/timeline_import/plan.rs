@@ -1,46 +1,99 @@
-//! Collects an import's subclips and markers, so that all are checked before any is created.
+//! Pure: plans an import's subclips and markers, so that all are checked before any is created.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
 
 use std::collections::BTreeMap;
 
-use catalog::Command;
-use catalog::access::caller::Caller;
 use catalog::command::CreateClip;
 use catalog::editing::bulk_add::Addition;
 use catalog::review::comment::CreateMarker;
+use catalog::{Catalog, Command};
 use protocol::cluster::format_level::{Only, Since};
-use protocol::http::editing::timeline_import::{ImportMarker, ImportOutcome};
+use protocol::http::editing::timeline_import::{ImportCut, ImportMarker, ImportOutcome};
 use protocol::id::{ClipId, MarkerId, VideoId};
 use protocol::media::FrameRange;
 use protocol::subclip::Mode;
+use uuid::Uuid;
 
-use crate::editing::subclip::Source;
-use crate::error::Error;
+use crate::editing::error::EditError;
+use crate::editing::source::{Source, checked_name};
 use crate::review::comment;
-use crate::server::idempotency::new_id;
-use crate::state::Api;
 
 /// The additions to each video. Items that are already in the video or in the plan are skipped.
-#[derive(Debug, Default)]
-pub(crate) struct Plan(BTreeMap<VideoId, Vec<Addition>>);
+#[derive(Debug)]
+pub(super) struct Plan {
+    additions: BTreeMap<VideoId, Vec<Addition>>,
+    new_id: fn() -> Uuid,
+}
+
+/// The result of adding one event to a plan.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct PlannedEvent {
+    /// `None` if the event only has markers.
+    pub(super) clip: Option<ClipId>,
+    pub(super) outcome: ImportOutcome,
+    pub(super) new_markers: u64,
+}
 
 impl Plan {
-    /// Adds a subclip, unless one exists with the same frames and, if given, the same name.
-    pub(crate) fn add_clip(
+    /// An empty plan. `new_id` generates the ids of new subclips and markers.
+    pub(super) fn new(new_id: fn() -> Uuid) -> Self {
+        Self {
+            additions: BTreeMap::new(),
+            new_id,
+        }
+    }
+
+    /// Adds the markers and the subclip of a confirmed event. `source` is the event's video.
+    pub(super) fn add_event(
         &mut self,
-        api: &Api,
+        catalog: &Catalog,
+        source: &Source,
+        cut: &ImportCut,
+        handles: u64,
+        mode: Mode,
+    ) -> Result<PlannedEvent, EditError> {
+        let frames = source.with_handles(frames_of(cut), handles)?;
+        let new_markers = self.add_markers(catalog, cut.video_id, source, &cut.markers)?;
+        let (clip, outcome) = if cut.markers_only {
+            (None, ImportOutcome::Marker)
+        } else {
+            let name = cut.name.as_deref().map(checked_name).transpose()?;
+            let (clip, outcome) = self.add_clip(catalog, cut.video_id, source, frames, name, mode);
+            (Some(clip), outcome)
+        };
+        Ok(PlannedEvent {
+            clip,
+            outcome,
+            new_markers,
+        })
+    }
+
+    /// The command that creates everything atomically. If the catalogue rejects any item, nothing
+    /// is created.
+    pub(super) fn into_command(self) -> Command {
+        Command::Add(Only(self.additions.into_values().flatten().collect()))
+    }
+
+    /// Adds a subclip, unless one exists with the same frames and, if given, the same name.
+    fn add_clip(
+        &mut self,
+        catalog: &Catalog,
         video: VideoId,
         source: &Source,
         frames: FrameRange,
         name: Option<String>,
         mode: Mode,
     ) -> (ClipId, ImportOutcome) {
-        let planned = self.0.entry(video).or_default();
+        let planned = self.additions.entry(video).or_default();
         let is_same = |other_frames: FrameRange, other_name: &str| {
             other_frames == frames && name.as_ref().is_none_or(|name| other_name == name.trim())
         };
-        let stored = api
-            .catalog
-            .read(|catalog| known(catalog, video, frames, name.as_deref()));
+        let stored = known(catalog, video, frames, name.as_deref());
         let known = stored.or_else(|| {
             planned.iter().find_map(|addition| match addition {
                 Addition::Clip(new) if is_same(new.frames, &new.name) => Some(new.clip),
@@ -50,7 +103,7 @@ impl Plan {
         if let Some(clip) = known {
             return (clip, ImportOutcome::Known);
         }
-        let clip = ClipId::from_uuid(new_id());
+        let clip = ClipId::from_uuid((self.new_id)());
         planned.push(Addition::Clip(CreateClip {
             clip,
             video,
@@ -62,14 +115,14 @@ impl Plan {
     }
 
     /// Adds the markers that are new, and returns their number.
-    pub(crate) fn add_markers(
+    fn add_markers(
         &mut self,
-        api: &Api,
+        catalog: &Catalog,
         video: VideoId,
         source: &Source,
         markers: &[ImportMarker],
-    ) -> Result<u64, Error> {
-        let planned = self.0.entry(video).or_default();
+    ) -> Result<u64, EditError> {
+        let planned = self.additions.entry(video).or_default();
         let mut count = 0;
         for new in markers {
             let frames = source.checked(FrameRange {
@@ -80,17 +133,16 @@ impl Plan {
             let is_same = |other: FrameRange, other_text: &str| {
                 other.start == frames.start && other_text == text
             };
-            let is_stored = api.catalog.read(|catalog| {
-                let mut markers = catalog.markers_of_video(video);
-                markers.any(|marker| is_same(marker.frames, &marker.text))
-            });
+            let is_stored = catalog
+                .markers_of_video(video)
+                .any(|marker| is_same(marker.frames, &marker.text));
             let is_planned = |one: &Addition| matches!(one, Addition::Marker(new, _) if is_same(new.frames, &new.text));
             if is_stored || planned.iter().any(is_planned) {
                 continue;
             }
             count += 1;
             let create = CreateMarker {
-                marker: MarkerId::from_uuid(new_id()),
+                marker: MarkerId::from_uuid((self.new_id)()),
                 video,
                 frames,
                 colour: new.colour,
@@ -103,20 +155,19 @@ impl Plan {
         }
         Ok(count)
     }
+}
 
-    /// Creates everything atomically. If the catalogue rejects any item, nothing is created.
-    pub(crate) async fn commit(self, api: &Api, caller: Caller) -> Result<(), Error> {
-        let additions = self.0.into_values().flatten().collect();
-        api.catalog
-            .propose(caller, Command::Add(Only(additions)))
-            .await?;
-        Ok(())
+/// The frames of an event, without handles.
+pub(super) const fn frames_of(cut: &ImportCut) -> FrameRange {
+    FrameRange {
+        start: cut.in_frame,
+        end: cut.out_frame,
     }
 }
 
 /// Finds an existing subclip of the video with the same frames and, if given, the same name.
 pub(super) fn known(
-    catalog: &catalog::Catalog,
+    catalog: &Catalog,
     video: VideoId,
     frames: FrameRange,
     name: Option<&str>,

@@ -1,0 +1,306 @@
+//! Pure: collects videos with their subclips, comments and approvals for export to an NLE.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use catalog::Catalog;
+use catalog::editing::proxy::{Proxy, Status};
+use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
+use catalog::library::video::Video;
+use media::interchange::read::markers::KnownComments;
+use media::interchange::{
+    self, Approval, Document, Format, FrameFormat, Location, Marker, Recording, Reel, Source,
+    Subclip, TimecodeOrigin,
+};
+use protocol::id::{MarkerId, VideoId};
+use protocol::media::probe::Probe;
+use protocol::review_link::Decision;
+use protocol::subclip::Clock;
+use serde::Deserialize;
+
+use crate::editing::error::EditError;
+use crate::view;
+
+/// Title of a document with several videos.
+const TITLE: &str = "Subclips";
+
+/// The media files that the exported document links to.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, utoipa::ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum MediaFiles {
+    #[default]
+    Originals,
+    /// The newest edit proxy of each video.
+    Proxies,
+}
+
+/// A video prepared for export.
+pub(crate) struct Exported {
+    pub(crate) source: Source,
+    /// File name of the original.
+    original: String,
+    pub(crate) is_proxy: bool,
+}
+
+/// The title of a document: the file name of its only video without the extension, or [`TITLE`].
+pub(crate) fn title(exported: &[Exported]) -> &str {
+    match exported {
+        [one] => {
+            let stem = one.original.rsplit_once('.');
+            stem.map_or(one.original.as_str(), |(stem, _)| stem)
+        }
+        _ => TITLE,
+    }
+}
+
+/// Writes the document, with a warning if a requested edit proxy is missing.
+pub(crate) fn write(
+    format: Format,
+    title: &str,
+    media: MediaFiles,
+    exported: Vec<Exported>,
+) -> Result<Document, interchange::Error> {
+    let (sources, without): (Vec<Source>, Vec<Option<String>>) = exported
+        .into_iter()
+        .map(|one| {
+            let is_without = media == MediaFiles::Proxies && !one.is_proxy;
+            (one.source, is_without.then_some(one.original))
+        })
+        .unzip();
+    let mut document = interchange::write(format, title, &sources)?;
+    let without: Vec<String> = without.into_iter().flatten().collect();
+    if !without.is_empty() {
+        document.remarks.push(format!(
+            "These videos have no finished edit proxy, so their originals are named: {}.",
+            without.join(", ")
+        ));
+    }
+    Ok(document)
+}
+
+/// Collects a video with its subclips and markers, referring to the original by file name only.
+pub(crate) fn source(catalog: &Catalog, id: VideoId) -> Result<Source, EditError> {
+    exported(catalog, MediaFiles::Originals, "", id).map(|exported| exported.source)
+}
+
+/// Collects a video with all its subclips and markers. If `folder` is empty, the media is referred
+/// to by file name only.
+pub(crate) fn exported(
+    catalog: &Catalog,
+    media: MediaFiles,
+    folder: &str,
+    id: VideoId,
+) -> Result<Exported, EditError> {
+    let video = catalog.video(id).ok_or(EditError::VideoNotFound(id))?;
+    let probe = video.probe.as_deref();
+    let probe = probe.ok_or(EditError::VideoNotProbed(id))?;
+    let clock = Clock::of(probe).ok_or_else(|| {
+        let detail = format!(
+            "{:?} has {} frames a second, which no timecode counts.",
+            video.filename, probe.video.frame_rate
+        );
+        EditError::invalid("no_timecode", detail)
+    })?;
+    let proxy = match media {
+        MediaFiles::Originals => None,
+        MediaFiles::Proxies => newest_proxy(catalog, id),
+    };
+    let size = proxy.and_then(|proxy| proxy.preset.size(&probe.video).ok());
+    // If the camera recorded a raw file alongside a proxy, the NLE should link to the raw file.
+    let raw = catalog.raw_original_of(video).filter(|_| proxy.is_none());
+    let original = raw.map_or(video, |(_, raw)| raw);
+    let filename = match proxy {
+        None => original.filename.clone(),
+        Some(_) => view::proxy_name(&video.filename),
+    };
+    // Keep the user's order, so that the NLE shows the same order.
+    let clips: Vec<Subclip> = catalog
+        .clips_of_video(id)
+        .map(|clip| Subclip {
+            name: clip.name.clone(),
+            frames: clip.frames,
+            position: 0,
+        })
+        .collect();
+    let source = Source {
+        location: location(catalog, folder, original, &filename),
+        filename,
+        reel: reel(catalog, video, probe),
+        clock,
+        timecode: timecode_origin(probe, proxy.is_some()),
+        frames: probe.video.frames,
+        picture: FrameFormat::of(&probe.video, size.unwrap_or(probe.video.coded)),
+        audio: probe.audio.iter().map(|track| track.channels).collect(),
+        sample_rate: probe.audio.first().map_or(0, |track| track.sample_rate),
+        recording: recording(catalog, folder, id),
+        clips,
+        markers: markers(catalog, id),
+        verdicts: verdicts(catalog, id),
+    };
+    Ok(Exported {
+        source,
+        original: video.filename.clone(),
+        is_proxy: proxy.is_some(),
+    })
+}
+
+/// The external audio recording that is synced to a video, if any.
+fn recording(catalog: &Catalog, folder: &str, video: VideoId) -> Option<Recording> {
+    let pair = catalog.active_recording(video)?;
+    let sound = catalog.video(pair.recording)?;
+    let probe = sound.probe.as_deref()?;
+    let sample_rate = probe.audio.first()?.sample_rate;
+    let samples = u128::from(probe.audio.first()?.duration_ns) * u128::from(sample_rate);
+    Some(Recording {
+        location: location(catalog, folder, sound, &sound.filename),
+        filename: sound.filename.clone(),
+        audio: probe.audio.iter().map(|track| track.channels).collect(),
+        sample_rate,
+        samples: u64::try_from((samples + 500_000_000) / 1_000_000_000).unwrap_or(u64::MAX),
+        first_sample: probe.found.recording.first_sample.unwrap_or(0),
+        start_ns: pair.start_ns,
+    })
+}
+
+pub(crate) fn newest_proxy(catalog: &Catalog, video: VideoId) -> Option<&Proxy> {
+    let finished = catalog
+        .proxies_of_video(video)
+        .filter(|proxy| catalog.status_of_proxy(proxy) == Status::Ready);
+    finished.last().map(AsRef::as_ref)
+}
+
+/// Locates a file in the media folder, keeping the relative path that it had on its card or
+/// external storage.
+fn location(catalog: &Catalog, folder: &str, video: &Video, filename: &str) -> Location {
+    if folder.is_empty() {
+        return Location::Name(filename.to_owned());
+    }
+    let beside = |path: &str| match path.rsplit_once('/') {
+        Some((folder, _)) => format!("{folder}/{filename}"),
+        None => filename.to_owned(),
+    };
+    let Some(slot) = video.slots.first() else {
+        let place = video.in_place.as_deref();
+        let inside = place.map_or_else(|| filename.to_owned(), |place| beside(&place.path));
+        return Location::within(folder, None, &inside);
+    };
+    let inside = beside(&slot.path);
+    let card = catalog.card(slot.card).map(|card| card.name.as_str());
+    Location::within(folder, card, &inside)
+}
+
+/// Edit proxies have a timecode track whenever their original has a timecode.
+fn timecode_origin(probe: &Probe, is_proxy: bool) -> TimecodeOrigin {
+    match probe.timecode.as_ref().map(|found| found.source.as_str()) {
+        None => TimecodeOrigin::None,
+        Some("tmcd" | "mxf") => TimecodeOrigin::Track,
+        Some(_) if is_proxy => TimecodeOrigin::Track,
+        Some(_) => TimecodeOrigin::Metadata,
+    }
+}
+
+pub(crate) fn reel(catalog: &Catalog, video: &Video, probe: &Probe) -> Reel {
+    match &probe.reel {
+        Some(name) => Reel::OfFile(name.clone()),
+        None => Reel::None {
+            filename: video.filename.clone(),
+            namesake: if has_namesake(catalog, video) {
+                video.id.to_string()
+            } else {
+                String::new()
+            },
+        },
+    }
+}
+
+/// Whether the library has another video with this name, ignoring the extension. This is common:
+/// every card has a C0001.
+fn has_namesake(catalog: &Catalog, video: &Video) -> bool {
+    /// Enough for the files that share one name. Missing one only affects the short form of the
+    /// reel name.
+    const SCAN_LIMIT: usize = 16;
+
+    let stem = |filename: &str| {
+        let lower = filename.to_lowercase();
+        match lower.rsplit_once('.') {
+            Some((stem, _)) => stem.to_owned(),
+            None => lower,
+        }
+    };
+    let own = stem(&video.filename);
+    let page = catalog.page_of_videos(&VideoQuery {
+        order: VideoOrder::Filename,
+        after: Some(VideoCursor {
+            key: format!("{own}."),
+            id: VideoId::from_uuid(uuid::Uuid::nil()),
+        }),
+        limit: SCAN_LIMIT,
+        ..VideoQuery::default()
+    });
+    let mut others = page.items.iter().filter(|other| other.id != video.id);
+    others.any(|other| stem(&other.filename) == own)
+}
+
+/// Replies are appended to the marker's text, since the exported formats have no replies.
+fn markers(catalog: &Catalog, id: VideoId) -> Vec<Marker> {
+    (catalog.markers_of_video(id))
+        .map(|marker| {
+            let text = std::iter::once(marker.text.clone()).chain(replies(catalog, marker.id));
+            Marker {
+                text: text
+                    .filter(|text| !text.is_empty())
+                    .collect::<Vec<_>>()
+                    .join(" | "),
+                ..without_replies(marker)
+            }
+        })
+        .collect()
+}
+
+fn without_replies(marker: &catalog::review::comment::Marker) -> Marker {
+    Marker {
+        frames: marker.frames,
+        colour: marker.colour,
+        text: marker.text.clone(),
+        author: marker.author.clone(),
+        resolved: marker.resolved.is_some(),
+    }
+}
+
+/// The replies to a comment, each prefixed with its author's name.
+fn replies(catalog: &Catalog, marker: MarkerId) -> impl Iterator<Item = String> {
+    let replies = catalog.comments_of_marker(marker);
+    replies.map(|reply| {
+        if reply.author.is_empty() {
+            reply.text.clone()
+        } else {
+            format!("{}: {}", reply.author, reply.text)
+        }
+    })
+}
+
+fn verdicts(catalog: &Catalog, id: VideoId) -> Vec<Approval> {
+    let verdicts = catalog.verdicts(id).into_iter();
+    let verdicts = verdicts.map(|verdict| Approval {
+        name: verdict.name.clone(),
+        is_approved: verdict.decision == Decision::Approved,
+    });
+    verdicts.collect()
+}
+
+/// The exported comments and approvals of a video, so that they are recognised when an NLE's
+/// markers are imported again.
+pub(crate) fn known(catalog: &Catalog, id: VideoId) -> KnownComments {
+    let mut known = KnownComments::default();
+    for verdict in verdicts(catalog, id) {
+        known.add_approval(&verdict);
+    }
+    for marker in catalog.markers_of_video(id) {
+        let replies: Vec<String> = replies(catalog, marker.id).collect();
+        known.add(&without_replies(marker), &replies);
+    }
+    known
+}

@@ -1,0 +1,170 @@
+//! Pure: matches the events of a timeline to videos, and describes the result.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::cmp::Reverse;
+
+use catalog::Catalog;
+use media::interchange::read::{Candidate, ClipMarker, Cut, List, Match, Offer, stem};
+use protocol::http::editing::timeline_import::{
+    Import, ImportCandidate, ImportCut, ImportLine, ImportMarker, ImportMatch,
+};
+use protocol::media::FrameRange;
+
+use super::find::CandidateVideos;
+use super::plan;
+use crate::editing::source::checked_name;
+use crate::error::sentence;
+
+/// A parsed timeline with the matches for each of its events.
+pub(super) struct MatchedTimeline {
+    pub(super) list: List,
+    pub(super) matches: Vec<Match>,
+    videos: CandidateVideos,
+}
+
+impl MatchedTimeline {
+    /// Matches a timeline that was parsed once for each possible text encoding. Returns the first
+    /// result with the most unambiguous matches.
+    pub(super) fn best(encodings: Vec<(List, CandidateVideos)>) -> Option<Self> {
+        let timelines = encodings.into_iter().map(|(list, videos)| {
+            let matches = videos.library.find(&list.cuts);
+            Self {
+                list,
+                matches,
+                videos,
+            }
+        });
+        timelines.min_by_key(|timeline| {
+            let matches = timeline.matches.iter();
+            Reverse(matches.filter(|found| found.reason.is_none()).count())
+        })
+    }
+
+    /// Lists every event with its candidate videos.
+    pub(super) fn preview(self, catalog: &Catalog) -> Import {
+        let Self {
+            list,
+            matches,
+            videos,
+        } = self;
+        let lines = list.cuts.iter().zip(matches).zip(1..);
+        let lines = lines.map(|((cut, found), number)| line(catalog, &videos, number, cut, found));
+        Import {
+            format: list.kind.as_str().to_owned(),
+            title: list.title.clone(),
+            lines: lines.collect(),
+            remarks: list.remarks(),
+        }
+    }
+
+    /// Confirms an event as a user would after the preview; `None` unless its match is unambiguous.
+    /// An invalid name is dropped, so that the event can still be imported.
+    pub(super) fn confirm(&self, cut: &Cut, found: &Match) -> Option<ImportCut> {
+        let offer = found.offers.first().filter(|_| found.reason.is_none())?;
+        let video = self.videos.library.candidate(offer.index);
+        let (video_id, _) = self.videos.ids[offer.index];
+        Some(ImportCut {
+            video_id,
+            in_frame: offer.frames.start,
+            out_frame: offer.frames.end,
+            name: given_name(cut, Some(video)).and_then(|name| checked_name(name).ok()),
+            markers: markers(cut, video, offer.frames).collect(),
+            markers_only: cut.is_marker,
+        })
+    }
+}
+
+fn line(
+    catalog: &Catalog,
+    videos: &CandidateVideos,
+    line: u32,
+    cut: &Cut,
+    found: Match,
+) -> ImportLine {
+    let matched = match &found.reason {
+        _ if cut.is_marker => ImportMatch::Marker,
+        None => ImportMatch::Sure,
+        Some(_) if found.offers.is_empty() => ImportMatch::Missing,
+        Some(_) => ImportMatch::Doubtful,
+    };
+    let first = found.offers.first();
+    let name = given_name(
+        cut,
+        first.map(|offer| videos.library.candidate(offer.index)),
+    );
+    let markers = first.map(|offer| {
+        let candidate = videos.library.candidate(offer.index);
+        markers(cut, candidate, offer.frames).collect()
+    });
+    let candidates = found
+        .offers
+        .iter()
+        .map(|offer| candidate(catalog, videos, cut, offer));
+    let [start, end] = cut.range.told();
+    ImportLine {
+        line,
+        media: cut.media().to_owned(),
+        start,
+        end,
+        matched,
+        candidates: candidates.collect(),
+        markers: markers.unwrap_or_default(),
+        reason: found.reason.map(|reason| sentence(&reason)),
+        name: name.map(str::to_owned),
+    }
+}
+
+fn candidate(
+    catalog: &Catalog,
+    videos: &CandidateVideos,
+    cut: &Cut,
+    offer: &Offer,
+) -> ImportCandidate {
+    let candidate = videos.library.candidate(offer.index);
+    let (video_id, project_id) = videos.ids[offer.index];
+    let name = given_name(cut, Some(candidate));
+    ImportCandidate {
+        video_id,
+        filename: candidate.filename.clone(),
+        card: candidate.card.clone(),
+        project_id,
+        in_frame: offer.frames.start,
+        out_frame: offer.frames.end,
+        start: candidate.clock.at(offer.frames.start).to_string(),
+        end: candidate.clock.at(offer.frames.end).to_string(),
+        reason: offer.doubt.as_ref().map(|doubt| sentence(doubt)),
+        clip_id: plan::known(catalog, video_id, offer.frames, name),
+    }
+}
+
+/// The name of an event, unless it only repeats the file name. Most timelines name every event
+/// after its file, which doesn't distinguish them.
+fn given_name<'a>(cut: &'a Cut, video: Option<&Candidate>) -> Option<&'a str> {
+    let name = cut.name.as_deref()?;
+    let own = stem(name);
+    let is_of_file = cut
+        .files
+        .first()
+        .is_some_and(|file| file != name && stem(file) == own);
+    let is_of_video = video.is_some_and(|video| stem(&video.filename) == own);
+    (!is_of_file && !is_of_video).then_some(name)
+}
+
+/// Maps an event's markers onto `video`, in which the event covers `frames`.
+fn markers(cut: &Cut, video: &Candidate, frames: FrameRange) -> impl Iterator<Item = ImportMarker> {
+    cut.markers.iter().filter_map(move |marker: &ClipMarker| {
+        let frames = marker.on(&video.clock, frames.start, video.frames)?;
+        Some(ImportMarker {
+            in_frame: frames.start,
+            out_frame: frames.end,
+            colour: marker.colour,
+            text: marker.text.clone(),
+            author: marker.author.trim().to_owned(),
+        })
+    })
+}
