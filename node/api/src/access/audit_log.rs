@@ -6,7 +6,7 @@ use catalog::access::audit_log::{AuditCommand, Entry};
 use catalog::access::caller::Caller;
 use catalog::access::caller::Principal;
 use catalog::{Catalog, Command};
-use node_publish::audit_archive;
+use node_publish::audit_archive::page::{self, Filter, Start};
 use protocol::cluster::format_level::Only;
 use protocol::http::Page;
 use protocol::http::library::trash::HistoryEntry;
@@ -20,8 +20,6 @@ use crate::library::video;
 use crate::server::extract::Query;
 use crate::state::Api;
 
-/// Maximum number of archive files that one request reads.
-const ARCHIVES_MAX: usize = 5;
 /// For this long after a download is logged, further range requests count as part of it.
 const DOWNLOAD_LASTS: protocol::time::Span = protocol::time::Span::from_secs(3600);
 
@@ -108,157 +106,26 @@ pub(crate) async fn list(
         .map(|text| text.parse().map_err(|_| Error::bad_cursor()))
         .transpose()?;
     let filter = Filter {
-        access,
+        permissions: access.0,
         project,
         video,
     };
-    // Fetch one extra entry to find out whether there is another page.
-    let room = limit + 1;
-    let found = match after {
-        Some(after) => oldest_first(&api, &filter, cursor.unwrap_or(after), room).await?,
-        None => newest_first(&api, &filter, cursor, room).await?,
+    let start = match after {
+        Some(after) => Start::After(cursor.unwrap_or(after)),
+        None => Start::Before(cursor),
     };
-    let mut items = found.entries;
-    let has_more = items.len() > limit;
-    items.truncate(limit);
-    let last = items.last().filter(|_| has_more);
-    let next = last.map(|entry| entry.number).or(found.unread);
-    let total = api.catalog.read(|catalog| filter.count(catalog));
-    Ok(axum::Json(Page {
-        next_cursor: next.map(|number| number.to_string()),
-        total,
-        items,
-    }))
-}
-
-/// Selects the entries that match the query and are visible to the caller.
-struct Filter {
-    access: Access,
-    project: Option<ProjectId>,
-    video: Option<VideoId>,
-}
-
-impl Filter {
-    fn is_wanted(&self, catalog: &Catalog, entry: &Entry) -> bool {
-        let is_about = self.project.is_none_or(|project| project == entry.project)
-            && self.video.is_none_or(|video| Some(video) == entry.video);
-        is_about && catalog.can_see_entry(&self.access.0, entry)
-    }
-
-    fn count(&self, catalog: &Catalog) -> u64 {
-        let wanted = catalog
-            .audit_entries_after(0)
-            .filter(|entry| self.is_wanted(catalog, entry))
-            .count();
-        let newest = catalog.audit_entries_after(0).next_back();
-        match newest.filter(|_| self.access.0.is_admin && wanted == catalog.audit_log_len()) {
-            Some(newest) => newest.number,
-            None => wanted as u64,
+    let found = page::read(&api.catalog, api.edge.origin(), &filter, start, limit).await?;
+    Ok(axum::Json(api.catalog.read(|catalog| {
+        Page {
+            items: found
+                .entries
+                .iter()
+                .map(|entry| shown(catalog, entry))
+                .collect(),
+            next_cursor: found.next.map(|number| number.to_string()),
+            total: filter.count(catalog),
         }
-    }
-
-    fn pick<'a>(
-        &self,
-        catalog: &Catalog,
-        entries: impl IntoIterator<Item = &'a Entry>,
-        room: usize,
-    ) -> Vec<HistoryEntry> {
-        let entries = entries.into_iter();
-        let wanted = entries.filter(|entry| self.is_wanted(catalog, entry));
-        wanted
-            .take(room)
-            .map(|entry| shown(catalog, entry))
-            .collect()
-    }
-}
-
-/// The entries collected for one page.
-#[derive(Default)]
-struct EntryPage {
-    entries: Vec<HistoryEntry>,
-    /// The entry number at which the next page continues, if some archive files were not read.
-    unread: Option<u64>,
-}
-
-/// Up to `room` entries after the number `from`.
-async fn oldest_first(
-    api: &Api,
-    filter: &Filter,
-    mut from: u64,
-    room: usize,
-) -> Result<EntryPage, Error> {
-    let mut found = EntryPage::default();
-    for read in 0..=ARCHIVES_MAX {
-        let left = room - found.entries.len();
-        // Entries can be archived concurrently, so check for a gap before them in the same
-        // catalogue read.
-        let (newer, is_next) = api.catalog.read(|catalog| {
-            let mut entries = catalog
-                .audit_entries_after(from)
-                .map(AsRef::as_ref)
-                .peekable();
-            let first: Option<&&Entry> = entries.peek();
-            let is_next = first.is_none_or(|first| first.number <= from.saturating_add(1));
-            (filter.pick(catalog, entries, left), is_next)
-        });
-        if is_next {
-            found.entries.extend(newer);
-            break;
-        }
-        if read == ARCHIVES_MAX {
-            found.unread = Some(from);
-            break;
-        }
-        let entries = audit_archive::after(api.edge.origin(), from).await?;
-        let Some(last) = entries.last() else {
-            // The entries in the gap were deleted.
-            found.entries.extend(newer);
-            break;
-        };
-        from = last.number;
-        let older = (api.catalog).read(|catalog| filter.pick(catalog, &entries, left));
-        found.entries.extend(older);
-        if found.entries.len() >= room {
-            break;
-        }
-    }
-    Ok(found)
-}
-
-/// Up to `room` entries before the number `before`, or the newest.
-async fn newest_first(
-    api: &Api,
-    filter: &Filter,
-    before: Option<u64>,
-    room: usize,
-) -> Result<EntryPage, Error> {
-    let (entries, oldest) = api.catalog.read(|catalog| {
-        let oldest = catalog.audit_entries_after(0).next();
-        let entries = catalog.audit_entries_before(before).map(AsRef::as_ref);
-        let oldest = oldest.map_or(0, |entry| entry.number);
-        (filter.pick(catalog, entries, room), oldest)
-    });
-    let mut found = EntryPage {
-        entries,
-        unread: None,
-    };
-    let mut from = before.map_or(oldest, |before| before.min(oldest));
-    for read in 0..=ARCHIVES_MAX {
-        if found.entries.len() >= room || from <= 1 {
-            break;
-        }
-        if read == ARCHIVES_MAX {
-            found.unread = Some(from);
-            break;
-        }
-        let entries = audit_archive::before(api.edge.origin(), from).await?;
-        let Some(last) = entries.last() else { break };
-        from = last.number;
-        let left = room - found.entries.len();
-        let older = (api.catalog).read(|catalog| filter.pick(catalog, &entries, left));
-        found.entries.extend(older);
-    }
-    Ok(found)
+    })))
 }
 
 /// The display name of the actor in an audit log entry.

@@ -2,6 +2,8 @@
 //!
 //! Each file has one JSON line per entry.
 
+pub mod page;
+
 use std::time::Duration;
 
 use bytes::Bytes;
