@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use axum::body::Body;
 use axum::extract::{Path, State};
@@ -24,6 +23,7 @@ use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::media::manifest::Manifest;
 
+use super::early_playback::{self, EarlyPlaylist};
 use super::grants;
 use super::hls_audio_sync;
 use super::preview_rendering;
@@ -41,10 +41,6 @@ const PLAYLIST_CACHE: &str =
 
 /// Players reload a growing playlist every few seconds and must not get an older one.
 const GROWING_CACHE: &str = "public, max-age=1";
-
-/// How long a request waits for the first segment of a rendition. Shorter than player timeouts.
-const AWAITED_FOR: Duration = Duration::from_secs(8);
-const AWAITED_PAUSE: Duration = Duration::from_millis(100);
 
 /// Maximum playlist size in bytes.
 pub(crate) const PLAYLIST_MAX_BYTES: u64 = 16 << 20;
@@ -217,48 +213,23 @@ async fn find(
 
 /// Builds the playlist of a generation that is still being rendered, from the manifests of its
 /// finished units or from this node's partial output of the first unit.
-///
-/// If a rendition has no segment yet, the request waits, because a player that gets a 404 may give
-/// up.
 async fn growing(
     api: &Api,
-    mut generation: Arc<Generation>,
+    generation: Arc<Generation>,
     name: &str,
     kind: Kind,
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
-    let began = Instant::now();
-    let mut renditions = generation.renditions.iter();
-    let is_planned = renditions.any(|rung| names::media_playlist(&rung.name) == name);
-    loop {
-        if !playlists::playable(&generation).is_empty() {
-            return published(api, &generation, name, headers).await;
-        }
-        let is_awaited = match preview_rendering::playlists(api, &generation).await? {
-            Some(mut texts) => match texts.remove(name) {
-                Some(text) => {
-                    let content_type = names::content_type(name, kind);
-                    let text = Bytes::from(text);
-                    return Ok(playlist(
-                        text,
-                        content_type,
-                        preview_uploading::GROWING_CACHE,
-                        headers,
-                    ));
-                }
-                None => is_planned,
-            },
-            // The audio is not ready yet, or the piece has only just been published to the origin.
-            None => api.live.so_far.table().contains_key(&generation.id),
-        };
-        if !is_awaited || began.elapsed() > AWAITED_FOR {
-            return Err(Error::object_not_found());
-        }
-        tokio::time::sleep(AWAITED_PAUSE).await;
-        let now = api
-            .catalog
-            .read(|catalog| catalog.generation(generation.id).cloned());
-        generation = now.ok_or_else(Error::object_not_found)?;
+    let preview = |generation: Arc<Generation>| preview_rendering::state(api, generation);
+    match early_playback::wait(&api.catalog, generation, name, preview).await? {
+        EarlyPlaylist::Published(generation) => published(api, &generation, name, headers).await,
+        EarlyPlaylist::Preview(text) => Ok(playlist(
+            Bytes::from(text),
+            names::content_type(name, kind),
+            preview_uploading::GROWING_CACHE,
+            headers,
+        )),
+        EarlyPlaylist::Missing => Err(Error::object_not_found()),
     }
 }
 

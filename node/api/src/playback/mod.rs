@@ -1,5 +1,6 @@
 //! HLS playback and its access control.
 
+mod early_playback;
 pub mod grants;
 pub(crate) mod hls;
 pub(crate) mod hls_audio_sync;

@@ -1,6 +1,7 @@
 //! Serves a video's first piece while this node renders it or its audio is incomplete.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use axum::http::HeaderMap;
 use axum::response::Response;
@@ -11,12 +12,26 @@ use node_core::playlists::{self, Building, is_published, published_audio};
 use node_render::preview::rendering;
 use protocol::job::Unit;
 
+use super::early_playback::Preview;
 use super::hls;
 use super::preview_uploading;
 use crate::error::Error;
 use crate::state::Api;
 
 const FIRST: Unit = Unit::Piece(0);
+
+/// Checks how far this node has rendered the first piece.
+pub(super) async fn state(api: &Api, generation: Arc<Generation>) -> Result<Preview, Error> {
+    if let Some(texts) = playlists(api, &generation).await? {
+        return Ok(Preview::Ready(texts));
+    }
+    let is_rendering = api.live.so_far.table().contains_key(&generation.id);
+    Ok(if is_rendering {
+        Preview::Pending
+    } else {
+        Preview::Absent
+    })
+}
 
 /// The playlists by name, limited to the segments whose audio is ready; `None` if there are no such
 /// segments.
