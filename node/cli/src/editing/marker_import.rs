@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use protocol::http::editing::marker_import::{ListedMarker, MarkerList, MarkerOutcome};
 
-use super::timeline_import::one_step;
+use super::timeline_import::read_file;
 use crate::client::Client;
 use crate::progress::print_notice;
 use crate::{Error, Shared, table};
@@ -35,7 +35,7 @@ pub(crate) struct ImportArgs {
 
 pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
     let Action::Import(args) = action;
-    let list = one_step::read(&args.list)?;
+    let list = read_file(&args.list)?;
     let client = Client::new(shared)?;
     let video = client.video(&args.video).await?.id;
     let mut query = vec![("dry_run", args.dry_run.to_string())];

@@ -15,7 +15,7 @@ use super::subclip::ModeArg;
 use crate::client::Client;
 use crate::output::{self, Folder, Interrupt};
 use crate::progress::print_notice;
-use crate::{Error, Shared, table};
+use crate::{Error, Kind, Shared, table};
 use media::interchange::Format;
 
 /// Maximum number of events per request, so that no request takes long.
@@ -100,7 +100,18 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 /// one.
 fn read(path: &Path) -> Result<Vec<u8>, Error> {
     let inner = path.join("Info.fcpxml");
-    one_step::read(if path.is_dir() { &inner } else { path })
+    read_file(if path.is_dir() { &inner } else { path })
+}
+
+/// Reads a file exported by an NLE.
+pub(crate) fn read_file(path: &Path) -> Result<Vec<u8>, Error> {
+    std::fs::read(path).map_err(|error| {
+        let kind = match error.kind() {
+            std::io::ErrorKind::NotFound => Kind::NotFound,
+            _ => Kind::Failed,
+        };
+        Error::new(kind, format!("cannot read {}: {error}", path.display()))
+    })
 }
 
 /// Returns the cut for an event whose match is unambiguous.

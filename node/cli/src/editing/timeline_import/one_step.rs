@@ -1,11 +1,11 @@
-//! `reelmesh clips`: creates subclips and markers from a timeline exported by an NLE.
+//! `reelmesh clips import`: the older form of `reelmesh import`, kept for its output format.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use protocol::http::editing::subclip::{Cut, CutList, CutOutcome};
 
 use crate::client::Client;
-use crate::{Error, Kind, Shared, table};
+use crate::{Error, Shared, table};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Action {
@@ -13,7 +13,7 @@ pub(crate) enum Action {
     /// a CSV written by `export`.
     ///
     /// Each event becomes a subclip of the video that matches its reel or file name and its
-    /// timecodes.
+    /// timecodes. This is the older form of `reelmesh import`, which has more options.
     Import(ImportArgs),
 }
 
@@ -28,23 +28,12 @@ pub(crate) struct ImportArgs {
 
 pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
     let Action::Import(args) = action;
-    let list = read(&args.list)?;
+    let list = super::read_file(&args.list)?;
     let client = Client::new(shared)?;
     let query = [("dry_run", args.dry_run.to_string())];
     let result: CutList = client.post_file("/clips/import", &query, list).await?;
     show(shared, &args, &result);
     Ok(())
-}
-
-/// Reads a file exported by an NLE.
-pub(crate) fn read(path: &Path) -> Result<Vec<u8>, Error> {
-    std::fs::read(path).map_err(|error| {
-        let kind = match error.kind() {
-            std::io::ErrorKind::NotFound => Kind::NotFound,
-            _ => Kind::Failed,
-        };
-        Error::new(kind, format!("cannot read {}: {error}", path.display()))
-    })
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
