@@ -182,7 +182,8 @@ enum Command {
     /// Sign out.
     Logout,
     /// Show the audit log: who changed what.
-    Trail(library::trash::TrailArgs),
+    #[command(visible_alias = "trail")]
+    Audit(access::audit_log::Args),
     /// Print a configuration for keepalived or a reverse proxy, which gives users a single address
     /// that keeps working if any node fails.
     Address(cluster::address::Args),
@@ -257,7 +258,7 @@ fn run(shared: &Shared, command: Command) -> Result<ExitCode, Error> {
         Command::Webhooks(action) => block_on(notify::webhooks::run(shared, action)),
         Command::Login(args) => block_on(access::login::run(shared, args)),
         Command::Logout => block_on(access::login::logout(shared)),
-        Command::Trail(args) => block_on(library::trash::trail(shared, args)),
+        Command::Audit(args) => block_on(access::audit_log::run(shared, args)),
         Command::Cards(args) => block_on(interruptible(upload::cards::run(shared, args))),
         Command::Sound(args) => block_on(editing::audio_sync::run(shared, args)),
         Command::Look(args) => {

@@ -1,5 +1,6 @@
 //! Authentication, users, projects, permissions and the audit log.
 
+pub(crate) mod audit_log;
 pub(crate) mod login;
 pub(crate) mod projects;
 pub(crate) mod token;

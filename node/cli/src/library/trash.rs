@@ -1,8 +1,8 @@
-//! `reelmesh trash` and `reelmesh trail`: the trash and the audit log.
+//! `reelmesh trash`: lists, restores and permanently deletes items in the trash.
 
 use clap::Subcommand;
 use protocol::http::Page;
-use protocol::http::library::trash::{HistoryEntry, TrashedComment, TrashedVideo};
+use protocol::http::library::trash::{TrashedComment, TrashedVideo};
 use protocol::http::library::video::Video;
 use protocol::http::review::Marker;
 use protocol::id::MarkerId;
@@ -170,46 +170,4 @@ fn find<'a>(trash: &'a [TrashedVideo], name: &str) -> Result<&'a TrashedVideo, E
         Error::new(Kind::NotFound, format!("there is no {name:?} in the trash"))
             .hint("`reelmesh trash` lists what can be restored")
     })
-}
-
-#[derive(Debug, clap::Args)]
-pub(crate) struct TrailArgs {
-    /// Only changes to this video: its id or file name.
-    video: Option<String>,
-    /// Maximum number of entries to show.
-    #[arg(long, default_value_t = 50)]
-    limit: usize,
-}
-
-#[expect(clippy::print_stdout, reason = "this is the command line")]
-pub(crate) async fn trail(shared: &Shared, args: TrailArgs) -> Result<(), Error> {
-    let client = Client::new(shared)?;
-    let mut filter = Vec::new();
-    if let Some(name) = &args.video {
-        filter.push(("video", client.video(name).await?.id.to_string()));
-    }
-    let mut entries: Vec<HistoryEntry> = Vec::new();
-    let mut cursor: Option<String> = None;
-    while entries.len() < args.limit {
-        let mut query = filter.clone();
-        query.push(("limit", (args.limit - entries.len()).min(200).to_string()));
-        query.extend(cursor.take().map(|cursor| ("cursor", cursor)));
-        let page: Page<HistoryEntry> = client.fetch("/trail", &query).await?;
-        entries.extend(page.items);
-        cursor = page.next_cursor;
-        if cursor.is_none() {
-            break;
-        }
-    }
-    for entry in &entries {
-        if shared.json {
-            println!("{}", serde_json::json!(entry));
-        } else {
-            println!("{}  {}", entry.at, entry.text);
-        }
-    }
-    if entries.is_empty() && !shared.json {
-        println!("There are no entries that you can see. Managers see those of their projects.");
-    }
-    Ok(())
 }
