@@ -63,6 +63,20 @@ impl Visits {
         change(visit);
     }
 
+    /// Passes the buffered visits to `store` in batches. If it returns `false`, the remaining
+    /// batches stay buffered.
+    async fn flush<F: Future<Output = bool>>(&self, mut store: impl FnMut(Vec<Visit>) -> F) {
+        // Count first, so that visits that keep arriving cannot prolong the flush.
+        let mut left = self.0.lock().unwrap_or_else(PoisonError::into_inner).len();
+        while left > 0 {
+            let batch = self.take();
+            left = left.saturating_sub(batch.len());
+            if batch.is_empty() || !store(batch).await {
+                return;
+            }
+        }
+    }
+
     /// Takes as many buffered visits as fit in one command.
     fn take(&self) -> Vec<Visit> {
         let mut visits = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -85,25 +99,29 @@ pub(crate) async fn run(api: Api, shutdown: CancellationToken) {
             () = tokio::time::sleep(EVERY) => false,
             () = shutdown.cancelled() => true,
         };
-        let visits = api.visits.take();
-        if !visits.is_empty() {
-            let visited = Command::Share(Only(ShareCommand::Visited { visits }));
-            if let Err(error) = api.catalog.propose(Caller::Node, visited).await {
-                debug!(%error, "visits were not stored");
-            }
-        }
+        api.visits.flush(|visits| store(&api, visits)).await;
         if is_last {
             return;
         }
     }
 }
 
+/// Writes one batch to the catalogue, and returns whether that succeeded.
+async fn store(api: &Api, visits: Vec<Visit>) -> bool {
+    let visited = Command::Share(Only(ShareCommand::Visited { visits }));
+    let stored = api.catalog.propose(Caller::Node, visited).await;
+    if let Err(error) = &stored {
+        debug!(%error, "visits were not stored");
+    }
+    stored.is_ok()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    #[test]
-    fn a_thousand_visits_take_few_commands() {
+    #[tokio::test]
+    async fn a_flush_writes_all_visits_in_batches() {
         let visits = Visits::default();
         let add = |number: u64| {
             let guest = GuestId::derived(Timestamp::from_millis(0), number, 1);
@@ -117,9 +135,16 @@ mod tests {
             };
             visits.0.lock().unwrap().insert((visit.share, guest), visit);
         };
-        (0..1_000).for_each(|number| add(number % 300));
-        assert_eq!(visits.take().len(), VISITS_MAX);
-        assert_eq!(visits.take().len(), 100);
+        (0..1_000).for_each(|number| add(number % 700));
+        // A failure loses only one batch.
+        visits.flush(|_| std::future::ready(false)).await;
+        let mut sizes = Vec::new();
+        let record = |batch: Vec<Visit>| {
+            sizes.push(batch.len());
+            std::future::ready(true)
+        };
+        visits.flush(record).await;
+        assert_eq!(sizes, [VISITS_MAX, VISITS_MAX, 100]);
         assert_eq!(visits.take().len(), 0);
     }
 }
