@@ -215,13 +215,14 @@ fn cut(
     let markers = markers.filter_map(|marker| {
         let start = number(marker, "in")?;
         // -1 stands for a marker on a single frame.
-        let end = number(marker, "out").unwrap_or(start + 1);
+        let end = number(marker, "out").unwrap_or(0);
+        let end = end.max(start.saturating_add(1));
         let comment = text(marker, "comment").or_else(|| text(marker, "name"));
         Some(ClipMarker {
             text: comment.unwrap_or_default().to_owned(),
             author: String::new(),
             colour: Colour::default(),
-            place: MarkerPosition::In(placed(start, end.max(start + 1))),
+            place: MarkerPosition::In(placed(start, end)),
         })
     });
     let name = text(item, "name").map(str::to_owned);

@@ -18,7 +18,9 @@ pub(super) fn read(document: &Document<'_>) -> List {
             let rate = rate(parent)?;
             let start = number(node, "in")?;
             // -1 stands for a marker on a single frame.
-            let end = number(node, "out").unwrap_or(0).max(start + 1);
+            let end = number(node, "out")
+                .unwrap_or(0)
+                .max(start.saturating_add(1));
             let span = |offset: u64| Span {
                 frames: FrameRange {
                     start: start.saturating_add(offset),
@@ -95,10 +97,12 @@ fn on_timeline(clip: Node<'_, '_>, start: u64, end: u64, rate: FrameRate) -> Opt
         return None;
     }
     // `start` is -1 for a clip under a transition, which yields `None`.
-    let at = begin(sequence) + number(clip, "start")? + (start - first);
+    let at = begin(sequence)
+        .checked_add(number(clip, "start")?)?
+        .checked_add(start - first)?;
     let frames = FrameRange {
         start: at,
-        end: at + (end - start),
+        end: at.saturating_add(end - start),
     };
     Some(Span { frames, rate })
 }

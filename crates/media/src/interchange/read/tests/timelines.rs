@@ -263,3 +263,18 @@ fn converted_lists_are_found_by_their_reel() {
         [0; 3],
     );
 }
+
+#[test]
+fn huge_frame_numbers_in_fcp7_markers_do_not_overflow() {
+    let max = u64::MAX;
+    let xml = format!(
+        "<xmeml><sequence><media><video><track><clipitem><name>a.mov</name>\
+         <rate><timebase>25</timebase></rate><start>{max}</start><in>0</in><out>10</out>\
+         <file id='a'><name>a.mov</name></file>\
+         <marker><in>{max}</in><out>-1</out></marker><marker><in>5</in><out>-1</out></marker>\
+         </clipitem></track></video></media></sequence></xmeml>"
+    );
+    assert_eq!(parse(&xml).unwrap().cuts[0].markers.len(), 2);
+    let list = markers::parse(xml.as_bytes()).unwrap();
+    assert_eq!(list.markers.len(), 2);
+}
