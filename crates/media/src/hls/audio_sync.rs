@@ -135,7 +135,7 @@ impl RecordingOffset {
         };
         // Only the canonical form, so that each file has one URL.
         let is_canonical = format!("{}.{}", placed.recording, placed.start) == text;
-        (is_canonical && placed.start.abs() <= START_MAX).then_some(placed)
+        (is_canonical && (-START_MAX..=START_MAX).contains(&placed.start)).then_some(placed)
     }
 }
 
@@ -421,6 +421,15 @@ mod tests {
         check(400, 90, 0, &[]);
         check(i64::MAX, 5, 0, &[]);
         check(i64::MIN, 5, 5, &[]);
+    }
+
+    #[test]
+    fn an_offset_out_of_range_is_rejected() {
+        let recording = placed(0).recording;
+        let parse = |start: i64| RecordingOffset::parse(&format!("{recording}.{start}"));
+        assert!(parse(-START_MAX).is_some());
+        assert!(parse(START_MAX + 1).is_none());
+        assert!(parse(i64::MIN).is_none());
     }
 
     #[test]
