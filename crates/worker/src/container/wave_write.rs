@@ -1,5 +1,6 @@
 //! Pure: builds the header of a WAV file.
 
+use super::pcm_file::Coding;
 use super::recorder;
 
 /// The header fields of a new WAV file.
@@ -68,6 +69,21 @@ pub fn format(channels: u16, sample_rate: u32, sample_bits: u16) -> Vec<u8> {
     .concat()
 }
 
+/// Content of the `fmt ` chunk for samples in the given coding.
+pub fn format_for(coding: Coding, channels: u16, sample_rate: u32, sample_bits: u16) -> Vec<u8> {
+    let mut bytes = format(channels, sample_rate, sample_bits);
+    let tag: u16 = match coding {
+        Coding::Float { .. } => 3,
+        Coding::ALaw => 6,
+        Coding::MuLaw => 7,
+        Coding::Integer { .. } | Coding::Unsigned | Coding::Other(_) => return bytes,
+    };
+    bytes[..2].copy_from_slice(&tag.to_le_bytes());
+    // Every format except integer PCM ends with the size of its extension (`cbSize`).
+    bytes.extend(0_u16.to_le_bytes());
+    bytes
+}
+
 fn chunk(kind: &[u8], content: &[u8]) -> Vec<u8> {
     let size = u32::try_from(content.len()).unwrap_or(u32::MAX);
     let mut bytes = [kind, &size.to_le_bytes(), content].concat();
@@ -82,6 +98,22 @@ mod tests {
     use super::super::pcm_file::PcmFile;
     use super::super::recorder::RecorderMetadata;
     use super::*;
+
+    #[test]
+    fn float_samples_are_labelled_as_float() {
+        let format = format_for(Coding::Float { big_endian: true }, 2, 48_000, 32);
+        let head = WaveHeader {
+            format: &format,
+            bext: &[],
+            ixml: &[],
+            first_sample: 0,
+            data_bytes: 8,
+        };
+        let bytes = head.bytes();
+        let size_bytes = bytes.len() as u64 + 8;
+        let file = PcmFile::read(&mut Cursor::new(&bytes), size_bytes).expect("a WAV file");
+        assert_eq!(file.format().as_deref(), Some("F32LE"));
+    }
 
     #[test]
     fn a_file_of_any_size_is_read_again() {

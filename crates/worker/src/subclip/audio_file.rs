@@ -66,7 +66,7 @@ fn copy(
     let frame_bytes = pcm.frame_bytes();
     let total = (end - start) * frame_bytes;
     let format = match pcm.format_chunk.as_slice() {
-        [] => wave_write::format(pcm.channels, pcm.sample_rate, pcm.sample_bits),
+        [] => wave_write::format_for(pcm.coding, pcm.channels, pcm.sample_rate, pcm.sample_bits),
         own => own.to_vec(),
     };
     let first = task.probe.found.recording.first_sample;
