@@ -11,6 +11,7 @@ use futures::future::{BoxFuture, Shared};
 use quinn::crypto::rustls::QuicClientConfig;
 use quinn::{ClientConfig, Connection, ConnectionError, Endpoint, IdleTimeout, VarInt};
 
+use super::router::FULL_REASON;
 use super::{Error, endpoint};
 
 /// Timeout for name resolution and handshake.
@@ -41,6 +42,9 @@ pub enum DialError {
     /// The peer refused this node, for the given reason.
     #[error("{why}")]
     Unwanted { why: String },
+    /// The peer closed an established connection because it is at its connection limit.
+    #[error("the node has too many connections; try again later")]
+    Full,
     #[error("cannot connect to {address}: {why}")]
     Other { address: String, why: String },
 }
@@ -159,7 +163,8 @@ impl Inner {
                 .map_err(|error| other(error.to_string()))?;
             connecting.await.map_err(|error| match error {
                 ConnectionError::TimedOut => silent(),
-                error => refusal(&error).unwrap_or_else(|| {
+                // Recovery relies on `Unwanted` to detect a running node, whatever its reason.
+                error => unwanted(&error).unwrap_or_else(|| {
                     let why = error.to_string();
                     // TLS alerts 42 to 48 concern certificates.
                     if why.contains("certificate") || why.contains("UnknownIssuer") {
@@ -191,13 +196,43 @@ impl Inner {
     }
 }
 
-/// The reason that the peer gave when it refused this node.
+/// Why the peer closed a connection without serving it: it refuses this node, or it is full.
 pub fn refusal(error: &ConnectionError) -> Option<DialError> {
+    match unwanted(error)? {
+        DialError::Unwanted { why } if why == FULL_REASON => Some(DialError::Full),
+        refused => Some(refused),
+    }
+}
+
+/// The reason that the peer gave with [`CLOSE_PEER_REFUSED`].
+fn unwanted(error: &ConnectionError) -> Option<DialError> {
     match error {
         ConnectionError::ApplicationClosed(close) if close.error_code == CLOSE_PEER_REFUSED => {
             let why = String::from_utf8_lossy(&close.reason).into_owned();
             Some(DialError::Unwanted { why })
         }
         _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_full_node_is_not_a_refusal_of_this_node() {
+        let closed = |reason: &'static str| {
+            refusal(&ConnectionError::ApplicationClosed(
+                quinn::ApplicationClose {
+                    error_code: CLOSE_PEER_REFUSED,
+                    reason: reason.into(),
+                },
+            ))
+        };
+        // The text that released nodes send.
+        let full = closed("too many connections, try again later");
+        assert_eq!(full, Some(DialError::Full));
+        let why = "removed".to_owned();
+        assert_eq!(closed("removed"), Some(DialError::Unwanted { why }));
     }
 }

@@ -26,7 +26,11 @@ const HANDSHAKE_DEADLINE: Duration = Duration::from_secs(10);
 const CLOSING_DEADLINE: Duration = Duration::from_secs(5);
 
 /// QUIC application close code for a connection beyond its protocol's connection limit.
+/// Released nodes use the same code to refuse a peer, so only [`FULL_REASON`] tells them apart.
 const CLOSE_FULL: VarInt = VarInt::from_u32(13);
+
+/// The close reason sent with [`CLOSE_FULL`]. Peers compare it, so it must not change.
+pub(crate) const FULL_REASON: &str = "too many connections, try again later";
 
 /// QUIC application close code for a shutdown of the node; other codes are defined by each
 /// protocol.
@@ -123,7 +127,7 @@ impl Router {
         };
         match route.permits.try_acquire() {
             Ok(_permit) => route.handler.accept(connection, shutdown).await,
-            Err(_) => connection.close(CLOSE_FULL, b"too many connections, try again later"),
+            Err(_) => connection.close(CLOSE_FULL, FULL_REASON.as_bytes()),
         }
     }
 }
