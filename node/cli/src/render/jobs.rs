@@ -1,5 +1,7 @@
 //! `reelmesh jobs`: lists, retries, cancels and prioritises jobs.
 
+use std::collections::BTreeMap;
+
 use clap::Subcommand;
 use protocol::http::Page;
 use protocol::http::job::{Job, JobLog, JobState, PriorityChange};
@@ -8,6 +10,12 @@ use protocol::job::Priority;
 
 use crate::client::Client;
 use crate::{Error, Kind, Shared, table};
+
+/// The API's maximum page size.
+const PAGE_MAX: usize = 200;
+
+/// The states that are listed without `--all`.
+const NOT_DONE: [&str; 4] = ["waiting", "running", "failed", "cancelled"];
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -123,13 +131,7 @@ async fn act(shared: &Shared, client: &Client, id: &str, verb: &str) -> Result<(
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn list(shared: &Shared, client: &Client, args: &Args) -> Result<(), Error> {
-    let query = [("limit", args.limit.min(200).to_string())];
-    let page: Page<Job> = client.fetch("/jobs", &query).await?;
-    let jobs: Vec<&Job> = page
-        .items
-        .iter()
-        .filter(|job| args.all || !matches!(job.state, JobState::Done))
-        .collect();
+    let jobs = newest(client, args).await?;
     if shared.json {
         for job in &jobs {
             println!("{}", serde_json::json!(job));
@@ -140,7 +142,7 @@ async fn list(shared: &Shared, client: &Client, args: &Args) -> Result<(), Error
         println!("No jobs.");
         return Ok(());
     }
-    let rows: Vec<_> = jobs.iter().map(|job| row(job)).collect();
+    let rows: Vec<_> = jobs.iter().map(row).collect();
     table::print(["ID", "WORK", "STATE", "NODE", "TRIES", "VIDEO"], &rows);
     for job in jobs {
         for reason in &job.waiting_because {
@@ -151,6 +153,49 @@ async fn list(shared: &Shared, client: &Client, args: &Args) -> Result<(), Error
         }
     }
     Ok(())
+}
+
+/// Fetches the jobs to list, newest first.
+async fn newest(client: &Client, args: &Args) -> Result<Vec<Job>, Error> {
+    // The node filters by state, so that a long history of finished jobs is never read.
+    let states: Vec<Option<&str>> = if args.all {
+        vec![None]
+    } else {
+        NOT_DONE.map(Some).to_vec()
+    };
+    // The map also merges a job that changed its state between two requests.
+    let mut jobs = BTreeMap::new();
+    for state in states {
+        let fetch = |mut query: Query| async move {
+            query.extend(state.map(|state| ("state", state.to_owned())));
+            client.fetch::<Page<Job>>("/jobs", &query).await
+        };
+        for job in read_pages(args.limit, fetch).await? {
+            jobs.insert((job.created_at, job.id), job);
+        }
+    }
+    Ok(jobs.into_values().rev().take(args.limit).collect())
+}
+
+type Query = Vec<(&'static str, String)>;
+
+/// Follows the cursor until the list ends or `limit` items have been read.
+async fn read_pages<T, F>(limit: usize, fetch: impl Fn(Query) -> F) -> Result<Vec<T>, Error>
+where
+    F: Future<Output = Result<Page<T>, Error>>,
+{
+    let mut items = Vec::new();
+    let mut cursor: Option<String> = None;
+    loop {
+        let mut query = vec![("limit", (limit - items.len()).min(PAGE_MAX).to_string())];
+        query.extend(cursor.map(|cursor| ("cursor", cursor)));
+        let page = fetch(query).await?;
+        items.extend(page.items);
+        cursor = page.next_cursor;
+        if cursor.is_none() || items.len() >= limit {
+            return Ok(items);
+        }
+    }
 }
 
 fn row(job: &Job) -> [String; 6] {
@@ -169,4 +214,29 @@ fn row(job: &Job) -> [String; 6] {
         format!("{} of {}", job.attempts, job.max_attempts),
         job.filename.clone(),
     ]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_limit_above_the_page_size_reads_several_pages() {
+        // A list of the numbers below 500.
+        let fetch = |query: Query| {
+            let size: usize = query[0].1.parse().unwrap();
+            assert!(size <= PAGE_MAX);
+            let start: usize = query.get(1).map_or(0, |(_, text)| text.parse().unwrap());
+            let end = (start + size).min(500);
+            std::future::ready(Ok::<_, Error>(Page {
+                items: (start..end).collect::<Vec<usize>>(),
+                next_cursor: (end < 500).then(|| end.to_string()),
+                total: 500,
+            }))
+        };
+        for (limit, count) in [(3, 3), (450, 450), (1000, 500)] {
+            let items = read_pages(limit, fetch).await.unwrap();
+            assert!(items.into_iter().eq(0..count));
+        }
+    }
 }
