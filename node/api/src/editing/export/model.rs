@@ -1,48 +1,31 @@
-//! Exports subclips and markers to an NLE (`/api/v1/export`, `/api/v1/videos/{id}/export`).
+//! Pure: collects videos with their subclips, comments and approvals for export to an NLE.
 
-use axum::extract::State;
-use axum::http::{HeaderName, HeaderValue, header};
-use axum::response::{IntoResponse, Response};
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
 use catalog::Catalog;
-use catalog::access::users::Permission;
 use catalog::editing::proxy::{Proxy, Status};
 use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
 use catalog::library::video::Video;
-use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
-use protocol::http::problem::Problem;
+use media::interchange::read::markers::KnownComments;
+use media::interchange::{
+    self, Approval, Document, Format, FrameFormat, Location, Marker, Recording, Reel, Source,
+    Subclip, TimecodeOrigin,
+};
 use protocol::id::{MarkerId, VideoId};
 use protocol::media::probe::Probe;
 use protocol::review_link::Decision;
 use protocol::subclip::Clock;
 use serde::Deserialize;
 
-use crate::access::permissions::Access;
-use crate::error::Error;
-use crate::library::original;
-use crate::server::extract::{Id, Query};
-use crate::state::Api;
+use crate::editing::error::EditError;
 use crate::view;
-use media::interchange::read::markers::KnownComments;
-use media::interchange::{
-    self, Approval, Document, Format, FrameFormat, Location, Marker, Recording, Reel, Source,
-    Subclip, TimecodeOrigin,
-};
-
-/// Maximum number of videos in one document.
-const VIDEOS_MAX: usize = 100;
 
 /// Title of a document with several videos.
 const TITLE: &str = "Subclips";
-
-/// Maximum length of the media folder's path in bytes.
-const FOLDER_BYTES_MAX: usize = 1000;
-
-/// Header with warnings about data that the format cannot represent, as percent-encoded sentences.
-const REMARKS: HeaderName = HeaderName::from_static("reelmesh-remarks");
-
-/// Maximum length of the [`REMARKS`] value. Many clients and proxies limit all headers to 8 KiB in
-/// total.
-const REMARKS_BYTES_MAX: usize = 4000;
 
 /// The media files that the exported document links to.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, utoipa::ToSchema)]
@@ -54,198 +37,6 @@ pub(crate) enum MediaFiles {
     Proxies,
 }
 
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[into_params(parameter_in = Query)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct ExportQuery {
-    /// `edl`, `fcpxml`, `fcpxml-resolve`, `fcp7xml`, `otio`, `csv`, `resolve-markers`,
-    /// `premiere-markers` or `avid-markers`.
-    format: String,
-    /// Files to link to: `originals` (the default) or `proxies`, the newest one of each video.
-    #[serde(default)]
-    #[param(inline)]
-    media: MediaFiles,
-    /// The media folder on the editing workstation. Files from a camera card keep their card paths
-    /// inside it, and `{card}` is replaced with the card's name.
-    #[serde(default)]
-    media_folder: Option<String>,
-    /// Start a `csv` export with a byte-order mark, so that Excel recognises it as UTF-8.
-    #[serde(default)]
-    bom: bool,
-}
-
-#[derive(Debug, Deserialize, utoipa::IntoParams)]
-#[into_params(parameter_in = Query)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct MultiExportQuery {
-    /// Video ids, separated by commas; at most 100.
-    videos: String,
-    /// `edl`, `fcpxml`, `fcpxml-resolve`, `fcp7xml`, `otio` or `csv`.
-    format: String,
-    /// Files to link to: `originals` (the default) or `proxies`, the newest one of each video.
-    #[serde(default)]
-    #[param(inline)]
-    media: MediaFiles,
-    /// The media folder on the editing workstation. Files from a camera card keep their card paths
-    /// inside it, and `{card}` is replaced with the card's name.
-    #[serde(default)]
-    media_folder: Option<String>,
-    /// Start a `csv` export with a byte-order mark, so that Excel recognises it as UTF-8.
-    #[serde(default)]
-    bom: bool,
-}
-
-/// Export the subclips and markers of a video to an NLE
-///
-/// The `Reelmesh-Remarks` header lists anything that the format cannot represent, as
-/// percent-encoded text.
-#[utoipa::path(get, path = "/api/v1/videos/{id}/export", tag = "clips",
-    params(("id" = VideoId, Path), ExportQuery),
-    responses(
-        (status = 200, content_type = "application/octet-stream"),
-        (status = 400, body = Problem),
-        (status = 404, body = Problem),
-        (status = 409, body = Problem),
-        (status = 422, body = Problem)))]
-pub(crate) async fn of_one(
-    State(api): State<Api>,
-    Id(id): Id<VideoId>,
-    Query(wanted): Query<ExportQuery>,
-) -> Result<Response, Error> {
-    export(&api, &wanted, &[id])
-}
-
-/// Export the subclips and markers of several videos to an NLE
-///
-/// The `Reelmesh-Remarks` header lists anything that the format cannot represent, as
-/// percent-encoded text.
-#[utoipa::path(get, path = "/api/v1/export", tag = "clips", params(MultiExportQuery),
-    responses(
-        (status = 200, content_type = "application/octet-stream"),
-        (status = 400, body = Problem),
-        (status = 404, body = Problem),
-        (status = 409, body = Problem),
-        (status = 422, body = Problem)))]
-pub(crate) async fn of_many(
-    State(api): State<Api>,
-    access: Access,
-    Query(wanted): Query<MultiExportQuery>,
-) -> Result<Response, Error> {
-    let ids: Vec<&str> = wanted.videos.split(',').collect();
-    if ids.len() > VIDEOS_MAX {
-        let detail = format!("videos has more than {VIDEOS_MAX} ids.");
-        return Err(Error::bad_query(detail));
-    }
-    let parse = |text: &&str| {
-        text.parse::<VideoId>()
-            .map_err(|error| Error::bad_query(format!("In videos, {error}.")))
-    };
-    let ids: Vec<VideoId> = ids.iter().map(parse).collect::<Result<_, _>>()?;
-    api.catalog.read(|catalog| {
-        let mut ids = ids.iter();
-        ids.try_for_each(|id| access.check(catalog, Permission::Watch, *id))
-    })?;
-    let wanted = ExportQuery {
-        format: wanted.format,
-        media: wanted.media,
-        media_folder: wanted.media_folder,
-        bom: wanted.bom,
-    };
-    export(&api, &wanted, &ids)
-}
-
-fn export(api: &Api, wanted: &ExportQuery, ids: &[VideoId]) -> Result<Response, Error> {
-    let format = format(&wanted.format)?;
-    let folder = folder(wanted.media_folder.as_deref())?;
-    let exported: Vec<Exported> = api.catalog.read(|catalog| {
-        let exported = |id: &VideoId| exported(catalog, wanted.media, folder, *id);
-        ids.iter().map(exported).collect::<Result<_, _>>()
-    })?;
-    let title = match exported.as_slice() {
-        [one] => {
-            let stem = one.original.rsplit_once('.');
-            stem.map_or(one.original.as_str(), |(stem, _)| stem)
-        }
-        _ => TITLE,
-    }
-    .to_owned();
-    let bom = wanted.bom && format == Format::Csv;
-    document(format, &title, wanted.media, exported, bom)
-}
-
-/// Parses the `format` parameter.
-pub(crate) fn format(name: &str) -> Result<Format, Error> {
-    let mut formats = Format::ALL.into_iter();
-    formats.find(|known| known.as_str() == name).ok_or_else(|| {
-        let known = Format::ALL.map(Format::as_str).join(", ");
-        Error::bad_query(format!("format is not one of {known}."))
-    })
-}
-
-/// Validates the `media_folder` parameter. Returns an empty string if it is missing.
-pub(crate) fn folder(wanted: Option<&str>) -> Result<&str, Error> {
-    let folder = wanted.unwrap_or_default();
-    if folder.len() > FOLDER_BYTES_MAX || folder.chars().any(char::is_control) {
-        return Err(Error::bad_query("media_folder is not a path."));
-    }
-    Ok(folder)
-}
-
-/// Builds the download response with the exported document.
-pub(crate) fn document(
-    format: Format,
-    title: &str,
-    media: MediaFiles,
-    exported: Vec<Exported>,
-    bom: bool,
-) -> Result<Response, Error> {
-    let (sources, without): (Vec<Source>, Vec<Option<String>>) = exported
-        .into_iter()
-        .map(|one| {
-            let is_without = media == MediaFiles::Proxies && !one.is_proxy;
-            (one.source, is_without.then_some(one.original))
-        })
-        .unzip();
-    let Document { text, mut remarks } = interchange::write(format, title, &sources)?;
-    let without: Vec<String> = without.into_iter().flatten().collect();
-    if !without.is_empty() {
-        remarks.push(format!(
-            "These videos have no finished edit proxy, so their originals are named: {}.",
-            without.join(", ")
-        ));
-    }
-    let filename = format!("{title}.{}", format.ending());
-    let disposition = HeaderValue::from_str(&original::attachment(&filename))
-        .expect("both names are visible ASCII");
-    let kind = HeaderValue::from_static(format.content_type());
-    let headers = [
-        (header::CONTENT_TYPE, kind),
-        (header::CONTENT_DISPOSITION, disposition),
-    ];
-    let mark = if bom { "\u{feff}" } else { "" };
-    let mut response = (headers, format!("{mark}{text}")).into_response();
-    if !remarks.is_empty() {
-        response.headers_mut().insert(REMARKS, encoded(&remarks));
-    }
-    Ok(response)
-}
-
-/// Percent-encodes warnings as a header value, truncated to [`REMARKS_BYTES_MAX`].
-fn encoded(remarks: &[String]) -> HeaderValue {
-    const ENCODED: AsciiSet = CONTROLS.add(b'%');
-    let mut text = String::new();
-    for letter in remarks.join(" ").chars() {
-        let letter = letter.to_string();
-        let part = utf8_percent_encode(&letter, &ENCODED).to_string();
-        if text.len() + part.len() > REMARKS_BYTES_MAX {
-            text.push_str("...");
-            break;
-        }
-        text.push_str(&part);
-    }
-    HeaderValue::from_str(&text).expect("everything else is encoded")
-}
-
 /// A video prepared for export.
 pub(crate) struct Exported {
     pub(crate) source: Source,
@@ -254,8 +45,44 @@ pub(crate) struct Exported {
     pub(crate) is_proxy: bool,
 }
 
+/// The title of a document: the file name of its only video without the extension, or [`TITLE`].
+pub(crate) fn title(exported: &[Exported]) -> &str {
+    match exported {
+        [one] => {
+            let stem = one.original.rsplit_once('.');
+            stem.map_or(one.original.as_str(), |(stem, _)| stem)
+        }
+        _ => TITLE,
+    }
+}
+
+/// Writes the document, with a warning if a requested edit proxy is missing.
+pub(crate) fn write(
+    format: Format,
+    title: &str,
+    media: MediaFiles,
+    exported: Vec<Exported>,
+) -> Result<Document, interchange::Error> {
+    let (sources, without): (Vec<Source>, Vec<Option<String>>) = exported
+        .into_iter()
+        .map(|one| {
+            let is_without = media == MediaFiles::Proxies && !one.is_proxy;
+            (one.source, is_without.then_some(one.original))
+        })
+        .unzip();
+    let mut document = interchange::write(format, title, &sources)?;
+    let without: Vec<String> = without.into_iter().flatten().collect();
+    if !without.is_empty() {
+        document.remarks.push(format!(
+            "These videos have no finished edit proxy, so their originals are named: {}.",
+            without.join(", ")
+        ));
+    }
+    Ok(document)
+}
+
 /// Collects a video with its subclips and markers, referring to the original by file name only.
-pub(crate) fn source(catalog: &Catalog, id: VideoId) -> Result<Source, Error> {
+pub(crate) fn source(catalog: &Catalog, id: VideoId) -> Result<Source, EditError> {
     exported(catalog, MediaFiles::Originals, "", id).map(|exported| exported.source)
 }
 
@@ -266,18 +93,16 @@ pub(crate) fn exported(
     media: MediaFiles,
     folder: &str,
     id: VideoId,
-) -> Result<Exported, Error> {
-    let video = catalog
-        .video(id)
-        .ok_or_else(|| Error::video_not_found(id))?;
+) -> Result<Exported, EditError> {
+    let video = catalog.video(id).ok_or(EditError::VideoNotFound(id))?;
     let probe = video.probe.as_deref();
-    let probe = probe.ok_or_else(|| Error::video_not_probed(id))?;
+    let probe = probe.ok_or(EditError::VideoNotProbed(id))?;
     let clock = Clock::of(probe).ok_or_else(|| {
         let detail = format!(
             "{:?} has {} frames a second, which no timecode counts.",
             video.filename, probe.video.frame_rate
         );
-        Error::bad_clip("no_timecode", detail)
+        EditError::invalid("no_timecode", detail)
     })?;
     let proxy = match media {
         MediaFiles::Originals => None,

@@ -1,0 +1,204 @@
+//! Exports subclips and markers to an NLE (`/api/v1/export`, `/api/v1/videos/{id}/export`).
+
+pub(crate) mod model;
+
+use axum::extract::State;
+use axum::http::{HeaderName, HeaderValue, header};
+use axum::response::{IntoResponse, Response};
+use catalog::access::users::Permission;
+use media::interchange::{Document, Format};
+use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
+use protocol::http::problem::Problem;
+use protocol::id::VideoId;
+use serde::Deserialize;
+
+use self::model::{Exported, MediaFiles};
+use crate::access::permissions::Access;
+use crate::error::Error;
+use crate::library::original;
+use crate::server::extract::{Id, Query};
+use crate::state::Api;
+
+/// Maximum number of videos in one document.
+const VIDEOS_MAX: usize = 100;
+
+/// Maximum length of the media folder's path in bytes.
+const FOLDER_BYTES_MAX: usize = 1000;
+
+/// Header with warnings about data that the format cannot represent, as percent-encoded sentences.
+const REMARKS: HeaderName = HeaderName::from_static("reelmesh-remarks");
+
+/// Maximum length of the [`REMARKS`] value. Many clients and proxies limit all headers to 8 KiB in
+/// total.
+const REMARKS_BYTES_MAX: usize = 4000;
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct ExportQuery {
+    /// `edl`, `fcpxml`, `fcpxml-resolve`, `fcp7xml`, `otio`, `csv`, `resolve-markers`,
+    /// `premiere-markers` or `avid-markers`.
+    format: String,
+    /// Files to link to: `originals` (the default) or `proxies`, the newest one of each video.
+    #[serde(default)]
+    #[param(inline)]
+    media: MediaFiles,
+    /// The media folder on the editing workstation. Files from a camera card keep their card paths
+    /// inside it, and `{card}` is replaced with the card's name.
+    #[serde(default)]
+    media_folder: Option<String>,
+    /// Start a `csv` export with a byte-order mark, so that Excel recognises it as UTF-8.
+    #[serde(default)]
+    bom: bool,
+}
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct MultiExportQuery {
+    /// Video ids, separated by commas; at most 100.
+    videos: String,
+    /// `edl`, `fcpxml`, `fcpxml-resolve`, `fcp7xml`, `otio` or `csv`.
+    format: String,
+    /// Files to link to: `originals` (the default) or `proxies`, the newest one of each video.
+    #[serde(default)]
+    #[param(inline)]
+    media: MediaFiles,
+    /// The media folder on the editing workstation. Files from a camera card keep their card paths
+    /// inside it, and `{card}` is replaced with the card's name.
+    #[serde(default)]
+    media_folder: Option<String>,
+    /// Start a `csv` export with a byte-order mark, so that Excel recognises it as UTF-8.
+    #[serde(default)]
+    bom: bool,
+}
+
+/// Export the subclips and markers of a video to an NLE
+///
+/// The `Reelmesh-Remarks` header lists anything that the format cannot represent, as
+/// percent-encoded text.
+#[utoipa::path(get, path = "/api/v1/videos/{id}/export", tag = "clips",
+    params(("id" = VideoId, Path), ExportQuery),
+    responses(
+        (status = 200, content_type = "application/octet-stream"),
+        (status = 400, body = Problem),
+        (status = 404, body = Problem),
+        (status = 409, body = Problem),
+        (status = 422, body = Problem)))]
+pub(crate) async fn of_one(
+    State(api): State<Api>,
+    Id(id): Id<VideoId>,
+    Query(wanted): Query<ExportQuery>,
+) -> Result<Response, Error> {
+    export(&api, &wanted, &[id])
+}
+
+/// Export the subclips and markers of several videos to an NLE
+///
+/// The `Reelmesh-Remarks` header lists anything that the format cannot represent, as
+/// percent-encoded text.
+#[utoipa::path(get, path = "/api/v1/export", tag = "clips", params(MultiExportQuery),
+    responses(
+        (status = 200, content_type = "application/octet-stream"),
+        (status = 400, body = Problem),
+        (status = 404, body = Problem),
+        (status = 409, body = Problem),
+        (status = 422, body = Problem)))]
+pub(crate) async fn of_many(
+    State(api): State<Api>,
+    access: Access,
+    Query(wanted): Query<MultiExportQuery>,
+) -> Result<Response, Error> {
+    let ids: Vec<&str> = wanted.videos.split(',').collect();
+    if ids.len() > VIDEOS_MAX {
+        let detail = format!("videos has more than {VIDEOS_MAX} ids.");
+        return Err(Error::bad_query(detail));
+    }
+    let parse = |text: &&str| {
+        text.parse::<VideoId>()
+            .map_err(|error| Error::bad_query(format!("In videos, {error}.")))
+    };
+    let ids: Vec<VideoId> = ids.iter().map(parse).collect::<Result<_, _>>()?;
+    api.catalog.read(|catalog| {
+        let mut ids = ids.iter();
+        ids.try_for_each(|id| access.check(catalog, Permission::Watch, *id))
+    })?;
+    let wanted = ExportQuery {
+        format: wanted.format,
+        media: wanted.media,
+        media_folder: wanted.media_folder,
+        bom: wanted.bom,
+    };
+    export(&api, &wanted, &ids)
+}
+
+fn export(api: &Api, wanted: &ExportQuery, ids: &[VideoId]) -> Result<Response, Error> {
+    let format = format(&wanted.format)?;
+    let folder = folder(wanted.media_folder.as_deref())?;
+    let exported: Vec<Exported> = api.catalog.read(|catalog| {
+        let exported = |id: &VideoId| model::exported(catalog, wanted.media, folder, *id);
+        ids.iter().map(exported).collect::<Result<_, _>>()
+    })?;
+    let title = model::title(&exported).to_owned();
+    let bom = wanted.bom && format == Format::Csv;
+    document(format, &title, wanted.media, exported, bom)
+}
+
+/// Parses the `format` parameter.
+pub(crate) fn format(name: &str) -> Result<Format, Error> {
+    let mut formats = Format::ALL.into_iter();
+    formats.find(|known| known.as_str() == name).ok_or_else(|| {
+        let known = Format::ALL.map(Format::as_str).join(", ");
+        Error::bad_query(format!("format is not one of {known}."))
+    })
+}
+
+/// Validates the `media_folder` parameter. Returns an empty string if it is missing.
+pub(crate) fn folder(wanted: Option<&str>) -> Result<&str, Error> {
+    let folder = wanted.unwrap_or_default();
+    if folder.len() > FOLDER_BYTES_MAX || folder.chars().any(char::is_control) {
+        return Err(Error::bad_query("media_folder is not a path."));
+    }
+    Ok(folder)
+}
+
+/// Builds the download response with the exported document.
+pub(crate) fn document(
+    format: Format,
+    title: &str,
+    media: MediaFiles,
+    exported: Vec<Exported>,
+    bom: bool,
+) -> Result<Response, Error> {
+    let Document { text, remarks } = model::write(format, title, media, exported)?;
+    let filename = format!("{title}.{}", format.ending());
+    let disposition = HeaderValue::from_str(&original::attachment(&filename))
+        .expect("both names are visible ASCII");
+    let kind = HeaderValue::from_static(format.content_type());
+    let headers = [
+        (header::CONTENT_TYPE, kind),
+        (header::CONTENT_DISPOSITION, disposition),
+    ];
+    let mark = if bom { "\u{feff}" } else { "" };
+    let mut response = (headers, format!("{mark}{text}")).into_response();
+    if !remarks.is_empty() {
+        response.headers_mut().insert(REMARKS, encoded(&remarks));
+    }
+    Ok(response)
+}
+
+/// Percent-encodes warnings as a header value, truncated to [`REMARKS_BYTES_MAX`].
+fn encoded(remarks: &[String]) -> HeaderValue {
+    const ENCODED: AsciiSet = CONTROLS.add(b'%');
+    let mut text = String::new();
+    for letter in remarks.join(" ").chars() {
+        let letter = letter.to_string();
+        let part = utf8_percent_encode(&letter, &ENCODED).to_string();
+        if text.len() + part.len() > REMARKS_BYTES_MAX {
+            text.push_str("...");
+            break;
+        }
+        text.push_str(&part);
+    }
+    HeaderValue::from_str(&text).expect("everything else is encoded")
+}
