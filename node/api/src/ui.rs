@@ -15,7 +15,6 @@ use bytes::Bytes;
 use catalog::Catalog;
 use catalog::access::users::{Permission, Permissions};
 use catalog::library::query::JobQuery;
-use node_base::runtime::now;
 use protocol::http::library::video::{Thumbnail, Video};
 use protocol::id::{BlobHash, VideoId};
 use rust_embed::{EmbeddedFile, RustEmbed};

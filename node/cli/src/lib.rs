@@ -43,6 +43,7 @@ struct Cli<N: Subcommand> {
 }
 
 #[derive(Debug, Subcommand)]
+#[expect(clippy::large_enum_variant, reason = "there is one value per process")]
 enum AnyCommand<N: Subcommand> {
     #[command(flatten)]
     Client(Command),

@@ -1,5 +1,7 @@
 //! Test fixtures: a catalogue with videos, and finished units in an outbox.
 
+#![allow(clippy::unwrap_used, reason = "only tests use it")]
+
 use catalog::access::caller::Caller;
 use catalog::command::{AssignJob, CompleteUpload, FinishJob};
 use std::path::{Path, PathBuf};

@@ -95,7 +95,7 @@ fn reasons(api: &Api) -> Vec<String> {
             "The cluster rejects what this node announces about itself, so it gets no work: {why}."
         ));
     }
-    if api.events.is_stopping() {
+    if api.transient.events.is_stopping() {
         reasons.push("This node is shutting down.".to_owned());
     }
     reasons

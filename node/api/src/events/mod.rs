@@ -157,12 +157,12 @@ pub(super) async fn follow(
     Query(follow): Query<EventsQuery>,
     headers: HeaderMap,
 ) -> Result<Response, Error> {
-    let slot = Arc::clone(&api.events.streams).try_acquire_owned();
+    let slot = Arc::clone(&api.transient.events.streams).try_acquire_owned();
     let slot = slot.map_err(|_| Error::too_many_connections())?;
     let Access(mut rights) = access;
     let identity = identity.map_or_else(Identity::default, |Extension(identity)| identity);
     let catalog = api.catalog.clone();
-    let handle = api.events.clone();
+    let handle = api.transient.events.clone();
     let topics = Topic::named(follow.about.as_deref());
     let subscription = handle.subscribers.add(topics);
     let mut events = handle.events.subscribe();
@@ -316,14 +316,14 @@ async fn write(api: Api, mut effects: broadcast::Receiver<Effect>, shutdown: Can
                     rounds = rounds.wrapping_add(1);
                     figures = new;
                 }
-                let pauses = api.events.send(&api, &std::mem::take(&mut changed));
+                let pauses = api.transient.events.send(&api, &std::mem::take(&mut changed));
                 let now = Instant::now();
                 due = now + pauses.changes;
                 progress_due = progress_due.max(now + pauses.progress);
             }
         }
     }
-    api.events.stop();
+    api.transient.events.stop();
 }
 
 /// Waits for a new value; never returns once the sender is gone.

@@ -282,7 +282,11 @@ fn prioritise_piece<'a>(
     let Some(unit) = waiting.filter(|_| generation.stage == Stage::Building) else {
         return;
     };
-    if !api.hint_times.try_acquire(generation.id, asked.is_some()) {
+    if !api
+        .transient
+        .hint_times
+        .try_acquire(generation.id, asked.is_some())
+    {
         return;
     }
     let (catalog, id) = (api.catalog.clone(), generation.id);

@@ -244,7 +244,7 @@ async fn published(
     grants::watching(api, generation);
     // The playlist is the same for all viewers until another unit is finished.
     let step = (generation.id, units.len());
-    let written = api.growing.get_or_insert_async(&step, async {
+    let written = api.transient.growing.get_or_insert_async(&step, async {
         let manifests = manifests(api, generation, &units).await?;
         let building = |catalog: &Catalog| Building::of(catalog, generation);
         let building = api.catalog.read(building);
@@ -304,7 +304,7 @@ pub(crate) async fn manifests(
     units: &[Unit],
 ) -> Result<BTreeMap<Unit, Manifest>, Error> {
     // A day of video has megabytes of manifests, so only a few requests may hold them at once.
-    let _permit = api.manifest_readers.acquire().await;
+    let _permit = api.transient.manifest_readers.acquire().await;
     let mut manifests = BTreeMap::new();
     for &unit in units {
         let name = names::unit_manifest(unit);

@@ -3,7 +3,6 @@
 use protocol::http::Page;
 
 use super::*;
-use crate::cluster::membership::Membership;
 use crate::server::local_client::Peer;
 
 #[tokio::test]
@@ -21,7 +20,7 @@ async fn nodes_and_health_answer() {
     assert_eq!(node.get("/api/v1/nodes/alpha").await.status, StatusCode::OK);
     assert_eq!(node.get("/healthz").await.status, StatusCode::OK);
     assert_eq!(node.get("/readyz").await.status, StatusCode::OK);
-    node.api.events.stop();
+    node.api.transient.events.stop();
     let stopping = node.get("/readyz").await;
     assert_eq!(stopping.status, StatusCode::SERVICE_UNAVAILABLE);
     let body: serde_json::Value = stopping.json();
@@ -30,7 +29,7 @@ async fn nodes_and_health_answer() {
 
 #[tokio::test]
 async fn membership_is_managed_from_local_machines_only() {
-    let mut node = Node::new().await;
+    let node = Node::new().await;
     let from = |caller: Option<&str>, method: Method, path: &str, body: &str| {
         let mut request = Request::builder()
             .method(method)

@@ -74,6 +74,7 @@ impl Default for Passwords {
 impl Passwords {
     /// Includes the failure counts of other nodes, so that switching nodes gives a client no extra
     /// attempts.
+    #[must_use]
     pub fn among(self, me: NodeId, reports: Reports) -> Self {
         Self {
             others: Some((me, reports)),

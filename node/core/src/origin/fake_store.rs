@@ -1,5 +1,7 @@
 //! An in-memory S3 server for tests, which can simulate the quirks of other stores.
 
+#![allow(clippy::unwrap_used, reason = "only tests use it")]
+
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::net::SocketAddr;

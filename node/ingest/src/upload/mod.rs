@@ -167,13 +167,16 @@ impl Error {
             Self::FileMismatch => ErrorCode::FileMismatch,
             Self::Incomplete { .. } => ErrorCode::Incomplete,
             // Bytes received so far are kept; a client that is still connected asks for the offset.
-            Self::Offset { .. } | Self::Gone(_) => ErrorCode::OffsetConflict,
+            Self::Offset { .. }
+            | Self::Gone(_)
+            | Self::Checksum(node_base::checksum_files::Error::Read(_)) => {
+                ErrorCode::OffsetConflict
+            }
             Self::Busy { .. } | Self::Elsewhere { .. } => ErrorCode::Busy,
             Self::ChecksumMismatch => ErrorCode::ChecksumMismatch,
             Self::Part { .. } => ErrorCode::PartUnusable,
             Self::TooMany { .. } => ErrorCode::Overloaded,
             Self::Unauthorized => ErrorCode::Unauthorized,
-            Self::Checksum(node_base::checksum_files::Error::Read(_)) => ErrorCode::OffsetConflict,
             Self::Checksum(_) => ErrorCode::HashListMismatch,
             Self::Quota { .. } => ErrorCode::QuotaExceeded,
             Self::Catalogue(coordinator::raft::Error::Rejected(why)) if why.is_over_quota() => {

@@ -98,7 +98,7 @@ pub(crate) fn options(
         yields: node.yields,
         hardware: config.render.hardware == config::Hardware::Auto,
         keep_location: config.render.keep_location,
-        early: node_render::preview::uploading::Handle::none(),
-        so_far: node_render::preview::rendering::Handle::default(),
+        early: uploading::Handle::none(),
+        so_far: rendering::Handle::default(),
     }
 }

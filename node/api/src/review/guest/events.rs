@@ -25,7 +25,7 @@ use crate::state::Api;
     params(("link" = String, Path)),
     responses((status = 200, content_type = "text/event-stream", body = String), (status = 404, body = Problem)))]
 pub(super) async fn follow(State(api): State<Api>, guest: Guest) -> Response {
-    api.visits.opened(&guest, api.catalog.now());
+    api.transient.visits.opened(&guest, api.catalog.now());
     let mut changes = api.catalog.changes();
     let stream = async_stream::stream! {
         let mut guest = guest;
@@ -44,7 +44,7 @@ pub(super) async fn follow(State(api): State<Api>, guest: Guest) -> Response {
                 changed = changes.changed() => if changed.is_err() { break },
                 // A link's expiry doesn't change the catalogue, so it needs a timer.
                 () = tokio::time::sleep(ends_in.min(HEARTBEAT)) => {}
-                () = api.events.stopped() => break,
+                () = api.transient.events.stopped() => break,
             }
             tokio::time::sleep(PACE).await;
             changes.borrow_and_update();

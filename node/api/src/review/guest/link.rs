@@ -203,7 +203,7 @@ impl Guest {
 
     /// Proposes a command on behalf of the guest. The catalogue validates the link again.
     pub(super) async fn propose(&self, api: &Api, command: Command) -> Result<(), Error> {
-        api.guest_changes.check(self)?;
+        api.transient.guest_changes.check(self)?;
         let by = Actor {
             who: self.who(),
             project: self.share.project,
@@ -220,7 +220,7 @@ impl Guest {
             let detail = "Write your name, so that the others know whose note it is.";
             return Err(Error::bad_request("name_missing", detail));
         }
-        api.visits.named(self, name, api.catalog.now());
+        api.transient.visits.named(self, name, api.catalog.now());
         Ok(name.to_owned())
     }
 }

@@ -81,7 +81,7 @@ pub(crate) fn router() -> Router<Api> {
     params(("link" = String, Path)),
     responses((status = 200, body = Review), (status = 401, body = Problem), (status = 404, body = Problem)))]
 async fn review(State(api): State<Api>, guest: Guest) -> Result<axum::Json<Review>, Error> {
-    api.visits.opened(&guest, api.catalog.now());
+    api.transient.visits.opened(&guest, api.catalog.now());
     Ok(axum::Json(view::review(&api, &guest)))
 }
 
@@ -119,7 +119,9 @@ async fn progress(
 ) -> Result<StatusCode, Error> {
     let video = guest.video(&api)?;
     let now = api.catalog.now();
-    api.visits.watched(&guest, video, permille.min(1000), now);
+    api.transient
+        .visits
+        .watched(&guest, video, permille.min(1000), now);
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -140,7 +142,7 @@ async fn lead(
         frame: new.frame,
         is_playing: new.is_playing,
     });
-    api.guest_changes.check(&guest)?;
+    api.transient.guest_changes.check(&guest)?;
     // The link has been validated, and the catalogue checks the video again.
     api.catalog
         .propose(Caller::Node, Command::Share(Only(lead)))

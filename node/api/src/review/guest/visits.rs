@@ -99,7 +99,10 @@ pub(crate) async fn run(api: Api, shutdown: CancellationToken) {
             () = tokio::time::sleep(EVERY) => false,
             () = shutdown.cancelled() => true,
         };
-        api.visits.flush(|visits| store(&api, visits)).await;
+        api.transient
+            .visits
+            .flush(|visits| store(&api, visits))
+            .await;
         if is_last {
             return;
         }
