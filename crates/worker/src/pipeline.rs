@@ -329,16 +329,43 @@ impl Running {
     }
 
     fn change(&self, state: gst::State) -> Result<(), Failure> {
-        if let Err(error) = self.pipeline.set_state(state) {
+        if let Err(error) = self.set_state_with_sinks_blocked(state) {
             self.drain_bus()?;
             return Err(internal(&error.to_string()));
         }
-        // Start the feed only after the state change, which a sink at EOS could block.
         match lock(&self.feed).take() {
             Some(Feed::Samples(feed)) => feed.start(self),
             Some(Feed::Pcm(feed)) => feed.start(self.failure_slot()),
             None => Ok(()),
         }
+    }
+
+    /// Changes the state, and keeps buffers out of the sinks until the change has returned.
+    ///
+    /// A sink with `async=false` starts to render as soon as `Playing` is pending, which is before
+    /// the state change takes the sink's preroll lock. An `appsink` that is full or at EOS holds
+    /// that lock until its samples are pulled. The thread that pulls them is the one that changes
+    /// the state, so the two would deadlock.
+    fn set_state_with_sinks_blocked(
+        &self,
+        state: gst::State,
+    ) -> Result<gst::StateChangeSuccess, gst::StateChangeError> {
+        let mask =
+            gst::PadProbeType::BLOCK | gst::PadProbeType::BUFFER | gst::PadProbeType::BUFFER_LIST;
+        let mut probes = Vec::new();
+        for element in self.pipeline.children() {
+            if element.element_flags().contains(gst::ElementFlags::SINK) {
+                for pad in element.sink_pads() {
+                    let probe = pad.add_probe(mask, |_, _| gst::PadProbeReturn::Ok);
+                    probes.extend(probe.map(|probe| (pad, probe)));
+                }
+            }
+        }
+        let result = self.pipeline.set_state(state);
+        for (pad, probe) in probes {
+            pad.remove_probe(probe);
+        }
+        result
     }
 
     /// Plays until every sink has reached EOS, and calls `tick` several times a second. `tick`
@@ -610,4 +637,90 @@ pub(super) fn internal(detail: &str) -> Failure {
         "The video could not be processed; this is a bug in Reelmesh.",
         detail,
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::LazyLock;
+    use std::time::Duration;
+
+    use gst::glib;
+    use gst_video::gst_base;
+    use gst_video::gst_base::subclass::prelude::*;
+
+    use super::*;
+
+    glib::wrapper! {
+        pub(crate) struct SlowSink(ObjectSubclass<SlowSinkImpl>)
+            @extends gst_base::BaseSink, gst::Element, gst::Object;
+    }
+
+    /// Sink that is slow to reach `Playing`, as on a loaded machine. It fails if it has to render
+    /// before then, which is where an `appsink` could deadlock.
+    #[derive(Default)]
+    pub(crate) struct SlowSinkImpl {
+        is_playing: AtomicBool,
+    }
+
+    #[glib::object_subclass]
+    impl ObjectSubclass for SlowSinkImpl {
+        const NAME: &'static str = "ReelmeshSlowSink";
+        type Type = SlowSink;
+        type ParentType = gst_base::BaseSink;
+    }
+
+    impl ObjectImpl for SlowSinkImpl {}
+    impl GstObjectImpl for SlowSinkImpl {}
+
+    impl ElementImpl for SlowSinkImpl {
+        fn metadata() -> Option<&'static gst::subclass::ElementMetadata> {
+            static METADATA: LazyLock<gst::subclass::ElementMetadata> = LazyLock::new(|| {
+                gst::subclass::ElementMetadata::new("Slow sink", "Sink", "For tests", "Reelmesh")
+            });
+            Some(&METADATA)
+        }
+
+        fn pad_templates() -> &'static [gst::PadTemplate] {
+            static TEMPLATES: LazyLock<Vec<gst::PadTemplate>> = LazyLock::new(|| {
+                let (direction, presence) = (gst::PadDirection::Sink, gst::PadPresence::Always);
+                let caps = gst::Caps::new_any();
+                vec![gst::PadTemplate::new("sink", direction, presence, &caps).unwrap()]
+            });
+            &TEMPLATES
+        }
+
+        fn change_state(
+            &self,
+            transition: gst::StateChange,
+        ) -> Result<gst::StateChangeSuccess, gst::StateChangeError> {
+            if transition == gst::StateChange::PausedToPlaying {
+                std::thread::sleep(Duration::from_millis(500));
+                self.is_playing.store(true, Ordering::Release);
+            }
+            self.parent_change_state(transition)
+        }
+    }
+
+    impl BaseSinkImpl for SlowSinkImpl {
+        fn render(&self, _buffer: &gst::Buffer) -> Result<gst::FlowSuccess, gst::FlowError> {
+            if self.is_playing.load(Ordering::Acquire) {
+                Ok(gst::FlowSuccess::Ok)
+            } else {
+                Err(gst::FlowError::Error)
+            }
+        }
+    }
+
+    #[test]
+    fn a_sink_gets_no_buffer_during_the_change_to_playing() {
+        gst::init().unwrap();
+        let sink_type = SlowSink::static_type();
+        gst::Element::register(None, "slowsink", gst::Rank::NONE, sink_type).unwrap();
+        // The buffer arrives after 100 ms, while the sink is changing its state.
+        let text =
+            "fakesrc num-buffers=1 ! identity sleep-time=100000 ! slowsink sync=false async=false"
+                .to_owned();
+        let running = Running::build(&Pipeline { text }).unwrap();
+        running.run(|| true).unwrap();
+    }
 }

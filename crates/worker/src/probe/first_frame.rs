@@ -42,8 +42,7 @@ pub(super) fn first_frame(
     codec: VideoCodec,
     feed: Option<SampleFeed>,
 ) -> Result<Result<FirstFrame, String>, Failure> {
-    // Use one thread, because frame threads would fill their queue before the first output. Do not
-    // wait on EOS, which would block the start of a single-frame pipeline.
+    // Use one thread, because frame threads would fill their queue before the first output.
     let text = format!(
         "{} ! {} ! appsink name={} sync=false async=false max-buffers=1 wait-on-eos=false",
         entry(),

@@ -9,5 +9,6 @@ mod cases;
 mod formats;
 mod numbered;
 mod probe;
+mod pull;
 mod render;
 mod subclips;

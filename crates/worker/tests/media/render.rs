@@ -15,6 +15,7 @@ use protocol::worker::{
 };
 
 use super::cases::{Case, Expect, Recipe, for_each};
+use super::pull::pull_all;
 
 pub(super) fn render(input: &Path, output: &Path, task: Task) -> Result<Output, String> {
     let path = |path: &Path| path.to_str().expect("a plain path").to_owned();
@@ -345,18 +346,10 @@ fn raw_frames(elements: &str, path: &Path) -> Result<Vec<Vec<u8>>, String> {
     let element = |name| pipeline.by_name(name).expect("named above");
     element("source").set_property("location", path);
     let sink = element("sink").downcast::<gst_app::AppSink>().expect("one");
-    pipeline
-        .set_state(gst::State::Playing)
-        .map_err(|error| error.to_string())?;
-    let mut frames = Vec::new();
-    while let Ok(sample) = sink.pull_sample() {
+    pull_all(&pipeline, &sink, |sample| {
         let buffer = sample.buffer().expect("a frame");
-        frames.push(buffer.map_readable().expect("memory").to_vec());
-    }
-    pipeline
-        .set_state(gst::State::Null)
-        .map_err(|error| error.to_string())?;
-    Ok(frames)
+        buffer.map_readable().expect("memory").to_vec()
+    })
 }
 
 pub(super) fn difference(one: &[u8], other: &[u8]) -> u64 {

@@ -18,6 +18,7 @@ use worker::container::mp4::movie::Movie;
 
 use super::cases::{Case, case, cases};
 use super::probe::probe;
+use super::pull::pull_all;
 
 /// Cuts `frames` out of `source`. The file exists as long as the returned folder.
 pub(crate) fn cut(
@@ -283,22 +284,7 @@ fn decode<T: Send + 'static>(
         pad.link(&bin.static_pad("sink").expect("a ghost pad"))
             .expect("the pads fit");
     });
-    let _started = pipeline.set_state(gst::State::Playing);
-    let mut taken = Vec::new();
-    let bus = pipeline.bus().expect("a pipeline has one");
-    loop {
-        match sink.try_pull_sample(gst::ClockTime::from_mseconds(100)) {
-            Some(sample) => taken.push(take(&sample)),
-            None if sink.is_eos() => break,
-            None => {
-                if let Some(error) = bus.pop_filtered(&[gst::MessageType::Error]) {
-                    panic!("{}: {error:?}", path.display());
-                }
-            }
-        }
-    }
-    let _stopped = pipeline.set_state(gst::State::Null);
-    taken
+    pull_all(&pipeline, &sink, take).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
 /// Ranges at the start, in the middle and at the end.
