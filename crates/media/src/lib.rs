@@ -8,4 +8,6 @@ pub mod checksum;
 pub mod colour_transforms;
 pub mod hls;
 pub mod interchange;
+// Only a node verifies rendered output.
+#[cfg(unix)]
 pub mod verify;

@@ -2,12 +2,13 @@
 
 use std::fs::File;
 use std::io;
-use std::os::unix::fs::FileExt;
 use std::path::Path;
 
 use protocol::id::{BlobHash, CardId, ProjectId};
 use protocol::upload::card;
 use serde::{Deserialize, Serialize};
+
+use crate::platform::FileExt as _;
 
 /// Bytes sampled at each end of a file. Containers keep their creation time, timecode and index
 /// there. The web UI uses the same value.

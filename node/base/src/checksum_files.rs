@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use crate::listing::TAKEN;
 use crate::listing::stable_files::{FileStamp, is_unfinished};
+use crate::platform::slash_path;
 use media::checksum::mhl::{self, MhlEntry};
 use media::checksum::{Algorithm, Hasher};
 use protocol::name::composed;
@@ -79,8 +80,8 @@ impl ChecksumFiles {
         if changed.is_empty() {
             return sentences;
         }
-        let there = all.keys().filter_map(|path| path.to_str());
-        let there: BTreeSet<_> = there.map(composed).collect();
+        let there = all.keys().filter_map(|path| slash_path(path));
+        let there: BTreeSet<_> = there.map(|path| composed(&path).into_owned()).collect();
         for (path, look) in changed {
             let files = match read(&root.join(path)) {
                 Ok(files) => files,
@@ -96,7 +97,7 @@ impl ChecksumFiles {
             sentences.extend(uncompared(path, &files));
             let missing = files.keys().filter(|file| {
                 let path = base.join(file);
-                let is_there = path.to_str().is_some_and(|path| there.contains(path));
+                let is_there = slash_path(&path).is_some_and(|path| there.contains(&*path));
                 !is_there && !is_ignored(file) && !was_imported(&root.join(path))
             });
             let missing: Vec<&str> = missing.map(String::as_str).collect();
@@ -118,8 +119,8 @@ impl ChecksumFiles {
     pub fn wanted(&self, path: &Path) -> Option<ChecksumEntry> {
         // ASC MHL numbers its generations, so the last checksum file by name is the newest.
         let entries = self.read.iter().rev().filter_map(|(list, (_, files))| {
-            let relative = path.strip_prefix(base(list)?).ok()?.to_str()?;
-            let file = files.get(&*composed(relative))?;
+            let relative = slash_path(path.strip_prefix(base(list)?).ok()?)?;
+            let file = files.get(&*composed(&relative))?;
             Some(ChecksumEntry {
                 list: list.clone(),
                 size_bytes: file.size_bytes,

@@ -6,6 +6,8 @@ pub mod checksum_files;
 pub mod config;
 pub mod delivery_journal;
 pub mod listing;
+#[cfg(target_os = "linux")]
 pub mod local_socket;
+pub mod platform;
 pub mod runtime;
 pub mod upload_client;

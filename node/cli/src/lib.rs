@@ -236,7 +236,13 @@ fn end_quietly_without_reader() {
     let usual = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         let text = panic.payload_as_str().unwrap_or_default();
-        if text.starts_with("failed printing to stdout") && text.contains("Broken pipe") {
+        // Windows translates its messages, so match `ERROR_BROKEN_PIPE` and `ERROR_NO_DATA` by code.
+        let is_broken_pipe = if cfg!(windows) {
+            text.ends_with("(os error 109)") || text.ends_with("(os error 232)")
+        } else {
+            text.contains("Broken pipe")
+        };
+        if text.starts_with("failed printing to stdout") && is_broken_pipe {
             std::process::exit(0);
         }
         usual(panic);

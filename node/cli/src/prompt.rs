@@ -2,7 +2,7 @@
 
 use std::io::{self, IsTerminal as _};
 
-use console::Term;
+use console::{Key, Term};
 
 use super::{Error, Kind};
 
@@ -24,5 +24,22 @@ fn read() -> io::Result<String> {
         .find(Term::is_term)
         .ok_or_else(|| io::Error::other("there is no terminal for the prompt"))?;
     terminal.write_str("Password: ")?;
-    terminal.read_secure_line()
+    if cfg!(windows) {
+        read_keys(&terminal)
+    } else {
+        terminal.read_secure_line()
+    }
+}
+
+/// Reads a line without echo. On Windows, `Term::read_secure_line` ignores Backspace.
+fn read_keys(terminal: &Term) -> io::Result<String> {
+    let mut line = String::new();
+    loop {
+        match terminal.read_key()? {
+            Key::Enter => return terminal.write_line("").map(|()| line),
+            Key::Backspace => _ = line.pop(),
+            Key::Char(character) => line.push(character),
+            _ => {}
+        }
+    }
 }

@@ -12,7 +12,6 @@ pub mod peers;
 
 use std::fs;
 use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -26,6 +25,7 @@ use rustls::version::TLS13;
 use rustls::{ClientConfig, RootCertStore, ServerConfig};
 
 use self::certificate::{UntrustedKey, authority_params, cluster_of, node_params};
+use crate::platform;
 
 pub use self::certificate::check_public_key;
 pub use self::client::{client_config, pinned_config};
@@ -344,11 +344,7 @@ fn write(dir: &Path, name: &str, mode: u32, text: &str) -> Result<(), Error> {
     let beside = dir.join(format!("{name}.new"));
     let attempt = || {
         drop(fs::remove_file(&beside));
-        let mut file = fs::OpenOptions::new()
-            .write(true)
-            .create_new(true)
-            .mode(mode)
-            .open(&beside)?;
+        let mut file = platform::create_new(&beside, mode)?;
         file.write_all(text.as_bytes())?;
         file.sync_all()?;
         fs::rename(&beside, &path)?;

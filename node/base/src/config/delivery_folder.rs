@@ -74,7 +74,7 @@ impl DeliveryFolder {
                 ),
             });
         }
-        if !self.path.is_absolute() || self.path.parent().is_none() {
+        if !self.path.has_root() || self.path.parent().is_none() {
             return Err(Error::invalid(
                 "deliver.path",
                 format!(

@@ -78,7 +78,7 @@ impl InPlace {
             ));
         }
         match (&self.path, &self.bucket) {
-            (Some(path), None) if !path.is_absolute() || path.parent().is_none() => {
+            (Some(path), None) if !path.has_root() || path.parent().is_none() => {
                 return Err(Error::invalid(
                     "in_place.path",
                     format!(

@@ -66,7 +66,7 @@ const fn rescan() -> Span {
 
 impl Watch {
     pub(super) fn check(&self) -> Result<(), Error> {
-        if !self.path.is_absolute() {
+        if !self.path.has_root() {
             return Err(Error::invalid(
                 "watch.path",
                 format!(

@@ -13,6 +13,7 @@ use super::stable_files::FileStamp;
 use crate::delivery_journal::dir::Dir;
 use crate::delivery_journal::record::File;
 use crate::delivery_journal::{FOLDER, Journals, claims};
+use crate::platform::slash_path;
 
 /// The journals of delivery folders, which are read incrementally.
 #[derive(Debug, Default)]
@@ -48,11 +49,11 @@ impl Deliveries {
             journals.refresh(&own)?;
             let is_delivered = |path: &Path, look: &FileStamp| {
                 let path = root.join(path);
-                let path = path.strip_prefix(&folder).ok().and_then(Path::to_str);
+                let path = path.strip_prefix(&folder).ok().and_then(slash_path);
                 let is_same = |file: &File| file.size_bytes == look.size_bytes;
                 path.is_some_and(|path| {
                     let mut claims = claims.values().filter(|claim| claim.path == path);
-                    journals.delivered().file(path).is_some_and(is_same)
+                    journals.delivered().file(&path).is_some_and(is_same)
                         || claims.any(|claim| is_same(&claim.file))
                 })
             };

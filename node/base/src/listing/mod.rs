@@ -7,12 +7,13 @@ pub mod stable_files;
 use std::collections::BTreeMap;
 use std::fs;
 use std::io;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
 
 use tracing::debug;
 
 use crate::delivery_journal::FOLDER;
+use crate::platform;
 use deliveries::Deliveries;
 use skipped::{Mode, Reason};
 use stable_files::FileStamp;
@@ -130,17 +131,32 @@ fn walk(
 }
 
 pub fn look(metadata: &fs::Metadata) -> FileStamp {
+    let modified = metadata.modified().unwrap_or(UNIX_EPOCH);
+    let modified_ns = match modified.duration_since(UNIX_EPOCH) {
+        Ok(after) => after.as_nanos().cast_signed(),
+        Err(before) => -before.duration().as_nanos().cast_signed(),
+    };
     FileStamp {
         size_bytes: metadata.len(),
-        modified_ns: i128::from(metadata.mtime()) * 1_000_000_000
-            + i128::from(metadata.mtime_nsec()),
-        inode: metadata.ino(),
+        modified_ns,
+        inode: platform::inode(metadata),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn modification_times_are_exact_before_and_after_1970() {
+        let file = tempfile::tempfile().unwrap();
+        let span = std::time::Duration::from_millis(1500);
+        for (time, sign) in [(UNIX_EPOCH + span, 1), (UNIX_EPOCH - span, -1)] {
+            file.set_modified(time).unwrap();
+            let stamp = look(&file.metadata().unwrap());
+            assert_eq!(stamp.modified_ns, sign * 1_500_000_000);
+        }
+    }
 
     #[test]
     fn links_hidden_files_and_imported_files_are_ignored() {

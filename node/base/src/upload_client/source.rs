@@ -3,7 +3,6 @@
 use std::fs::File;
 use std::io;
 use std::ops::Range;
-use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
@@ -18,6 +17,7 @@ use protocol::upload::card::Place;
 use protocol::upload::{CHUNK_SIZE, ChunkHash, ChunkHasher, FileKey, Layout, Proof};
 
 use super::{Error, STREAMS};
+use crate::platform::FileExt as _;
 
 /// Threads that hash a file before sending: one cannot keep up with a fast disk.
 const HASHERS: u32 = 2;

@@ -26,8 +26,12 @@ pub(crate) struct Args {
 
 /// Path of the file that stores the tokens, keyed by node address.
 fn file() -> Option<PathBuf> {
-    let config = environment("XDG_CONFIG_HOME").map(PathBuf::from);
-    let config = config.or_else(|| Some(PathBuf::from(environment("HOME")?).join(".config")));
+    let folder = |variable| environment(variable).map(PathBuf::from);
+    let config = folder("XDG_CONFIG_HOME").or_else(|| match std::env::consts::OS {
+        "windows" => folder("APPDATA"),
+        "macos" => Some(folder("HOME")?.join("Library/Application Support")),
+        _ => Some(folder("HOME")?.join(".config")),
+    });
     Some(config?.join("reelmesh").join("sign-ins.json"))
 }
 

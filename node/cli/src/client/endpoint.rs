@@ -1,10 +1,9 @@
 //! Sends requests to one node, and turns failures into errors with hints.
 
 use std::error::Error as StdError;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::time::Duration;
 
-use node_base::local_socket;
 use protocol::api_token::Secret;
 use protocol::http::problem::Problem;
 use reqwest::header::{self, HeaderValue};
@@ -114,12 +113,16 @@ impl Endpoint {
             // Never send the token to another address.
             .redirect(redirect::Policy::none())
             .no_proxy();
-        let mut base = base.trim_end_matches('/').to_owned();
-        if let Some(path) = local_socket::find(&loopback(&url)) {
-            builder = builder.unix_socket(path);
-            // The Unix socket speaks plain HTTP.
-            base = base.replacen("https://", "http://", 1);
-        }
+        let base = base.trim_end_matches('/').to_owned();
+        #[cfg(target_os = "linux")]
+        let base = match node_base::local_socket::find(&loopback(&url)) {
+            Some(path) => {
+                builder = builder.unix_socket(path);
+                // The Unix socket speaks plain HTTP.
+                base.replacen("https://", "http://", 1)
+            }
+            None => base,
+        };
         if base.starts_with("http://") {
             // Skip loading the system's certificate authorities.
             builder = builder.tls_certs_only([]);
@@ -334,7 +337,10 @@ fn shown(mut url: Url) -> String {
 
 /// Addresses to look up the node's Unix socket by, if `url` has a literal IP address or
 /// `localhost`.
+#[cfg(target_os = "linux")]
 fn loopback(url: &Url) -> Vec<SocketAddr> {
+    use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+
     let host = url.host_str().unwrap_or_default().trim_matches(['[', ']']);
     let addresses = if host.eq_ignore_ascii_case("localhost") {
         vec![Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()]

@@ -6,7 +6,8 @@ use std::io::{self, ErrorKind, Read as _};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-use protocol::name::folded;
+use media::archive::paths::portable_name;
+use protocol::name::{composed, folded};
 use protocol::upload::card::check_path;
 
 use super::super::{Error, Kind};
@@ -57,6 +58,13 @@ impl Folder {
             let message = format!("{name:?} was not downloaded: {error}");
             Error::new(Kind::Refused, message)
         })?;
+        if cfg!(windows) && !is_valid_on_windows(name) {
+            let message = format!("{name:?} was not downloaded: Windows does not allow this name");
+            let error = Error::new(Kind::Refused, message);
+            return Err(
+                error.hint("download a ZIP archive instead, in which such files are renamed")
+            );
+        }
         Ok(self.root.join(name))
     }
 
@@ -217,9 +225,17 @@ async fn compare(
     })
 }
 
+/// Whether Windows would write `path` under exactly this name. It reads `C:a` as a drive, `a:b` as
+/// a stream of the file `a`, `NUL` as a device and `a.` as `a`.
+pub(super) fn is_valid_on_windows(path: &str) -> bool {
+    path.split('/')
+        .all(|part| portable_name(part) == composed(part.trim_start()))
+}
+
 /// Turns a name from a node into a single path component.
 pub(crate) fn plain_name(name: &str) -> String {
     match name {
+        _ if cfg!(windows) => portable_name(name),
         "" | "." | ".." => "_".to_owned(),
         _ => name.replace(|c: char| c.is_control() || c == '/' || c == '\\', "_"),
     }

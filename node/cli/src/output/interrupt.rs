@@ -2,9 +2,8 @@
 
 use std::task::Poll;
 
-use tokio::signal::unix::{Signal, SignalKind, signal};
-
 use super::super::{Error, Kind};
+use super::platform::{self, Signal};
 
 /// Receives termination signals. From its creation on, they no longer kill the process.
 #[derive(Debug)]
@@ -12,11 +11,7 @@ pub struct Interrupt(Vec<Signal>);
 
 impl Interrupt {
     pub(crate) fn listen() -> Self {
-        let ignored = ignored_signals();
-        let numbers = [libc::SIGINT, libc::SIGTERM, libc::SIGHUP].into_iter();
-        let numbers = numbers.filter(|number| ignored & (1 << (number - 1)) == 0);
-        let signals = numbers.filter_map(|number| signal(SignalKind::from_raw(number)).ok());
-        Self(signals.collect())
+        Self(platform::signals())
     }
 
     /// Runs `work`, and drops it if a signal arrives or has arrived since the previous call.
@@ -43,13 +38,4 @@ impl Interrupt {
 /// Runs a command so that a signal drops it. For commands that have only local files to clean up.
 pub async fn interruptible(command: impl Future<Output = Result<(), Error>>) -> Result<(), Error> {
     Interrupt::listen().guard(Box::pin(command)).await
-}
-
-/// Bit mask of the signals that the parent process set to be ignored, as `nohup` does. They stay
-/// ignored.
-fn ignored_signals() -> u64 {
-    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok())
-        .unwrap_or_default()
 }

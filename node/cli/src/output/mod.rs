@@ -8,14 +8,13 @@
 mod folder;
 mod interrupt;
 mod part;
+mod platform;
 #[cfg(test)]
 mod tests;
 
-use std::fs::{self, File};
+use std::fs;
 use std::io;
-use std::os::fd::AsFd as _;
-use std::os::unix::fs::MetadataExt as _;
-use std::path::Path;
+use std::path::{Path, is_separator};
 
 use super::{Error, Kind};
 pub(super) use folder::{Folder, plain_name};
@@ -42,15 +41,12 @@ pub(super) fn write(path: &Path, content: &[u8]) -> Result<(), Error> {
 
 /// Whether `path` is an existing folder or ends with a slash.
 pub(super) fn is_folder(path: &Path) -> bool {
-    path.is_dir() || path.as_os_str().as_encoded_bytes().ends_with(b"/")
+    path.is_dir() || path.to_string_lossy().ends_with(is_separator)
 }
 
 /// Whether `path` is `-` or another name of standard output, such as `/dev/stdout`.
 pub(super) fn is_stdout(path: &Path) -> bool {
-    let identity = |found: fs::Metadata| (found.dev(), found.ino());
-    let own = stdout().and_then(|file| file.metadata()).map(identity);
-    path.as_os_str() == "-"
-        || own.is_ok_and(|own| fs::metadata(path).is_ok_and(|found| identity(found) == own))
+    path.as_os_str() == "-" || platform::is_stdout(path)
 }
 
 /// Prints a command's result: on standard error if its output `file` is standard output.
@@ -65,10 +61,6 @@ pub(super) fn report(file: Option<&Path>, text: impl std::fmt::Display) {
     } else {
         println!("{text}");
     }
-}
-
-fn stdout() -> io::Result<File> {
-    io::stdout().as_fd().try_clone_to_owned().map(File::from)
 }
 
 fn cannot_write(path: &Path) -> impl Fn(io::Error) -> Error + use<> {

@@ -1,16 +1,16 @@
 //! A file that is written under a temporary name, and renamed once it is complete.
 
 use std::cell::RefCell;
-use std::fs::{self, File, Permissions};
+use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write as _};
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
+use node_base::platform::sync_file;
 use tempfile::TempPath;
 
 use super::super::{Error, Kind};
-use super::{cannot_write, is_folder, is_stdout, stdout};
+use super::{cannot_write, is_folder, is_stdout, platform};
 
 /// An incomplete output file. Dropping it leaves the disk as it was.
 #[derive(Debug)]
@@ -43,18 +43,17 @@ impl Part {
     fn explicit(path: &Path, mode: Option<u32>) -> Result<Self, Error> {
         let found = fs::metadata(path).ok();
         let stream = if is_stdout(path) {
-            stdout()
+            platform::stdout()
         } else if is_folder(path) {
             let error = cannot_write(path)(ErrorKind::IsADirectory.into());
             return Err(error.hint("add a file name to the path"));
         } else if found.as_ref().is_some_and(|found| !found.is_file()) {
             File::options().write(true).open(path)
         } else {
-            let mode = mode.or_else(|| Some(found?.permissions().mode() & 0o777));
+            let mode = mode.or_else(|| found.as_ref().map(platform::mode));
             let mut part = Self::staged(path, mode.unwrap_or(0o666), Rc::default())?;
             if let Some((file, mode)) = part.file.as_ref().zip(mode) {
-                // Overrides the umask. exFAT and SMB disks may have no permissions to set.
-                drop(file.set_permissions(Permissions::from_mode(mode)));
+                platform::set_mode(file, mode);
             }
             part.is_explicit = true;
             return Ok(part);
@@ -66,10 +65,9 @@ impl Part {
     pub(super) fn staged(path: &Path, mode: u32, folders: Rc<NewFolders>) -> Result<Self, Error> {
         folders.create(parent(path)).map_err(cannot_write(path))?;
         // A random name, because `NAME.part` may be one of the user's files.
-        let (file, temporary) = tempfile::Builder::new()
+        let (file, temporary) = platform::temporary_file(mode)
             .prefix(".reelmesh-")
             .suffix(".part")
-            .permissions(Permissions::from_mode(mode))
             .tempfile_in(parent(path))
             .map_err(cannot_write(path))?
             .into_parts();
@@ -101,7 +99,7 @@ impl Part {
     pub(crate) fn close(&mut self) -> Result<(), Error> {
         match self.file.take() {
             Some(file) if self.temporary.is_some() => {
-                file.sync_all().map_err(cannot_write(&self.path))
+                sync_file(&file).map_err(cannot_write(&self.path))
             }
             _ => Ok(()),
         }
@@ -214,7 +212,7 @@ fn parent(path: &Path) -> &Path {
     parent.unwrap_or_else(|| Path::new("."))
 }
 
-/// Best effort: network shares and write-only folders cannot be synced.
+/// Best effort: folders cannot be synced on Windows, on network shares, or if they are write-only.
 fn sync_folder(path: &Path) {
     drop(File::open(path).and_then(|folder| folder.sync_all()));
 }

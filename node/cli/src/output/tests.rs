@@ -84,6 +84,25 @@ async fn two_outputs_with_one_name_leave_nothing() {
     assert_eq!(plain_name(".."), "_");
 }
 
+#[test]
+fn names_that_windows_would_reinterpret_are_detected() {
+    for path in ["CLIP/C0001.MP4", " day 1/.a", "Cafe\u{301}.mov", "console"] {
+        assert!(folder::is_valid_on_windows(path), "{path}");
+    }
+    for path in [
+        "C:/a",
+        "C:a",
+        "a:b",
+        "a/nul.mov",
+        "COM1",
+        "a.",
+        ".. /a",
+        "a?",
+    ] {
+        assert!(!folder::is_valid_on_windows(path), "{path}");
+    }
+}
+
 #[tokio::test]
 async fn a_file_that_appears_after_the_check_is_kept() {
     let dir = tempfile::tempdir().unwrap();

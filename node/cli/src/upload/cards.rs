@@ -453,7 +453,7 @@ impl ExistingChecksums {
         let number = Self::read(lists)?.number + 1;
         let now = jiff::Timestamp::now();
         // The host name is optional in ASC MHL.
-        let host = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
+        let host = sysinfo::System::host_name().unwrap_or_default();
         let text = mhl::write(&NewChecksumFile {
             files,
             known: &self.files,

@@ -7,6 +7,7 @@ use node_base::card_manifest::{CardManifest, ManifestFile};
 use node_base::checksum_files::{ChecksumEntry, ChecksumFiles};
 use node_base::listing::skipped::Reason;
 use node_base::listing::{self, Listing};
+use node_base::platform::slash_path;
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::upload::card::{self, Clips, Place, check_path};
 
@@ -56,11 +57,11 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
     let Listing { files, skipped, .. } = listing::finished(root).map_err(cannot)?;
     let mut named = Vec::with_capacity(files.len());
     for (path, look) in &files {
-        let text = path.to_str().ok_or_else(|| {
+        let text = slash_path(path).ok_or_else(|| {
             let message = format!("the name of {} is not valid Unicode", path.display());
             Error::new(Kind::Usage, message)
         })?;
-        check_path(text).map_err(|error| {
+        check_path(&text).map_err(|error| {
             Error::new(Kind::Usage, format!("{}: {error}", path.display()))
                 .hint("rename it, or upload the other files by name")
         })?;
@@ -77,11 +78,11 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
     }
     let known = named.iter().map(|(_, text, look)| {
         let modified_ms = i64::try_from(look.modified_ns / 1_000_000).unwrap_or_default();
-        (*text, look.size_bytes, modified_ms)
+        (&**text, look.size_bytes, modified_ms)
     });
     // A fallback id, for nodes that cannot identify a card by its content.
     let card = CardId::of_key(&card::key(&name, known));
-    let clips = Clips::of(named.iter().map(|(_, text, _)| *text));
+    let clips = Clips::of(named.iter().map(|(_, text, _)| &**text));
     let mut lists = ChecksumFiles::default();
     let remarks = lists.refresh(root, &files);
     let mut folder = Folder {
@@ -103,13 +104,13 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
         let place = Place {
             card,
             name: name.clone(),
-            path: text.to_owned(),
+            path: text.to_string(),
         };
         if look.size_bytes == 0 {
             folder.empty.push(place);
         } else {
             // A file that cannot be read is reported when its upload fails.
-            let sampled = ManifestFile::read(root, text, look.size_bytes);
+            let sampled = ManifestFile::read(root, &text, look.size_bytes);
             folder.manifest.files.extend(sampled);
             folder.items.push(Item {
                 stored: None,
@@ -117,7 +118,7 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
                 path: root.join(path),
                 place: Some(place),
                 wanted: lists.wanted(path),
-                is_kept: !card::is_video(text) && !clips.is_standalone_audio(text),
+                is_kept: !card::is_video(&text) && !clips.is_standalone_audio(&text),
             });
         }
     }

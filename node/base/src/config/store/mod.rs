@@ -260,7 +260,7 @@ fn folder(path: &str) -> Result<Store, Error> {
     let inside = path
         .components()
         .all(|part| matches!(part, Component::Normal(_) | Component::CurDir));
-    if path.as_os_str().is_empty() || !(path.is_absolute() || inside) {
+    if path.as_os_str().is_empty() || !(path.has_root() || inside) {
         return Err(Error::invalid(
             "origin.url",
             "use an absolute path, such as file:///srv/reelmesh/origin, or file://./NAME for a folder in the node's data folder",

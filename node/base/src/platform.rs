@@ -1,0 +1,95 @@
+//! File operations that differ between Linux, macOS and Windows.
+//!
+//! A node runs only on Linux. The client-only build also runs on the other two.
+
+use std::borrow::Cow;
+use std::fs::File;
+use std::io;
+use std::path::{MAIN_SEPARATOR, Path};
+
+pub(crate) use os::{FileExt, create_new, inode};
+
+/// Returns a relative path with `/` as the separator, as cards, checksum files and journals store
+/// it. `None` if it is not valid Unicode.
+pub fn slash_path(path: &Path) -> Option<Cow<'_, str>> {
+    let text = path.to_str()?;
+    Some(if MAIN_SEPARATOR == '/' {
+        text.into()
+    } else {
+        text.replace(MAIN_SEPARATOR, "/").into()
+    })
+}
+
+/// Like [`File::sync_all`], but also works on SMB shares on macOS.
+pub fn sync_file(file: &File) -> io::Result<()> {
+    let result = file.sync_all();
+    // `sync_all` uses `F_FULLFSYNC` on macOS, which some file systems do not support.
+    #[cfg(target_os = "macos")]
+    if let Err(error) = &result {
+        use rustix::io::Errno;
+        if let Some(Errno::NOTSUP | Errno::NOTTY | Errno::INVAL) = Errno::from_io_error(error) {
+            return Ok(rustix::fs::fsync(file)?);
+        }
+    }
+    result
+}
+
+#[cfg(unix)]
+mod os {
+    use std::fs::{File, Metadata};
+    use std::io;
+    pub(crate) use std::os::unix::fs::FileExt;
+    use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
+    use std::path::Path;
+
+    /// Creates a file that did not exist, with the permissions `mode`.
+    pub(crate) fn create_new(path: &Path, mode: u32) -> io::Result<File> {
+        let mut options = File::options();
+        options.write(true).create_new(true).mode(mode).open(path)
+    }
+
+    pub(crate) fn inode(metadata: &Metadata) -> u64 {
+        metadata.ino()
+    }
+}
+
+#[cfg(windows)]
+mod os {
+    use std::fs::{File, Metadata};
+    use std::io::{self, ErrorKind};
+    use std::os::windows::fs::FileExt as _;
+    use std::path::Path;
+
+    pub(crate) trait FileExt {
+        /// Fills `buffer` from `offset`. Several threads can call it at once. Unlike on Unix, it
+        /// moves the file's cursor.
+        fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> io::Result<()>;
+    }
+
+    impl FileExt for File {
+        fn read_exact_at(&self, mut buffer: &mut [u8], mut offset: u64) -> io::Result<()> {
+            while !buffer.is_empty() {
+                match self.seek_read(buffer, offset) {
+                    Ok(0) => return Err(ErrorKind::UnexpectedEof.into()),
+                    Ok(length) => {
+                        buffer = &mut buffer[length..];
+                        offset += length as u64;
+                    }
+                    Err(error) if error.kind() == ErrorKind::Interrupted => {}
+                    Err(error) => return Err(error),
+                }
+            }
+            Ok(())
+        }
+    }
+
+    /// Creates a file that did not exist. It inherits the access control list of its folder.
+    pub(crate) fn create_new(path: &Path, _mode: u32) -> io::Result<File> {
+        File::create_new(path)
+    }
+
+    /// Always 0. Only watched folders compare inodes, and only a node watches folders.
+    pub(crate) const fn inode(_: &Metadata) -> u64 {
+        0
+    }
+}
