@@ -24,7 +24,8 @@ const STILLS: [&str; 18] = [
 const THUMBNAIL_FOLDERS: [&str; 2] = ["icon", "thmbnl"];
 
 /// A folder that is about to be uploaded as a card.
-#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct CardManifest {
     /// Name of the folder.
@@ -37,7 +38,8 @@ pub struct CardManifest {
 }
 
 /// A file of a folder that is about to be uploaded.
-#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ManifestFile {
     /// Path relative to the folder, with `/` as the separator.
@@ -45,12 +47,13 @@ pub struct ManifestFile {
     pub size_bytes: u64,
     /// BLAKE3 hash of the first 32 KiB followed by the last 32 KiB. For a shorter file, hash its
     /// whole content followed by its whole content again.
-    #[schema(value_type = String)]
+    #[cfg_attr(feature = "openapi", schema(value_type = String))]
     pub sample: BlobHash,
 }
 
 /// The card that a folder belongs to.
-#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct CardMatch {
     /// Id of the card. A new card is created with this id when its first file is uploaded.
     pub id: CardId,

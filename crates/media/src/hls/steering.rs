@@ -2,7 +2,7 @@
 //!
 //! The multivariant playlist lists each rendition once, with a relative URI. The steering manifest
 //! adds the same files on the other nodes as pathway clones. Listing each rendition once per node
-//! would work in more players, but FFmpeg opens all of them, including those on a dead node.
+//! would work in more players, but `ffmpeg` opens all of them, including those on a dead node.
 
 #![deny(
     clippy::disallowed_methods,
