@@ -45,7 +45,7 @@ struct Cli<N: Subcommand> {
 #[derive(Debug, Subcommand)]
 enum AnyCommand<N: Subcommand> {
     #[command(flatten)]
-    Client(Command),
+    Client(Box<Command>),
     #[command(flatten)]
     Node(N),
     /// Writes manual pages and shell completions, for packages.
@@ -203,7 +203,7 @@ pub fn main<N: NodeCommands>() -> ExitCode {
     // One TLS provider for every library that does not bring its own.
     drop(rustls::crypto::ring::default_provider().install_default());
     let result = match command {
-        AnyCommand::Client(command) => run(&shared, command),
+        AnyCommand::Client(command) => run(&shared, *command),
         AnyCommand::Node(command) => command.run(&shared),
         AnyCommand::Man(args) => man_pages::run(&args, &definition::<N>()),
     };

@@ -26,6 +26,12 @@ impl<T> Parser<T> {
     }
 }
 
+impl<T> Default for Parser<T> {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
 impl<T> Clone for Parser<T> {
     fn clone(&self) -> Self {
         Self::new()
