@@ -2,12 +2,13 @@
 
 use std::fs::File;
 use std::io;
-use std::os::unix::fs::FileExt;
 use std::path::Path;
 
 use protocol::id::{BlobHash, CardId, ProjectId};
 use protocol::upload::card;
 use serde::{Deserialize, Serialize};
+
+use crate::platform::FileExt as _;
 
 /// Bytes sampled at each end of a file. Containers keep their creation time, timecode and index
 /// there. The web UI uses the same value.
@@ -23,7 +24,8 @@ const STILLS: [&str; 18] = [
 const THUMBNAIL_FOLDERS: [&str; 2] = ["icon", "thmbnl"];
 
 /// A folder that is about to be uploaded as a card.
-#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct CardManifest {
     /// Name of the folder.
@@ -36,7 +38,8 @@ pub struct CardManifest {
 }
 
 /// A file of a folder that is about to be uploaded.
-#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ManifestFile {
     /// Path relative to the folder, with `/` as the separator.
@@ -44,12 +47,13 @@ pub struct ManifestFile {
     pub size_bytes: u64,
     /// BLAKE3 hash of the first 32 KiB followed by the last 32 KiB. For a shorter file, hash its
     /// whole content followed by its whole content again.
-    #[schema(value_type = String)]
+    #[cfg_attr(feature = "openapi", schema(value_type = String))]
     pub sample: BlobHash,
 }
 
 /// The card that a folder belongs to.
-#[derive(Debug, Clone, Serialize, Deserialize, utoipa::ToSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct CardMatch {
     /// Id of the card. A new card is created with this id when its first file is uploaded.
     pub id: CardId,

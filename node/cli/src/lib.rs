@@ -46,7 +46,7 @@ struct Cli<N: Subcommand> {
 #[expect(clippy::large_enum_variant, reason = "there is one value per process")]
 enum AnyCommand<N: Subcommand> {
     #[command(flatten)]
-    Client(Command),
+    Client(Box<Command>),
     #[command(flatten)]
     Node(N),
     /// Writes manual pages and shell completions, for packages.
@@ -205,7 +205,7 @@ pub fn main<N: NodeCommands>() -> ExitCode {
     // One TLS provider for every library that does not bring its own.
     drop(rustls::crypto::ring::default_provider().install_default());
     let result = match command {
-        AnyCommand::Client(command) => run(&shared, command),
+        AnyCommand::Client(command) => run(&shared, *command),
         AnyCommand::Node(command) => command.run(&shared),
         AnyCommand::Man(args) => man_pages::run(&args, &definition::<N>()),
     };
@@ -238,7 +238,13 @@ fn end_quietly_without_reader() {
     let usual = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         let text = panic.payload_as_str().unwrap_or_default();
-        if text.starts_with("failed printing to stdout") && text.contains("Broken pipe") {
+        // Windows translates its messages, so match `ERROR_BROKEN_PIPE` and `ERROR_NO_DATA` by code.
+        let is_broken_pipe = if cfg!(windows) {
+            text.ends_with("(os error 109)") || text.ends_with("(os error 232)")
+        } else {
+            text.contains("Broken pipe")
+        };
+        if text.starts_with("failed printing to stdout") && is_broken_pipe {
             std::process::exit(0);
         }
         usual(panic);
