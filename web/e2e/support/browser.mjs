@@ -5,13 +5,15 @@ import { chromium } from "playwright-core";
 
 const PLACES = [
   process.env.CHROMIUM,
-  "/usr/bin/chromium",
+  ...(process.env.PATH ?? "").split(":").map((folder) => `${folder}/chromium`),
   "/usr/bin/chromium-browser",
   "/usr/bin/google-chrome",
 ];
 
 /** `more`: arguments of its command line. */
-export function openBrowser(more = []) {
+export const openBrowser = (more = []) => chromium.launch(launchOptions(more));
+
+export function launchOptions(more = []) {
   const executablePath = PLACES.find((path) => path && existsSync(path));
   if (!executablePath) {
     console.error(
@@ -19,7 +21,7 @@ export function openBrowser(more = []) {
     );
     process.exit(2);
   }
-  return chromium.launch({
+  return {
     executablePath,
     args: [
       "--no-sandbox",
@@ -33,5 +35,5 @@ export function openBrowser(more = []) {
       "--mute-audio",
       ...more,
     ],
-  });
+  };
 }

@@ -5,10 +5,12 @@ import { EventEmitter, once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { WebSocket } from "ws";
-import { killNow, removeFolder, start, temporaryFolder } from "../../scripts/common/process.mjs";
-import { until } from "../../scripts/common/wait.mjs";
+import { killNow, removeFolder, start, temporaryFolder } from "../../../tests/support/process.mjs";
+import { until } from "../../../tests/support/wait.mjs";
 
 const PLACES = [process.env.FIREFOX, "/usr/bin/firefox-esr", "/usr/bin/firefox"];
+
+export const findFirefox = () => PLACES.find((path) => path && existsSync(path));
 
 /** Quiet, and without a network life of its own: only addresses are reached, no names. */
 const PREFERENCES = {
@@ -51,7 +53,7 @@ const KEYS = {
 };
 
 export async function openFirefox() {
-  const program = PLACES.find((path) => path && existsSync(path));
+  const program = findFirefox();
   if (!program) {
     console.error(
       "e2e: no Firefox found; install it (Debian: apt-get install firefox-esr) or name it in FIREFOX",

@@ -3,7 +3,7 @@
 import { mkdirSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { until } from "../../scripts/common/wait.mjs";
+import { until } from "../../../tests/support/wait.mjs";
 
 /** Returns a list to which errors of the page and its console are added. */
 export function complaintsOf(page) {
@@ -17,10 +17,10 @@ export function complaintsOf(page) {
   return complaints;
 }
 
-/** What axe finds wrong with the page. Its context needs `bypassCSP`. */
+/** What axe finds wrong with the page. */
 export async function axeViolations(page, options = {}) {
   const file = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
-  await page.evaluate(readFileSync(file, "utf8"));
+  if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(readFileSync(file, "utf8"));
   const { violations } = await page.evaluate((options) => globalThis.axe.run(document, options), options);
   return violations.flatMap(({ id, nodes }) =>
     nodes.map(({ target, failureSummary }) => `${id} at ${target.join(" ")}: ${failureSummary}`),

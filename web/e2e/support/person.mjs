@@ -1,7 +1,7 @@
 // Somebody at a page, in any browser: looks before each step, and needs the time for it that people need.
 
 import assert from "node:assert/strict";
-import { eventually, pause, until } from "../../scripts/common/wait.mjs";
+import { eventually, pause, until } from "../../../tests/support/wait.mjs";
 
 /** A thought before each step, one key of an average typist, and the way of the hand to a thing on the screen. */
 const THOUGHT_MS = 1200;

@@ -1,0 +1,108 @@
+// The `test` function of all specs. Each test gets a node of its own, and fails if a page reports an error.
+
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test as base, expect } from "@playwright/test";
+import { TestCluster } from "../../../tests/support/node.mjs";
+import { BINARY, Client } from "./client.mjs";
+import { startSeeded } from "./seeds.mjs";
+
+export { expect };
+
+export const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
+export const CLIPBOARD = { permissions: ["clipboard-read", "clipboard-write"] };
+
+/** Like `expect.poll`, without its backoff. */
+export const poll = (read, message) => expect.poll(read, { message, intervals: [50] });
+
+const sessionCookie = (node, value) => ({ name: "reelmesh_token", value, url: node.url });
+
+async function attachLogs(nodes, testInfo) {
+  if (testInfo.status === testInfo.expectedStatus) return;
+  for (const node of nodes) {
+    const path = testInfo.outputPath(`${node.name}.log`);
+    writeFileSync(path, node.log);
+    await testInfo.attach(`${node.name}.log`, { path });
+  }
+}
+
+export const test = base.extend({
+  /** The data that the node starts with: see `seeds.mjs`. */
+  seed: ["library", { option: true }],
+
+  node: [
+    async ({ seed }, use, testInfo) => {
+      // Playwright empties its output folder before each run. SEEDS names a folder that keeps the seeds between runs.
+      const node = await startSeeded(seed, process.env.SEEDS ?? join(testInfo.project.outputDir, ".seeds"));
+      await use(node);
+      await attachLogs([node], testInfo);
+      await node.remove();
+    },
+    // The first test that uses a seed also builds it.
+    { timeout: 300_000 },
+  ],
+
+  baseURL: ({ node }, use) => use(node.url),
+  api: ({ node }, use) => use(new Client(node.url, node.seed?.sessions?.ana)),
+  /** The videos of the seed, by key. */
+  videos: ({ node }, use) => use(node.seed.videos),
+
+  /**
+   * Collects uncaught errors, console errors and requests to other servers. A test that provokes a console error or such
+   * a request calls `errors.allow(pattern)`. Uncaught errors are never allowed.
+   */
+  errors: async ({ node }, use) => {
+    const [uncaught, logged] = [[], []];
+    // Known bug: the sign-in page declares no icon, so the browser asks for one that doesn't exist.
+    const allowed = [/404.*\/favicon\.ico$/];
+    await use({
+      allow: (pattern) => allowed.push(pattern),
+      watch(context) {
+        context.on("weberror", (error) => uncaught.push(error.error().stack));
+        context.on("console", (message) => {
+          if (message.type() === "error") logged.push(`${message.text()} ${message.location().url}`);
+        });
+        context.on("request", (request) => {
+          const { protocol, origin } = new URL(request.url());
+          if (protocol.startsWith("http") && origin !== node.url) logged.push(`request to ${origin}`);
+        });
+      },
+    });
+    const unexpected = logged.filter((text) => !allowed.some((pattern) => pattern.test(text)));
+    expect([...uncaught, ...unexpected], "errors in the browser").toEqual([]);
+  },
+
+  context: async ({ context, node, errors }, use) => {
+    errors.watch(context);
+    if (node.seed?.sessions) await context.addCookies([sessionCookie(node, node.seed.sessions.ana)]);
+    await use(context);
+  },
+
+  /** Opens a page in a new browser context, for a second user. `session` is that user's session cookie. */
+  newPage: async ({ browser, node, errors }, use) => {
+    const contexts = [];
+    await use(async ({ session, ...options } = {}) => {
+      const context = await browser.newContext({ baseURL: node.url, ...options });
+      contexts.push(context);
+      errors.watch(context);
+      if (session) await context.addCookies([sessionCookie(node, session)]);
+      return context.newPage();
+    });
+    for (const context of contexts) await context.close();
+  },
+});
+
+/** Like `test`, with an empty cluster of three nodes at two sites. `node` is north-1. */
+export const clusterTest = test.extend({
+  cluster: [
+    // biome-ignore lint/correctness/noEmptyPattern: Playwright reads a fixture's dependencies from this pattern.
+    async ({}, use, testInfo) => {
+      const cluster = await TestCluster.start(BINARY, ["north-1", "north-2", "south-1"]);
+      await use(cluster);
+      await attachLogs(cluster.nodes, testInfo);
+      await cluster.remove();
+    },
+    { timeout: 300_000 },
+  ],
+  node: ({ cluster }, use) => use(cluster.nodes[0]),
+});

@@ -1,0 +1,66 @@
+// Generates small test files with FFmpeg.
+
+import { writeFileSync } from "node:fs";
+import { basename } from "node:path";
+import { seeded } from "../../../tests/support/chance.mjs";
+import { run } from "../../../tests/support/process.mjs";
+
+const ffmpeg = (...args) => run("ffmpeg", ["-v", "error", "-y", ...args]);
+const words = (text) => text.split(" ");
+const SPEECH_RATE = 16_000;
+const SPEECH_INPUT = words(`-f s16le -ar ${SPEECH_RATE} -ac 1 -i`);
+
+/**
+ * Makes a video at 25 frames per second. `tracks` has a label for each audio track. `speech` is a file from `makeSpeech`
+ * to use as audio instead, from its second second on. `metadata` has QuickTime keys.
+ */
+export async function makeVideo(file, options = {}) {
+  const { seconds = 8, timecode = "01:00:00:00", tracks = [], speech, metadata = {} } = options;
+  const inputs = words(`-f lavfi -i testsrc2=s=320x180:r=25:d=${seconds}`);
+  const output = words(`-map 0 -t ${seconds} -timecode ${timecode} -c:v libx264 -preset ultrafast -g 25`);
+  output.push(...words("-pix_fmt yuv420p -colorspace bt709 -color_primaries bt709 -color_trc bt709"));
+  for (const [index, label] of tracks.entries()) {
+    inputs.push(...words(`-f lavfi -i sine=f=${220 * (index + 1)}:r=48000`));
+    output.push("-map", `${index + 1}`, `-metadata:s:a:${index}`, `title=${label}`);
+    output.push(`-metadata:s:a:${index}`, `handler_name=${label}`);
+  }
+  if (speech) {
+    inputs.push("-ss", "1", ...SPEECH_INPUT, speech);
+    output.push(...words("-map 1 -ar 48000"));
+  }
+  // The title makes each file unique, so that the node doesn't report duplicates.
+  for (const [key, value] of Object.entries({ title: basename(file), ...metadata }))
+    output.push("-metadata", `${key}=${value}`);
+  await ffmpeg(...inputs, ...output, "-movflags", "use_metadata_tags+faststart", file);
+  return file;
+}
+
+/** Writes raw samples with the rhythm of speech, which audio sync can match by waveform. */
+export function makeSpeech(file, seconds, seed) {
+  const { random } = seeded(seed);
+  const samples = new Int16Array(SPEECH_RATE * seconds);
+  for (let start = 0; start < samples.length;) {
+    const length = Math.floor(SPEECH_RATE * (0.06 + 0.2 * random()));
+    const [pitch, loudness] = [90 + 200 * random(), 4000 + 9000 * random()];
+    for (let index = 0; index < length && start + index < samples.length; index += 1) {
+      const tone = Math.sin((2 * Math.PI * index * pitch) / SPEECH_RATE);
+      samples[start + index] = loudness * Math.sin((Math.PI * index) / length) * (tone / 2 + random() - 0.5);
+    }
+    start += length + Math.floor(SPEECH_RATE * 0.1 * random());
+  }
+  writeFileSync(file, new Uint8Array(samples.buffer));
+  return file;
+}
+
+/** Makes a Broadcast WAV file from the result of `makeSpeech`. Its timecode starts at a full hour. */
+export async function makeRecording(file, speech, hour) {
+  const timecode = words(`-write_bext 1 -metadata time_reference=${hour * 3600 * 48_000}`);
+  await ffmpeg(...SPEECH_INPUT, speech, "-ar", "48000", ...timecode, file);
+  return file;
+}
+
+/** A 2-point .cube LUT. `transform` maps [red, green, blue] and must be linear. */
+export function makeCube(transform) {
+  const corners = Array.from({ length: 8 }, (_, index) => [index & 1, (index >> 1) & 1, index >> 2]);
+  return `LUT_3D_SIZE 2\n${corners.map((corner) => transform(corner).join(" ")).join("\n")}\n`;
+}
