@@ -1,192 +1,177 @@
-// A team in a real browser: the first administrator signs in, plays a private video and invites an editor, who sees one
-// project, uploads into it, deletes, restores, and is shut out. The administrator moves a version stack and seals a project.
-//
-//     node web/e2e/team.mjs PROGRAM
-//
-// It starts a node of its own, and needs ffmpeg for the videos.
+import { Client } from "../support/client.mjs";
+import { expect, poll, test } from "../support/fixtures.mjs";
+import { createLink } from "../support/guest.mjs";
+import { makeVideo } from "../support/media.mjs";
+import { choosePassword } from "../support/page.mjs";
+import { PASSWORD } from "../support/seeds.mjs";
+import {
+  button,
+  chooseFromMenu,
+  expectText,
+  nextPaint,
+  openLibrary,
+  openVideo,
+  pollVideo,
+  selectVideos,
+} from "../support/ui.mjs";
 
-import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { join } from "node:path";
-import { makeFilm } from "../../scripts/common/files.mjs";
-import { TestNode } from "../../scripts/common/node.mjs";
-import { until } from "../../scripts/common/wait.mjs";
-import { openBrowser } from "./browser.mjs";
-import { choosePassword, playable, screenshot } from "./page.mjs";
+const card = (page, name) => page.locator("a.card", { hasText: name });
+const section = (page, name) => page.getByRole("region", { name, exact: true });
 
-const [program = "target/debug/reelmesh"] = process.argv.slice(2);
-const PASSWORD = "correct horse battery";
+test("the first administrator invites an editor, who works in one project until disabled", async ({
+  page: ana,
+  newPage,
+  node,
+  videos,
+}) => {
+  const clip = (name) => makeVideo(`${node.folder}/${name}`, { seconds: 1 });
+  const acceptInvitation = async (page, link) => {
+    await page.goto("/");
+    await expect(page).toHaveURL(/\/sign-in$/);
+    await choosePassword(page, link.trim(), PASSWORD);
+  };
 
-const node = await TestNode.create(program, "team");
-await node.start();
-const env = { ...process.env, REELMESH_URL: node.url, HOME: node.folder };
-const cli = (...words) =>
-  execFileSync(node.program, words, { env, stdio: ["ignore", "pipe", "ignore"] }).toString();
-const film = (name, source) => makeFilm(join(node.folder, name), `${source}=s=320x180:r=25:d=4`, 25);
-cli("upload", await film("before.mp4", "testsrc2"), "--wait");
-// A cluster that has videos waits an hour before it begins what older programs cannot read, such as people.
-cli("cluster", "raise");
-const link = cli("people", "add", "ana@studio.example", "--admin").trim();
+  await acceptInvitation(ana, node.command(["people", "add", "ana@studio.example", "--admin"]));
+  await test.step("a private video plays", async () => {
+    await openVideo(ana, videos.main);
+    await ana.$eval("video", (video) => video.play());
+    await pollVideo(ana, "currentTime").toBeGreaterThan(0.2);
+  });
 
-const browser = await openBrowser();
-const pages = [];
-/** Signs somebody in by the link of an invitation, in a browser of their own. */
-async function signIn(link) {
-  const context = await browser.newContext({ viewport: { width: 1280, height: 800 } });
-  const page = await context.newPage();
-  pages.push(page);
-  await page.goto(node.url);
-  assert.match(page.url(), /\/sign-in$/, "a stranger gets nothing but the sign-in page");
-  await choosePassword(page, link, PASSWORD);
-  return page;
-}
-
-/** Calls the API as the user of a page. */
-async function api(page, method, path, body) {
-  const { status, text } = await page.evaluate(
-    async ([method, path, body]) => {
-      const headers = { "content-type": "application/json" };
-      const answer = await fetch(`/api/v1${path}`, { method, headers, body: JSON.stringify(body) });
-      return { status: answer.status, text: await answer.text() };
-    },
-    [method, path, body],
-  );
-  assert.ok(status < 300, `${method} ${path}: ${status} ${text}`);
-  return text ? JSON.parse(text) : null;
-}
-
-try {
-  const ana = await signIn(link);
-  await ana.locator("a.card", { hasText: "before.mp4" }).click();
-  await playable(ana);
-  await ana.$eval("video", (video) => video.play());
-  const isMoving = () => ana.$eval("video", (video) => video.currentTime > 0.5);
-  await until("the private video plays", isMoving);
-
-  await ana.goto(`${node.url}/people`);
+  await ana.goto("/people");
   await ana.getByLabel("E-mail address or user name").fill("ben@studio.example");
   await ana.getByLabel("Full name").fill("Ben Ito");
-  await ana.getByRole("button", { name: "Invite a person" }).click();
+  await button(ana, "Invite a person").click();
   const invitation = await ana.locator(".team-link pre").textContent();
   await ana.getByRole("link", { name: "Projects" }).first().click();
   await ana.getByLabel("Name", { exact: true }).fill("Coast");
-  await ana.getByRole("button", { name: "New project" }).click();
-  const coast = ana.locator("section.team-box", { hasText: "Coast" });
+  await button(ana, "New project").click();
+  const coast = section(ana, "Coast");
   await coast.getByLabel("Add a person").selectOption({ label: "Ben Ito (ben@studio.example)" });
-  await coast.getByRole("button", { name: "Add", exact: true }).click();
+  await button(coast, "Add").click();
   await coast.getByLabel("What ben@studio.example may do").selectOption("editor");
 
-  const ben = await signIn(invitation.trim());
-  await until("the library of Ben is empty", async () => (await ben.locator("a.card").count()) === 0);
-  await ben.goto(`${node.url}/upload`);
-  await ben
-    .locator("input[type=file]")
-    .first()
-    .setInputFiles(await film("coast.mp4", "testsrc"));
-  // Not by its address, which would end the upload.
+  const ben = await newPage();
+  await acceptInvitation(ben, invitation);
+  await ben.goto("/upload");
+  await ben.getByTestId("file-picker").setInputFiles(await clip("coast.mov"));
+  // Loading another URL would interrupt the upload.
   await ben.getByRole("link", { name: "Library" }).first().click();
-  const card = ben.locator("a.card", { hasText: "coast.mp4" });
-  await card.waitFor();
-  const token = cli("token", "create", "--api", "--name", "edit bay", "--project", "Coast").trim();
-  cli("--api-token", token, "upload", await film("bay.mp4", "smptebars"), "--wait");
-  await ben.locator("a.card", { hasText: "bay.mp4" }).waitFor();
-  assert.throws(() => cli("--api-token", token, "show", "before.mp4"), "a token sees its projects only");
-  await ana.goto(node.url);
-  await until("the administrator sees all", async () => (await ana.locator("a.card").count()) === 3);
+  await expect(ben.locator("a.card")).toHaveText([/coast\.mov/]);
 
-  await ana.locator(".cell", { hasText: "before.mp4" }).hover();
-  await ana.getByRole("checkbox", { name: /before/ }).click();
-  await ana.getByRole("button", { name: "Move to another project" }).click();
-  await ana.getByRole("menuitem", { name: "Coast" }).click();
-  await ana.getByText("1 video moved to Coast.").waitFor();
-  await ben.locator("a.card", { hasText: "before.mp4" }).waitFor();
-
-  await until("it is ready", async () => (await card.getByText("Ready").count()) === 1, 120);
-  const id = (await card.getAttribute("href")).split("/").pop();
-  await api(ben, "DELETE", `/videos/${id}`);
-  await ben.goto(`${node.url}/trash`);
-  await ben.getByText("by Ben Ito").waitFor();
-  await ben.getByRole("button", { name: "Restore: coast.mp4" }).click();
-  await ben.getByText("The trash is empty").waitFor();
-  await ana.goto(`${node.url}/history`);
-  await ana.getByText("Ben Ito restored from the trash: coast.mp4").waitFor();
-
-  // A move takes the whole version stack and its lock along, and Undo restores the bin and the review link.
-  const { items: videos } = await api(ana, "GET", "/videos");
-  const older = videos.find(({ filename }) => filename === "before.mp4");
-  const project = older.project;
-  await api(ana, "POST", `/videos/${older.id}/versions`, { video: id });
-  const bin = await api(ana, "POST", "/bins", { name: "Selects", project });
-  await api(ana, "POST", "/labels", { videos: [id], add_bins: [bin.id] });
-  await api(ana, "POST", "/shares", { title: "Masters", items: [{ video: id }], download: ["original"] });
-  const locked_until = new Date(Date.now() + 86_400_000).toISOString();
-  await api(ana, "PATCH", `/projects/${project}`, { locked_until, editors_download_originals: false });
-  await ana.goto(node.url);
-  await ana.locator(".cell", { hasText: "coast.mp4" }).hover();
-  await ana.getByRole("checkbox", { name: /coast/ }).click();
-  await ana.getByRole("button", { name: "Move to another project" }).click();
-  await ana.getByRole("menuitem", { name: "Library" }).click();
-  const dialog = ana.getByRole("dialog");
-  for (const text of ["Move 2 videos to Library?", "Selects", "Masters", "The deletion lock moves"])
-    await dialog.getByText(text).waitFor();
-  await screenshot(ana, "team-move");
-  await dialog.getByRole("button", { name: "Move" }).click();
-  await ana.getByText("2 videos moved to Library.").waitFor();
-  assert.notEqual((await api(ana, "GET", `/videos/${older.id}`)).project, project);
-  await ana.getByRole("button", { name: "Undo" }).click();
-  await until("the stack is back", async () => (await api(ana, "GET", `/videos/${id}`)).project === project);
-  const back = await api(ana, "GET", `/videos/${id}`);
-  assert.deepEqual([back.versions, back.bins], [2, [bin.id]]);
-  assert.equal((await api(ana, "GET", "/shares")).items[0].videos, 1);
-
-  // An editor who can't download originals doesn't get the URL of a link that offers them.
-  await ben.goto(`${node.url}/links`);
-  await ben.getByText("This link offers originals").waitFor();
-  assert.equal(await ben.getByRole("button", { name: "Copy link" }).count(), 0);
-  await ben.getByRole("button", { name: "End link: Masters" }).click();
-  await ben.getByRole("heading", { name: "Ended" }).waitFor();
-
-  // Whatever somebody may do, no page asks for what they may not.
-  const refused = [];
-  ben.on("response", (answer) => {
-    if (answer.status() === 403) refused.push(`${answer.request().method()} ${answer.url()}`);
+  await test.step("an API token is limited to its project", async () => {
+    const token = node.command(["token", "create", "--api", "--name", "edit bay", "--project", "Coast"]);
+    node.command(["upload", await clip("bay.mov")], token);
+    await expect(card(ben, "bay.mov")).toBeVisible();
+    expect(() => node.command(["show", videos.main.filename], token)).toThrow();
   });
-  const places = ["", "upload", "jobs", "nodes", "people", "projects", "trash", "history", "account"];
-  for (const level of ["viewer", "reviewer", "editor", "manager"]) {
-    cli("projects", "member", "Coast", "ben@studio.example", level);
-    for (const place of [...places, `videos/${id}`]) {
-      await ben.goto(`${node.url}/${place}`, { waitUntil: "networkidle" }).catch(() => {});
-    }
-    assert.deepEqual(refused, [], `as a ${level}`);
-  }
 
-  // An administrator who isn't a member seals the project and loses it, until its manager unseals it.
-  await ana.goto(`${node.url}/projects`);
-  // She became a member when she created it.
-  await coast.getByRole("button", { name: "Remove ana@studio.example" }).click();
-  await coast.getByLabel("What ana@studio.example may do").waitFor({ state: "detached" });
-  await coast.getByRole("button", { name: "Seal project" }).click();
-  await dialog.getByText("You will lose access").waitFor();
-  assert.equal(await dialog.getByText("no manager").count(), 0);
-  await dialog.getByRole("button", { name: "Seal project" }).click();
-  await ana.getByText("Coast is sealed.").waitFor();
-  await coast.waitFor({ state: "detached" });
-  await ben.goto(`${node.url}/projects`);
-  await ben.getByText("Sealed", { exact: true }).waitFor();
-  await ben.getByRole("button", { name: "Unseal project" }).click();
-  await ben.getByRole("dialog").getByRole("button", { name: "Unseal project" }).click();
-  await ben.getByText("Coast is no longer sealed.").waitFor();
-  await ana.reload();
-  await coast.waitFor();
+  await test.step("a video that is moved into the project appears without a reload", async () => {
+    await openLibrary(ana, "?q=A003_C012");
+    await selectVideos(ana, 0);
+    await chooseFromMenu(ana, "Move to another project", "Coast");
+    await expectText(ana, "1 video moved to Coast.");
+    await expect(card(ben, videos.main.filename)).toBeVisible();
+  });
 
-  cli("people", "disable", "ben@studio.example");
-  await ben.goto(node.url);
-  assert.match(ben.url(), /\/sign-in$/, "whoever is disabled is signed out");
-  console.log("team: passed");
-} catch (error) {
-  for (const [index, page] of pages.entries()) await screenshot(page, `team-${index}`);
-  throw error;
-} finally {
-  await browser.close();
-}
-process.exit(0);
+  await test.step("restoring from the trash is recorded in the audit log", async () => {
+    const { value: session } = (await ben.context().cookies()).find(({ name }) => name === "reelmesh_token");
+    await new Client(node.url, session).delete(`/videos/${videos.main.id}`);
+    await ben.goto("/trash");
+    await expectText(ben, "by Ben Ito");
+    await button(ben, `Restore: ${videos.main.filename}`).click();
+    await expectText(ben, "The trash is empty");
+    await ana.goto("/history");
+    await expectText(ana, `Ben Ito restored from the trash: ${videos.main.filename}`);
+  });
+
+  await ben.goto("about:blank");
+  node.command(["people", "disable", "ben@studio.example"]);
+  await ben.goto("/");
+  await expect(ben).toHaveURL(/\/sign-in$/);
+});
+
+test.describe("with users", () => {
+  test.use({ seed: "team" });
+
+  test("moving a version moves its stack and lock, and undo restores its bin and link", async ({
+    page,
+    api,
+    videos,
+  }) => {
+    const { main: newer, second: older } = videos;
+    const { project } = newer;
+    await api.post(`/videos/${older.id}/versions`, { video: newer.id });
+    const bin = await api.post("/bins", { name: "Selects", project });
+    await api.post("/labels", { videos: [newer.id], add_bins: [bin.id] });
+    await createLink(api, [newer], { title: "Masters" });
+    await api.patch(`/projects/${project}`, {
+      locked_until: new Date(Date.now() + 86_400_000).toISOString(),
+    });
+
+    await openLibrary(page);
+    await selectVideos(page, 0);
+    await chooseFromMenu(page, "Move to another project", "Coast");
+    const dialog = page.getByRole("dialog");
+    for (const text of ["Move 2 videos to Coast?", "Selects", "Masters", "The deletion lock moves"])
+      await expectText(dialog, text);
+    await button(dialog, "Move").click();
+    await expectText(page, "2 videos moved to Coast.");
+    expect((await api.get(`/videos/${older.id}`)).project).not.toBe(project);
+
+    await button(page, "Undo").click();
+    await poll(() => api.get(`/videos/${newer.id}`)).toMatchObject({ project, versions: 2, bins: [bin.id] });
+    expect(await api.list("/shares")).toMatchObject([{ videos: 1 }]);
+  });
+
+  test("a sealed project is hidden from administrators until its manager unseals it", async ({
+    page: ana,
+    newPage,
+    node,
+  }) => {
+    node.command(["projects", "member", "Coast", "ben@studio.example", "manager"]);
+    await ana.goto("/projects");
+    const [coast, dialog] = [section(ana, "Coast"), ana.getByRole("dialog")];
+    await button(coast, "Seal project").click();
+    await expectText(dialog, "You will lose access");
+    await expect(dialog.getByText("no manager")).toHaveCount(0);
+    await button(dialog, "Seal project").click();
+    await expectText(ana, "Coast is sealed.");
+    await expect(coast).toHaveCount(0);
+
+    const ben = await newPage({ session: node.seed.sessions.ben });
+    await ben.goto("/projects");
+    await expectText(ben, /^Sealed$/);
+    await button(ben, "Unseal project").click();
+    await button(ben.getByRole("dialog"), "Unseal project").click();
+    await expectText(ben, "Coast is no longer sealed.");
+    await ana.reload();
+    await expect(coast).toBeVisible();
+  });
+
+  // A forbidden request is logged as a console error, which fails the test.
+  for (const role of ["viewer", "reviewer", "editor", "manager"])
+    test(
+      `no page makes a forbidden request for the role "${role}"`,
+      { tag: role === "viewer" ? [] : "@long" },
+      async ({ newPage, node, videos }) => {
+        node.command(["projects", "member", "Library", "kim@studio.example", role]);
+        const page = await newPage({ session: node.seed.sessions.kim });
+        const pending = new Set();
+        page.on("request", (request) => request.resourceType() === "fetch" && pending.add(request));
+        for (const event of ["requestfinished", "requestfailed"])
+          page.on(event, (request) => pending.delete(request));
+        const paths = ["", "upload", "jobs", "nodes", "people", "projects", "trash", "history", "account"];
+        for (const path of [...paths, `videos/${videos.main.id}`]) {
+          await page.goto(`/${path}`);
+          await expect(page.getByRole("heading", { level: 1 })).toBeAttached();
+          // A response may cause further requests after the next render.
+          await poll(async () => {
+            const wasIdle = pending.size === 0;
+            await nextPaint(page);
+            return wasIdle && pending.size === 0;
+          }).toBe(true);
+        }
+      },
+    );
+});

@@ -1,117 +1,96 @@
-// Kills the node at whose address the page is open, while a video plays there. Library, events, changes and playback
-// continue at another node, and return when the node is back.
-//
-//     node web/e2e/node-loss.mjs PROGRAM
-//
-// It starts three nodes of its own, and needs ffmpeg for the video.
+import { makeFilm } from "../../../tests/support/files.mjs";
+import { Client } from "../support/client.mjs";
+import { expect, poll, clusterTest as test } from "../support/fixtures.mjs";
+import { limitDownload, playable } from "../support/page.mjs";
+import {
+  button,
+  chooseFromMenu,
+  enter,
+  expectText,
+  heading,
+  openLibrary,
+  pollVideo,
+  press,
+} from "../support/ui.mjs";
 
-import assert from "node:assert/strict";
-import { join } from "node:path";
-import { fetchJson } from "../../scripts/common/api.mjs";
-import { makeFilm } from "../../scripts/common/files.mjs";
-import { TestCluster } from "../../scripts/common/node.mjs";
-import { until } from "../../scripts/common/wait.mjs";
-import { openBrowser } from "./browser.mjs";
-import { limitDownload, playable, screenshot } from "./page.mjs";
-
-const [program = "target/debug/reelmesh"] = process.argv.slice(2);
 const SECONDS = 40;
 
-const cluster = await TestCluster.start(program, ["north-1", "north-2", "south-1"]);
-const [home, next] = cluster.nodes;
-const file = await makeFilm(join(cluster.folder, "reel.mp4"), `testsrc2=s=480x270:r=25:d=${SECONDS}`, 50);
-await cluster.run("upload", file, "--to", next.url);
-const videos = `${next.url}/api/v1/videos`;
-const [{ id }] = (await fetchJson(videos)).items;
-const video = () => fetchJson(`${videos}/${id}`);
-await until("the video is ready", async () => (await video()).status === "ready", 300);
+test("the web UI fails over to another node during playback, and returns", async ({
+  page,
+  cluster,
+  errors,
+}) => {
+  test.slow();
+  const [home, other] = cluster.nodes;
+  errors.allow(/net::ERR_|503/);
+  for (const { url } of cluster.nodes) errors.allow(new RegExp(`^request to ${url}$`));
+  const api = new Client(other.url);
+  const file = await makeFilm(`${cluster.folder}/reel.mp4`, `testsrc2=s=480x270:r=25:d=${SECONDS}`, 50);
+  const { id } = await api.waitForVideo(await api.upload(file));
 
-const browser = await openBrowser();
-const context = await browser.newContext({ viewport: { width: 1440, height: 900 } });
-const page = await context.newPage();
-/** Successful requests to other nodes than that of the page. */
-let elsewhere = [];
-page.on("response", (response) => {
-  const isElsewhere = response.ok() && !response.url().startsWith(home.url);
-  if (isElsewhere) elsewhere.push(`${response.request().method()} ${response.url()}`);
-});
-const asked = (pattern) => elsewhere.some((request) => pattern.test(request));
-try {
-  await loseNode();
-  await comeBack();
-  console.log("node-loss: passed");
-} catch (error) {
-  await screenshot(page, "node-loss");
-  console.error(elsewhere.slice(-20).join("\n"));
-  throw error;
-} finally {
-  await browser.close();
-}
-process.exit(0);
+  const servedElsewhere = [];
+  page.on("response", (response) => {
+    if (response.ok() && !response.url().startsWith(home.url))
+      servedElsewhere.push(`${response.request().method()} ${response.url()}`);
+  });
+  const navigate = (name) => page.getByRole("link", { name, exact: true }).click();
 
-async function loseNode() {
-  // All scripts are cached before the node dies, also those of pages that were not opened yet.
-  const cached = page.waitForResponse(/\/assets\/hls-/);
-  await page.goto(home.url);
-  await page.locator("a.card").first().waitFor();
-  await cached;
-  await page.waitForLoadState("networkidle").catch(() => undefined);
+  // The UI loads all its scripts in the background, so that every page still opens once its node is gone.
+  const { all: files } = await (await fetch(`${home.url}/routes.json`)).json();
+  await openLibrary(page);
+  const last = `${home.url}/${files.at(-1)}`;
+  await page.waitForFunction(
+    (url) => performance.getEntriesByName(url).some(({ initiatorType }) => initiatorType === "fetch"),
+    last,
+  );
 
-  // Slow enough that most of the video is still to be loaded.
+  // The limit keeps the player from buffering the whole video.
   const limit = await limitDownload(page);
   await limit(100_000);
-  await page.locator("a.card").first().click();
-  await page.waitForURL(`**/videos/${id}`);
+  await page.locator("a.card").click();
   await playable(page);
-  await page.getByRole("button", { name: "Play" }).first().click();
-  const position = () => page.$eval("video", (video) => video.currentTime);
-  await until("it plays", async () => (await position()) > 1);
-  const loaded = await page.$eval("video", ({ buffered }) => buffered.end(buffered.length - 1));
-  assert.ok(loaded < SECONDS - 5, `${loaded} s are loaded`);
-  assert.deepEqual(elsewhere, []);
+  await button(page, "Play").first().click();
+  await pollVideo(page, "currentTime").toBeGreaterThan(1);
+  expect(await page.$eval("video", ({ buffered }) => buffered.end(buffered.length - 1))).toBeLessThan(
+    SECONDS - 5,
+  );
+  expect(servedElsewhere).toEqual([]);
+
   await home.kill();
-  const killed = Date.now();
   await limit(-1);
-
-  await page.getByText("Using north-2").waitFor({ timeout: 10_000 });
-  console.log(`node-loss: the page uses another node after ${Date.now() - killed} ms`);
+  await expectText(page, "Using north-2");
   await page.$eval("video", (video) => {
-    video.playbackRate = 4;
+    video.playbackRate = 8;
   });
-  await until("it plays to the end", () => page.$eval("video", ({ ended }) => ended), 60);
-  assert.ok(asked(/GET .*\.m4s$/), "the rest of the video comes from another node");
+  await pollVideo(page, "ended").toBe(true);
+  expect(servedElsewhere).toContainEqual(expect.stringMatching(/GET .*\.m4s$/));
 
-  await page.getByRole("button", { name: "More actions" }).click();
-  await page.getByRole("menuitem", { name: "Rename" }).click();
-  await page.keyboard.press("Control+A");
-  await page.keyboard.type("Renamed here.mp4");
-  await page.keyboard.press("Enter");
-  await until("the new name is saved", async () => (await video()).filename === "Renamed here.mp4");
-  await until("another node answers the change", () => asked(/PATCH /));
-
-  // Someone else renames it, and the page hears of it.
-  await fetch(`${videos}/${id}`, {
-    method: "PATCH",
-    headers: { "content-type": "application/json" },
-    body: JSON.stringify({ filename: "Renamed there.mp4" }),
+  await test.step("changes and events go through the other node", async () => {
+    await chooseFromMenu(page, "More actions", "Rename");
+    await press(page, "Control+A");
+    await enter(page, "Renamed here.mp4");
+    await poll(() => servedElsewhere).toContainEqual(expect.stringMatching(/^PATCH/));
+    await poll(() => api.get(`/videos/${id}`)).toMatchObject({ filename: "Renamed here.mp4" });
+    await api.patch(`/videos/${id}`, { filename: "Renamed there.mp4" });
+    await expect(heading(page, "Renamed there.mp4")).toBeVisible();
   });
-  await page.getByRole("heading", { level: 1, name: "Renamed there.mp4" }).waitFor();
 
-  await page.getByRole("link", { name: "Library", exact: true }).click();
-  await page.locator("a.card", { hasText: "Renamed there.mp4" }).waitFor();
-  await until("its poster is there", () => page.$eval("img.poster", (image) => image.naturalWidth > 0));
-  // These pages were never opened before.
-  for (const name of ["Jobs", "Nodes"]) {
-    await page.getByRole("link", { name, exact: true }).click();
-    await page.getByRole("heading", { name, exact: true }).first().waitFor();
-  }
-}
+  await test.step("other pages open", async () => {
+    await navigate("Library");
+    await expectText(page.locator("a.card"), "Renamed there.mp4");
+    await poll(() => page.locator("img.poster").evaluate((image) => image.naturalWidth)).toBeGreaterThan(0);
+    for (const name of ["Jobs", "Nodes"]) {
+      await navigate(name);
+      await expect(heading(page, name)).toBeVisible();
+    }
+    await expectText(page.getByRole("region", { name: "Alerts" }), "north-1 is offline");
+  });
 
-async function comeBack() {
   await home.start();
-  await page.getByText("Using north-2").waitFor({ state: "detached", timeout: 30_000 });
-  elsewhere = [];
-  await page.getByRole("link", { name: "Library", exact: true }).click();
-  await page.locator("a.card").first().waitFor();
-  assert.deepEqual(elsewhere, []);
-}
+  await expect(page.getByText("Using north-2")).toHaveCount(0);
+  await expect(page.getByText("north-1 is offline")).toHaveCount(0);
+  servedElsewhere.length = 0;
+  await navigate("Library");
+  await expect(page.locator("a.card")).toBeVisible();
+  expect(servedElsewhere).toEqual([]);
+});

@@ -1,149 +1,100 @@
-// The number painted into a picture is the number that the page shows: step by step, forwards and backwards, and after
-// jumps, at several frame rates, against the real program. And while it plays from one rendition into another, where the
-// highest is a copy of the source.
-//
-//     BASE_URL=http://127.0.0.1:8080 node e2e/frames.mjs [RATE...]
+// Each frame of these videos has its number painted into it, which the tests compare with the number that the UI shows.
 
-import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { basename, join } from "node:path";
-import { fetchJson, uploadRequest } from "../../scripts/common/api.mjs";
-import { temporaryFolder } from "../../scripts/common/process.mjs";
-import { until } from "../../scripts/common/wait.mjs";
-import { openBrowser } from "./browser.mjs";
-import { makeNumbered, paintedNumber, SHAPE } from "./numbered.mjs";
-import { playable, shownFrame } from "./page.mjs";
+import { join } from "node:path";
+import { expect, poll, test } from "../support/fixtures.mjs";
+import { makeNumbered, paintedNumber, SHAPE } from "../support/numbered.mjs";
+import { shownFrame } from "../support/page.mjs";
+import { button, openVideo, pollVideo } from "../support/ui.mjs";
 
-const BASE_URL = (process.env.BASE_URL ?? "http://127.0.0.1:8080").replace(/\/$/, "");
-const RATES = process.argv.length > 2 ? process.argv.slice(2) : ["24000/1001", "25/1", "60000/1001"];
 const FRAMES = 200;
-/** Pictures of the video whose highest rendition is a copy. */
-const COPIED = 400;
-const folder = temporaryFolder("frames");
-const browser = await openBrowser();
-let failed = 0;
-let pictures = 0;
-try {
-  const uploads = [];
-  for (const rate of RATES) {
-    const file = join(folder, `numbered-${rate.replace("/", "-")}.mp4`);
-    await makeNumbered(file, rate, FRAMES);
-    uploads.push([rate, await upload(file)]);
-  }
-  const file = join(folder, "kept.mp4");
-  await makeNumbered(file, "25/1", COPIED, { times: 2, keys: 45 });
-  const copied = await upload(file);
-  for (const [rate, id] of uploads) {
-    try {
-      await until(`${rate} is ready`, async () => (await video(id)).status === "ready", 120);
-      await walk(rate, id);
-    } catch (error) {
-      failed += 1;
-      console.error(`e2e: frames at ${rate}:`, error);
-    }
-  }
-  try {
-    await until("the copied one is ready", async () => (await video(copied)).status === "ready", 120);
-    await switchWhilePlaying(copied);
-  } catch (error) {
-    failed += 1;
-    console.error("e2e: from a copied rendition to an encoded one:", error);
-  }
-} finally {
-  await browser.close();
-}
-console.log(
-  `e2e: ${pictures} pictures at ${RATES.length} rates carry the number that is shown, ${failed} rates failed`,
-);
-process.exit(failed === 0 ? 0 : 1);
 
-async function video(id) {
-  const shown = await fetchJson(`${BASE_URL}/api/v1/videos/${id}`);
-  assert.notEqual(shown.status, "failed", JSON.stringify(shown.error));
-  return shown;
+test.use({ seed: "empty", viewport: { width: 1100, height: 700 } });
+
+async function uploadNumbered(node, api, ...options) {
+  const file = join(node.folder, "numbered.mp4");
+  await makeNumbered(file, ...options);
+  return api.waitForVideo(await api.upload(file));
 }
 
-/** One request of tus, with the whole file. */
-async function upload(file) {
-  const body = readFileSync(file);
-  const answer = await fetch(`${BASE_URL}/api/v1/uploads`, uploadRequest(basename(file), body.length, body));
-  const id = answer.headers.get("reelmesh-video-id");
-  assert.ok(id, `the upload is complete: ${answer.status} ${await answer.text()}`);
-  return id;
-}
+for (const [rate, framesPerSecond] of [
+  ["24000/1001", 24],
+  ["25/1", 25],
+  ["60000/1001", 60],
+])
+  test(
+    `steps and seeks to exact frames at ${rate} fps`,
+    { tag: rate === "25/1" ? "@long" : [] },
+    async ({ page, node, api }) => {
+      await openVideo(page, await uploadNumbered(node, api, rate, FRAMES));
+      const step = async (key, frame) => {
+        await page.keyboard.press(key);
+        const read = async () => ({
+          shown: await shownFrame(page),
+          painted: await page.evaluate(paintedNumber, SHAPE),
+        });
+        await poll(read, `after ${key}`).toEqual({ shown: frame, painted: frame });
+      };
+      await step("Home", 0);
+      for (let frame = 1; frame <= 30; frame += 1) await step("ArrowRight", frame);
+      for (let frame = 29; frame >= 12; frame -= 1) await step("ArrowLeft", frame);
+      await step("Shift+ArrowRight", 12 + framesPerSecond);
+      await step("Shift+ArrowLeft", 12);
+      for (const tenth of [5, 9, 3]) await step(String(tenth), (FRAMES * tenth) / 10);
+      await step("End", FRAMES - 1);
+      for (let frame = FRAMES - 2; frame >= FRAMES - 12; frame -= 1) await step(",", frame);
+      await step("Home", 0);
+    },
+  );
 
-async function walk(rate, id) {
-  const page = await browser.newPage({ viewport: { width: 1280, height: 900 } });
-  await page.goto(`${BASE_URL}/videos/${id}`);
-  await playable(page);
-  const second = Math.round(Number(rate.split("/")[0]) / Number(rate.split("/")[1]));
-  /** Presses a key, and holds what is shown and what is painted against where it must be. */
-  const expect = async (key, frame) => {
-    await page.keyboard.press(key);
-    let seen = [];
-    const what = () => `frame ${frame} after ${key} at ${rate}; shown and painted: ${seen}`;
-    const isThere = async () => {
-      seen = [await shownFrame(page), await page.evaluate(paintedNumber, SHAPE)];
-      return seen[0] === frame && seen[1] === frame;
-    };
-    await until(what, isThere, 10, 15);
-    pictures += 1;
-  };
-  await expect("Home", 0);
-  for (let frame = 1; frame <= 30; frame += 1) await expect("ArrowRight", frame);
-  for (let frame = 29; frame >= 12; frame -= 1) await expect("ArrowLeft", frame);
-  await expect("Shift+ArrowRight", 12 + second);
-  await expect("Shift+ArrowLeft", 12);
-  for (const tenth of [5, 9, 3]) await expect(String(tenth), (FRAMES * tenth) / 10);
-  await expect("End", FRAMES - 1);
-  for (let frame = FRAMES - 2; frame >= FRAMES - 12; frame -= 1) await expect(",", frame);
-  // Where it was rendered in pieces and segments.
-  await expect("Home", 0);
-  await page.close();
-}
+test("shows the right frames while switching between a copied and an encoded rendition", async ({
+  page,
+  node,
+  api,
+}) => {
+  const video = await uploadNumbered(node, api, "25/1", 400, { times: 2, keys: 45 });
+  const [copied, encoded] = video.renditions;
+  expect([copied.copy, encoded.copy], video.encoded_because ?? undefined).toEqual([true, false]);
+  await openVideo(page, video);
 
-/** Every picture that comes on screen is the one of its time, also right behind a change of rendition. */
-async function switchWhilePlaying(id) {
-  const { renditions, encoded_because } = await video(id);
-  assert.ok(renditions[0].copy && !renditions[1].copy, `the highest is a copy: ${encoded_because}`);
-  const page = await browser.newPage({ viewport: { width: 1280, height: 900 } });
-  await page.goto(`${BASE_URL}/videos/${id}`);
-  await playable(page);
-  await page.evaluate(`globalThis.painted = ${paintedNumber}`);
-  await page.evaluate((shape) => {
-    const { painted } = globalThis;
-    const media = document.querySelector("video");
-    globalThis.seen = { right: 0, wrong: [], sizes: new Set() };
-    const look = (_, { mediaTime, width }) => {
-      // What is drawn is what is on screen now. If this call comes late, that is a later picture, but never one
-      // that is still to come.
-      const [number, wanted] = [painted(shape), Math.round(mediaTime * 25)];
-      const latest = Math.max(wanted + 1, Math.floor(media.currentTime * 25));
-      seen.sizes.add(width);
-      if (number >= wanted && number <= latest) seen.right += 1;
-      else seen.wrong.push([number, wanted, width]);
-      media.requestVideoFrameCallback(look);
-    };
-    media.requestVideoFrameCallback(look);
-  }, SHAPE);
-  await page.evaluate(() => document.querySelector("video").play());
-  const at = () => page.evaluate(() => document.querySelector("video").currentTime);
-  for (const [second, name] of [
-    [1, renditions[0].name],
-    [4, renditions[1].name],
-    [8, renditions[0].name],
-    [12, renditions[1].name],
+  await page.evaluate(`globalThis.paintedNumber = ${paintedNumber}`);
+  await page.$eval(
+    "video",
+    (media, shape) => {
+      const frames = { right: 0, wrong: [], widths: new Set() };
+      const check = (_, { mediaTime, width }) => {
+        // If this callback is late, the frame on screen is a later one, but never one that is not yet due.
+        const [painted, due] = [globalThis.paintedNumber(shape), Math.round(mediaTime * 25)];
+        const latest = Math.max(due + 1, Math.floor(media.currentTime * 25));
+        frames.widths.add(width);
+        if (painted >= due && painted <= latest) frames.right += 1;
+        else frames.wrong.push({ painted, due, width });
+        media.requestVideoFrameCallback(check);
+      };
+      media.requestVideoFrameCallback(check);
+      globalThis.checkedFrames = frames;
+      return media.play();
+    },
+    SHAPE,
+  );
+
+  for (const [second, { name }] of [
+    [1, copied],
+    [4, encoded],
+    [8, copied],
+    [12, encoded],
   ]) {
-    await until(`it plays up to ${second} s`, async () => (await at()) >= second, 30);
-    await page.getByRole("button", { name: /^Quality/ }).click();
+    await pollVideo(page, "currentTime").toBeGreaterThanOrEqual(second);
+    await button(page, /^Quality/).click();
     await page.getByRole("menuitemradio", { name, exact: true }).click();
-    await page.evaluate(() => document.querySelector("video").play());
+    await page.$eval("video", (media) => media.play());
   }
-  await until("it plays to its end", async () => (await at()) >= COPIED / 25 - 0.1, 30);
-  const { right, wrong, sizes } = await page.evaluate(() => ({ ...seen, sizes: [...seen.sizes] }));
-  assert.deepEqual(wrong, [], "pictures that are not those of their time");
-  assert.ok(right > COPIED / 4, `only ${right} pictures were looked at`);
-  assert.ok(sizes.length === 2, `both renditions came on screen: ${sizes}`);
-  pictures += right;
-  await page.close();
-}
+  await pollVideo(page, "currentTime").toBeGreaterThanOrEqual(15.9);
+
+  const { right, wrong, widths } = await page.evaluate(() => {
+    const { checkedFrames } = globalThis;
+    return { ...checkedFrames, widths: [...checkedFrames.widths] };
+  });
+  expect(wrong).toEqual([]);
+  expect(right).toBeGreaterThan(100);
+  expect(widths, "both renditions were shown").toHaveLength(2);
+});

@@ -1,154 +1,126 @@
-// A review in Chromium and in Firefox, on a page that was never open before: find a take by a word of its comment, mark a
-// range, comment on it, copy the link to it, go to the next take. By keyboard alone, and by mouse but for the texts.
-//
-//     node web/e2e/review.mjs PROGRAM [chromium|firefox]
+// A review in Chromium and Firefox at the speed of a person: find a take by a word in its comments, comment on a range,
+// copy a link to it, and go to the next take. These tests use only the part of the page API that `firefox.mjs` has.
 
-import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { fetchJson, uploadRequest } from "../../scripts/common/api.mjs";
-import { TestNode } from "../../scripts/common/node.mjs";
-import { until } from "../../scripts/common/wait.mjs";
-import { openBrowser } from "./browser.mjs";
-import { openFirefox } from "./firefox.mjs";
-import { makeNumbered, paintedNumber, SHAPE } from "./numbered.mjs";
-import { complaintsOf, screenshot } from "./page.mjs";
-import { Person } from "./person.mjs";
+import { openBrowser } from "../support/browser.mjs";
+import { findFirefox, openFirefox } from "../support/firefox.mjs";
+import { expect, poll, test } from "../support/fixtures.mjs";
+import { makeNumbered, paintedNumber, SHAPE } from "../support/numbered.mjs";
+import { complaintsOf } from "../support/page.mjs";
+import { Person } from "../support/person.mjs";
 
-const BROWSERS = { chromium: openBrowser, firefox: openFirefox };
-/** More would mean that the page has become slower to use, whatever the machine. */
-const STEPS_MAX = 13;
+/** More steps would mean that the UI has become slower to use. */
+const MAX_STEPS = 13;
 const WINDOW = { viewport: { width: 1440, height: 900 } };
-const FRAMES = 200;
-const TAKES = ["Take 1", "Take 2", "Take 3", "Take 4"];
-/** Takes with this word in a comment. The newest is found first. */
-const [WORD, FIRST, NEXT] = ["flicker", "Take 3", "Take 2"];
+const FRAMES = 202;
+const TEXT = "Too dark";
 
-const [program = "target/debug/reelmesh", ...only] = process.argv.slice(2);
-// First, so that a missing one is named at once.
-const browsers = [];
-for (const [name, open] of Object.entries(BROWSERS))
-  if (only.length === 0 || only.includes(name)) browsers.push([name, await open()]);
-const node = await TestNode.create(program, "review");
-await node.start();
-const api = (path, options) => fetchJson(`${node.url}/api/v1${path}`, options);
-const ids = {};
-for (const [index, name] of TAKES.entries()) ids[name] = await upload(name, FRAMES + index);
-await until(
-  "the takes are ready",
-  async () => (await api("/videos?status=ready")).total === TAKES.length,
-  180,
-);
-for (const name of [FIRST, NEXT]) await comment(ids[name], `The lamps ${WORD} here`);
-
-let failed = 0;
-for (const [name, browser] of browsers) {
-  for (const story of [byKeys, byMouse]) {
-    const page = await browser.newPage(WINDOW);
-    const complaints = complaintsOf(page);
-    try {
-      const person = new Person(page);
-      await page.goto(node.url);
-      const began = Date.now();
-      const text = `Too dark in ${name} ${story.name}`;
-      await story(person, text);
-      await person.sees(NEXT);
-      const seconds = ((Date.now() - began) / 1000).toFixed(1);
-      console.log(`review: ${name}, ${story.name}: ${person.steps} steps in ${seconds} s`);
-      assert.ok(person.steps <= STEPS_MAX, `${person.steps} steps`);
-      await plays(page);
-      await isLinked(browser, text);
-      assert.deepEqual(complaints, [], "the console stays silent");
-    } catch (error) {
-      failed += 1;
-      console.error(`review: ${name}, ${story.name} failed`, error);
-      await screenshot(page, `review-${name}-${story.name}`);
-    }
-    await page.close();
-  }
-  await browser.close();
-}
-await node.remove();
-process.exit(failed === 0 ? 0 : 1);
-
-async function byKeys(person, text) {
+async function withKeyboard(person) {
   await person.press("/");
-  await person.type(WORD);
+  await person.type("flicker");
   await person.sees("2 videos");
   await person.press("Enter", "Enter");
-  await person.sees(`of ${FRAMES + 2}`);
+  await person.sees(`of ${FRAMES}`);
   await person.press("2", "i", "Shift+ArrowRight", "o", "m");
-  await person.type(text);
+  await person.type(TEXT);
   await person.press("Enter");
-  await person.sees(text);
+  await person.sees(TEXT);
   await person.press("c");
   await person.sees("Link to the marked range copied.");
   await person.press("Shift+N");
 }
 
-async function byMouse(person, text) {
+async function withMouse(person) {
   await person.click("Search");
-  await person.type(WORD);
+  await person.type("flicker");
   await person.sees("2 videos");
-  await person.click(FIRST);
-  await person.sees(`of ${FRAMES + 2}`);
-  await person.click("Position", 40.5 / (FRAMES + 2));
+  await person.click("Take 3");
+  await person.sees(`of ${FRAMES}`);
+  await person.click("Position", 40.5 / FRAMES);
   await person.click("Mark in");
-  await person.click("Position", 65.5 / (FRAMES + 2));
+  await person.click("Position", 65.5 / FRAMES);
   await person.click("Mark out");
   await person.click("Comment at");
-  await person.type(text);
+  await person.type(TEXT);
   await person.click("Add comment");
-  await person.sees(text);
+  await person.sees(TEXT);
   await person.click("Share");
   await person.click("Copy link to the marked range");
   await person.sees("Link to the marked range copied.");
   await person.click("Next video");
 }
 
-/** Its pictures change while it plays. */
-async function plays(page) {
-  const painted = () => page.evaluate(paintedNumber, SHAPE);
-  await page.keyboard.press("Home");
-  await page.keyboard.press("Space");
-  await until("the next take plays", async () => (await painted()) > 10);
-  await page.keyboard.press("Space");
+/** Uploads three takes, of which the last two mention flicker. Returns the id of take 3. */
+async function uploadTakes(node, api) {
+  let id = "";
+  for (const take of [1, 2, 3]) {
+    const [file, frames] = [`${node.folder}/${take}.mp4`, FRAMES - 3 + take];
+    await makeNumbered(file, "25/1", frames, { seconds: frames / 25 });
+    ({ id } = await api.waitForVideo(await api.upload(file, `Take ${take}.mp4`)));
+    if (take > 1) await api.post(`/videos/${id}/markers`, { in_frame: 10, text: "The lamps flicker here" });
+  }
+  return id;
 }
 
-/** The comment is on the marked range, and the copied link opens the video there. */
-async function isLinked(browser, text) {
-  const { items } = await api(`/videos/${ids[FIRST]}/markers`);
-  const { in_frame, out_frame } = items.find((marker) => marker.text === text);
-  assert.deepEqual([in_frame, out_frame], [40, 66]);
-  const library = await browser.newPage(WINDOW);
-  await library.goto(node.url);
-  await new Person(library).press("/", "Control+v");
-  const pasted = () => library.evaluate(() => document.querySelector("input[type=search]").value);
-  await until("the link is pasted", async () => (await pasted()) !== "");
-  const link = await pasted();
-  await library.close();
-  assert.equal(link, `${node.url}/videos/${ids[FIRST]}?in=${in_frame}&out=${out_frame}`);
-  // In a page of its own: a page that writes its address just then would end the way to another one in Firefox.
-  const page = await browser.newPage(WINDOW);
-  await page.goto(link);
-  const painted = () => page.evaluate(paintedNumber, SHAPE);
-  await until("its first frame is painted", async () => (await painted()) === in_frame);
-  assert.ok(await page.evaluate(() => document.querySelector(".timeline-range") !== null), "it is marked");
-  await page.close();
-}
+test.use({ seed: "empty" });
 
-async function upload(name, frames) {
-  const file = join(node.folder, `${frames}.mp4`);
-  await makeNumbered(file, "25/1", frames, { seconds: frames / 25 });
-  const body = readFileSync(file);
-  const answer = await fetch(`${node.url}/api/v1/uploads`, uploadRequest(`${name}.mp4`, body.length, body));
-  return answer.headers.get("reelmesh-video-id");
-}
+for (const [name, launch] of [
+  ["Chromium", openBrowser],
+  ["Firefox", openFirefox],
+])
+  test.describe(`in ${name}`, { tag: "@long" }, () => {
+    test.skip(
+      name === "Firefox" && !findFirefox(),
+      "Firefox is not installed: run scripts/setup.sh browsers",
+    );
+    let browser = null;
+    test.beforeEach(async () => {
+      browser = await launch();
+    });
+    test.afterEach(() => browser?.close());
 
-function comment(id, text) {
-  return api(`/videos/${id}/markers`, {
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    body: JSON.stringify({ in_frame: 10, out_frame: 11, text, colour: "red", author: "Ruth" }),
+    for (const [input, review] of [
+      ["keyboard", withKeyboard],
+      ["mouse", withMouse],
+    ])
+      test(`a review with the ${input} takes at most ${MAX_STEPS} steps`, async ({ node, api }) => {
+        const id = await uploadTakes(node, api);
+        const open = async (url) => {
+          const page = await browser.newPage(WINDOW);
+          const errors = complaintsOf(page);
+          await page.goto(url);
+          return {
+            page,
+            errors,
+            person: new Person(page),
+            painted: poll(() => page.evaluate(paintedNumber, SHAPE)),
+          };
+        };
+
+        const { person, painted, errors } = await open(node.url);
+        await review(person);
+        await person.sees("Take 2");
+        expect(person.steps).toBeLessThanOrEqual(MAX_STEPS);
+        expect(await api.list(`/videos/${id}/markers`)).toMatchObject([
+          {},
+          { text: TEXT, in_frame: 40, out_frame: 66 },
+        ]);
+        await person.press("Home", "Space");
+        await painted.not.toBeNull();
+        await painted.toBeGreaterThan(10);
+        expect(errors).toEqual([]);
+
+        // Pasting into the search field reads the clipboard in both browsers.
+        const library = await open(node.url);
+        await library.person.press("/", "Control+v");
+        const link = `${node.url}/videos/${id}?in=40&out=66`;
+        await poll(() =>
+          library.page.evaluate(() => document.querySelector("input[type=search]").value),
+        ).toBe(link);
+
+        const linked = await open(link);
+        await linked.painted.toBe(40);
+        expect(await linked.page.evaluate(() => document.querySelector(".timeline-range") !== null)).toBe(
+          true,
+        );
+      });
   });
-}

@@ -1,0 +1,133 @@
+import { expectAccessible } from "../support/accessibility.mjs";
+import { Client } from "../support/client.mjs";
+import { expect, poll, test } from "../support/fixtures.mjs";
+import { createLink } from "../support/guest.mjs";
+import {
+  button,
+  chooseFromMenu,
+  expectText,
+  menuItem,
+  openLibrary,
+  openVideo,
+  press,
+  selectVideos,
+} from "../support/ui.mjs";
+
+test.use({ seed: "team" });
+
+const section = (page, name) => page.getByRole("region", { name, exact: true });
+const project = async (api, name) => (await api.list("/projects")).find((each) => each.name === name);
+
+test(
+  "saves a project's storage settings and default preset",
+  { tag: "@long" },
+  async ({ page, api, videos }) => {
+    await page.goto("/projects");
+    const library = section(page, "Library");
+    await library.getByText("Storage and rendering").click();
+    await library.getByLabel("Space for originals, in GB").fill("2500");
+    await library.getByLabel("Copies of each original").fill("3");
+    await library.getByLabel("Preset for edit proxies").selectOption("prores-lt");
+    await library.getByLabel("Originals locked until").fill("2099-12-31");
+    await button(library, "Save").click();
+    await expectText(library, "MB of 2.5 TB");
+    expect(await project(api, "Library")).toMatchObject({
+      quota_bytes: 2.5e12,
+      copies: 3,
+      share: 10,
+      preset: "prores-lt",
+    });
+    await expect(button(library, "Save")).toBeDisabled();
+
+    await page.goto(`/videos/${videos.main.id}`);
+    await button(page, "Download").click();
+    await button(page, "Create edit proxy").press("Enter");
+    await expect(menuItem(page, /project default/)).toBeFocused();
+    await press(page, "Enter");
+    await expectText(page, "Creating an edit proxy with prores-lt.");
+  },
+);
+
+test("asks before a move that affects a bin and a review link", async ({ page, api, videos }) => {
+  const { id, project: source } = videos.main;
+  const currentProject = poll(async () => (await api.get(`/videos/${id}`)).project);
+  await api.post("/labels", { videos: [id], add_bins: [(await api.post("/bins", { name: "Selects" })).id] });
+  await createLink(api, [videos.main], { title: "Cut 3" });
+  await openLibrary(page);
+  const dialog = page.getByRole("dialog", { name: "Move 1 video to Coast?" });
+  await page
+    .locator("a.card")
+    .first()
+    .dragTo(page.getByRole("link", { name: "Coast", exact: true }));
+  await expectText(dialog, "Selects");
+  await button(dialog, "Cancel").click();
+  await currentProject.toBe(source);
+
+  await selectVideos(page, 0);
+  await chooseFromMenu(page, "Move to another project", "Coast");
+  await expectText(dialog, "Cut 3");
+  await expectAccessible(page, "move dialog");
+  await button(dialog, "Move").click();
+  await expectText(page, "1 video moved to Coast.");
+  await currentProject.not.toBe(source);
+  await button(page, "Undo").click();
+  await currentProject.toBe(source);
+});
+
+test("warns an administrator who would lose access to a sealed project", async ({ page }) => {
+  await page.goto("/projects");
+  const [coast, dialog] = [section(page, "Coast"), page.getByRole("dialog")];
+  await button(coast, "Seal project").click();
+  await expectText(dialog, "You will lose access");
+  await expectText(dialog, "The project will have no manager");
+  await expectAccessible(page, "seal dialog");
+  await button(dialog, "Cancel").click();
+
+  await coast.getByLabel("Add a person or group").selectOption({ label: "Ana Sá (ana@studio.example)" });
+  await button(coast, "Add").click();
+  const leave = button(coast, "Remove ana@studio.example");
+  await expect(leave).toBeVisible();
+  await button(coast, "Seal project").click();
+  await expectText(dialog, "Administrators who are not members");
+  await expect(dialog.locator(".warn")).toHaveCount(0);
+  await button(dialog, "Seal project").click();
+  await expectText(coast, /^Sealed$/);
+  await expectAccessible(page);
+
+  await leave.click();
+  await expectText(dialog, "You will lose access");
+  await button(dialog, "Cancel").click();
+  await button(coast, "Unseal project").click();
+  await button(dialog, "Unseal project").click();
+  await expect(button(coast, "Seal project")).toBeVisible();
+  await expect(leave).toBeVisible();
+});
+
+test("changes and removes a member with the keyboard", { tag: "@long" }, async ({ page, api }) => {
+  const members = poll(async () => (await project(api, "Coast")).members);
+  const manager = [{ name: "ben@studio.example", level: "manager" }];
+  await page.goto("/projects");
+  const coast = section(page, "Coast");
+  const role = coast.getByLabel("What ben@studio.example may do");
+  await role.press("ArrowDown");
+  await members.toMatchObject(manager);
+  await expect(role).toBeFocused();
+
+  // Moving through this list must not add a member.
+  await coast.getByLabel("Add a person or group").press("ArrowDown");
+  await button(coast, "Remove ben@studio.example").press("Enter");
+  await expectText(page, "ben@studio.example removed from Coast.");
+  await members.toEqual([]);
+  await press(page, "Control+z");
+  await members.toMatchObject(manager);
+});
+
+test("shows who deleted the open video and restores it", async ({ page, node, videos, errors }) => {
+  errors.allow(/404/);
+  await openVideo(page, videos.main);
+  await new Client(node.url, node.seed.sessions.ben).delete(`/videos/${videos.main.id}`);
+  await expect(page.getByRole("heading", { level: 1, name: /was deleted$/ })).toBeVisible();
+  await expectText(page, "Ben Ito moved it to the trash");
+  await button(page, "Restore").click();
+  await expect(page.locator(".timeline")).toBeVisible();
+});

@@ -1,0 +1,139 @@
+import { inEachLayout, expectAccessible } from "../support/accessibility.mjs";
+import { expect, poll, test } from "../support/fixtures.mjs";
+import { PASSWORD } from "../support/seeds.mjs";
+import { button, chooseFromMenu, editResponses, expectText, heading, press } from "../support/ui.mjs";
+
+test.use({ seed: "team" });
+
+/** Makes the UI believe that single sign-on is configured. A system test covers it with a real identity provider. */
+const enableSso = (page, edit = (me) => me) =>
+  editResponses(page, "**/api/v1/me", (me) => edit({ ...me, has_directory: true }));
+
+const FAILING_WEBHOOK = {
+  id: "01930d5d-0000-7000-8000-0000000000d1",
+  url: "https://hooks.example/reels",
+  kinds: ["video.ready", "comment.created"],
+  project: null,
+  format: "standard",
+  created_at: "2026-01-05T10:00:00Z",
+  off: null,
+  waiting: 1,
+  dropped: 0,
+  failing_since: "2026-01-05T11:00:00Z",
+  next_try_at: "2099-01-05T11:00:00Z",
+  previous_secret_until: null,
+};
+
+const FAILED_DELIVERY = {
+  id: "01930d5d-0000-7000-8000-0000000000e1",
+  kind: "video.ready",
+  at: FAILING_WEBHOOK.failing_since,
+  subject: "A003_C012.mov",
+  video: null,
+  state: "waiting",
+  tries: 3,
+  answered_at: FAILING_WEBHOOK.failing_since,
+  status: 503,
+  error: null,
+};
+
+test("creates a group, gives it a role, and removes it with undo", async ({ page, api }) => {
+  await enableSso(page);
+  await page.goto("/people");
+  const dialog = page.getByRole("dialog");
+  const row = (name) =>
+    page.getByRole("region", { name: "Groups" }).getByRole("listitem").filter({ hasText: name });
+  await button(page, "New group").click();
+  await dialog.getByLabel("Name", { exact: true }).fill("Colour");
+  await dialog.getByLabel("Ben Ito").check();
+  await dialog.getByLabel("Group in the company’s directory").fill("reels-colour");
+  await button(dialog, "Save").click();
+  await expectText(row("Colour"), "Ben Ito");
+  await expectText(row("Colour"), "reels-colour in the company’s directory");
+
+  await chooseFromMenu(page, "Actions for Colour", "Name and members");
+  await dialog.getByLabel("Name", { exact: true }).fill("Grading");
+  await dialog.getByLabel("Ana Sá").check();
+  await expectAccessible(page, "group dialog");
+  await press(page, "Enter");
+  await expectText(row("Grading"), "Ana Sá, Ben Ito");
+
+  await page.getByRole("link", { name: "Projects", exact: true }).click();
+  const library = page.getByRole("region", { name: "Library" });
+  await library.getByLabel("Add a person or group").selectOption({ label: "Grading" });
+  await button(library, "Add").click();
+  await library.getByLabel("What Grading may do").selectOption("editor");
+  await poll(async () => (await api.list("/projects")).flatMap(({ members }) => members)).toContainEqual(
+    expect.objectContaining({ name: "Grading", level: "editor" }),
+  );
+
+  await page.getByRole("link", { name: "People", exact: true }).click();
+  await chooseFromMenu(page, "Actions for Grading", /^Remove/);
+  await expect(row("Grading")).toHaveCount(0);
+  await press(page, "Control+z");
+  await expect(row("Grading")).toBeVisible();
+});
+
+test("stays on the account page if signing out fails", async ({ page, errors }) => {
+  errors.allow(/503/);
+  const json = { code: "no_leader", detail: "The cluster has no leader." };
+  await page.route("**/api/v1/session", (route) => route.fulfill({ status: 503, json }));
+  await page.goto("/account");
+  await button(page, "Sign out").click();
+  await expectText(page, json.detail);
+  await expect(page).toHaveURL("/account");
+});
+
+test("offers to connect an account to single sign-on", async ({ page }) => {
+  let isConnected = false;
+  await enableSso(page, (me) => ({ ...me, person: { ...me.person, is_by_directory: isConnected } }));
+  await page.route("**/api/v1/sign-in/oidc*", (route) => {
+    isConnected = true;
+    return route.fulfill({ status: 303, headers: { location: "/account" } });
+  });
+  await page.goto("/account");
+  await button(page, "Connect your company account").click();
+  await expectText(page, "Your company account is connected: you can sign in with it.");
+});
+
+inEachLayout(() => {
+  test("the team's pages are accessible", async ({ page, api, videos }) => {
+    await api.post("/groups", { name: "Grading" });
+    await api.post("/rules", { name: "Selects", preset: "dnxhr-lb", filter: { tags: "Select" } });
+    await api.post("/api-tokens", { name: "edit bay" });
+    await api.delete(`/videos/${videos.second.id}`);
+    // A real webhook would need a server to deliver to.
+    const list = (item) => (route) => route.fulfill({ json: { items: [item], total: 1, next_cursor: null } });
+    await page.route("**/api/v1/webhooks", list(FAILING_WEBHOOK));
+    await page.route("**/api/v1/webhooks/*/deliveries", list(FAILED_DELIVERY));
+    for (const [path, text] of [
+      ["/account", "ana@studio.example"],
+      ["/people", "Grading"],
+      ["/projects", "Coast"],
+      ["/trash", videos.second.filename],
+      ["/history", videos.second.filename],
+      ["/rules", "Selects"],
+      ["/webhooks", "hooks.example"],
+    ]) {
+      await page.goto(path);
+      await expectText(page.getByRole("main"), text);
+      for (const summary of await page.locator(".team summary").all()) await summary.click();
+      await expectAccessible(page);
+    }
+  });
+
+  test("the sign-in page is accessible", async ({ page, context }) => {
+    await context.clearCookies();
+    await page.goto("/");
+    await expect(page).toHaveURL(/\/sign-in$/);
+    // Known bug: this page has no <main> element.
+    await expectAccessible(page, "sign-in", {
+      "landmark-one-main": { enabled: false },
+      region: { enabled: false },
+    });
+    await page.getByRole("textbox").first().fill("ben@studio.example");
+    await page.getByLabel("Password").fill(PASSWORD);
+    await press(page, "Enter");
+    await expect(heading(page, "Library")).toBeVisible();
+  });
+});

@@ -1,0 +1,97 @@
+import { inEachLayout, expectAccessibleWith } from "../support/accessibility.mjs";
+import { expect, test } from "../support/fixtures.mjs";
+import { NODE_NAME } from "../support/seeds.mjs";
+import { button, editResponses, expectText, press } from "../support/ui.mjs";
+
+const alerts = (page) => page.getByRole("region", { name: "Alerts" });
+
+/**
+ * Shows the single node as a cluster of three voters. `state.nodes` has changes to each of them, and `state.level` has
+ * changes to the format level. A test can change both and reload the page.
+ */
+async function fakeCluster(page, state) {
+  // Events would replace the fake nodes with the real one.
+  await page.route("**/api/v1/events*", () => {});
+  await editResponses(page, "**/api/v1/cluster/level", (level) => ({ ...level, ...state.level }));
+  await editResponses(page, /\/api\/v1\/nodes(\?|$)/, ({ items: [real] }) => {
+    const items = state.nodes.map((changes, index) => ({
+      ...real,
+      id: index + 1,
+      name: `studio-${index + 1}`,
+      leader: index === 0,
+      page_url: null,
+      ...changes,
+    }));
+    return { items, total: items.length, next_cursor: null };
+  });
+}
+
+const UPGRADED = { version: "9.0.0", levels: { oldest: 1, newest: 99 } };
+const waitingFor = (why) => ({ next: 99, waits_for: [{ node: "studio-2", why }] });
+const OLD_VERSION = "studio-2 runs an older version";
+
+test("drains a node with undo, and creates a join token", async ({ page, api }) => {
+  await fakeCluster(page, { nodes: [{}, { draining: false }, { draining: false }] });
+  await page.goto("/nodes");
+  await button(page, `Drain ${NODE_NAME}`).click();
+  await expectText(alerts(page), `${NODE_NAME} is draining`);
+  expect(await api.get(`/nodes/${NODE_NAME}`)).toMatchObject({ draining: true });
+  await press(page, "Control+z");
+  await expect(alerts(page).getByText("is draining")).toHaveCount(0);
+  await button(page, "Create token").click();
+  await expectText(page, /rmj-\w/);
+});
+
+test("reports a lost majority and refuses to remove the only copy of originals", async ({ page }) => {
+  await fakeCluster(page, { nodes: [{ leader: false }, { state: "away" }, { state: "away" }] });
+  await page.goto("/nodes");
+  await expectText(alerts(page), "studio-2 is offline");
+  await expectText(alerts(page), "Only 1 of 3 voters is up, and a majority needs 2.");
+
+  await button(page, "Remove studio-1").click();
+  const dialog = page.getByRole("dialog", { name: /Remove studio-1/ });
+  await expectText(dialog, /\d+ originals are stored only on this node/);
+  await expect(button(dialog, "Remove permanently")).toBeDisabled();
+});
+
+test("shows the progress of a rolling upgrade", async ({ page }) => {
+  const state = { nodes: [{}, {}, {}] };
+  const progress = alerts(page).locator(".alert-progress");
+  const show = async (nodes, level) => {
+    Object.assign(state, { nodes, level });
+    await page.goto("/nodes");
+    await expect(page.locator(".node")).toHaveCount(3);
+  };
+  await fakeCluster(page, state);
+
+  await show([UPGRADED, {}, {}], waitingFor(OLD_VERSION));
+  await expectText(progress, /1 node runs 9\.0\.0, 2 nodes run/);
+  await expectText(progress, `Level 99 waits: ${OLD_VERSION}`);
+  await expectText(page.locator(".node").first(), "version 9.0.0");
+
+  await show([UPGRADED, { state: "away" }, {}], waitingFor("studio-2 does not answer"));
+  await expectText(alerts(page), "waits for studio-2, which does not answer");
+  await expect(progress).toHaveCount(0);
+
+  const at = (ms) => new Date(Date.now() + ms).toISOString();
+  await show([UPGRADED, UPGRADED, UPGRADED], { next: 99, possible_since: at(0), begins_at: at(3_600_000) });
+  await expectText(progress, "From then on, nodes cannot go back to an older version.");
+
+  await show([UPGRADED, UPGRADED, UPGRADED], { level: 99 });
+  await expect(progress).toHaveCount(0);
+});
+
+inEachLayout(() => {
+  test("the nodes page is accessible", async ({ page }) => {
+    const links = [{ to: "studio-2", site: "stage", rtt_us: 900, bytes_per_s: 90e6 }];
+    await fakeCluster(page, {
+      nodes: [{ ...UPGRADED, links }, { site: "stage" }, { draining: true }],
+      level: waitingFor(OLD_VERSION),
+    });
+    await page.goto("/nodes");
+    await expect(page.locator(".alert-progress")).toBeVisible();
+    await expectAccessibleWith(page, ".links");
+    await button(page, "Remove studio-1").click();
+    await expectAccessibleWith(page, "dialog");
+  });
+});

@@ -1,0 +1,207 @@
+import { inEachLayout, expectAccessibleWith } from "../support/accessibility.mjs";
+import { expect, poll, test } from "../support/fixtures.mjs";
+import {
+  button,
+  download,
+  dropFiles,
+  expectText,
+  heading,
+  menuItem,
+  openLibrary,
+  press,
+  tabTo,
+} from "../support/ui.mjs";
+
+const pad = (number, length = 2) => String(number).padStart(length, "0");
+
+const timecode = (frame) =>
+  `01:${pad(Math.floor(frame / 1500))}:${pad(Math.floor(frame / 25) % 60)}:${pad(frame % 25)}`;
+
+/** Of every ten events, two are uncertain and two have no video. `shift` and `overhang` are in frames. */
+const UNUSUAL_EVENTS = {
+  1: { overhang: 101 },
+  3: { file: "Market.mov" },
+  7: { file: "<b>Lost & found.mov" },
+  9: { shift: 3000 },
+};
+
+/** All events differ, because the import merges equal ones. */
+function edl(count) {
+  const events = Array.from({ length: count }, (_, index) => {
+    const { file = "A003_C012.mov", shift = 0, overhang = 0 } = UNUSUAL_EVENTS[index % 10] ?? {};
+    const [start, end] = [index % 100, 100 + Math.floor(index / 100)];
+    const range = `${timecode(start + shift)} ${timecode(end + shift + overhang)}`;
+    return `${pad(index + 1, 3)}  AX       V     C        ${range} ${range}\n* FROM CLIP NAME: ${file}`;
+  });
+  return ["TITLE: Reel 3", "FCM: NON-DROP FRAME", ...events, ""].join("\n");
+}
+
+const summary = (page) => page.locator(".cut-views");
+const event = (page, number) => page.getByRole("checkbox", { name: new RegExp(`^Line ${number}:`) });
+const chooseFile = (page, name, text) =>
+  page.setInputFiles(".drop input", { name, mimeType: "", buffer: Buffer.from(text) });
+
+test.beforeEach(async ({ api, videos }) => {
+  for (const { id } of [videos.silent, videos.sameCamera])
+    await api.patch(`/videos/${id}`, { filename: "Market.mov" });
+});
+
+test("resolves an EDL's events, then makes subclips, files and a new timeline", async ({
+  page,
+  api,
+  videos,
+}) => {
+  await openLibrary(page);
+  await dropFiles(page, [["cut_v4.edl", edl(30)]]);
+  await expect(heading(page, /^cut_v4\.edl/)).toBeVisible();
+  await expectText(summary(page), "6 of 30 lines need a look.");
+
+  await test.step("an event without a video says why and can't be selected", async () => {
+    await button(page, "No video 6").click();
+    await expect(event(page, 8)).toHaveAccessibleName(/<b>Lost & found\.mov/);
+    await tabTo(page, await event(page, 8).getAttribute("aria-label"));
+    await expect(event(page, 8)).toHaveAccessibleDescription(/No video/);
+    await press(page, "Space");
+    await expect(event(page, 8)).not.toBeChecked();
+    await press(page, "ArrowDown");
+    await expect(event(page, 10)).toBeFocused();
+  });
+
+  await test.step("choose among the candidates of uncertain events", async () => {
+    await button(page, "Doubtful 6").click();
+    await event(page, 4).focus();
+    await press(page, "Tab", "Space", "ArrowDown");
+    await expectText(page.getByRole("status"), "5 of 30 lines need a look.");
+    const second = page.getByRole("radiogroup", { name: "Video for line 4" }).getByRole("radio").nth(1);
+    await expect(second).toBeChecked();
+    await press(page, "Shift+Tab", "ArrowDown");
+    await expect(event(page, 12)).toBeFocused();
+    await button(page, "Take the first suggestion for 5").click();
+    await expectText(summary(page), "6 of 30 lines have no video.");
+
+    await page
+      .getByRole("link", { name: /^Watch this part of/ })
+      .first()
+      .click();
+    await expect(page).toHaveURL(/videos.*in=\d+&out=\d+/);
+    await page.goBack();
+    await expect(button(page, "Doubtful 6")).toHaveAttribute("aria-pressed", "true");
+    await expect(second).toBeChecked();
+  });
+
+  const bar = page.getByRole("region", { name: "Use the chosen lines" });
+  await page.getByLabel("Handles").fill("2");
+  await button(page, "Make subclips").click();
+  await expectText(bar, /^\d+ subclips made/);
+  const [first] = (await api.get(`/videos/${videos.main.id}`)).clips;
+  expect(first).toMatchObject({ in_frame: 0, out_frame: 102 });
+
+  await test.step("rendering reuses the subclips", async () => {
+    await button(page, "All 30").click();
+    await page.getByRole("checkbox", { name: "Include all lines that are shown" }).click();
+    for (const number of [1, 2]) await event(page, number).check();
+    await expectText(bar, "2 chosen");
+    await button(bar, "Render as files").press("Enter");
+    await menuItem(page, /^Frame-accurate/).press("Enter");
+    await expectText(bar, "2 subclips existed already.");
+    await expectText(bar.getByRole("status"), "2 of 2 files ready");
+    await expect(page.getByRole("link", { name: /^Download / })).toHaveCount(2);
+    const names = [];
+    page.on("download", (file) => names.push(file.suggestedFilename()));
+    await button(bar, "Download files").press("Enter");
+    await menuItem(page, "As separate files").press("Enter");
+    await poll(() => new Set(names).size).toBe(2);
+  });
+
+  await button(bar, "Save as list…").click();
+  const dialog = page.getByRole("dialog", { name: "Save as list" });
+  await expect(dialog.getByLabel("Format")).toHaveValue("edl");
+  await dialog.getByLabel("Format").selectOption("otio");
+  await dialog.getByLabel("Files it points to").selectOption("proxies");
+  await dialog.getByLabel("Folder of the files").fill("/Volumes/SAN/");
+  const request = page.waitForRequest(/imports\/list.*media=proxies/);
+  const { name, text } = await download(page, () => press(page, "Enter"));
+  await request;
+  expect(name).toMatch(/\.otio$/);
+  expect(JSON.parse(text).name).toBe("Reel 3");
+  expect(text).toContain("/Volumes/SAN/A003_C012");
+  await expectText(page, "List with 2 cuts saved.");
+
+  await bar.getByRole("link", { name: "Go to the first subclip" }).click();
+  await expect(page).toHaveURL(`/videos/${videos.main.id}?clip=${first.id}`);
+});
+
+test("a mixed drop uploads the media and opens the timelines", { tag: "@long" }, async ({ page, errors }) => {
+  errors.allow(/404|422/);
+  await page.goto("/upload");
+  await expect(page.locator(".drop")).toBeVisible();
+  await dropFiles(page, [
+    ["take.mp4", "media"],
+    ["C0001M01.XML", '<?xml version="1.0"?><NonRealTimeMeta/>'],
+    ["reel 1.edl", edl(3)],
+    ["reel 2.edl", "nothing"],
+  ]);
+  await expect(heading(page, /^reel 1\.edl/)).toBeVisible();
+  await expectText(summary(page), "1 of 3 lines needs a look.");
+  const uploads = page.getByRole("region", { name: "Uploads" });
+  await uploads.getByRole("button", { name: /2/, expanded: false }).click();
+  await expect(uploads.getByText("C0001M01.XML").first()).toBeAttached();
+
+  await page.getByLabel("Open lists").selectOption("reel 2.edl");
+  await expectText(page, "cannot be read");
+  await button(page, "Close list").click();
+  await expect(heading(page, /^reel 1\.edl/)).toBeVisible();
+});
+
+test(
+  "an EDL without file names applies to a chosen or the open video",
+  { tag: "@long" },
+  async ({ page, videos }) => {
+    const unnamed = edl(1).replace(/^\* FROM CLIP NAME.*\n/m, "");
+    await page.goto("/import");
+    await chooseFile(page, "selects.edl", unnamed);
+    const search = page.getByRole("searchbox", { name: "Search videos" });
+    await search.fill("A003_C011");
+    await page.getByRole("button", { name: videos.second.filename }).click();
+    await expectText(summary(page), "1 line, nothing to decide.");
+    await expect(page.getByRole("link", { name: videos.second.filename }).first()).toBeVisible();
+    await expect(search).toHaveCount(0);
+
+    await page.goto(`/videos/${videos.main.id}`);
+    await expect(heading(page, videos.main.filename)).toBeVisible();
+    await dropFiles(page, [["selects.edl", unnamed]]);
+    await expect(page.getByRole("link", { name: videos.main.filename }).first()).toBeVisible();
+  },
+);
+
+test("renders only the visible part of 10,000 events", { tag: "@long" }, async ({ page }) => {
+  await page.goto("/import");
+  await chooseFile(page, "season.edl", edl(10_000));
+  await expectText(summary(page), "2,000 of 10,000 lines need a look.");
+  await event(page, 1).press("End");
+  await expect(event(page, 10_000)).toBeFocused();
+  expect(await page.locator(".cuts > .cut").count()).toBeLessThan(60);
+  await press(page, "ArrowUp", "Space");
+  await expectText(page, "5,999 chosen");
+  await press(page, "Home");
+  await expect(event(page, 1)).toBeFocused();
+});
+
+inEachLayout(() => {
+  test("timeline import is accessible", async ({ page }) => {
+    await page.goto("/import");
+    await expectAccessibleWith(page, ".drop");
+    await dropFiles(page, [["cut_v4.edl", edl(10)]]);
+    await expectAccessibleWith(page, ".cut-picture svg");
+    await button(page, "Doubtful 2").click();
+    await page.getByRole("radio").nth(1).check();
+    await expectAccessibleWith(page, "[role=radiogroup]");
+    await button(page, "All 10").click();
+    await button(page, "Render as files").press("Enter");
+    await expectAccessibleWith(page, "[role=menu]");
+    await menuItem(page, /^Instant/).press("Enter");
+    await expectAccessibleWith(page, String.raw`text=/^(\d+) of \1 files ready/`);
+    await button(page, "Save as list…").click();
+    await expectAccessibleWith(page, "dialog");
+  });
+});

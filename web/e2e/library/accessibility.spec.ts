@@ -1,0 +1,37 @@
+import { inEachLayout, expectAccessibleWith } from "../support/accessibility.mjs";
+import { test } from "../support/fixtures.mjs";
+import { button, openLibrary, press } from "../support/ui.mjs";
+
+inEachLayout(() => {
+  test("the library is accessible", async ({ page, api, videos, errors }) => {
+    errors.allow(/404.*nowhere/);
+    const { id: parent } = await api.post("/bins", { name: "Day 1" });
+    await api.post("/bins", { name: "A cam", parent });
+    await api.post("/labels", { videos: [videos.main.id], add_tags: ["Day 4"] });
+
+    await openLibrary(page);
+    await expectAccessibleWith(page, "a.card");
+    await press(page, "Control+k");
+    await expectAccessibleWith(page, "[role=combobox]");
+    await press(page, "Escape");
+    await button(page, "Filters").click();
+    await expectAccessibleWith(page, ".filter-panel");
+
+    await openLibrary(page);
+    await page.getByRole("checkbox").first().check({ force: true });
+    await expectAccessibleWith(page, ".selection");
+    await button(page, "Tags and bins").click();
+    await expectAccessibleWith(page, "dialog .label");
+
+    for (const [path, selector] of [
+      [`/?bin=${parent}`, ".notice"],
+      ["/?view=list", "a.row"],
+      ["/?tag=Day%204&from=2020-01-01", ".chips .label"],
+      ["/?q=nothing-like-this", ".notice"],
+      ["/nowhere", ".notice"],
+    ]) {
+      await page.goto(path);
+      await expectAccessibleWith(page, selector);
+    }
+  });
+});

@@ -1,0 +1,186 @@
+import { expect, poll, test } from "../support/fixtures.mjs";
+import { VIDEO_COUNT } from "../support/seeds.mjs";
+import {
+  button,
+  chooseFromMenu,
+  enter,
+  expectText,
+  expectVideoCount,
+  menuItem,
+  openLibrary,
+  press,
+  selectionBar,
+  selectVideos,
+} from "../support/ui.mjs";
+
+const places = (page) => page.getByRole("navigation", { name: "Places" });
+
+test("adds tags and bins to several videos and filters by them", async ({ page, api }) => {
+  const dialog = page.getByRole("dialog", { name: /^Edit tags and bins/ });
+  const openDialog = async () => {
+    await expect(button(selectionBar(page), "Tags and bins")).toBeVisible();
+    await press(page, "t");
+  };
+  await openLibrary(page);
+  await selectVideos(page, 0, 3);
+  await openDialog();
+  await dialog.getByRole("textbox", { name: "Add a tag" }).fill("Hero");
+  await press(page, "Enter");
+  await poll(() => api.countVideos("tags=hero")).toBe(2);
+  await expect(button(dialog, /^Hero/)).toHaveAttribute("aria-pressed", "true");
+  await dialog.getByRole("textbox", { name: "New bin" }).fill("Selects");
+  await press(page, "Enter");
+  await expect(button(dialog, /^Selects/)).toBeVisible();
+  await button(dialog, "Done").click();
+  await press(page, "Escape");
+
+  await button(page, "Filters").click();
+  const filters = page.getByRole("group", { name: "Filters" });
+  await filters.getByRole("combobox", { name: "Bin" }).selectOption({ label: "Selects (2)" });
+  await expectVideoCount(page, 2);
+  await filters.getByRole("combobox", { name: "Tag" }).selectOption({ label: "Hero (2)" });
+  await expect(page).toHaveURL(/tag=Hero&bin=/);
+  await page.reload();
+  await expectVideoCount(page, 2);
+
+  await test.step("undo the removal of a video from the bin", async () => {
+    await selectVideos(page, 0);
+    await openDialog();
+    await button(page.getByRole("dialog"), /^Selects/).click();
+    await press(page, "Escape");
+    await expectVideoCount(page, 1);
+    await press(page, "Control+z");
+    await expectVideoCount(page, 2);
+  });
+
+  await test.step("undo the deletion of the bin", async () => {
+    await button(page, "Filters").click();
+    await button(filters, "Actions for Selects").click();
+    await menuItem(page, "Delete").click();
+    await expect(page).not.toHaveURL(/bin=/);
+    await press(page, "Control+z");
+    await expect(page).toHaveURL(/bin=/);
+  });
+
+  await expect(button(page, "Remove filter Tag Hero")).toBeVisible();
+  await button(page, "Clear filters").click();
+  await expectVideoCount(page, VIDEO_COUNT);
+  await expect(page).toHaveURL("/");
+});
+
+test("fills a bin by dragging and finds it by name", { tag: "@long" }, async ({ page }) => {
+  await openLibrary(page);
+  await button(places(page), "New bin").click();
+  await enter(page, "Harbour");
+  const bin = places(page).getByRole("link", { name: "Harbour" });
+  await expect(bin).toBeVisible();
+  await selectVideos(page, 0, 3);
+  await page.locator("a.card").first().dragTo(bin);
+  await expectText(page, "2 videos added to Harbour.");
+  await press(page, "Escape");
+  await bin.click();
+  await expectVideoCount(page, 2);
+
+  await places(page).getByRole("link", { name: "All videos" }).click();
+  await expectVideoCount(page, VIDEO_COUNT);
+  await press(page, "/");
+  await page.keyboard.type("harb");
+  await button(page.getByRole("list", { name: "Filter by" }), /^Harbour/).click();
+  await expect(page).toHaveURL(/bin=/);
+  await expectVideoCount(page, 2);
+  await button(page, "Remove filter Bin Harbour").click();
+  await expectVideoCount(page, VIDEO_COUNT);
+});
+
+test("nests, collapses, moves and deletes bins", { tag: "@long" }, async ({ page }) => {
+  const bin = (name) => places(page).getByRole("link", { name: new RegExp(`^${name}`) });
+  const binsInside = (name) =>
+    places(page)
+      .getByRole("list", { name: `Bins inside ${name}`, exact: true })
+      .getByRole("link");
+  await openLibrary(page);
+  for (const day of ["Day 2", "Day 1"]) {
+    await button(places(page), "New bin").click();
+    await enter(page, day);
+    await expect(bin(day)).toBeVisible();
+  }
+  for (const day of ["Day 1", "Day 2"]) {
+    await chooseFromMenu(page, `Actions for ${day}`, "New bin inside");
+    await enter(page, "A cam");
+    await expect(binsInside(day)).toContainText("A cam");
+  }
+
+  await page.locator("a.card").first().dragTo(binsInside("Day 1"));
+  await expectText(page, "1 video added to A cam.");
+  await bin("Day 1").click();
+  await expectVideoCount(page, 1);
+  await expect(button(page, "Remove filter Bin Day 1")).toBeVisible();
+  await binsInside("Day 1").click();
+  await expect(button(page, "Remove filter Bin Day 1 / A cam")).toBeVisible();
+
+  await test.step("a collapsed bin stays collapsed after a reload", async () => {
+    await button(places(page), "Bins inside Day 2").press("Enter");
+    await expect(binsInside("Day 2")).toHaveCount(0);
+    await page.reload();
+    await expect(binsInside("Day 1")).toBeVisible();
+    await expect(binsInside("Day 2")).toHaveCount(0);
+  });
+
+  await test.step("move by menu and by dragging", async () => {
+    await chooseFromMenu(page, "Actions for Day 1", /^Move$/);
+    await button(page.getByRole("dialog", { name: "Move Day 1" }), "Day 2").press("Enter");
+    await expectText(page, "Day 1 moved into Day 2.");
+    await expect(bin("Day 1")).toHaveCount(0);
+    await button(places(page), "Bins inside Day 2").press("Enter");
+    await bin("Day 1").dragTo(places(page).getByRole("heading", { name: "Bins" }));
+    await expectText(page, "Day 1 is no longer in another bin.");
+    await expect(binsInside("Day 2")).toHaveCount(1);
+    await bin("Day 2").dragTo(bin("Day 1"));
+    await expectText(page, "Day 2 moved into Day 1.");
+  });
+
+  await test.step("delete the parent of the open bin", async () => {
+    await binsInside("Day 1").first().click();
+    await chooseFromMenu(page, "Actions for Day 1", /^Delete$/);
+    await expectVideoCount(page, VIDEO_COUNT);
+    await expect(places(page).getByRole("link", { name: /A cam|Day/ })).toHaveCount(0);
+    await press(page, "Control+z");
+    await expectVideoCount(page, 1);
+  });
+});
+
+test(
+  "keeps a rejected bin name in its field and creates the bin only once",
+  { tag: "@long" },
+  async ({ page, api, errors }) => {
+    errors.allow(/409/);
+    await openLibrary(page);
+    await button(page, "Filters").press("Enter");
+    const filters = page.getByRole("group", { name: "Filters" });
+    await button(filters, "New bin").press("Enter");
+    await press(page, "Escape");
+    await expect(button(filters, "New bin")).toBeFocused();
+
+    const json = { code: "taken", detail: "This bin already exists." };
+    await page.route("**/api/v1/bins", (route) => route.fulfill({ status: 409, json }), { times: 1 });
+    await press(page, "Enter");
+    await enter(page, "Selects");
+    await expectText(page, json.detail);
+    const field = filters.getByRole("textbox", { name: "Bin name" });
+    await expect(field).toHaveValue("Selects");
+    await field.press("Enter");
+    await press(page, "Enter");
+    await expect(button(page, "Remove filter Bin Selects")).toBeVisible();
+    expect((await api.get("/facets")).bins).toMatchObject([{ name: "Selects" }]);
+
+    await test.step("undo on another page doesn't navigate back", async () => {
+      await button(filters, "Actions for Selects").press("Enter");
+      await menuItem(page, "Delete").press("Enter");
+      await page.getByRole("link", { name: "Jobs" }).first().click();
+      await expect(page).toHaveURL("/jobs");
+      await press(page, "Control+z");
+      await expect(button(page, "Undo")).toHaveCount(0);
+      await expect(page).toHaveURL("/jobs");
+    });
+  },
+);

@@ -1,0 +1,165 @@
+import { expect, PHONE, poll, test } from "../support/fixtures.mjs";
+import { VIDEO_COUNT } from "../support/seeds.mjs";
+import {
+  button,
+  enter,
+  expectText,
+  expectVideoCount,
+  heading,
+  holdRequests,
+  openLibrary,
+  press,
+  runCommand,
+} from "../support/ui.mjs";
+
+test("the view, sort order and filters are kept in the URL", async ({ page }) => {
+  await openLibrary(page);
+  await button(page, "List").click();
+  await button(page, "Name").click();
+  await expect(page).toHaveURL("/?sort=filename&view=list");
+  await button(page, "Filters").click();
+  await page.getByRole("combobox", { name: "Status" }).selectOption("failed");
+  await expectVideoCount(page, 2);
+
+  const url = page.url();
+  await page.locator("a.row").first().click();
+  await page.waitForURL("**/videos/*");
+  await page.goBack();
+  await expect(page.locator("a.row")).toHaveCount(2);
+  await expect(page).toHaveURL(url);
+});
+
+test("filters by camera and remembers the camera column", { tag: "@long" }, async ({ page }) => {
+  await openLibrary(page, "?view=list");
+  await button(page, "Filters").click();
+  await page.getByRole("combobox", { name: "Camera" }).selectOption("Sony FX6");
+  await expectVideoCount(page, 2);
+  await expect(page).toHaveURL(/camera=Sony/);
+
+  await button(page, "Choose columns").press("Enter");
+  const column = page.getByRole("menuitemcheckbox", { name: "Camera" });
+  await expect(column).not.toBeChecked();
+  await column.press("Enter");
+  await press(page, "Escape");
+  await expectText(page.locator(".rows-head"), "Camera");
+  await page.reload();
+  await expect(page.locator("a.row .row-camera")).toHaveText(["Sony FX6", "Sony FX6"]);
+  await button(page, "Remove filter Camera Sony FX6").click();
+  await expectVideoCount(page, VIDEO_COUNT);
+});
+
+test("pressing Enter twice before the results arrive opens the first result", async ({ page, videos }) => {
+  await openLibrary(page);
+  const release = await holdRequests(page, "**/api/v1/videos?*");
+  await press(page, "/");
+  await enter(page, "SC014_TK05");
+  await press(page, "Enter");
+  release();
+  await expect(heading(page, videos.multitrack.filename)).toBeVisible();
+});
+
+test("saves a search, deletes it and undoes the deletion", { tag: "@long" }, async ({ page }) => {
+  await openLibrary(page);
+  const places = page.getByRole("navigation", { name: "Places" });
+  const save = button(places, "Save this search");
+  await expect(save).toHaveCount(0);
+
+  await page.goto("/?status=failed&q=card");
+  await save.press("Enter");
+  await enter(page, "To check");
+  const saved = places.getByRole("link", { name: "To check" });
+  await expect(saved).toBeVisible();
+  await expect(save).toHaveCount(0);
+
+  await places.getByRole("link", { name: "All videos" }).click();
+  await expectVideoCount(page, VIDEO_COUNT);
+  await saved.click();
+  await expect(button(page, "Remove filter Status Failed")).toBeVisible();
+  await expect(page.getByRole("searchbox", { name: "Search videos" })).toHaveValue("card");
+
+  await button(places, "Delete To check").press("Enter");
+  await expect(saved).toHaveCount(0);
+  await press(page, "Control+z");
+  await expect(saved).toBeVisible();
+});
+
+test("a poster scrubs through the video under the pointer", { tag: "@long" }, async ({ page }) => {
+  await openLibrary(page);
+  const poster = page.locator(".card-picture:has(.poster)").first();
+  const { width } = await poster.boundingBox();
+  await poster.hover({ position: { x: 10, y: 60 } });
+  await poster.hover({ position: { x: width * 0.2, y: 60 } });
+  const sprite = poster.locator(".scrub svg");
+  const early = await sprite.getAttribute("viewBox");
+  await poster.hover({ position: { x: width * 0.9, y: 60 } });
+  await poll(() => sprite.getAttribute("viewBox")).not.toBe(early);
+  await page.mouse.move(5, 300);
+  await expect(poster.locator(".scrub")).toHaveCount(0);
+});
+
+test("the command palette opens pages and videos", async ({ page, videos }) => {
+  await page.goto("/nodes");
+  await expect(heading(page, "Nodes")).toBeVisible();
+  await runCommand(page, "jobs");
+  await expect(heading(page, "Jobs")).toBeVisible();
+
+  await press(page, "Control+k");
+  await page.getByRole("combobox", { name: "Search or run a command" }).fill("trailer_v07");
+  await expect(page.getByRole("option", { name: videos.log.filename }).first()).toBeVisible();
+  await poll(async () => {
+    await press(page, "ArrowDown");
+    return page.getByRole("option", { selected: true }).textContent();
+  }).toContain(videos.log.filename);
+  await press(page, "Enter");
+  await expect(heading(page, videos.log.filename)).toBeVisible();
+});
+
+test("keeps the library while offline and catches up afterwards", async ({
+  page,
+  context,
+  api,
+  videos,
+  errors,
+}) => {
+  errors.allow(/ERR_INTERNET_DISCONNECTED/);
+  await openLibrary(page);
+  await context.setOffline(true);
+  const notice = page.getByText("This computer is offline");
+  await expect(notice).toBeVisible();
+  await expect(page.locator("a.card").first()).toBeVisible();
+  await api.delete(`/videos/${videos.main.id}`);
+  await context.setOffline(false);
+  await expect(notice).toHaveCount(0);
+  await expectVideoCount(page, VIDEO_COUNT - 1);
+});
+
+test("uses the browser's language", async ({ newPage }) => {
+  for (const [locale, lang, title] of [
+    ["de-AT", "de", "Bibliothek"],
+    ["fr-FR", "fr", "Bibliothèque"],
+    ["en-GB", "en", "Library"],
+    ["sv-SE", "en", "Library"],
+  ]) {
+    const page = await newPage({ locale });
+    await page.goto("/");
+    await expect(heading(page, title)).toBeVisible();
+    await expect(page.getByRole("link", { name: title, exact: true }).first()).toBeVisible();
+    await expect(page.locator("html")).toHaveAttribute("lang", lang);
+    await page.close();
+  }
+});
+
+test.describe("on a phone", () => {
+  test.use(PHONE);
+
+  test("opens a saved search in two taps", { tag: "@long" }, async ({ page, api, videos }) => {
+    await api.post("/labels", { videos: [videos.main.id, videos.log.id], add_tags: ["interview"] });
+    await api.post("/searches", { name: "Interviews", query: "tag=interview" });
+    await openLibrary(page);
+    await button(page, "Browse").tap();
+    const sheet = page.getByRole("dialog", { name: "Browse" });
+    await sheet.getByRole("link", { name: "Interviews" }).tap();
+    await expectVideoCount(page, 2);
+    await expect(sheet).toHaveCount(0);
+  });
+});

@@ -1,0 +1,87 @@
+import { expect, poll, test } from "../support/fixtures.mjs";
+import { VIDEO_COUNT } from "../support/seeds.mjs";
+import {
+  button,
+  download,
+  expectText,
+  expectVideoCount,
+  menuItem,
+  openLibrary,
+  press,
+  selectionBar,
+  selectVideos,
+} from "../support/ui.mjs";
+
+test("selects with mouse and keyboard, and deletes with undo", async ({ page, api }) => {
+  await openLibrary(page);
+  const selected = page.locator(".cell-selected");
+  await selectVideos(page, 1);
+  await page
+    .getByRole("checkbox")
+    .nth(5)
+    .click({ modifiers: ["Shift"] });
+  await expect(selected).toHaveCount(5);
+  await page.locator("a.card").nth(7).click();
+  await expect(selected, "a click extends an existing selection").toHaveCount(6);
+  await press(page, "Escape");
+  await expect(selected).toHaveCount(0);
+
+  await press(page, "Home", "Space", "Shift+ArrowRight", "Shift+ArrowRight");
+  await expect(selected).toHaveCount(3);
+  await press(page, "Delete");
+  await expectText(page, "3 videos deleted.");
+  await expectVideoCount(page, VIDEO_COUNT - 3);
+  expect(await api.countVideos(), "the deletion is not sent while it can be undone").toBe(VIDEO_COUNT);
+  await button(page, "Undo").click();
+  await expectVideoCount(page, VIDEO_COUNT);
+  await expect(selected).toHaveCount(3);
+
+  await press(page, "Escape");
+  await selectVideos(page, 0);
+  await button(selectionBar(page), "Delete").click();
+  await button(page, "Dismiss").click();
+  await poll(() => api.countVideos()).toBe(VIDEO_COUNT - 1);
+});
+
+test(
+  "exports the subclips of several videos as one timeline",
+  { tag: "@long" },
+  async ({ page, api, videos }) => {
+    for (const { id, filename } of [videos.main, videos.second])
+      await api.post(`/videos/${id}/clips`, { name: `From ${filename}`, in_frame: 3, out_frame: 40 });
+    await openLibrary(page);
+    await selectVideos(page, 0, 1);
+    await button(selectionBar(page), "Export subclips").click();
+    const { name, text } = await download(page, () => menuItem(page, /^OTIO/).click());
+    expect(name).toMatch(/\.otio$/);
+    for (const { filename } of [videos.main, videos.second]) expect(text).toContain(`From ${filename}`);
+  },
+);
+
+test(
+  "downloads the originals and edit proxies of several videos",
+  { tag: "@long" },
+  async ({ page, api, videos }) => {
+    const selected = [videos.silent, videos.sameCamera];
+    const names = [];
+    page.on("download", (file) => names.push(file.suggestedFilename()));
+    const choose = async (menu, item) => {
+      await button(selectionBar(page), menu).click();
+      await menuItem(page, item).click();
+    };
+    await openLibrary(page, "?q=market");
+    await selectVideos(page, 0, 1);
+
+    await choose("Download", /^As separate files/);
+    await poll(() => names).toEqual(selected.map(({ filename }) => filename));
+    await choose("Download", /^As a ZIP archive/);
+    await poll(() => names[2]).toBe("videos.zip");
+
+    await choose("Edit proxies", /^Create h264-intra/);
+    await expectText(page, "Creating edit proxies of 2 videos with h264-intra.");
+    for (const { id } of selected)
+      await poll(() => api.list(`/videos/${id}/proxies`)).toMatchObject([{ status: "ready" }]);
+    await choose("Edit proxies", "Download finished proxies");
+    await poll(() => names[3]).toBe("videos edit proxies.zip");
+  },
+);

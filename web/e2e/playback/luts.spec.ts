@@ -1,0 +1,293 @@
+import { expectAccessible } from "../support/accessibility.mjs";
+import {
+  addAmberLut,
+  amber,
+  expectTransformed,
+  haveSameColours,
+  paintedCanvas,
+  sampleColours,
+  showColourChart,
+  transformOf,
+} from "../support/colours.mjs";
+import { expect, poll, test } from "../support/fixtures.mjs";
+import { makeCube } from "../support/media.mjs";
+import { playable, shownFrame } from "../support/page.mjs";
+import {
+  button,
+  download,
+  enter,
+  expectFrame,
+  expectText,
+  menuItem,
+  nextPaint,
+  openLibrary,
+  openVideo,
+  pollVideo,
+  press,
+} from "../support/ui.mjs";
+
+// Without a GPU, the cost of a frame grows with the size of the window.
+test.use({ viewport: { width: 1100, height: 700 } });
+
+const canvas = (page) => page.locator("canvas.look");
+const option = (page, name) => page.getByRole("menuitemradio", { name, exact: true });
+const card = (page, video) => page.locator("a.card, a.row").filter({ hasText: video.filename });
+
+async function openLutMenu(page) {
+  await button(page, /^Quality: /).press("Enter");
+  await menuItem(page, /^Look/).press("Enter");
+}
+
+/** Chooses a LUT. Users who can edit also choose the `scope` that it applies to. */
+async function chooseLut(page, name, scope) {
+  await openLutMenu(page);
+  await option(page, name).press("Enter");
+  if (scope) await option(page, scope).press("Enter");
+  await expect(page.getByRole("menu")).toHaveCount(0);
+}
+
+test("log footage is shown through its colour transform", { tag: "@long" }, async ({ page, api, videos }) => {
+  const logC3 = await transformOf(api, "logc3");
+  await page.addInitScript(() => {
+    globalThis.draws = 0;
+    const { drawArrays } = WebGL2RenderingContext.prototype;
+    WebGL2RenderingContext.prototype.drawArrays = function (...args) {
+      globalThis.draws += 1;
+      drawArrays.apply(this, args);
+    };
+  });
+  const draws = () => page.evaluate(() => globalThis.draws);
+  const video = page.locator("video");
+  const seek = async (frame) => {
+    await press(page, "t");
+    await enter(page, `+${frame - (await shownFrame(page))}`);
+    await expectFrame(page, frame);
+    await pollVideo(page, "seeking").toBe(false);
+  };
+
+  // Both videos have the same frames.
+  await openVideo(page, videos.silent);
+  await expect(button(page, /^Look: /)).toHaveCount(0);
+  const originals = new Map();
+  for (const frame of [20, 21, 160]) {
+    await seek(frame);
+    originals.set(frame, await sampleColours(video));
+  }
+  expect(await draws()).toBe(0);
+
+  await openVideo(page, videos.log);
+  await expect(button(page, /^Look: /)).toHaveAttribute("aria-pressed", "true");
+  for (const [frame, original] of originals) {
+    await seek(frame);
+    await expectTransformed(video, original, logC3);
+  }
+
+  const before = await draws();
+  expect(haveSameColours(await sampleColours(video), originals.get(160))).toBe(false);
+  expect(await draws(), "a paused frame is not drawn again").toBe(before);
+  await press(page, "d");
+  await poll(async () => haveSameColours(await sampleColours(video), originals.get(160))).toBe(true);
+  await press(page, "Home");
+  await expectFrame(page, 0);
+  await press(page, "l");
+  await poll(() => shownFrame(page)).toBeGreaterThan(5);
+  expect(await draws(), "nothing is drawn while the transform is off").toBe(before);
+  await press(page, "d");
+  await poll(draws).toBeGreaterThan(before + 5);
+  await press(page, "k");
+
+  await test.step("the poster has the transform too", async () => {
+    await showColourChart(page);
+    await page.goto(`/videos/${videos.log.id}`);
+    await expect(canvas(page)).toBeVisible();
+    await page.locator(".player-start").evaluate((start) => start.remove());
+    await canvas(page).evaluate((element) => element.style.setProperty("opacity", "0"));
+    const original = await sampleColours(video);
+    await canvas(page).evaluate((element) => element.style.removeProperty("opacity"));
+    await expectTransformed(video, original, logC3);
+  });
+});
+
+test("an editor chooses a LUT for a video, a camera and a project", async ({ page, api, videos }) => {
+  const hash = await addAmberLut(api);
+  const chosen = ({ id }) => poll(async () => (await api.get(`/videos/${id}`)).look);
+  await openVideo(page, videos.silent);
+  await press(page, "d");
+  await expectText(page, "This video has no look yet.");
+
+  await test.step("a LUT is previewed until its scope is chosen", async () => {
+    await openLutMenu(page);
+    await expect(option(page, "V-Log")).toBeVisible();
+    await expectAccessible(page, "LUT menu");
+    await option(page, "V-Log").press("Enter");
+    await expect(canvas(page)).toBeVisible();
+    await expect(option(page, "This clip")).toBeVisible();
+    await expectAccessible(page, "scope menu");
+    await press(page, "ArrowLeft");
+    await expect(canvas(page)).toHaveCount(0);
+    await press(page, "Escape");
+    await chosen(videos.silent).toBeNull();
+  });
+
+  await chooseLut(page, "V-Log", "This clip");
+  await chosen(videos.silent).toEqual({ look: "v-log", chosen_for: "video" });
+  await expect(button(page, "Look: V-Log")).toBeVisible();
+  await chosen(videos.sameCamera).toBeNull();
+
+  await test.step("subtitles are shown above the canvas", async () => {
+    await press(page, "3");
+    await page.$eval("video", (video) => {
+      const track = video.addTextTrack("subtitles", "English", "en");
+      track.addCue(new VTTCue(0, 8, "Where is the harbour?"));
+      track.mode = "showing";
+    });
+    await expectText(page, "Where is the harbour?");
+    await press(page, "d");
+    await expect(page.getByText("Where is the harbour?")).toHaveCount(0);
+  });
+
+  await chooseLut(page, "Amber", /^All clips of /);
+  for (const video of [videos.silent, videos.sameCamera])
+    await chosen(video).toEqual({ look: hash, chosen_for: "camera" });
+  await openVideo(page, videos.sameCamera);
+  await expect(button(page, "Look: Amber")).toBeVisible();
+  await openLutMenu(page);
+  await expectText(page, /^Chosen for: All clips of /);
+  const { name } = await download(page, () => menuItem(page, "Download as .cube").press("Enter"));
+  expect(name).toMatch(/\.cube$/);
+
+  await chooseLut(page, "Off", /project/);
+  await expectText(page, /^This clip keeps its look/);
+  await openLutMenu(page);
+  await menuItem(page, "Take back this choice").press("Enter");
+  await chosen(videos.sameCamera).toMatchObject({ chosen_for: "project" });
+  await expect(canvas(page)).toHaveCount(0);
+
+  await test.step("upload a LUT", async () => {
+    await openLutMenu(page);
+    const chooser = page.waitForEvent("filechooser");
+    await menuItem(page, /^Add a LUT/).press("Enter");
+    const buffer = Buffer.from(makeCube((colour) => amber(colour).reverse()));
+    await (await chooser).setFiles({ name: "Night.cube", mimeType: "text/plain", buffer });
+    await option(page, "This clip").press("Enter");
+    await expect(button(page, "Look: Night")).toBeVisible();
+  });
+});
+
+test.describe("with users", () => {
+  test.use({ seed: "team" });
+
+  test(
+    "a reviewer's LUT applies only in that browser, until the team chooses one",
+    { tag: "@long" },
+    async ({ newPage, node, api, videos }) => {
+      const look = await addAmberLut(api);
+      const page = await newPage({ session: node.seed.sessions.kim });
+      await openVideo(page, videos.silent);
+      await chooseLut(page, "V-Log");
+      await expect(canvas(page)).toBeVisible();
+      await page.reload();
+      await playable(page);
+      await expect(canvas(page)).toBeVisible();
+      await openLutMenu(page);
+      await expectText(page, /^Only you see/);
+      await press(page, "Escape");
+      expect((await api.get(`/videos/${videos.silent.id}`)).look).toBeNull();
+
+      await api.put(`/videos/${videos.silent.id}/look`, { look });
+      await expect(button(page, "Look: Amber")).toBeVisible();
+    },
+  );
+});
+
+test(
+  "falls back to the original colours and says why",
+  { tag: "@long" },
+  async ({ page, api, videos, errors }) => {
+    errors.allow(/503/);
+    await addAmberLut(api);
+    const expectFallback = async (reason) => {
+      await expect(canvas(page)).toBeHidden();
+      await openLutMenu(page);
+      await expectText(page, reason);
+      await press(page, "Escape");
+    };
+    await openVideo(page, videos.log);
+    await expect(canvas(page)).toBeVisible();
+
+    const extension = await canvas(page).evaluateHandle((element) =>
+      element.getContext("webgl2").getExtension("WEBGL_lose_context"),
+    );
+    await extension.evaluate((extension) => extension.loseContext());
+    await expect(button(page, /^Look: /)).toBeDisabled();
+    await expectFallback(/^The graphics card stopped/);
+    await extension.evaluate((extension) => extension.restoreContext());
+    await expect(canvas(page)).toBeVisible();
+    await expect(button(page, /^Look: /)).toBeEnabled();
+
+    await page.route("**/api/v1/luts/*", (route) => route.fulfill({ status: 503 }));
+    await chooseLut(page, "Amber", "This clip");
+    await expectFallback(/^The LUT could not be loaded/);
+    await page.unroute("**/api/v1/luts/*");
+    await press(page, "d", "d");
+    await expect(canvas(page)).toBeVisible();
+
+    await page.addInitScript(() => {
+      HTMLCanvasElement.prototype.getContext = () => null;
+    });
+    await page.reload();
+    await playable(page);
+    await expectFallback(/^This browser cannot show looks/);
+  },
+);
+
+test(
+  "posters and scrubbing previews share one WebGL context",
+  { tag: "@long" },
+  async ({ page, api, videos }) => {
+    const logC3 = await transformOf(api, "logc3");
+    await page.addInitScript(() => {
+      globalThis.contexts = new Set();
+      const { getContext } = HTMLCanvasElement.prototype;
+      HTMLCanvasElement.prototype.getContext = function (kind, ...args) {
+        if (kind === "webgl2") globalThis.contexts.add(this);
+        return getContext.call(this, kind, ...args);
+      };
+    });
+    await page.setViewportSize({ width: 1440, height: 900 });
+    await showColourChart(page);
+    await openLibrary(page);
+    const original = await sampleColours(card(page, videos.silent).locator("img"));
+    await expectTransformed(await paintedCanvas(card(page, videos.log)), original, logC3);
+
+    await card(page, videos.log).hover();
+    const preview = page.locator(".scrub");
+    await paintedCanvas(preview);
+    await preview.locator("canvas").evaluate((element) => element.style.setProperty("opacity", "0"));
+    const originalPreview = await sampleColours(preview);
+    await preview.locator("canvas").evaluate((element) => element.style.removeProperty("opacity"));
+    await expectTransformed(preview, originalPreview, logC3);
+
+    await button(page, "List").click();
+    await paintedCanvas(page.locator("a.row", { hasText: videos.log.filename }));
+    expect(await page.evaluate(() => globalThis.contexts.size)).toBe(1);
+  },
+);
+
+test("posters keep their original colours without WebGL 2", { tag: "@long" }, async ({ page, videos }) => {
+  await page.addInitScript(() => {
+    const { getContext } = HTMLCanvasElement.prototype;
+    HTMLCanvasElement.prototype.getContext = function (kind, ...args) {
+      if (kind !== "webgl2") return getContext.call(this, kind, ...args);
+      globalThis.wasRefused = true;
+      return null;
+    };
+  });
+  await openLibrary(page, "?q=Trailer");
+  await page.waitForFunction(() => globalThis.wasRefused);
+  await nextPaint(page);
+  const poster = card(page, videos.log);
+  const shown = await sampleColours(poster.locator("img"));
+  await poster.locator("canvas").evaluate((element) => element.remove());
+  expect(haveSameColours(shown, await sampleColours(poster.locator("img")))).toBe(true);
+});

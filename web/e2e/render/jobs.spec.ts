@@ -1,0 +1,113 @@
+import { inEachLayout, expectAccessibleWith } from "../support/accessibility.mjs";
+import { expect, poll, test } from "../support/fixtures.mjs";
+import { makeVideo } from "../support/media.mjs";
+import { NODE_NAME } from "../support/seeds.mjs";
+import {
+  button,
+  chooseFromMenu,
+  editResponses,
+  expectText,
+  menuItem,
+  openLibrary,
+  openVideo,
+  selectionBar,
+  selectVideos,
+} from "../support/ui.mjs";
+
+/** A draining node starts no jobs, so new jobs stay queued. */
+const drain = (api, draining = true) => api.post(`/nodes/${NODE_NAME}/drain`, { draining });
+
+test("renders a finished video again", { tag: "@long" }, async ({ page, api, videos }) => {
+  await openVideo(page, videos.main);
+  await chooseFromMenu(page, "More actions", /^Render missing files/);
+  await expectText(page, "Nothing is missing: the origin has every file of this video.");
+
+  await drain(api);
+  await chooseFromMenu(page, "More actions", /^Render again/);
+  await expectText(page, "Rendering again: the video.");
+  await expectText(page.locator(".page-bar"), "Rendering");
+  await drain(api, false);
+  await expectText(page.locator(".page-bar"), "Ready");
+});
+
+test(
+  "retries cancelled jobs from the library and from the jobs page",
+  { tag: "@long" },
+  async ({ page, node, api }) => {
+    const id = await api.upload(await makeVideo(`${node.folder}/New.mov`, { seconds: 1 }));
+    await api.waitForVideo(id);
+    await drain(api);
+    await api.post(`/videos/${id}/render`, { missing: false });
+    const queued = () => api.list(`/jobs?video=${id}&state=waiting`);
+    const cancel = async () => {
+      await poll(queued).not.toEqual([]);
+      await api.post(`/jobs/${(await queued())[0].id}/cancel`);
+      await api.waitForVideo(id, "failed");
+    };
+
+    await cancel();
+    // The library offers Retry only after a temporary error, which a cancellation is not.
+    await editResponses(page, "**/api/v1/videos?*", (list) => ({
+      ...list,
+      items: list.items.map((video) =>
+        video.id === id ? { ...video, error: { ...video.error, retryable: true } } : video,
+      ),
+    }));
+    await openLibrary(page, "?q=New");
+    await selectVideos(page, 0);
+    await button(selectionBar(page), "Retry").click();
+    await expectText(page, /^Retrying \d+ jobs?\./);
+
+    await cancel();
+    await page.goto("/jobs");
+    const first = page.locator('.work-row[data-index="0"]');
+    await expectText(first, /Failed|Cancelled/);
+    await button(first, /^Retry/).click();
+    await poll(queued).not.toEqual([]);
+  },
+);
+
+test("renders only the visible part of a long job list", { tag: "@long" }, async ({ page }) => {
+  await editResponses(page, "**/api/v1/jobs?*", ({ items }, url) => {
+    if (url.searchParams.has("state") || items.length === 0)
+      return { items, total: items.length, next_cursor: null };
+    const id = (index) => `01930000-0000-7000-8000-${String(index).padStart(12, "0")}`;
+    const copies = Array.from({ length: 1000 }, (_, index) => ({
+      ...items[0],
+      id: id(index),
+      video: id(index),
+    }));
+    return { items: copies, total: copies.length, next_cursor: null };
+  });
+  await page.goto("/jobs");
+  await expect(page.locator(".work-row").nth(5)).toBeVisible();
+  await page.evaluate(() => scrollTo(0, document.documentElement.scrollHeight));
+  await expect(page.locator('.work-row[data-index="999"]')).toBeVisible();
+  expect(await page.locator(".work-row").count()).toBeLessThan(120);
+});
+
+inEachLayout(() => {
+  test("the jobs page is accessible", async ({ page, node, api, videos }) => {
+    // A node has only the logs of jobs that ran since it started.
+    await api.waitForVideo(await api.upload(await makeVideo(`${node.folder}/New.mov`, { seconds: 1 })));
+    await drain(api);
+    await api.post(`/videos/${videos.main.id}/proxies`, { preset: "h264-intra" });
+    await page.goto("/jobs?state=waiting");
+    await button(page, /^More: /)
+      .first()
+      .press("Enter");
+    await expectAccessibleWith(page, "[role=menu]");
+
+    await page.goto("/jobs");
+    await expectAccessibleWith(page, ".work-row");
+    await button(page, /^Show parts.*New/)
+      .first()
+      .click();
+    await expectAccessibleWith(page, ".job");
+    await button(page.locator(".job"), /^More: /)
+      .first()
+      .press("Enter");
+    await menuItem(page, /log/).press("Enter");
+    await expectAccessibleWith(page, "dialog .log");
+  });
+});
