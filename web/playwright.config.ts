@@ -7,7 +7,7 @@ import { launchOptions } from "./e2e/support/browser.mjs";
 const isLong = process.env.LONG === "1";
 
 // Gives the nodes of each worker their own range of ports.
-if (process.env.TEST_PARALLEL_INDEX) process.env.TEST_SLOT = process.env.TEST_PARALLEL_INDEX;
+if (process.env.TEST_PARALLEL_INDEX) process.env.TEST_SLOT ??= process.env.TEST_PARALLEL_INDEX;
 
 const DISABLED_FEATURES = [
   // Chromium would spend a second of CPU time per test on an address bar and a renderer that are never used.
