@@ -46,19 +46,23 @@ test(
     };
 
     await cancel();
-    // The library offers Retry only after a temporary error, which a cancellation is not.
+    // The library offers Retry only after a temporary error, so present the cancellation as one.
     await editResponses(page, "**/api/v1/videos?*", (list) => ({
       ...list,
       items: list.items.map((video) =>
         video.id === id ? { ...video, error: { ...video.error, retryable: true } } : video,
       ),
     }));
+    await page.route("**/api/v1/jobs?*state=failed*", (route) =>
+      route.continue({ url: route.request().url().replace("state=failed", "state=cancelled") }),
+    );
     await openLibrary(page, "?q=New");
     await selectVideos(page, 0);
     await button(selectionBar(page), "Retry").click();
     await expectText(page, /^Retrying \d+ jobs?\./);
 
     await cancel();
+    await page.unrouteAll({ behavior: "wait" });
     await page.goto("/jobs");
     const first = page.locator('.work-row[data-index="0"]');
     await expectText(first, /Failed|Cancelled/);

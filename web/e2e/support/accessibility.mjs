@@ -29,12 +29,12 @@ export async function expectAccessibleWith(page, selector) {
  * Declares the tests in `declare` once for each window width and theme. The default set covers both widths and both
  * themes, and the long set has the other two combinations.
  */
-export function inEachLayout(declare) {
+export function inEachLayout(declare, phoneWidth = 360) {
   for (const [width, colorScheme, tag] of [
     [1440, "dark", []],
-    [360, "light", []],
+    [phoneWidth, "light", []],
     [1440, "light", "@long"],
-    [360, "dark", "@long"],
+    [phoneWidth, "dark", "@long"],
   ])
     test.describe(`${width} px, ${colorScheme}`, { tag }, () => {
       test.use({
