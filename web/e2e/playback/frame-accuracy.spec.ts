@@ -1,0 +1,100 @@
+// Each frame of these videos has its number painted into it, which the tests compare with the number that the UI shows.
+
+import { join } from "node:path";
+import { expect, poll, test } from "../support/fixtures.mjs";
+import { makeNumbered, paintedNumber, SHAPE } from "../support/numbered.mjs";
+import { shownFrame } from "../support/page.mjs";
+import { button, openVideo, pollVideo } from "../support/ui.mjs";
+
+const FRAMES = 200;
+
+test.use({ seed: "empty", viewport: { width: 1100, height: 700 } });
+
+async function uploadNumbered(node, api, ...options) {
+  const file = join(node.folder, "numbered.mp4");
+  await makeNumbered(file, ...options);
+  return api.waitForVideo(await api.upload(file));
+}
+
+for (const [rate, framesPerSecond] of [
+  ["24000/1001", 24],
+  ["25/1", 25],
+  ["60000/1001", 60],
+])
+  test(
+    `steps and seeks to exact frames at ${rate} fps`,
+    { tag: rate === "25/1" ? "@long" : [] },
+    async ({ page, node, api }) => {
+      await openVideo(page, await uploadNumbered(node, api, rate, FRAMES));
+      const step = async (key, frame) => {
+        await page.keyboard.press(key);
+        const read = async () => ({
+          shown: await shownFrame(page),
+          painted: await page.evaluate(paintedNumber, SHAPE),
+        });
+        await poll(read, `after ${key}`).toEqual({ shown: frame, painted: frame });
+      };
+      await step("Home", 0);
+      for (let frame = 1; frame <= 30; frame += 1) await step("ArrowRight", frame);
+      for (let frame = 29; frame >= 12; frame -= 1) await step("ArrowLeft", frame);
+      await step("Shift+ArrowRight", 12 + framesPerSecond);
+      await step("Shift+ArrowLeft", 12);
+      for (const tenth of [5, 9, 3]) await step(String(tenth), (FRAMES * tenth) / 10);
+      await step("End", FRAMES - 1);
+      for (let frame = FRAMES - 2; frame >= FRAMES - 12; frame -= 1) await step(",", frame);
+      await step("Home", 0);
+    },
+  );
+
+test("shows the right frames while switching between a copied and an encoded rendition", async ({
+  page,
+  node,
+  api,
+}) => {
+  const video = await uploadNumbered(node, api, "25/1", 400, { times: 2, keys: 45 });
+  const [copied, encoded] = video.renditions;
+  expect([copied.copy, encoded.copy], video.encoded_because ?? undefined).toEqual([true, false]);
+  await openVideo(page, video);
+
+  await page.evaluate(`globalThis.paintedNumber = ${paintedNumber}`);
+  await page.$eval(
+    "video",
+    (media, shape) => {
+      const frames = { right: 0, wrong: [], widths: new Set() };
+      const check = (_, { mediaTime, width }) => {
+        // If this callback is late, the frame on screen is a later one, but never one that is not yet due.
+        const [painted, due] = [globalThis.paintedNumber(shape), Math.round(mediaTime * 25)];
+        const latest = Math.max(due + 1, Math.floor(media.currentTime * 25));
+        frames.widths.add(width);
+        if (painted >= due && painted <= latest) frames.right += 1;
+        else frames.wrong.push({ painted, due, width });
+        media.requestVideoFrameCallback(check);
+      };
+      media.requestVideoFrameCallback(check);
+      globalThis.checkedFrames = frames;
+      return media.play();
+    },
+    SHAPE,
+  );
+
+  for (const [second, { name }] of [
+    [1, copied],
+    [4, encoded],
+    [8, copied],
+    [12, encoded],
+  ]) {
+    await pollVideo(page, "currentTime").toBeGreaterThanOrEqual(second);
+    await button(page, /^Quality/).click();
+    await page.getByRole("menuitemradio", { name, exact: true }).click();
+    await page.$eval("video", (media) => media.play());
+  }
+  await pollVideo(page, "currentTime").toBeGreaterThanOrEqual(15.9);
+
+  const { right, wrong, widths } = await page.evaluate(() => {
+    const { checkedFrames } = globalThis;
+    return { ...checkedFrames, widths: [...checkedFrames.widths] };
+  });
+  expect(wrong).toEqual([]);
+  expect(right).toBeGreaterThan(100);
+  expect(widths, "both renditions were shown").toHaveLength(2);
+});
