@@ -377,7 +377,7 @@ fn has_valid_layout(generation: &Generation) -> bool {
         size.width >= 2 && size.height >= 2 && size == size.even()
     });
     let pieces = (generation.units.keys()).filter(|unit| matches!(unit, Unit::Piece(_)));
-    let sound = (generation.units.keys()).filter(|unit| matches!(unit, Unit::Audio(_)));
+    let audio = (generation.units.keys()).filter(|unit| matches!(unit, Unit::Audio(_)));
     whole_gops
         && starts_at_zero
         && gap_free(&generation.pieces)
@@ -387,7 +387,7 @@ fn has_valid_layout(generation: &Generation) -> bool {
         && !generation.renditions.is_empty()
         && pieces.count() == generation.pieces.len()
         && generation.units.contains_key(&Unit::Stills)
-        && sound.count() == generation.sound.len()
+        && audio.count() == generation.sound.len()
         && generation.units.contains_key(&Unit::Subtitles) == generation.has_subtitles
 }
 

@@ -35,13 +35,13 @@ struct Item {
 /// web UI.
 pub(super) fn about(
     catalog: &Catalog,
-    person: PersonId,
+    user: PersonId,
     notices: &[Arc<Notice>],
     page: &str,
 ) -> Option<Email> {
-    let person = catalog.person(person)?;
-    let to: Address = person.name.parse().ok()?;
-    let rights = catalog.rights(&person.account());
+    let user = catalog.person(user)?;
+    let to: Address = user.name.parse().ok()?;
+    let rights = catalog.rights(&user.account());
     let items = notices.iter().filter_map(|notice| {
         let video = catalog.video(notice.video)?;
         let may_see = catalog.permits(&rights, Permission::Watch, *video.project);
@@ -54,10 +54,7 @@ pub(super) fn about(
         others => format!("{first}, and {others} more"),
     };
     let settings = format!("{page}/account");
-    let stop = format!(
-        "{page}{}",
-        unsubscribe::path(catalog.mail_key()?, person.id)
-    );
+    let stop = format!("{page}{}", unsubscribe::path(catalog.mail_key()?, user.id));
     let texts: Vec<String> = items.iter().map(Item::text).collect();
     let htmls: String = items.iter().map(Item::html).collect();
     Some(Email {

@@ -212,16 +212,16 @@ fn proxy(
 /// The audio recording that is synced to a video, if any node can read it.
 fn recording(catalog: &Catalog, video: &Video) -> Option<(BlobHash, Recording)> {
     let pair = catalog.active_recording(video.id)?;
-    let sound = catalog.video(pair.recording)?;
-    if catalog.holders(sound).is_empty() {
+    let audio = catalog.video(pair.recording)?;
+    if catalog.holders(audio).is_empty() {
         return None;
     }
     let recording = Recording {
         input: String::new(),
-        probe: sound.probe.as_deref()?.clone(),
+        probe: audio.probe.as_deref()?.clone(),
         start_ns: pair.start_ns,
     };
-    Some((sound.blob?, recording))
+    Some((audio.blob?, recording))
 }
 
 /// Builds the task that renders one piece of the video.

@@ -96,16 +96,16 @@ fn cuts(kind: &'static str, what: &str, made: &Path, random: &mut Random) -> Edi
     let takes: Vec<usize> = (0..3)
         .map(|_| choose(made, what, (40, 400), random))
         .collect();
-    let sounds: Vec<Vec<f32>> = takes
+    let audio_tracks: Vec<Vec<f32>> = takes
         .iter()
         .map(|take| read(&path(made, *take, what)))
         .collect();
     let mut edit = Vec::new();
     for _ in 0..8 {
-        let sound = &sounds[random.below(3)];
+        let audio = &audio_tracks[random.below(3)];
         let length = samples(random.between(10.0, 35.0));
-        let from = random.below(sound.len() - length);
-        edit.extend_from_slice(&sound[from..from + length]);
+        let from = random.below(audio.len() - length);
+        edit.extend_from_slice(&audio[from..from + length]);
     }
     if kind == "cuts, music" {
         let gain = random.scaled(0.05, 0.4);

@@ -208,11 +208,11 @@ fn find(recording: &Audio, video: &Audio, times: &mut Times) -> Vec<Alignment> {
 /// Times the search for one minute in ten. Takes the fastest of several runs, because other
 /// processes add noise.
 fn minute_in_ten(videos: &[Audio], recordings: &[Audio]) -> Duration {
-    let first = |sounds: &[Audio], seconds: usize| {
-        let mut sounds = sounds
+    let first = |audio_tracks: &[Audio], seconds: usize| {
+        let mut audio_tracks = audio_tracks
             .iter()
-            .filter_map(|sound| sound.samples.get(..seconds * 16_000));
-        Audio::new(sounds.next().expect("one is as long").to_vec()).bands
+            .filter_map(|audio| audio.samples.get(..seconds * 16_000));
+        Audio::new(audio_tracks.next().expect("one is as long").to_vec()).bands
     };
     let (video, recording) = (first(videos, 60), first(recordings, 600));
     let times = (0..30).map(|_| {

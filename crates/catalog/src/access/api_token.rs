@@ -118,15 +118,15 @@ pub struct PreviousSecret {
 impl ApiToken {
     /// Creates the account record of a user. It can't be used as a token, because users sign in
     /// instead.
-    pub(crate) fn of_user(person: PersonId, hash: BlobHash, created_at: Timestamp) -> Self {
+    pub(crate) fn of_user(user: PersonId, hash: BlobHash, created_at: Timestamp) -> Self {
         Self {
             hash,
-            name: format!("person {person}"),
+            name: format!("person {user}"),
             quota_bytes: None,
             used_bytes: 0,
             created_at,
             previous: Since(None),
-            person: Since(Some(person)),
+            person: Since(Some(user)),
             scope: Since(None),
         }
     }
@@ -369,9 +369,9 @@ impl Catalog {
     /// or an API token. Returns `None` if the secret isn't valid.
     pub fn authenticate(&self, hash: &BlobHash, now: Timestamp) -> Option<BlobHash> {
         if let Some(credential) = self.credential(hash) {
-            let person = self.person(credential.person)?;
-            let is_valid = now < credential.valid_until && !person.is_disabled;
-            return is_valid.then(|| person.account());
+            let user = self.person(credential.person)?;
+            let is_valid = now < credential.valid_until && !user.is_disabled;
+            return is_valid.then(|| user.account());
         }
         let token = self.api_token(hash)?;
         if token.person.is_some() {
@@ -404,8 +404,8 @@ impl Catalog {
 
     pub(crate) fn writer_with(&self, account: &BlobHash) -> Option<AuthorId> {
         let token = self.api_tokens.get(account)?;
-        if let Some(person) = *token.person {
-            return Some(AuthorId::Person(person));
+        if let Some(user) = *token.person {
+            return Some(AuthorId::Person(user));
         }
         // Include the creation time, because a revoked token's name can be reused.
         let id = format!("{} {}", token.created_at.as_millis(), token.name);

@@ -200,8 +200,8 @@ impl Catalog {
             return &entry.subject;
         }
         let by_id = entry.subject.parse::<PersonId>().ok();
-        let person = by_id.and_then(|id| self.person(id));
-        let person = person.or_else(|| self.user_by_name(&entry.subject));
-        person.map_or(REMOVED_USER, |person| &person.name)
+        let user = by_id.and_then(|id| self.person(id));
+        let user = user.or_else(|| self.user_by_name(&entry.subject));
+        user.map_or(REMOVED_USER, |user| &user.name)
     }
 }

@@ -83,7 +83,7 @@ impl OwnWork {
         let videos = self.videos.values().map(|v| Record::Video((**v).clone()));
         let generations = self.generations.values();
         let luts = self.luts.values();
-        let sounds = self.sounds.values().copied().map(AudioSyncRecord::Pair);
+        let audio_tracks = self.sounds.values().copied().map(AudioSyncRecord::Pair);
         let folders = self.folders.values().cloned().map(InPlaceRecord::Folder);
         let looks = self.looks.clone().into_iter();
         (std::iter::once(head).chain(level).chain(videos))
@@ -99,7 +99,7 @@ impl OwnWork {
                     .map(Record::Proxy),
             )
             .chain(folders.map(|folder| Record::InPlace(Only(folder))))
-            .chain(sounds.map(|pair| Record::SyncedSound(Only(pair))))
+            .chain(audio_tracks.map(|pair| Record::SyncedSound(Only(pair))))
             .chain(looks.map(|look| Record::Look(Only(look))))
             .collect()
     }

@@ -139,7 +139,7 @@ impl Catalog {
         let Some(token) = account.and_then(|account| self.api_tokens.get(&account)) else {
             return String::new();
         };
-        let person = (*token.person).and_then(|id| self.person(id));
-        person.map_or_else(|| token.name.clone(), |person| person.shown().to_owned())
+        let user = (*token.person).and_then(|id| self.person(id));
+        user.map_or_else(|| token.name.clone(), |user| user.shown().to_owned())
     }
 }

@@ -82,8 +82,8 @@ impl Catalog {
         self.notify.mail.key.as_ref()
     }
 
-    pub fn mail_choice(&self, person: PersonId) -> MailChoice {
-        let choice = self.notify.mail.choices.get(&person);
+    pub fn mail_choice(&self, user: PersonId) -> MailChoice {
+        let choice = self.notify.mail.choices.get(&user);
         choice.copied().unwrap_or_default()
     }
 
@@ -91,14 +91,14 @@ impl Catalog {
     /// UTC.
     pub fn mails(&self, hour: u8) -> impl Iterator<Item = (PersonId, Timestamp, &[Arc<Notice>])> {
         let waiting = self.notify.mail.notices.iter();
-        waiting.filter_map(move |(person, notices)| {
+        waiting.filter_map(move |(user, notices)| {
             let first = notices.first()?.at;
-            let due = match self.mail_choice(*person) {
+            let due = match self.mail_choice(*user) {
                 MailChoice::Soon => first + BATCH_WINDOW,
                 MailChoice::Daily => next_digest(first, hour),
                 MailChoice::Never => return None,
             };
-            Some((*person, due, notices.as_slice()))
+            Some((*user, due, notices.as_slice()))
         })
     }
 
@@ -116,28 +116,28 @@ impl Catalog {
 
     pub(super) fn choose_mail(
         &mut self,
-        person: PersonId,
+        user: PersonId,
         choice: MailChoice,
     ) -> Result<Reply, Rejection> {
-        if self.person(person).is_none() {
+        if self.person(user).is_none() {
             return Err(Rejection::NotFound {
-                what: format!("person {person}"),
+                what: format!("person {user}"),
             });
         }
-        if self.mail_choice(person) == choice {
+        if self.mail_choice(user) == choice {
             return Ok(Reply::Already);
         }
         let mail = &mut self.notify.mail;
-        mail.choices.insert(person, choice);
+        mail.choices.insert(user, choice);
         if choice == MailChoice::Never {
-            mail.notices.remove(&person);
+            mail.notices.remove(&user);
         }
         Ok(Reply::Done)
     }
 
     /// Removes the notifications that have been emailed, up to and including `last`.
-    pub(super) fn mailed(&mut self, person: PersonId, last: MessageId) -> Reply {
-        let Some(notices) = self.notify.mail.notices.get_mut(&person) else {
+    pub(super) fn mailed(&mut self, user: PersonId, last: MessageId) -> Reply {
+        let Some(notices) = self.notify.mail.notices.get_mut(&user) else {
             return Reply::Already;
         };
         let Some(place) = notices.iter().position(|notice| notice.id == last) else {
@@ -145,15 +145,15 @@ impl Catalog {
         };
         notices.drain(..=place);
         if notices.is_empty() {
-            self.notify.mail.notices.remove(&person);
+            self.notify.mail.notices.remove(&user);
         }
         Reply::Done
     }
 
     /// Removes the preference and the queued notifications of a removed user.
-    pub(crate) fn forget_mail_of(&mut self, person: PersonId) {
-        self.notify.mail.choices.remove(&person);
-        self.notify.mail.notices.remove(&person);
+    pub(crate) fn forget_mail_of(&mut self, user: PersonId) {
+        self.notify.mail.choices.remove(&user);
+        self.notify.mail.notices.remove(&user);
     }
 
     /// Drops all queued notifications after a restore. The original cluster has sent them or still
@@ -174,8 +174,8 @@ impl Catalog {
         if !self.has_people() {
             return;
         }
-        for (person, reason) in self.recipients(context, video, remark) {
-            self.notify_user(context, video, author, remark, (person, reason));
+        for (user, reason) in self.recipients(context, video, remark) {
+            self.notify_user(context, video, author, remark, (user, reason));
         }
     }
 
@@ -184,11 +184,11 @@ impl Catalog {
         &mut self,
         context: &mut Context,
         video: VideoId,
-        people: impl IntoIterator<Item = PersonId>,
+        users: impl IntoIterator<Item = PersonId>,
     ) {
         let author = self.caller_name(context);
-        for person in people {
-            let asked = (person, Concern::Asked);
+        for user in users {
+            let asked = (user, Concern::Asked);
             self.notify_user(context, video, &author, NoticeSubject::Asked, asked);
         }
     }
@@ -236,7 +236,7 @@ impl Catalog {
         let mut told = BTreeMap::new();
         if let Some(Principal::Guest { share, .. }) = context.by.map(|by| by.who) {
             let maker = self.share(share).and_then(|share| share.created_by);
-            told.extend(maker.map(|person| (person, Concern::Guest)));
+            told.extend(maker.map(|user| (user, Concern::Guest)));
         }
         if let NoticeSubject::Reply(comment) = remark
             && let Some(comment) = self.comment(comment)
@@ -244,18 +244,18 @@ impl Catalog {
             let note = self.marker(comment.marker).and_then(|marker| *marker.by);
             let replies = self.comments_of_marker(comment.marker);
             let writers = replies.filter_map(|reply| *reply.by).chain(note);
-            let people = writers.filter_map(|writer| match writer {
-                AuthorId::Person(person) => Some((person, Concern::Replied)),
+            let users = writers.filter_map(|writer| match writer {
+                AuthorId::Person(user) => Some((user, Concern::Replied)),
                 AuthorId::Guest(_) | AuthorId::Token(_) => None,
             });
-            told.extend(people);
+            told.extend(users);
         }
         let mentioned = self.mentioned(self.text_of(remark).unwrap_or_default(), project);
         let mentioned = mentioned.into_iter();
-        told.extend(mentioned.map(|person| (person, Concern::Mentioned)));
-        told.retain(|person, _| {
-            let person = self.person(*person);
-            person.is_some_and(|person| self.can_watch(person, project))
+        told.extend(mentioned.map(|user| (user, Concern::Mentioned)));
+        told.retain(|user, _| {
+            let user = self.person(*user);
+            user.is_some_and(|user| self.can_watch(user, project))
         });
         told
     }

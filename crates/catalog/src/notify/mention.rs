@@ -17,16 +17,16 @@ const MENTIONS_MAX: usize = 20;
 impl Catalog {
     /// The users who can watch a project's videos, sorted by name.
     pub fn users_in_project(&self, project: ProjectId) -> Vec<&Person> {
-        let mut people: Vec<&Person> = self
+        let mut users: Vec<&Person> = self
             .people()
-            .filter(|person| self.can_watch(person, project))
+            .filter(|user| self.can_watch(user, project))
             .collect();
-        people.sort_by_cached_key(|person| folded(person.shown()));
-        people
+        users.sort_by_cached_key(|user| folded(user.shown()));
+        users
     }
 
-    pub(super) fn can_watch(&self, person: &Person, project: ProjectId) -> bool {
-        self.permits(&self.rights(&person.account()), Permission::Watch, project)
+    pub(super) fn can_watch(&self, user: &Person, project: ProjectId) -> bool {
+        self.permits(&self.rights(&user.account()), Permission::Watch, project)
     }
 
     /// The users that `text` mentions, among those who can watch the project.
@@ -35,18 +35,18 @@ impl Catalog {
             return BTreeSet::new();
         }
         let text = folded(text);
-        let people = self.users_in_project(project).into_iter();
-        let people: Vec<_> = people.map(|one| (one.id, names(one))).collect();
+        let users = self.users_in_project(project).into_iter();
+        let users: Vec<_> = users.map(|one| (one.id, names(one))).collect();
         let found = places(&text).take(MENTIONS_MAX);
-        found.flat_map(|text| longest(text, &people)).collect()
+        found.flat_map(|text| longest(text, &users)).collect()
     }
 }
 
 /// The folded names that can follow an `@`: the full name, the sign-in name, and its local part if
 /// it is an email address.
-fn names(person: &Person) -> [String; 3] {
-    let local = person.name.split('@').next().unwrap_or_default();
-    [person.full_name.as_str(), person.name.as_str(), local].map(folded)
+fn names(user: &Person) -> [String; 3] {
+    let local = user.name.split('@').next().unwrap_or_default();
+    [user.full_name.as_str(), user.name.as_str(), local].map(folded)
 }
 
 /// The text after each `@` that is not part of an email address.
@@ -60,13 +60,13 @@ fn places(text: &str) -> impl Iterator<Item = &str> {
 
 /// The users whose name is the longest match at the start of `text`, so `@Ana Maria` does not
 /// mention Ana.
-fn longest(text: &str, people: &[(PersonId, [String; 3])]) -> Vec<PersonId> {
+fn longest(text: &str, users: &[(PersonId, [String; 3])]) -> Vec<PersonId> {
     let length = |name: &String| {
         let rest = text.strip_prefix(name.as_str())?;
         let ends = !rest.starts_with(char::is_alphanumeric);
         (ends && !name.is_empty()).then_some(name.len())
     };
-    let found = people.iter().filter_map(|(id, names)| {
+    let found = users.iter().filter_map(|(id, names)| {
         let longest = names.iter().filter_map(length).max()?;
         Some((longest, *id))
     });
@@ -86,22 +86,22 @@ mod tests {
     /// `expected` holds indexes into the list of users.
     #[track_caller]
     fn check(text: &str, expected: &[usize]) {
-        let people = [
+        let users = [
             ["ana", "ana@studio.example", "ana"],
             ["ana maria", "maria", "maria"],
             ["élodie", "", ""],
             ["", "ana@other.example", "ana"],
         ];
         let id = |number| PersonId::derived(Timestamp::from_millis(1), number, 0);
-        let people: Vec<_> = (0..)
+        let users: Vec<_> = (0..)
             .map(id)
-            .zip(people.map(|one| one.map(folded)))
+            .zip(users.map(|one| one.map(folded)))
             .collect();
         let text = folded(text);
         let found: BTreeSet<_> = places(&text)
-            .flat_map(|text| longest(text, &people))
+            .flat_map(|text| longest(text, &users))
             .collect();
-        let found = people
+        let found = users
             .iter()
             .enumerate()
             .filter(|(_, (id, _))| found.contains(id));

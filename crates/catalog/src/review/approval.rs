@@ -59,7 +59,7 @@ impl Catalog {
     /// The reviewers' decisions on a version, oldest first.
     pub fn verdicts(&self, video: VideoId) -> Vec<&Verdict> {
         let mut found: Vec<&Verdict> = of_video(&self.reviews.verdicts, video).collect();
-        found.sort_by_key(|verdict| verdict.at);
+        found.sort_by_key(|approval| approval.at);
         found
     }
 
@@ -75,14 +75,14 @@ impl Catalog {
         } = command;
         self.video_or_refuse(video)?;
         let reviewer = match self.calling_author(context) {
-            Some(AuthorId::Person(person)) => Reviewer::Person(person),
+            Some(AuthorId::Person(user)) => Reviewer::Person(user),
             Some(AuthorId::Guest(guest)) => Reviewer::Guest(guest),
             Some(AuthorId::Token(_)) | None => Reviewer::Named(folded(&name)),
         };
         limits::check_line("the name", &name, AUTHOR_MAX_CHARS)?;
         let key = (video, reviewer.clone());
         let known = self.reviews.verdicts.get(&key);
-        if known.map(|verdict| verdict.decision) == decision {
+        if known.map(|approval| approval.decision) == decision {
             return Ok(Reply::Already);
         }
         let Some(decision) = decision else {
@@ -100,7 +100,7 @@ impl Catalog {
             }
             _ => None,
         };
-        let verdict = Verdict {
+        let approval = Verdict {
             video,
             reviewer,
             name,
@@ -108,8 +108,8 @@ impl Catalog {
             at: context.at,
             link,
         };
-        let name = verdict.name.clone();
-        self.reviews.verdicts.insert(key, verdict);
+        let name = approval.name.clone();
+        self.reviews.verdicts.insert(key, approval);
         context.wake(Effect::VideoChanged(video));
         self.emit_event(context, video, &name, EventDetail::VerdictSet { decision });
         self.notify_users(context, video, &name, NoticeSubject::Verdict(decision));

@@ -57,7 +57,7 @@ pub enum ReviewerFilter {
 impl ReviewerFilter {
     fn is(&self, awaited: &Awaited) -> bool {
         match self {
-            Self::Person(person) => awaited.person == Some(*person),
+            Self::Person(user) => awaited.person == Some(*user),
             Self::Name(name) => folded(&awaited.name) == folded(name),
         }
     }
@@ -71,10 +71,10 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let project = *self.video_or_refuse(command.video)?.project;
         match &command.reviewer {
-            Reviewer::Person(person) if command.is_asked => {
-                if !self.can_approve(*person, project) {
+            Reviewer::Person(user) if command.is_asked => {
+                if !self.can_approve(*user, project) {
                     return Err(Rejection::NotFound {
-                        what: format!("person {person} among the reviewers of the project"),
+                        what: format!("person {user} among the reviewers of the project"),
                     });
                 }
             }
@@ -96,10 +96,10 @@ impl Catalog {
         } = command;
         context.wake(Effect::VideoChanged(video));
         self.reviews.asked.insert(key.clone(), command);
-        if let Reviewer::Person(person) = key.1
+        if let Reviewer::Person(user) = key.1
             && is_asked
         {
-            self.notify_reviewers(context, video, [person]);
+            self.notify_reviewers(context, video, [user]);
         }
         Ok(Reply::Done)
     }
@@ -122,12 +122,12 @@ impl Catalog {
                     expected.remove(&asked.reviewer);
                 }
             }
-            for verdict in of_video(&self.reviews.verdicts, *version) {
-                expected.insert(&verdict.reviewer, &verdict.name);
+            for approval in of_video(&self.reviews.verdicts, *version) {
+                expected.insert(&approval.reviewer, &approval.name);
             }
         }
-        for verdict in of_video(&self.reviews.verdicts, video) {
-            expected.remove(&verdict.reviewer);
+        for approval in of_video(&self.reviews.verdicts, video) {
+            expected.remove(&approval.reviewer);
         }
         let has_people = self.has_people();
         let named = |(reviewer, name): (&&Reviewer, &&str)| match reviewer {
@@ -147,9 +147,9 @@ impl Catalog {
         let mut awaited: Vec<Awaited> = expected.iter().filter_map(named).collect();
         for share in self.shares_that_ask(video, &versions) {
             // Also match by title, because a visit is recorded some time after the decision.
-            let is_by_link = |verdict: &Verdict| match verdict.reviewer {
+            let is_by_link = |approval: &Verdict| match approval.reviewer {
                 Reviewer::Guest(guest) => {
-                    verdict.link.as_ref() == Some(&share.title)
+                    approval.link.as_ref() == Some(&share.title)
                         || self.visit(share.id, guest).is_some()
                 }
                 Reviewer::Person(_) | Reviewer::Named(_) => false,
@@ -157,8 +157,8 @@ impl Catalog {
             let link = Some(share.title.clone());
             let judged = versions.iter();
             let judged = judged.flat_map(|version| of_video(&self.reviews.verdicts, *version));
-            let judged = judged.filter(|verdict| is_by_link(verdict));
-            let guests: BTreeSet<&Reviewer> = judged.map(|verdict| &verdict.reviewer).collect();
+            let judged = judged.filter(|approval| is_by_link(approval));
+            let guests: BTreeSet<&Reviewer> = judged.map(|approval| &approval.reviewer).collect();
             let waiting = guests.iter().filter_map(|guest| expected.get(*guest));
             awaited.extend(waiting.map(|name| Awaited {
                 name: (*name).to_owned(),
@@ -179,7 +179,7 @@ impl Catalog {
     /// The overall approval status of a version. One request for changes outweighs all approvals.
     pub fn review_state(&self, video: VideoId) -> Option<ReviewState> {
         let verdicts = || of_video(&self.reviews.verdicts, video);
-        if verdicts().any(|verdict| verdict.decision == Decision::NeedsChanges) {
+        if verdicts().any(|approval| approval.decision == Decision::NeedsChanges) {
             return Some(ReviewState::NeedsChanges);
         }
         if !self.awaited(video).is_empty() {
@@ -217,17 +217,13 @@ impl Catalog {
 
     /// The users who can approve videos in a project.
     pub fn reviewers(&self, project: ProjectId) -> impl Iterator<Item = &Person> {
-        let people = self.people();
-        people.filter(move |person| self.can_approve(person.id, project))
+        let users = self.people();
+        users.filter(move |user| self.can_approve(user.id, project))
     }
 
-    fn can_approve(&self, person: PersonId, project: ProjectId) -> bool {
-        self.person(person).is_some_and(|person| {
-            self.permits(
-                &self.rights(&person.account()),
-                Permission::Comment,
-                project,
-            )
+    fn can_approve(&self, user: PersonId, project: ProjectId) -> bool {
+        self.person(user).is_some_and(|user| {
+            self.permits(&self.rights(&user.account()), Permission::Comment, project)
         })
     }
 

@@ -40,7 +40,7 @@ impl ReviewTables {
         let visits = shares.visits.values().cloned().map(ReviewRecord::Visit);
         let leading = shares.leading.values().cloned();
         let stacks = self.stacks.all().cloned().map(ReviewRecord::Stack);
-        let verdicts = self.verdicts.values().cloned().map(ReviewRecord::Verdict);
+        let approvals = self.verdicts.values().cloned().map(ReviewRecord::Verdict);
         let strokes = self.strokes.values().cloned().map(ReviewRecord::Stroke);
         let carries = self.carries.values().cloned().map(ReviewRecord::Carry);
         let asked = self.asked.values().cloned().map(ReviewRecord::Asked);
@@ -48,7 +48,7 @@ impl ReviewTables {
             .chain(visits)
             .chain(leading.map(ReviewRecord::Leading))
             .chain(stacks)
-            .chain(verdicts)
+            .chain(approvals)
             .chain(strokes)
             .chain(carries)
             .chain(asked)
@@ -64,9 +64,9 @@ impl ReviewTables {
                 self.shares.leading.insert(leading.share, leading);
             }
             ReviewRecord::Stack(stack) => self.stacks.put(stack),
-            ReviewRecord::Verdict(verdict) => {
-                let key = (verdict.video, verdict.reviewer.clone());
-                self.verdicts.insert(key, verdict);
+            ReviewRecord::Verdict(approval) => {
+                let key = (approval.video, approval.reviewer.clone());
+                self.verdicts.insert(key, approval);
             }
             ReviewRecord::Stroke(stroke) => {
                 self.strokes.insert((stroke.marker, stroke.id), stroke);

@@ -202,8 +202,8 @@ impl Catalog {
         if let Some(newest) = coming.last().filter(|_| !is_together) {
             self.begin_carry(onto, *newest);
             let awaited = self.awaited(*newest).into_iter();
-            let people: Vec<PersonId> = awaited.filter_map(|one| one.person).collect();
-            self.notify_reviewers(context, *newest, people);
+            let users: Vec<PersonId> = awaited.filter_map(|one| one.person).collect();
+            self.notify_reviewers(context, *newest, users);
         }
         Ok(Reply::Done)
     }

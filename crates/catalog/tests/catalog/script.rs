@@ -365,12 +365,12 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
         }
         "probed" => {
             let frames = words[4].parse().expect("frames");
-            let sound = words.get(5) == Some(&"sound");
+            let audio = words.get(5) == Some(&"sound");
             Command::FinishJob(FinishJob {
                 job: job(world, words[1]),
                 epoch: epoch(2),
                 node: node_id(words[3]),
-                result: JobResult::Probe(Box::new(probe(1280, 720, frames, sound))),
+                result: JobResult::Probe(Box::new(probe(1280, 720, frames, audio))),
             })
         }
         "finish" => Command::FinishJob(FinishJob {

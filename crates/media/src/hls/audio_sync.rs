@@ -208,7 +208,7 @@ impl Frames {
 
 /// The multivariant playlist of a video, with the recording's audio listed before the camera's.
 /// `master` is the video's own playlist, and `sound` holds the renditions of the recording.
-pub fn multivariant(master: &str, sound: &[Rendition<'_>], kbps: u32) -> String {
+pub fn multivariant(master: &str, audio: &[Rendition<'_>], kbps: u32) -> String {
     const HEAD_ENDS: &str = "#EXT-X-INDEPENDENT-SEGMENTS";
     let mut text = String::with_capacity(master.len() * 2);
     for line in master.lines() {
@@ -224,7 +224,7 @@ pub fn multivariant(master: &str, sound: &[Rendition<'_>], kbps: u32) -> String 
         };
         let _ = writeln!(text, "{line}");
         if line == HEAD_ENDS {
-            playlist::write_audio(&mut text, sound);
+            playlist::write_audio(&mut text, audio);
         }
     }
     text
@@ -471,11 +471,11 @@ mod tests {
     #[test]
     fn the_recording_comes_before_the_camera_audio() {
         let track = track();
-        let sound = [Rendition::join(vec![&track]).unwrap()];
+        let audio = [Rendition::join(vec![&track]).unwrap()];
         let master = "#EXTM3U\n#EXT-X-INDEPENDENT-SEGMENTS\n\
             #EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=\"audio\",NAME=\"Sound\",DEFAULT=YES,AUTOSELECT=YES,CHANNELS=\"2\",URI=\"audio/media.m3u8\"\n\
             #EXT-X-STREAM-INF:BANDWIDTH=900,AVERAGE-BANDWIDTH=800,CODECS=\"avc1,mp4a.40.2\",AUDIO=\"audio\"\n720p/media.m3u8\n";
-        let text = multivariant(master, &sound, 128);
+        let text = multivariant(master, &audio, 128);
         let lines: Vec<&str> = text.lines().skip(2).collect();
         assert_eq!(
             lines,
@@ -487,7 +487,7 @@ mod tests {
             ]
         );
         let silent = "#EXT-X-STREAM-INF:BANDWIDTH=900,AVERAGE-BANDWIDTH=800,CODECS=\"avc1\",FRAME-RATE=25.000\n720p/media.m3u8\n";
-        let text = multivariant(silent, &sound, 1);
+        let text = multivariant(silent, &audio, 1);
         assert_eq!(
             text.lines().next(),
             Some(

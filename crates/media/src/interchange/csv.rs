@@ -24,13 +24,13 @@ pub(super) fn write(sources: &[Named<'_>]) -> String {
             let rest = ["marker", &marker.text, colour, &marker.author, resolved];
             row(&mut text, named, "", marker.frames, rest);
         }
-        for verdict in &named.source.verdicts {
+        for approval in &named.source.verdicts {
             let whole = FrameRange {
                 start: 0,
                 end: named.source.frames,
             };
-            let name = one_line(&verdict.name);
-            let said = if verdict.is_approved {
+            let name = one_line(&approval.name);
+            let said = if approval.is_approved {
                 "approved"
             } else {
                 "needs changes"

@@ -217,13 +217,13 @@ fn sequence(
                 for channel in 1..=recorded {
                     xml.element("track", &[], |xml| {
                         for ((event, number), linked) in events.iter().zip(1..).zip(&linked) {
-                            if let Some(sound) = event.recording()
-                                && channel <= sound.0.channels()
+                            if let Some(audio) = event.recording()
+                                && channel <= audio.0.channels()
                             {
                                 let id = format!("item-{number}-r{channel}");
                                 let links = |xml: &mut Xml| links(xml, linked);
                                 let described = &mut described;
-                                recorded_item(xml, event, &id, sound, channel, described, links);
+                                recorded_item(xml, event, &id, audio, channel, described, links);
                             }
                         }
                     });

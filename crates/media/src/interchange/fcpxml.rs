@@ -83,23 +83,23 @@ pub(super) fn write(
 fn resource(xml: &mut Xml, index: usize, named: &Named<'_>, reader: Reader) {
     let source = named.source;
     let rate = source.clock.rate();
-    let picture = &source.picture;
+    let frame = &source.picture;
     let mut format = vec![
         ("id", format_id(index)),
         ("frameDuration", seconds(1, rate)),
     ];
     format.extend(
-        picture
+        frame
             .field_order()
             .map(|order| ("fieldOrder", order.to_owned())),
     );
-    format.push(("width", picture.size.width.to_string()));
-    format.push(("height", picture.size.height.to_string()));
-    if !picture.has_square_pixels() {
-        format.push(("paspH", picture.pixel_aspect.0.to_string()));
-        format.push(("paspV", picture.pixel_aspect.1.to_string()));
+    format.push(("width", frame.size.width.to_string()));
+    format.push(("height", frame.size.height.to_string()));
+    if !frame.has_square_pixels() {
+        format.push(("paspH", frame.pixel_aspect.0.to_string()));
+        format.push(("paspV", frame.pixel_aspect.1.to_string()));
     }
-    format.extend(picture.colour_space().map(|space| ("colorSpace", space)));
+    format.extend(frame.colour_space().map(|space| ("colorSpace", space)));
     xml.empty("format", &borrowed(&format));
 
     let mut asset = vec![
@@ -169,18 +169,18 @@ struct Connected<'a> {
 }
 
 /// Mutes the clip, and writes the recording below it.
-fn connected(xml: &mut Xml, sound: &Connected<'_>) {
+fn connected(xml: &mut Xml, audio: &Connected<'_>) {
     let Connected {
         recording,
         overlap,
         start,
         rate,
         ..
-    } = *sound;
+    } = *audio;
     xml.empty("adjust-volume", &[("amount", "-96dB")]);
     let first = recording.first_sample + overlap.from;
     let attributes = [
-        ("ref", audio_id(sound.source)),
+        ("ref", audio_id(audio.source)),
         ("lane", "-1".to_owned()),
         ("offset", seconds(start + overlap.delay, rate)),
         ("name", one_line(&recording.filename)),
@@ -217,7 +217,7 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, offset: Option<String>, reader: Rea
         ("format", format_id(event.source)),
         ("tcFormat", reader.counting(named).to_owned()),
     ]);
-    let sound = recording.map(|(recording, overlap)| Connected {
+    let audio = recording.map(|(recording, overlap)| Connected {
         recording,
         overlap,
         source: event.source,
@@ -229,7 +229,7 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, offset: Option<String>, reader: Rea
         xml,
         &attributes,
         note,
-        sound.as_ref(),
+        audio.as_ref(),
         markers,
         named,
         reader,
@@ -258,14 +258,14 @@ fn clip<'a>(
     xml: &mut Xml,
     attributes: &[(&str, String)],
     note: Option<&str>,
-    sound: Option<&Connected<'_>>,
+    audio: Option<&Connected<'_>>,
     markers: impl Iterator<Item = &'a Marker>,
     named: &Named<'_>,
     reader: Reader,
 ) {
     let attributes = borrowed(attributes);
     let mut markers = markers.peekable();
-    if note.is_none() && sound.is_none() && markers.peek().is_none() {
+    if note.is_none() && audio.is_none() && markers.peek().is_none() {
         xml.empty("asset-clip", &attributes);
         return;
     }
@@ -273,8 +273,8 @@ fn clip<'a>(
         if let Some(note) = note {
             xml.text("note", note);
         }
-        if let Some(sound) = sound {
-            connected(xml, sound);
+        if let Some(audio) = audio {
+            connected(xml, audio);
         }
         for marker in markers {
             self::marker(xml, marker, reader.start(named), named.clock().rate());

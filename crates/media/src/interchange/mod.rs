@@ -340,10 +340,10 @@ fn named(sources: &[Source], format: Format) -> Vec<Named<'_>> {
                     position: 0,
                 });
             }
-            let verdicts = source.verdicts.iter().map(Approval::marker);
+            let approvals = source.verdicts.iter().map(Approval::marker);
             // CSV has separate rows for approvals.
-            let verdicts = verdicts.filter(|_| format != Format::Csv);
-            let markers = verdicts.chain(source.markers.iter().cloned());
+            let approvals = approvals.filter(|_| format != Format::Csv);
+            let markers = approvals.chain(source.markers.iter().cloned());
             let markers = markers.map(|marker| Placed {
                 clip: clips.iter().position(|clip| {
                     (clip.frames.start..clip.frames.end).contains(&marker.frames.start)

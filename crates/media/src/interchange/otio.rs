@@ -14,16 +14,16 @@ const NAME_CHARS: usize = 60;
 
 pub(super) fn write(title: &str, sources: &[Named<'_>], remarks: &mut Vec<String>) -> String {
     let events = events(sources);
-    let pictures = events.iter().map(|event| {
+    let frames = events.iter().map(|event| {
         let markers = event
             .markers()
             .map(|marker| self::marker(marker, event.named));
         clip(event, &markers.collect::<Vec<_>>())
     });
-    let mut tracks = vec![track("V1", "Video", &pictures.collect::<Vec<_>>())];
-    let sounds = sources.iter().map(|named| named.source.audio.len());
-    let sounds = sounds.max().unwrap_or(0);
-    for number in 1..=sounds {
+    let mut tracks = vec![track("V1", "Video", &frames.collect::<Vec<_>>())];
+    let audio_tracks = sources.iter().map(|named| named.source.audio.len());
+    let audio_tracks = audio_tracks.max().unwrap_or(0);
+    for number in 1..=audio_tracks {
         let clips = events.iter().map(|event| {
             if event.named.source.audio.len() < number {
                 return gap(event, event.clip.frames.len());
@@ -48,7 +48,7 @@ pub(super) fn write(title: &str, sources: &[Named<'_>], remarks: &mut Vec<String
             .iter()
             .flat_map(|event| recorded_items(event, number));
         tracks.push(track(
-            &format!("A{}", sounds + number),
+            &format!("A{}", audio_tracks + number),
             "Audio",
             &items.collect::<Vec<_>>(),
         ));

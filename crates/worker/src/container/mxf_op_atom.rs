@@ -305,10 +305,10 @@ mod tests {
         let atom = atom.expect("an atom");
         assert_eq!((atom.caps, atom.rate.num()), ("video/x-dnxhd", 25));
         assert_eq!(samples(&atom), [(0, 10, 0), (10, 10, 1), (20, 10, 2)]);
-        let sound = essence(0x16, &frame);
+        let audio = essence(0x16, &frame);
         for other in [
             vec![partition(0x01), video.clone(), sizes.clone()],
-            vec![partition(0x10), sound, sizes.clone()],
+            vec![partition(0x10), audio, sizes.clone()],
             vec![partition(0x10), video.clone(), video.clone(), sizes],
             vec![partition(0x10), video],
         ] {

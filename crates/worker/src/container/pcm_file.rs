@@ -474,11 +474,11 @@ pub(crate) mod tests {
         // 44100 Hz.
         let rate = [0x40, 0x0e, 0xac, 0x44, 0, 0, 0, 0, 0, 0];
         let common = [&[0, 2, 0, 0, 0, 5, 0, 16][..], &rate].concat();
-        let sound = [&[0; 8][..], &[1; 20]].concat();
+        let audio = [&[0; 8][..], &[1; 20]].concat();
         let content = [
             b"AIFF".to_vec(),
             part(b"COMM", &common),
-            part(b"SSND", &sound),
+            part(b"SSND", &audio),
         ];
         let file = read(&part(b"FORM", &content.concat())).expect("whole");
         assert_eq!((file.sample_rate, file.samples()), (44_100, 5));

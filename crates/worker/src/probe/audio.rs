@@ -75,14 +75,14 @@ fn track(stream: Option<&Stream>, indexed: Option<&Sound>) -> AudioTrack {
             && code != "und"
     });
     let codec = match (stream, indexed) {
-        (None, Some(sound)) => sound.codec.to_lowercase(),
+        (None, Some(audio)) => audio.codec.to_lowercase(),
         // This codec's parser is a decoder, so the parsed caps would say PCM.
         _ if audio_name(container).starts_with("private1-") => audio_name(container),
         _ => audio_name(caps),
     };
     let span = stream.and_then(|stream| stream.span);
     let layout = match indexed {
-        Some(sound) if sound.layout.is_some() => sound.layout.clone().unwrap_or_default(),
+        Some(audio) if audio.layout.is_some() => audio.layout.clone().unwrap_or_default(),
         // Some versions of qtdemux invent a layout for PCM.
         Some(_) if codec.starts_with("pcm") && channels > 2 => String::new(),
         _ => layout(caps, container, channels),
@@ -91,16 +91,16 @@ fn track(stream: Option<&Stream>, indexed: Option<&Sound>) -> AudioTrack {
         codec,
         channels,
         sample_rate,
-        language: indexed.and_then(|sound| sound.language.clone()).or(tagged),
+        language: indexed.and_then(|audio| audio.language.clone()).or(tagged),
         duration_ns: indexed.map_or_else(
             || span.map_or(0, |(first, last)| last - first),
-            |sound| sound.duration_ns,
+            |audio| audio.duration_ns,
         ),
         label: indexed
-            .and_then(|sound| sound.label.clone())
+            .and_then(|audio| audio.label.clone())
             .or_else(|| stream.and_then(title)),
         layout,
-        sample_bits: match indexed.map_or(0, |sound| sound.sample_bits) {
+        sample_bits: match indexed.map_or(0, |audio| audio.sample_bits) {
             0 => sample_bits(caps),
             bits => bits,
         },

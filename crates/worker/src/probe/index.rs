@@ -289,9 +289,9 @@ fn keys(access: &FrameIndex, starts: &[i64], timing: &Timing, timescale: u32) ->
         return keys;
     }
     let first = starts.first().copied().unwrap_or(0);
-    let frame = |picture: u32| {
+    let frame = |image: u32| {
         let ticks = starts
-            .get(usize::try_from(picture).ok()?)?
+            .get(usize::try_from(image).ok()?)?
             .checked_sub(first)?;
         let ns = u128::try_from(ticks).ok()? * 1_000_000_000 / u128::from(timescale.max(1));
         u32::try_from(timing.frame_rate.ns_to_frame(u64::try_from(ns).ok()?)).ok()

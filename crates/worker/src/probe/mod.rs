@@ -377,7 +377,7 @@ fn supports_random_access(
 fn add_remarks(
     remarks: &mut Vec<String>,
     video: &VideoTrack,
-    pictures: Option<u64>,
+    frames: Option<u64>,
     scan: &Scan,
     stream: &Stream,
 ) {
@@ -390,9 +390,9 @@ fn add_remarks(
             stream.outside
         ));
     }
-    if let Some(pictures) = pictures {
+    if let Some(frames) = frames {
         remarks.push(format!(
-            "The frame rate is variable: {pictures} frames become {} at a constant {} per second.",
+            "The frame rate is variable: {frames} frames become {} at a constant {} per second.",
             video.frames, video.frame_rate
         ));
     }

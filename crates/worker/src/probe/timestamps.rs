@@ -87,9 +87,9 @@ pub(super) fn timing(
 
 /// Returns the number of displayed frames and their total duration in nanoseconds. For a variable
 /// frame rate, both refer to the video after conversion to a constant rate.
-pub(super) fn displayed(pictures: u64, timing: &Timing) -> (u64, u64) {
+pub(super) fn displayed(images: u64, timing: &Timing) -> (u64, u64) {
     if !timing.variable {
-        return (pictures, timing.duration_ns);
+        return (images, timing.duration_ns);
     }
     let rate = timing.frame_rate;
     let frames = rate.ns_to_frame(timing.duration_ns).max(1);

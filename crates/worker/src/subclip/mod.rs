@@ -61,12 +61,12 @@ pub(super) fn run(
     let (brand, audio_tracks, seam) =
         match (movie.filter(|movie| !movie.fragmented), &plan.sequential) {
             (Some(movie), _) => {
-                let sound = synced_audio(task, output)?;
-                let audio_index = sound.index();
+                let audio = synced_audio(task, output)?;
+                let audio_index = audio.index();
                 let audio_movie = Movie::parse(&audio_index);
                 let audio_movie = audio_movie.map_err(|error| internal(&error.to_string()))?;
                 let mut finish = |cut: Cut<'_>, files: Vec<File>| {
-                    let (cut, files) = sound.behind(cut, files, &audio_movie)?;
+                    let (cut, files) = audio.behind(cut, files, &audio_movie)?;
                     let layout = copy::layout(task, &cut).map_err(cannot_cut)?;
                     copy::write(&layout, &files, &mut writer, &mut |_, _| ())
                 };
@@ -95,15 +95,15 @@ pub(super) fn run(
 
 /// Decodes the tracks of the audio recording that is synced to the video, if there is one.
 fn synced_audio(task: &ClipTask, output: &Output) -> Result<ExportAudio, Failure> {
-    let mut sound = ExportAudio::default();
+    let mut audio = ExportAudio::default();
     if let Some(recording) = &task.recording {
         init_gstreamer()?;
         let scratch = output.subfolder("recording")?;
-        sound.add_recording(recording, part(task), &scratch)?;
+        audio.add_recording(recording, part(task), &scratch)?;
         // Files that are already open stay readable after removal.
         scratch.remove()?;
     }
-    Ok(sound)
+    Ok(audio)
 }
 
 fn part(task: &ClipTask) -> Part {

@@ -44,11 +44,11 @@ pub(super) fn run(
         }
         _ => None,
     };
-    let sound = decode_audio(task, pipelines, input, &scratch)?;
-    let audio_index = sound.index();
+    let audio = decode_audio(task, pipelines, input, &scratch)?;
+    let audio_index = audio.index();
     let audio_movie = Movie::parse(&audio_index).map_err(|error| internal(&error.to_string()))?;
     let mut finish = |cut: Cut<'_>, files: Vec<File>| {
-        let (cut, files) = sound.behind(without_audio(cut), files, &audio_movie)?;
+        let (cut, files) = audio.behind(without_audio(cut), files, &audio_movie)?;
         let start = copy::timecode_start(task);
         let layout = FileLayout::of(&cut, Brand::Mov, start).map_err(cannot_cut)?;
         copy::write(&layout, &files, writer, &mut |_, _| ())
@@ -103,15 +103,15 @@ fn decode_audio(
     input: &str,
     scratch: &Output,
 ) -> Result<ExportAudio, Failure> {
-    let mut sound = ExportAudio::default();
+    let mut audio = ExportAudio::default();
     let input = Input::new(input, &task.probe);
     for track in &pipelines.sound {
-        sound.add(track, input, 0, part(task), scratch)?;
+        audio.add(track, input, 0, part(task), scratch)?;
     }
     if let Some(recording) = &task.recording {
-        sound.add_recording(recording, part(task), scratch)?;
+        audio.add_recording(recording, part(task), scratch)?;
     }
-    Ok(sound)
+    Ok(audio)
 }
 
 /// Removes every track of `cut` except the video track.

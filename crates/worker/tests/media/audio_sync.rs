@@ -34,12 +34,12 @@ impl Take {
             "-f lavfi -i testsrc2=s=320x180:r=25:d=4 -f lavfi -i sine=440:r=48000:d=4 -c:v libx264 -g 12 -c:a aac",
         );
         let counting = "-f lavfi -i aevalsrc=mod(n\\,30000)/32768:s=48000:d=3 -c:a pcm_s16le";
-        let sound = made(folder.path(), "a.wav", counting);
+        let audio = made(folder.path(), "a.wav", counting);
         Self {
             facts: probe(&video).expect("readable"),
             recording: Recording {
-                input: sound.to_str().expect("a plain path").to_owned(),
-                probe: probe(&sound).expect("readable"),
+                input: audio.to_str().expect("a plain path").to_owned(),
+                probe: probe(&audio).expect("readable"),
                 start_ns: -500_000_000,
             },
             folder,

@@ -149,7 +149,7 @@ pub(crate) fn name_of(catalog: &Catalog, who: &Principal) -> String {
         }
         Principal::Account(account) => match catalog.api_token(account) {
             Some(token) => match token.person.and_then(|id| catalog.person(id)) {
-                Some(person) => person.shown().to_owned(),
+                Some(user) => user.shown().to_owned(),
                 None => token.name.clone(),
             },
             None => "somebody who was removed".to_owned(),

@@ -44,13 +44,13 @@ pub(crate) async fn ask(
     access: Access,
     Query(terminal): Query<Terminal>,
 ) -> Response {
-    let person = access.person();
-    let person = person.and_then(|id| api.catalog.read(|catalog| catalog.person(id).cloned()));
+    let user = access.person();
+    let user = user.and_then(|id| api.catalog.read(|catalog| catalog.person(id).cloned()));
     if !api.catalog.read(Catalog::has_people) {
         let body = "<p>There are no people in this cluster, so nobody signs in. If it requires API tokens, use one with <code>--api-token</code>.</p>";
         return page("Nobody has to sign in here", body).into_response();
     }
-    let (Some(person), Some(key)) = (person, terminal.key()) else {
+    let (Some(user), Some(key)) = (user, terminal.key()) else {
         let body =
             "<p>Type <code>reelmesh login</code> again, and open the address that it prints.</p>";
         return (
@@ -68,7 +68,7 @@ pub(crate) async fn ask(
          <button>Yes, sign it in</button>\n</form>\n\
          <p>If you did not type <code>reelmesh login</code> just now, close this page.</p>",
         escaped(&terminal.name),
-        escaped(person.shown()),
+        escaped(user.shown()),
         protocol::api_token::device_code(&key),
         escaped(&terminal.key),
         escaped(&terminal.name),

@@ -201,7 +201,7 @@ pub(crate) async fn remove(
 /// Finds the user or group with this id.
 fn member(api: &Api, text: &str) -> Result<Member, Error> {
     let found = api.catalog.read(|catalog| {
-        let person = text
+        let user = text
             .parse::<PersonId>()
             .ok()
             .filter(|id| catalog.person(*id).is_some());
@@ -209,8 +209,7 @@ fn member(api: &Api, text: &str) -> Result<Member, Error> {
             .parse::<GroupId>()
             .ok()
             .filter(|id| catalog.group(*id).is_some());
-        person
-            .map(Member::Person)
+        user.map(Member::Person)
             .or_else(|| group.map(Member::Group))
     });
     let shown: String = text.chars().take(60).collect();

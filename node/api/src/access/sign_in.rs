@@ -62,13 +62,13 @@ pub(crate) fn page(api: &Api, message: &str, next: &str) -> Html<String> {
     } else {
         String::new()
     };
-    let (people, open) = if has_people {
+    let (users, open) = if has_people {
         ("", "")
     } else {
         ("hidden", "open")
     };
     let page = include_str!("session/sign-in.html");
-    let page = page.replace("{people}", people).replace("{open}", open);
+    let page = page.replace("{people}", users).replace("{open}", open);
     let page = page
         .replace("{company}", &company)
         .replace("{message}", &message);

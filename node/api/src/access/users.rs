@@ -24,16 +24,16 @@ use crate::state::Api;
 /// How long an invitation link is valid.
 const LINK_VALID_FOR: Span = Span::from_secs(7 * 86_400);
 
-pub(crate) fn shown(person: &catalog::access::users::Person) -> Person {
+pub(crate) fn shown(user: &catalog::access::users::Person) -> Person {
     Person {
-        id: person.id,
-        name: person.name.clone(),
-        full_name: person.full_name.clone(),
-        is_admin: person.is_admin,
-        is_disabled: person.is_disabled,
-        is_invited: person.password.is_none() && person.identities.is_empty(),
-        is_by_directory: !person.identities.is_empty(),
-        created_at: person.created_at,
+        id: user.id,
+        name: user.name.clone(),
+        full_name: user.full_name.clone(),
+        is_admin: user.is_admin,
+        is_disabled: user.is_disabled,
+        is_invited: user.password.is_none() && user.identities.is_empty(),
+        is_by_directory: !user.identities.is_empty(),
+        created_at: user.created_at,
     }
 }
 
@@ -56,7 +56,7 @@ pub(crate) async fn list(State(api): State<Api>) -> axum::Json<Page<Person>> {
     let mut items: Vec<Person> = api
         .catalog
         .read(|catalog| catalog.people().map(shown).collect());
-    items.sort_by_cached_key(|person| folded(&person.name));
+    items.sort_by_cached_key(|user| folded(&user.name));
     axum::Json(Page {
         total: items.len() as u64,
         items,
@@ -75,8 +75,8 @@ pub(crate) async fn of_video(
 ) -> Result<axum::Json<Page<Person>>, Error> {
     let found = api.catalog.read(|catalog| {
         let video = catalog.video(id)?;
-        let people = catalog.users_in_project(*video.project).into_iter();
-        Some(people.map(shown).collect::<Vec<_>>())
+        let users = catalog.users_in_project(*video.project).into_iter();
+        Some(users.map(shown).collect::<Vec<_>>())
     });
     let items = found.ok_or_else(|| Error::video_not_found(id))?;
     Ok(axum::Json(Page {

@@ -214,7 +214,7 @@ pub(super) async fn follow(
                         yield Ok(frame(&EncodedEvent::of(&Event::Node(Box::new(node)))));
                     }
                     Audience::Project(project) if rights.sees(*project) => yield Ok(frame(text)),
-                    Audience::Person(person) if rights.person == Some(*person) => {
+                    Audience::Person(user) if rights.person == Some(*user) => {
                         yield Ok(frame(text));
                     }
                     Audience::Project(_) | Audience::Person(_) => {}

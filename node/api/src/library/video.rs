@@ -223,10 +223,10 @@ pub(crate) fn seen(
 /// Parses the `waits_for` filter into a reviewer.
 fn waits_for(access: &Access, who: &str) -> Result<ReviewerFilter, Error> {
     if who == "me" {
-        let person = access.0.person.ok_or_else(|| {
+        let user = access.0.person.ok_or_else(|| {
             Error::bad_query("waits_for=me needs somebody who has signed in; write a name.")
         })?;
-        return Ok(ReviewerFilter::Person(person));
+        return Ok(ReviewerFilter::Person(user));
     }
     let named = || ReviewerFilter::Name(who.to_owned());
     Ok(who.parse().map_or_else(|_| named(), ReviewerFilter::Person))

@@ -87,13 +87,13 @@ pub(crate) async fn file(
     match asked.file {
         File::Multivariant => {
             let master = of_video(api, video, names::MASTER).await?;
-            let sound = playlists::sound(&manifests)
+            let audio = playlists::sound(&manifests)
                 .into_iter()
                 .map(Rendition::join);
-            let sound: Vec<Rendition<'_>> = sound
+            let audio: Vec<Rendition<'_>> = audio
                 .collect::<Result<_, _>>()
                 .map_err(|error| inconsistent(&error))?;
-            let text = audio_sync::multivariant(&master, &sound, recording.audio_kbps);
+            let text = audio_sync::multivariant(&master, &audio, recording.audio_kbps);
             let text = steering::steered(api, names::MASTER, Bytes::from(text));
             let content_type = Kind::Playlist.content_type();
             Ok(playlist(text, content_type, immutable::IMMUTABLE, headers))
@@ -103,10 +103,10 @@ pub(crate) async fn file(
                 .renditions
                 .first()
                 .ok_or_else(Error::object_not_found)?;
-            let pictures = of_video(api, video, &names::media_playlist(&top.name)).await?;
+            let images = of_video(api, video, &names::media_playlist(&top.name)).await?;
             let track = track(&manifests, name).ok_or_else(Error::object_not_found)?;
             let rendition = Rendition::join(track).map_err(|error| inconsistent(&error))?;
-            let text = audio_sync::media(&pictures, &rendition, asked.placed);
+            let text = audio_sync::media(&images, &rendition, asked.placed);
             let text = text.ok_or_else(Error::object_not_found)?;
             let content_type = Kind::Playlist.content_type();
             Ok(playlist(

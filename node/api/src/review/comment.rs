@@ -266,7 +266,7 @@ pub(crate) fn shown(api: &Api, id: MarkerId) -> Result<Marker, Error> {
 /// The name of the signed-in user, or else the name that the client supplied.
 pub(crate) fn author(api: &Api, access: &Access, typed: &str) -> String {
     let known = access.person().and_then(|id| {
-        let name = |catalog: &Catalog| catalog.person(id).map(|person| person.shown().to_owned());
+        let name = |catalog: &Catalog| catalog.person(id).map(|user| user.shown().to_owned());
         api.catalog.read(name)
     });
     known.unwrap_or_else(|| typed.trim().to_owned())

@@ -237,18 +237,18 @@ fn place(
 
 /// Hashes a link's password. An empty password is rejected, so that a link that was meant to be
 /// protected is never left open.
-async fn hashed(api: &Api, passphrase: Option<String>) -> Result<Option<PassphraseHash>, Error> {
-    let Some(passphrase) = passphrase else {
+async fn hashed(api: &Api, password: Option<String>) -> Result<Option<PassphraseHash>, Error> {
+    let Some(password) = password else {
         return Ok(None);
     };
-    let length = passphrase.trim().chars().count();
+    let length = password.trim().chars().count();
     if !(PASSPHRASE_MIN_CHARS..=PASSPHRASE_MAX_CHARS).contains(&length) {
         let detail = format!(
             "A passphrase has {PASSPHRASE_MIN_CHARS} to {PASSPHRASE_MAX_CHARS} characters; leave it out for a link without one."
         );
         return Err(Error::bad_request("bad_passphrase", detail));
     }
-    let hash = api.passwords.hash(passphrase.trim().to_owned()).await?;
+    let hash = api.passwords.hash(password.trim().to_owned()).await?;
     Ok(Some(PassphraseHash(hash)))
 }
 
@@ -323,7 +323,7 @@ impl LinkContext {
             verdicts: share.verdicts,
             download: share.downloads.iter().copied().collect(),
             created_at: share.created_at,
-            created_by: created_by.map(|person| person.shown().to_owned()),
+            created_by: created_by.map(|user| user.shown().to_owned()),
             visits,
         }
     }

@@ -138,10 +138,10 @@ pub(crate) async fn reviewers(
         let video = catalog
             .video(video)
             .ok_or_else(|| Error::video_not_found(video))?;
-        let people = catalog.reviewers(*video.project);
-        let reviewers = people.map(|person| Reviewer {
-            person: person.id,
-            name: person.shown().to_owned(),
+        let users = catalog.reviewers(*video.project);
+        let reviewers = users.map(|user| Reviewer {
+            person: user.id,
+            name: user.shown().to_owned(),
         });
         Ok::<_, Error>(reviewers.collect())
     })?;
@@ -165,7 +165,7 @@ pub(crate) async fn ask(
 ) -> Result<axum::Json<Page<Awaited>>, Error> {
     shown(&api, video)?;
     let reviewer = match new.person {
-        Some(person) => catalog::review::approval::Reviewer::Person(person),
+        Some(user) => catalog::review::approval::Reviewer::Person(user),
         None => catalog::review::approval::Reviewer::Named(folded(new.name.trim())),
     };
     let ask = ReviewCommand::RequestApproval(Only(RequestApproval {

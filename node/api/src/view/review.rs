@@ -89,15 +89,15 @@ pub(crate) fn verdicts(
 ) -> Vec<body::review::review_link::Verdict> {
     let verdicts = catalog.verdicts(video).into_iter();
     verdicts
-        .map(|verdict| body::review::review_link::Verdict {
-            name: verdict.name.clone(),
-            decision: verdict.decision,
-            at: verdict.at,
-            person: match verdict.reviewer {
+        .map(|approval| body::review::review_link::Verdict {
+            name: approval.name.clone(),
+            decision: approval.decision,
+            at: approval.at,
+            person: match approval.reviewer {
                 Reviewer::Person(person) => Some(person),
                 Reviewer::Guest(_) | Reviewer::Named(_) => None,
             },
-            link: verdict.link.clone(),
+            link: approval.link.clone(),
         })
         .collect()
 }

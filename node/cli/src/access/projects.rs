@@ -326,7 +326,7 @@ async fn find_member(client: &Client, project: &Project, name: &str) -> Result<S
     }
     find_user(client, name)
         .await
-        .map(|person| person.id.to_string())
+        .map(|user| user.id.to_string())
 }
 
 #[cfg(test)]

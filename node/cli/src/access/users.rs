@@ -51,10 +51,10 @@ pub(crate) async fn run(shared: &Shared, action: People) -> Result<(), Error> {
             is_disabled,
             ..PersonChange::default()
         };
-        let person = find_user(&client, name).await?;
-        let path = format!("/people/{}", person.id);
-        let person: Person = client.send_json(Method::PATCH, &path, &change).await?;
-        print(shared, &person, || state(&person));
+        let user = find_user(&client, name).await?;
+        let path = format!("/people/{}", user.id);
+        let user: Person = client.send_json(Method::PATCH, &path, &change).await?;
+        print(shared, &user, || state(&user));
         Ok(())
     };
     match action {
@@ -91,8 +91,8 @@ pub(crate) async fn run(shared: &Shared, action: People) -> Result<(), Error> {
             Ok(())
         }
         People::Link { name } => {
-            let person = find_user(&client, &name).await?;
-            let path = format!("/people/{}/invitation", person.id);
+            let user = find_user(&client, &name).await?;
+            let path = format!("/people/{}/invitation", user.id);
             let invitation: Invitation = client.post_json(&path, &()).await?;
             show_link(shared, &client, &invitation);
             Ok(())
@@ -101,24 +101,24 @@ pub(crate) async fn run(shared: &Shared, action: People) -> Result<(), Error> {
         People::Disable { name } => change(&name, None, Some(true)).await,
         People::Enable { name } => change(&name, None, Some(false)).await,
         People::Remove { name } => {
-            let person = find_user(&client, &name).await?;
-            client.delete(&format!("/people/{}", person.id)).await?;
-            print(shared, &serde_json::json!({ "removed": person.id }), || {
-                format!("removed {}", person.name)
+            let user = find_user(&client, &name).await?;
+            client.delete(&format!("/people/{}", user.id)).await?;
+            print(shared, &serde_json::json!({ "removed": user.id }), || {
+                format!("removed {}", user.name)
             });
             Ok(())
         }
     }
 }
 
-fn state(person: &Person) -> String {
+fn state(user: &Person) -> String {
     let mut state = Vec::new();
-    if person.is_disabled {
+    if user.is_disabled {
         state.push("disabled");
-    } else if person.is_invited {
+    } else if user.is_invited {
         state.push("has not chosen a password");
     }
-    if person.is_admin {
+    if user.is_admin {
         state.push("administrator");
     }
     state.join(", ")

@@ -202,7 +202,7 @@ fn write(
         }
         videos.push(Rendition::join(parts)?);
     }
-    let sound = playlist::sound(manifests)
+    let audio = playlist::sound(manifests)
         .into_iter()
         .map(Rendition::join)
         .collect::<Result<Vec<_>, _>>()?;
@@ -211,7 +211,7 @@ fn write(
     let planned_s = first
         .frame_rate()
         .map(|rate| target_duration(generation, rate));
-    let longest = videos.iter().chain(&sound).map(Rendition::longest_s);
+    let longest = videos.iter().chain(&audio).map(Rendition::longest_s);
     let lists = Lists {
         target_s: longest.chain(planned_s).max().unwrap_or(1),
         ending: match building {
@@ -222,7 +222,7 @@ fn write(
         },
     };
     let mut texts = Vec::new();
-    for rendition in videos.iter().chain(&sound) {
+    for rendition in videos.iter().chain(&audio) {
         let name = names::media_playlist(rendition.name());
         texts.push((name, playlist::media(rendition, lists)));
     }
@@ -244,7 +244,7 @@ fn write(
         .map(|(building, rate)| building.planned(generation, &videos, rate));
     let master = playlist::multivariant(&Variants {
         videos: &videos,
-        sound: &sound,
+        sound: &audio,
         texts: texted,
         captions: match building {
             Some(_) => Captions::Unknown,

@@ -333,14 +333,14 @@ mod tests {
             project: ProjectId::LIBRARY,
         };
         for number in 0..count {
-            let person = UserCommand::CreateUser(CreateUser {
+            let user = UserCommand::CreateUser(CreateUser {
                 person: PersonId::derived(Timestamp::from_millis(1), number, 0),
                 name: format!("person {number}"),
                 full_name: String::new(),
                 is_admin: true,
                 invitation: None,
             });
-            let create = catalog.propose(Caller::Client(by), Command::People(Only(person)));
+            let create = catalog.propose(Caller::Client(by), Command::People(Only(user)));
             create.await.unwrap();
         }
         catalog

@@ -93,17 +93,17 @@ impl AudioCache {
         if let Some(place) = known.position(|(id, _)| *id == generation.id) {
             let found = self.known.remove(place);
             self.known.extend(found.clone());
-            return Ok(found.and_then(|(_, sound)| sound));
+            return Ok(found.and_then(|(_, audio)| audio));
         }
-        let sound = self.decode(generation).await?.map(Arc::new);
-        self.known.push_back((generation.id, sound.clone()));
+        let audio = self.decode(generation).await?.map(Arc::new);
+        self.known.push_back((generation.id, audio.clone()));
         self.forget_oldest();
-        Ok(sound)
+        Ok(audio)
     }
 
     fn forget_oldest(&mut self) {
-        let size = |(_, sound): &(_, Option<Arc<Sound>>)| {
-            let samples = sound.as_ref().map_or(0, |sound| sound.bands.samples());
+        let size = |(_, audio): &(_, Option<Arc<Sound>>)| {
+            let samples = audio.as_ref().map_or(0, |audio| audio.bands.samples());
             samples * SAMPLE as u64
         };
         let mut kept: u64 = self.known.iter().map(size).sum();

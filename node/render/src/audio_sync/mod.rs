@@ -144,7 +144,7 @@ impl Service {
         } = search;
         let is_new = |video: &VideoId| !self.compared.contains(&(recording, *video));
         let videos: Vec<VideoId> = videos.into_iter().filter(is_new).collect();
-        let Some(sound) = self.asset(recording) else {
+        let Some(audio) = self.asset(recording) else {
             return Ok(());
         };
         let mut places = Vec::new();
@@ -152,7 +152,7 @@ impl Service {
             let Some(video_side) = self.asset(*video) else {
                 continue;
             };
-            places.extend(self.compare(&sound, &video_side).await?);
+            places.extend(self.compare(&audio, &video_side).await?);
         }
         if !videos.is_empty() {
             let (found, sure) = (
@@ -214,8 +214,8 @@ impl Service {
     ) -> anyhow::Result<Option<AudioMatch>> {
         let by_timecode = timecode::start(&recording.probe, &video.probe);
         let heard = match self.sounds.of(&recording.generation).await? {
-            Some(sound) => match self.sounds.of(&video.generation).await? {
-                Some(video_side) => match_waveforms(sound, video_side).await?,
+            Some(audio) => match self.sounds.of(&video.generation).await? {
+                Some(video_side) => match_waveforms(audio, video_side).await?,
                 None => None,
             },
             None => None,

@@ -163,7 +163,7 @@ impl Catalog {
         let may = match &authorization.needs {
             Requirement::Nothing | Requirement::Parts => true,
             Requirement::Node => rules < FormatLevel::THIRD,
-            Requirement::Own(person) => rights.is_admin || rights.person == Some(*person),
+            Requirement::Own(user) => rights.is_admin || rights.person == Some(*user),
             Requirement::In(act, projects) => {
                 (projects.iter()).all(|project| self.permits(&rights, *act, *project))
             }

@@ -93,30 +93,30 @@ impl Catalog {
         let Some(token) = self.api_tokens.get(account) else {
             return Permissions::NONE;
         };
-        let person = token.person.and_then(|id| self.person(id));
-        let Some(person) = person else {
+        let user = token.person.and_then(|id| self.person(id));
+        let Some(user) = user else {
             return self.rights_of_token(token);
         };
-        if person.is_disabled {
+        if user.is_disabled {
             return Permissions::NONE;
         }
-        let own = self.people.levels.get(&person.id);
+        let own = self.people.levels.get(&user.id);
         let mut projects: BTreeMap<_, _> = own
             .into_iter()
             .flatten()
             .map(|(id, level)| (*id, Some(*level)))
             .collect();
-        let elsewhere = person.is_admin.then_some(AccessLevel::Manager);
-        if person.is_admin {
+        let elsewhere = user.is_admin.then_some(AccessLevel::Manager);
+        if user.is_admin {
             for level in projects.values_mut() {
                 *level = elsewhere;
             }
         }
-        self.restrict(&mut projects, person.is_admin);
+        self.restrict(&mut projects, user.is_admin);
         Permissions {
             account: Some(*account),
-            person: Some(person.id),
-            is_admin: person.is_admin,
+            person: Some(user.id),
+            is_admin: user.is_admin,
             elsewhere,
             projects,
         }

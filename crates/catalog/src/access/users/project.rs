@@ -141,10 +141,10 @@ impl Catalog {
         let mut project = Project::new(id, name, context.at);
         // The creator of a project becomes its manager.
         if let Some(Principal::Account(account)) = context.by.map(|by| by.who)
-            && let Some(person) = self.api_tokens.get(&account).and_then(|one| *one.person)
+            && let Some(user) = self.api_tokens.get(&account).and_then(|one| *one.person)
         {
-            let person = Member::Person(person);
-            project.members.insert(person, AccessLevel::Manager);
+            let user = Member::Person(user);
+            project.members.insert(user, AccessLevel::Manager);
         }
         self.people.put_project(project);
         context.wake(Effect::AccessChanged);
@@ -259,7 +259,7 @@ impl Catalog {
         } = command;
         let mut project = self.project_or_refuse(id)?;
         match member {
-            Member::Person(person) => drop(self.user_or_refuse(person)?),
+            Member::Person(user) => drop(self.user_or_refuse(user)?),
             Member::Group(group) if self.group(group).is_none() => {
                 return Err(Rejection::NotFound {
                     what: format!("group {group}"),
@@ -290,8 +290,8 @@ impl Catalog {
     }
 
     /// Whether a user is a member of a project, directly or through a group.
-    pub(crate) fn is_member(&self, person: PersonId, project: ProjectId) -> bool {
-        let roles = self.people.levels.get(&person);
+    pub(crate) fn is_member(&self, user: PersonId, project: ProjectId) -> bool {
+        let roles = self.people.levels.get(&user);
         roles.is_some_and(|roles| roles.contains_key(&project))
     }
 

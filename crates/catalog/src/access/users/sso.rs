@@ -59,7 +59,7 @@ impl Catalog {
     /// The user who signs in with `identity`.
     pub fn user_by_identity(&self, identity: &Identity) -> Option<&Person> {
         self.people()
-            .find(|person| person.identities.contains(identity))
+            .find(|user| user.identities.contains(identity))
     }
 
     /// The identity at `issuer` that has signed in with a session of the identity provider.
@@ -99,7 +99,7 @@ impl Catalog {
             count(identity.issuer.len().max(identity.subject.len())),
             count(IDENTITY_MAX_BYTES),
         )?;
-        let known = self.user_by_identity(&identity).map(|person| person.id);
+        let known = self.user_by_identity(&identity).map(|user| user.id);
         if let (Some(known), Some(join)) = (known, join)
             && known != join
         {
@@ -134,41 +134,41 @@ impl Catalog {
                 },
             )?;
         }
-        let mut person = self.user_or_refuse(id)?;
-        if person.is_disabled {
+        let mut user = self.user_or_refuse(id)?;
+        if user.is_disabled {
             return Err(Rejection::WrongState {
-                what: person.name,
+                what: user.name,
                 state: "disabled".to_owned(),
             });
         }
         if known.is_none() {
             limits::at_most(
                 "the person's number of directory accounts",
-                count(person.identities.len() + 1),
+                count(user.identities.len() + 1),
                 count(IDENTITIES_MAX),
             )?;
-            person.identities.push(identity);
+            user.identities.push(identity);
         }
         if invitation.is_some() {
-            person.invitation = None;
+            user.invitation = None;
         }
-        if person.full_name.is_empty() {
-            person.full_name = full_name;
+        if user.full_name.is_empty() {
+            user.full_name = full_name;
         }
         match is_admin {
-            Some(true) if !person.is_admin => {
-                person.is_admin = true;
-                person.is_admin_by_sso = true;
+            Some(true) if !user.is_admin => {
+                user.is_admin = true;
+                user.is_admin_by_sso = true;
             }
             // Revoke admin status only if the provider granted it, and never from the last
             // administrator.
-            Some(false) if person.is_admin_by_sso && self.check_other_admin(id).is_ok() => {
-                person.is_admin = false;
-                person.is_admin_by_sso = false;
+            Some(false) if user.is_admin_by_sso && self.check_other_admin(id).is_ok() => {
+                user.is_admin = false;
+                user.is_admin_by_sso = false;
             }
             _ => {}
         }
-        self.people.people.insert(id, person);
+        self.people.people.insert(id, user);
         if let Some(groups) = groups {
             self.set_sso_groups(id, &groups);
         }
@@ -177,17 +177,17 @@ impl Catalog {
     }
 
     /// Adds a user to the mapped groups in `listed`, and removes them from all other mapped groups.
-    fn set_sso_groups(&mut self, person: PersonId, listed: &BTreeSet<String>) {
+    fn set_sso_groups(&mut self, user: PersonId, listed: &BTreeSet<String>) {
         let is_wrong = |group: &&Group| {
             let name = group.directory_name.as_ref();
-            name.is_some_and(|name| listed.contains(name) != group.members.contains(&person))
+            name.is_some_and(|name| listed.contains(name) != group.members.contains(&user))
         };
         let wrong: Vec<_> = self.groups().filter(is_wrong).map(|one| one.id).collect();
         for id in wrong {
             if let Some(group) = self.people.groups.get_mut(&id)
-                && !group.members.remove(&person)
+                && !group.members.remove(&user)
             {
-                group.members.insert(person);
+                group.members.insert(user);
             }
             self.people.group_changed(id);
         }
@@ -195,10 +195,10 @@ impl Catalog {
 
     /// Revokes a user's single sign-on sessions after the identity provider has signed them out.
     pub(super) fn sso_sign_out(&mut self, context: &mut Context, identity: &Identity) -> Reply {
-        let Some(person) = self.user_by_identity(identity).map(|person| person.id) else {
+        let Some(user) = self.user_by_identity(identity).map(|user| user.id) else {
             return Reply::Already;
         };
-        self.revoke_credentials(person, |credential| credential.is_by_directory);
+        self.revoke_credentials(user, |credential| credential.is_by_directory);
         context.wake(Effect::AccessChanged);
         Reply::Done
     }

@@ -99,8 +99,8 @@ pub struct Credential {
 /// The account key of a user. Uploads are charged to it, as they are to an API token.
 ///
 /// It cannot equal the hash of a secret, because secrets are 32 bytes long and this input is not.
-pub fn account_of(person: PersonId) -> BlobHash {
-    BlobHash::of(format!("account of person {person}").as_bytes())
+pub fn account_of(user: PersonId) -> BlobHash {
+    BlobHash::of(format!("account of person {user}").as_bytes())
 }
 
 impl Person {
@@ -122,15 +122,15 @@ impl Catalog {
     /// The user with the sign-in name `name`, ignoring case.
     pub fn user_by_name(&self, name: &str) -> Option<&Person> {
         let name = folded(name.trim());
-        self.people().find(|person| folded(&person.name) == name)
+        self.people().find(|user| folded(&user.name) == name)
     }
 
     /// The user whose invitation has this hash, if it is still valid.
     pub fn invited(&self, hash: &BlobHash, now: Timestamp) -> Option<&Person> {
-        self.people().find(|person| {
-            let invitation = person.invitation.as_ref();
+        self.people().find(|user| {
+            let invitation = user.invitation.as_ref();
             invitation.is_some_and(|found| found.hash == *hash && now < found.valid_until)
-                && !person.is_disabled
+                && !user.is_disabled
         })
     }
 
@@ -168,7 +168,7 @@ impl Catalog {
             count(self.people.people.len() + 1),
             count(USERS_MAX),
         )?;
-        let person = Person {
+        let user = Person {
             id,
             name,
             full_name,
@@ -182,10 +182,10 @@ impl Catalog {
         };
         self.open_library(context);
         self.api_tokens.insert(
-            person.account(),
-            ApiToken::of_user(id, person.account(), context.at),
+            user.account(),
+            ApiToken::of_user(id, user.account(), context.at),
         );
-        self.people.people.insert(id, person);
+        self.people.people.insert(id, user);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
@@ -203,31 +203,31 @@ impl Catalog {
             is_disabled,
         } = command;
         let old = self.user_or_refuse(id)?;
-        let mut person = old.clone();
+        let mut user = old.clone();
         if let Some(name) = name {
             self.check_user_name(&name, Some(id))?;
-            person.name = name;
+            user.name = name;
         }
         if let Some(full_name) = full_name {
             check_full_name(&full_name)?;
-            person.full_name = full_name;
+            user.full_name = full_name;
         }
         if let Some(is_admin) = is_admin {
-            person.is_admin = is_admin;
-            person.is_admin_by_sso = false;
+            user.is_admin = is_admin;
+            user.is_admin_by_sso = false;
         }
-        person.is_disabled = is_disabled.unwrap_or(person.is_disabled);
-        if person == old {
+        user.is_disabled = is_disabled.unwrap_or(user.is_disabled);
+        if user == old {
             return Ok(Reply::Already);
         }
-        if !person.is_admin || person.is_disabled {
+        if !user.is_admin || user.is_disabled {
             self.check_other_admin(id)?;
         }
-        if person.is_disabled && !old.is_disabled {
-            person.invitation = None;
+        if user.is_disabled && !old.is_disabled {
+            user.invitation = None;
             self.revoke_credentials(id, |_| true);
         }
-        self.people.people.insert(id, person);
+        self.people.people.insert(id, user);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
@@ -237,7 +237,7 @@ impl Catalog {
         context: &mut Context,
         id: PersonId,
     ) -> Result<Reply, Rejection> {
-        let person = self.user_or_refuse(id)?;
+        let user = self.user_or_refuse(id)?;
         self.check_other_admin(id)?;
         self.revoke_credentials(id, |_| true);
         let groups: Vec<GroupId> = self
@@ -252,7 +252,7 @@ impl Catalog {
             self.people.group_changed(group);
         }
         self.forget_member(super::Member::Person(id));
-        let account = person.account();
+        let account = user.account();
         let uploads = self
             .uploads()
             .filter(|upload| self.owner(upload.video) == Some(account));
@@ -273,15 +273,15 @@ impl Catalog {
         context: &mut Context,
         command: Invite,
     ) -> Result<Reply, Rejection> {
-        let mut person = self.user_or_refuse(command.person)?;
-        if person.is_disabled {
+        let mut user = self.user_or_refuse(command.person)?;
+        if user.is_disabled {
             return Err(Rejection::WrongState {
-                what: person.name,
+                what: user.name,
                 state: "disabled".to_owned(),
             });
         }
-        person.invitation = Some(checked(context, command.invitation));
-        self.people.people.insert(person.id, person);
+        user.invitation = Some(checked(context, command.invitation));
+        self.people.people.insert(user.id, user);
         Ok(Reply::Done)
     }
 
@@ -297,7 +297,7 @@ impl Catalog {
             password,
             invitation,
         } = command;
-        let mut person = self.user_or_refuse(id)?;
+        let mut user = self.user_or_refuse(id)?;
         if let Some(hash) = invitation {
             let invited = self.invited(&hash, context.at);
             if invited.is_none_or(|invited| invited.id != id) {
@@ -312,10 +312,10 @@ impl Catalog {
             count(password.len()),
             count(PASSWORD_MAX_BYTES),
         )?;
-        person.password = Some(password);
-        person.invitation = None;
+        user.password = Some(password);
+        user.invitation = None;
         self.revoke_credentials(id, |_| true);
-        self.people.people.insert(id, person);
+        self.people.people.insert(id, user);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
@@ -336,10 +336,10 @@ impl Catalog {
         if self.credential(&hash).is_some() {
             return Ok(Reply::Already);
         }
-        let person = self.user_or_refuse(id)?;
-        if person.is_disabled {
+        let user = self.user_or_refuse(id)?;
+        if user.is_disabled {
             return Err(Rejection::WrongState {
-                what: person.name,
+                what: user.name,
                 state: "disabled".to_owned(),
             });
         }
@@ -435,15 +435,15 @@ impl Catalog {
 
     pub(super) fn revoke_credentials(
         &mut self,
-        person: PersonId,
+        user: PersonId,
         is_over: impl Fn(&Credential) -> bool,
     ) {
-        (self.people.credentials).retain(|_, one| one.person != person || !is_over(one));
+        (self.people.credentials).retain(|_, one| one.person != user || !is_over(one));
     }
 
     /// Refuses a change after which no administrator could sign in.
     pub(super) fn check_other_admin(&self, id: PersonId) -> Result<(), Rejection> {
-        let is_admin = |person: &&Person| person.is_admin && !person.is_disabled;
+        let is_admin = |user: &&Person| user.is_admin && !user.is_disabled;
         let is_needed = self.person(id).as_ref().is_some_and(is_admin);
         if is_needed && !self.people().filter(is_admin).any(|other| other.id != id) {
             return Err(Rejection::WrongState {

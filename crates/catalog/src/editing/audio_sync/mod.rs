@@ -268,10 +268,10 @@ impl Catalog {
         } = command;
         let known = self.synced_sound(video, recording).copied();
         let Some(start) = start_ns.or_else(|| Some(known?.start_ns)) else {
-            let sound = self.video_or_refuse(recording)?.filename;
+            let audio = self.video_or_refuse(recording)?.filename;
             let footage = self.video_or_refuse(video)?.filename;
             return Err(Rejection::NotFound {
-                what: format!("place of {sound:?} in {footage:?}; say where it begins"),
+                what: format!("place of {audio:?} in {footage:?}; say where it begins"),
             });
         };
         self.check_offset(video, recording, start)?;
@@ -337,7 +337,7 @@ impl Catalog {
             state: state.to_owned(),
         };
         let footage = self.video_or_refuse(video)?;
-        let sound = self.recording_or_refuse(recording)?;
+        let audio = self.recording_or_refuse(recording)?;
         let is_audio = |video: &Video| video.probe.as_deref().is_none_or(Probe::is_audio);
         if is_audio(&footage) {
             return Err(refused(
@@ -345,10 +345,10 @@ impl Catalog {
                 "without pictures",
             ));
         }
-        let ends = i128::from(start_ns) + i128::from(duration_ns(&sound));
+        let ends = i128::from(start_ns) + i128::from(duration_ns(&audio));
         if ends <= 0 || i128::from(start_ns) >= i128::from(duration_ns(&footage)) {
             return Err(refused(
-                format!("{:?}", sound.filename),
+                format!("{:?}", audio.filename),
                 "over before the video begins, or begins after its end",
             ));
         }

@@ -78,14 +78,14 @@ fn is_unfinished(video: &Video) -> bool {
 /// Whether a video is a candidate for a recording: it is in the same project and was shot on about
 /// the same day.
 fn is_candidate(recording: &Video, video: &Video) -> bool {
-    let (Some(sound), Some(footage)) = (recording.probe.as_deref(), video.probe.as_deref()) else {
+    let (Some(audio), Some(footage)) = (recording.probe.as_deref(), video.probe.as_deref()) else {
         return false;
     };
     if video.published.is_none() || footage.is_audio() || video.project != recording.project {
         return false;
     }
     let day = |at: &Option<String>| day(at.as_deref()?);
-    let days = day(&sound.found.recording.at).zip(day(&footage.found.recording.at));
+    let days = day(&audio.found.recording.at).zip(day(&footage.found.recording.at));
     let apart = apart(recording.created_at, video.created_at);
     match days {
         // Clocks may be in different time zones.

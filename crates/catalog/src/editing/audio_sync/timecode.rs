@@ -12,9 +12,9 @@ const OVERLAP_MIN_NS: i128 = SECOND_NS;
 /// The start of `recording` on the timeline of `video`. Returns `None` if they do not overlap, or
 /// if either has no time-of-day timecode.
 pub fn start(recording: &Probe, video: &Probe) -> Option<i64> {
-    let (sound, footage) = (recorder_clock(recording)?, camera_clock(video)?);
+    let (audio, footage) = (recorder_clock(recording)?, camera_clock(video)?);
     // The timecode may have wrapped at midnight.
-    let apart = (sound - footage + DAY_NS / 2).rem_euclid(DAY_NS) - DAY_NS / 2;
+    let apart = (audio - footage + DAY_NS / 2).rem_euclid(DAY_NS) - DAY_NS / 2;
     let start = apart * real_second(video)?.0 / real_second(video)?.1;
     let (audio_ns, video_ns) = (
         i128::from(recording.video.duration_ns),

@@ -60,9 +60,9 @@ pub fn size_bytes(preset: &Preset, probe: &Probe) -> Option<u64> {
         EditCodec::H264Intra => 80,
     };
     let pixels = u64::from(size.width) * u64::from(size.height) * probe.video.frames;
-    let sound = probe.audio.iter().map(|track| {
+    let audio = probe.audio.iter().map(|track| {
         let second = u64::from(track.sample_rate) * u64::from(track.channels) * 2;
         second * (probe.video.duration_ns / 1_000_000) / 1000
     });
-    Some(pixels / 800 * pixel + sound.sum::<u64>())
+    Some(pixels / 800 * pixel + audio.sum::<u64>())
 }

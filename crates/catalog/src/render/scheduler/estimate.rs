@@ -84,12 +84,12 @@ fn proxy_bytes(catalog: &Catalog, generation: &Generation, probe: &Probe) -> u64
         .unwrap_or(probe.video.display);
     let pixels = u128::from(size.width) * u128::from(size.height);
     let video_bytes = pixels * u128::from(probe.video.frames) / 2;
-    let sound = probe.audio.iter().map(|track| {
+    let audio = probe.audio.iter().map(|track| {
         let second = u128::from(track.sample_rate) * u128::from(track.channels);
         // At most 24 bits per sample.
         second * 3 * u128::from(probe.video.duration_ns) / 1_000_000_000
     });
-    clamp((video_bytes + sound.sum::<u128>()) * 2).saturating_add(64 << 20)
+    clamp((video_bytes + audio.sum::<u128>()) * 2).saturating_add(64 << 20)
 }
 
 /// Frames to encode in megapixels, or the equivalent for other work.

@@ -619,7 +619,7 @@ fn commands() -> Vec<Command> {
 
 /// Commands for users, the trash, and auditing read access.
 fn commands_of_people(video: VideoId) -> impl Iterator<Item = Command> {
-    let people = people_commands().map(|command| Command::People(Only(command)));
+    let users = people_commands().map(|command| Command::People(Only(command)));
     let trash = [
         TrashCommand::Put { video },
         TrashCommand::Restore { video },
@@ -633,7 +633,7 @@ fn commands_of_people(video: VideoId) -> impl Iterator<Item = Command> {
         AuditCommand::Archived { last: 300 },
     ];
     let notes = notes.map(|note| Command::AuditCommand(Only(note)));
-    people.into_iter().chain(trash).chain(notes)
+    users.into_iter().chain(trash).chain(notes)
 }
 
 fn card_commands() -> [CardCommand; 2] {

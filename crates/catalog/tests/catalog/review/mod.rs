@@ -217,8 +217,8 @@ fn guests_write_where_their_link_allows_it_and_change_only_their_own() {
     // The approval outlives the review link.
     let delete = Command::Share(Only(ShareCommand::Delete { share: share_id(1) }));
     world.editor(delete).expect("deleted");
-    let verdicts = world.catalog.verdicts(video_id(1));
-    assert_eq!(verdicts[0].link.as_deref(), Some("Link 1"));
+    let approvals = world.catalog.verdicts(video_id(1));
+    assert_eq!(approvals[0].link.as_deref(), Some("Link 1"));
 }
 
 #[test]

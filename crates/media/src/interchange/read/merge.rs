@@ -48,15 +48,15 @@ pub(super) fn merged(mut list: List) -> Result<List, Error> {
             return Err(Error::TooMany);
         }
     }
-    let mut pictures: BTreeMap<File, Vec<Range>> = BTreeMap::new();
+    let mut frames: BTreeMap<File, Vec<Range>> = BTreeMap::new();
     for cut in each.iter().filter(|cut| !cut.is_audio && !cut.is_marker) {
-        let ranges = pictures.entry(file(cut)).or_default();
+        let ranges = frames.entry(file(cut)).or_default();
         ranges.push(cut.range.clone());
     }
     each.retain(|cut| {
-        let pictures = pictures.get(&file(cut)).filter(|_| cut.is_audio);
-        let mut pictures = pictures.into_iter().flatten();
-        !pictures.any(|picture| cut.range.is_mostly_in(picture))
+        let frames = frames.get(&file(cut)).filter(|_| cut.is_audio);
+        let mut frames = frames.into_iter().flatten();
+        !frames.any(|frame| cut.range.is_mostly_in(frame))
     });
     list.cuts = each;
     Ok(list)

@@ -158,7 +158,7 @@ pub(super) fn is_audio(name: &str) -> bool {
     extension.is_some_and(|extension| {
         AUDIO_EXTENSIONS
             .iter()
-            .any(|sound| extension.eq_ignore_ascii_case(sound))
+            .any(|audio| extension.eq_ignore_ascii_case(audio))
     })
 }
 

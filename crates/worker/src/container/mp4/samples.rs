@@ -412,18 +412,18 @@ impl Presentation {
             let indices = Indices(times.len());
             let first = indices.partition_point(|i| edges.is_over(times[i], next(i), from));
             let beyond = indices.partition_point(|i| edges.has_begun(times[i], next(i), to));
-            let pictures = times.get(first..beyond).unwrap_or_default();
-            if shown.starts.len() + pictures.len() > MAX_FRAMES {
+            let frames = times.get(first..beyond).unwrap_or_default();
+            if shown.starts.len() + frames.len() > MAX_FRAMES {
                 return Err(Error::TooManyFrames);
             }
             let place = |time: i64| time.saturating_sub(from).saturating_add(base);
-            let starts = pictures.iter().map(|time| edges.start(*time, from));
+            let starts = frames.iter().map(|time| edges.start(*time, from));
             shown.starts.extend(starts.map(place));
             if beyond > first {
                 let last_end = times.get(beyond).copied().unwrap_or(end);
                 shown.end = place(last_end.min(to));
             }
-            used += pictures.len() as u64;
+            used += frames.len() as u64;
             runs = runs.filter(|runs| {
                 let end = runs.last().map_or(0, |run| run.end);
                 edit.normal_speed && end <= first

@@ -35,26 +35,26 @@ pub(super) fn check(path: &Path, expect: &str) -> Vec<String> {
         return vec![what];
     }
     let mut complaints = facts::compare(&found, expect);
-    let film = Rendered {
+    let video = Rendered {
         path,
         found: &found,
         expect,
     };
     let mut parts = Vec::new();
     for (name, part) in [
-        ("ladder", film.ladder()),
-        ("piece", film.piece()),
-        ("sound", film.sound()),
-        ("stills", film.stills()),
-        ("proxy", film.edit_proxy()),
-        ("clip", film.clip()),
+        ("ladder", video.ladder()),
+        ("piece", video.piece()),
+        ("sound", video.sound()),
+        ("stills", video.stills()),
+        ("proxy", video.edit_proxy()),
+        ("clip", video.clip()),
     ] {
         match part {
             Ok(part) => parts.extend(part.map(|part| (name, part))),
             Err(what) => complaints.push(format!("{name}: {what}")),
         }
     }
-    match film.compare(parts) {
+    match video.compare(parts) {
         Ok(differences) => complaints.extend(differences),
         Err(what) => complaints.push(format!("ffmpeg: {what}")),
     }
@@ -82,19 +82,19 @@ type Comparison<'a> = dyn FnOnce(&Decoded, &[Decoded]) -> Result<(), String> + '
 impl<'a> Rendered<'a> {
     /// Compares all `parts` with the source.
     fn compare(self, parts: Vec<(&str, Part<'a>)>) -> Result<Vec<String>, String> {
-        let pictures = option(self.expect, "pictures_of") != Some("none") && !self.found.video.hdr;
+        let images = option(self.expect, "pictures_of") != Some("none") && !self.found.video.hdr;
         let tracks = (0..self.found.audio.len()).filter(|number| self.is_compared(*number));
         let source = Streams::of_source(self.path, tracks.collect())?;
         let results = parts.iter().flat_map(|(_, part)| &part.files);
         let files: Vec<Streams> = std::iter::once(&source).chain(results).cloned().collect();
         let mut decoded = reference::decode(&files)?;
-        if !pictures {
+        if !images {
             decoded[0].pictures.clear();
         }
         let (source, mut results) = decoded.split_first().expect("the source is the first file");
         let mut complaints = Vec::new();
         let frames = source.pictures.len() as u64;
-        if pictures && frames != self.found.pictures() {
+        if images && frames != self.found.pictures() {
             complaints.push(format!(
                 "frames by ffmpeg: {} instead of {frames}",
                 self.found.pictures()
@@ -132,8 +132,8 @@ impl<'a> Rendered<'a> {
                 let shown = &results[0].pictures;
                 counts(shown.len(), self.found.video.frames)?;
                 let source_frame = shows(manifest.frame_map.as_deref());
-                let pictures = &source.pictures;
-                same_frames(self.found, pictures, shown, DIFFERENCE_MAX, source_frame)
+                let frames = &source.pictures;
+                same_frames(self.found, frames, shown, DIFFERENCE_MAX, source_frame)
             }),
             _folder: folder,
         }))
@@ -161,8 +161,8 @@ impl<'a> Rendered<'a> {
                 let map = manifest.frame_map.as_deref();
                 let source_frame =
                     |frame: usize| map.map_or(start + frame, |map| map[frame] as usize);
-                let pictures = &source.pictures;
-                same_frames(self.found, pictures, shown, DIFFERENCE_MAX, source_frame)
+                let frames = &source.pictures;
+                same_frames(self.found, frames, shown, DIFFERENCE_MAX, source_frame)
             }),
             _folder: folder,
         }))
@@ -328,8 +328,8 @@ impl<'a> Rendered<'a> {
                 }
                 let start = usize::try_from(range.start).expect("small");
                 let source_frame = |frame| start + frame;
-                let pictures = &source.pictures;
-                same_frames(self.found, pictures, shown, DIFFERENCE_MAX, source_frame)
+                let images = &source.pictures;
+                same_frames(self.found, images, shown, DIFFERENCE_MAX, source_frame)
             }),
             _folder: folder,
         }))

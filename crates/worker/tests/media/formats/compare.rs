@@ -27,11 +27,11 @@ pub(super) fn same_frames(
         return Ok(());
     }
     let mut worst = (0, [0; 3]);
-    for (frame, picture) in found.iter().enumerate() {
+    for (frame, image) in found.iter().enumerate() {
         let Some(wanted) = source.get(shows(frame)) else {
             return Err(format!("ffmpeg has no frame {}", shows(frame)));
         };
-        let differs = difference(wanted, picture);
+        let differs = difference(wanted, image);
         if differs.iter().max() > worst.1.iter().max() {
             worst = (frame, differs);
         }

@@ -66,10 +66,10 @@ fn name(encoder: &str) -> Option<&'static str> {
 
 /// The formats whose encoders follow one of `flags` in a video's command.
 fn encoders<'a>(
-    film: &'a TestVideo,
+    video: &'a TestVideo,
     flags: &'a [&'a str],
 ) -> impl Iterator<Item = &'static str> + 'a {
-    let words: Vec<&str> = film.make.split([' ', ';']).collect();
+    let words: Vec<&str> = video.make.split([' ', ';']).collect();
     let behind = |pair: &[&str]| flags.contains(&pair[0]).then(|| name(pair[1])).flatten();
     words
         .windows(2)
@@ -79,12 +79,12 @@ fn encoders<'a>(
 }
 
 /// A table of codecs, with the file extensions of the test videos that use them.
-fn codecs(title: &str, films: &[TestVideo], flags: &[&str]) -> String {
+fn codecs(title: &str, videos: &[TestVideo], flags: &[&str]) -> String {
     let mut rows: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
-    for film in films {
-        let ending = film.name.rsplit('.').next().unwrap_or_default();
-        let mut named: Vec<&str> = encoders(film, flags).collect();
-        if title == "video" && film.make.contains("$AVC") {
+    for video in videos {
+        let ending = video.name.rsplit('.').next().unwrap_or_default();
+        let mut named: Vec<&str> = encoders(video, flags).collect();
+        if title == "video" && video.make.contains("$AVC") {
             named.push("H.264");
         }
         for codec in named {
@@ -100,14 +100,14 @@ fn codecs(title: &str, films: &[TestVideo], flags: &[&str]) -> String {
 
 #[test]
 fn the_manual_lists_the_formats_of_the_films() {
-    let films = table::films().into_iter();
-    let films: Vec<TestVideo> = films
-        .filter(|film| option(&film.expect, "refused").is_none())
+    let videos = table::films().into_iter();
+    let videos: Vec<TestVideo> = videos
+        .filter(|video| option(&video.expect, "refused").is_none())
         .collect();
     let tables = format!(
         "{BEGIN}\n{}\n{}\n{END}",
-        codecs("video", &films, &["-c:v", "-c:v:1", "-target"]),
-        codecs("sound", &films, &["-c:a"])
+        codecs("video", &videos, &["-c:v", "-c:v:1", "-target"]),
+        codecs("sound", &videos, &["-c:a"])
     );
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(PAGE);
     let page = std::fs::read_to_string(&path).expect("the manual");

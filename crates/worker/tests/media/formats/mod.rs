@@ -23,8 +23,8 @@ use self::subprocess::{Check, check_all, check_file_in_subprocess, check_in_subp
 /// The core of the table.
 #[test]
 fn films_are_rendered_as_ffmpeg_reads_them() {
-    let films = table::films().into_iter().filter(|film| film.core);
-    run(films.collect(), check_in_subprocess);
+    let videos = table::films().into_iter().filter(|video| video.core);
+    run(videos.collect(), check_in_subprocess);
 }
 
 /// The whole table, and the files in the folder `REELMESH_FILMS`: `make long-test ONLY=formats`.
@@ -32,9 +32,9 @@ fn films_are_rendered_as_ffmpeg_reads_them() {
 #[ignore = "takes minutes: make long-test ONLY=formats"]
 fn all_films_are_rendered_as_ffmpeg_reads_them() {
     let only = std::env::var("REELMESH_CASE").unwrap_or_default();
-    let films = table::films().into_iter();
-    let films = films.filter(|film| film.name.contains(&only));
-    run(films.collect(), check_in_subprocess);
+    let videos = table::films().into_iter();
+    let videos = videos.filter(|video| video.name.contains(&only));
+    run(videos.collect(), check_in_subprocess);
 }
 
 /// Random combinations: a few in every `make test`, thousands in `make long-test ONLY=formats SEEDS=0..2000`.
@@ -43,11 +43,11 @@ fn random_films_are_rendered_as_ffmpeg_reads_them() {
     let seeds = std::env::var("REELMESH_SEEDS").unwrap_or_else(|_| "0..4".to_owned());
     let (from, to) = seeds.split_once("..").expect("FROM..TO");
     let seeds = from.parse::<u64>().expect("a number")..to.parse().expect("a number");
-    run(seeds.map(random::film).collect(), |film| {
-        let complaints = check_in_subprocess(film);
+    run(seeds.map(random::film).collect(), |video| {
+        let complaints = check_in_subprocess(video);
         // Thousands of videos would fill the disk, so keep only the failing ones for inspection.
         if complaints.is_empty() {
-            film.remove();
+            video.remove();
         }
         complaints
     });
@@ -61,7 +61,7 @@ fn films_of_a_folder_are_rendered_as_ffmpeg_reads_them() {
     let files = std::fs::read_dir(folder).expect("a folder");
     let mut files: Vec<PathBuf> = files.map(|file| file.expect("readable").path()).collect();
     files.sort();
-    let films = files.into_iter().map(|path| {
+    let videos = files.into_iter().map(|path| {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let check: Check = {
             let path = path.clone();
@@ -69,14 +69,14 @@ fn films_of_a_folder_are_rendered_as_ffmpeg_reads_them() {
         };
         (name.into_owned(), check)
     });
-    assert_eq!(check_all(&films.collect::<Vec<_>>()), 0, "films differ");
+    assert_eq!(check_all(&videos.collect::<Vec<_>>()), 0, "films differ");
 }
 
-fn run(films: Vec<TestVideo>, check: fn(&TestVideo) -> Vec<String>) {
-    let films = films.into_iter().map(|film| {
-        let name = film.name.clone();
-        let check: Check = Box::new(move || check(&film));
+fn run(videos: Vec<TestVideo>, check: fn(&TestVideo) -> Vec<String>) {
+    let videos = videos.into_iter().map(|video| {
+        let name = video.name.clone();
+        let check: Check = Box::new(move || check(&video));
         (name, check)
     });
-    assert_eq!(check_all(&films.collect::<Vec<_>>()), 0, "films differ");
+    assert_eq!(check_all(&videos.collect::<Vec<_>>()), 0, "films differ");
 }

@@ -66,11 +66,11 @@ impl Streams {
     }
 
     /// The only video of a result, whose colours are tagged, and its first `sounds` audio streams.
-    pub(super) fn of_result(path: PathBuf, pictures: bool, sounds: usize) -> Self {
+    pub(super) fn of_result(path: PathBuf, frames: bool, audio_tracks: usize) -> Self {
         Self {
             path,
-            video: pictures.then(|| ("v:0".to_owned(), String::new())),
-            sounds: (0..sounds).collect(),
+            video: frames.then(|| ("v:0".to_owned(), String::new())),
+            sounds: (0..audio_tracks).collect(),
             silent: Vec::new(),
             skipped: 0,
         }
@@ -200,19 +200,19 @@ impl Probe {
             text.parse().unwrap_or(2)
         };
         let streams = self.streams.iter();
-        let films = streams.filter(|stream| {
+        let videos = streams.filter(|stream| {
             stream["codec_type"] == "video" && stream["disposition"]["attached_pic"] != 1
         });
-        let mut films: Vec<&Value> = films.collect();
-        films.sort_by_key(|stream| std::cmp::Reverse(frames(stream).min(2)));
-        films.first().copied()
+        let mut videos: Vec<&Value> = videos.collect();
+        videos.sort_by_key(|stream| std::cmp::Reverse(frames(stream).min(2)));
+        videos.first().copied()
     }
 
     /// Whether the audio stream `number` has no packet.
     fn is_empty(&self, number: usize) -> bool {
         let streams = self.streams.iter();
-        let mut sounds = streams.filter(|stream| stream["codec_type"] == "audio");
-        let stream = sounds.nth(number);
+        let mut audio_tracks = streams.filter(|stream| stream["codec_type"] == "audio");
+        let stream = audio_tracks.nth(number);
         stream.is_some_and(|stream| stream["nb_read_packets"].as_str().is_none())
     }
 

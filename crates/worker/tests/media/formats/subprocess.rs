@@ -12,12 +12,12 @@ use super::sample::TestVideo;
 const TIMEOUT: Duration = Duration::from_mins(3);
 
 /// Checks one video in a child process, so that a crash or a hang fails only that video.
-pub(super) fn check_in_subprocess(film: &TestVideo) -> Vec<String> {
-    let path = match film.file() {
+pub(super) fn check_in_subprocess(video: &TestVideo) -> Vec<String> {
+    let path = match video.file() {
         Ok(path) => path,
         Err(error) => return vec![error],
     };
-    check_file_in_subprocess(&path, &film.expect)
+    check_file_in_subprocess(&path, &video.expect)
 }
 
 pub(super) fn check_file_in_subprocess(path: &Path, expect: &str) -> Vec<String> {
@@ -76,14 +76,14 @@ fn one_film() {
 pub(super) type Check = Box<dyn Fn() -> Vec<String> + Sync + Send>;
 
 /// Checks `films` on all cores, and prints a line for each.
-pub(super) fn check_all(films: &[(String, Check)]) -> usize {
+pub(super) fn check_all(videos: &[(String, Check)]) -> usize {
     let next = AtomicUsize::new(0);
     let failed = AtomicUsize::new(0);
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     std::thread::scope(|scope| {
         for _ in 0..cores {
             scope.spawn(|| {
-                while let Some((name, check)) = films.get(next.fetch_add(1, Ordering::Relaxed)) {
+                while let Some((name, check)) = videos.get(next.fetch_add(1, Ordering::Relaxed)) {
                     let complaints = check();
                     if complaints.is_empty() {
                         println!("| {name} | as ffmpeg |");

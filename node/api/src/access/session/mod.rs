@@ -56,7 +56,7 @@ pub(crate) async fn sign_in(
         password,
         token_name,
     } = wanted;
-    let person = check(&api, &extensions, &name, password).await?;
+    let user = check(&api, &extensions, &name, password).await?;
     let life = if token_name.is_some() {
         TOKEN_VALID_FOR
     } else {
@@ -65,7 +65,7 @@ pub(crate) async fn sign_in(
     let is_token = token_name.is_some();
     let label = token_name.unwrap_or_else(|| browser(&headers));
     let sign_in = NewSignIn {
-        person: person.id,
+        person: user.id,
         label,
         life,
         is_by_directory: false,
@@ -73,7 +73,7 @@ pub(crate) async fn sign_in(
     };
     let (secret, valid_until) = create_session(&api, sign_in).await?;
     let answer = axum::Json(SignedIn {
-        person: shown(&person),
+        person: shown(&user),
         token: is_token.then(|| secret.to_string()),
         valid_until,
     });
@@ -92,8 +92,8 @@ pub(crate) async fn by_form(
     name: &str,
     password: String,
 ) -> Result<Secret, Error> {
-    let person = check(api, extensions, name, password).await?;
-    let sign_in = NewSignIn::browser(person.id, headers);
+    let user = check(api, extensions, name, password).await?;
+    let sign_in = NewSignIn::browser(user.id, headers);
     Ok(create_session(api, sign_in).await?.0)
 }
 
@@ -104,11 +104,11 @@ async fn check(
     name: &str,
     password: String,
 ) -> Result<Person, Error> {
-    let person = api.catalog.read(|catalog| {
-        let person = catalog.user_by_name(name);
-        person.filter(|person| !person.is_disabled).cloned()
+    let user = api.catalog.read(|catalog| {
+        let user = catalog.user_by_name(name);
+        user.filter(|user| !user.is_disabled).cloned()
     });
-    let stored = person.as_ref().and_then(|person| person.password.clone());
+    let stored = user.as_ref().and_then(|user| user.password.clone());
     let address = match extensions.get::<Peer>() {
         Some(Peer::Network(address)) => address.ip().to_canonical().to_string(),
         Some(Peer::Socket) | None => String::new(),
@@ -120,9 +120,7 @@ async fn check(
     if !is_right {
         tracing::warn!(address, "a sign-in was refused");
     }
-    person
-        .filter(|_| is_right)
-        .ok_or_else(Error::sign_in_refused)
+    user.filter(|_| is_right).ok_or_else(Error::sign_in_refused)
 }
 
 /// Parameters of a new session for a browser, an API client or the CLI.
@@ -264,15 +262,15 @@ pub(crate) fn describe(api: &Api, access: &Access) -> Me {
         });
         let mut projects: Vec<MyProject> = visible.collect();
         projects.sort_by_cached_key(|project| protocol::name::folded(&project.name));
-        let person = rights.person.and_then(|id| catalog.person(id));
+        let user = rights.person.and_then(|id| catalog.person(id));
         Me {
             has_people: catalog.has_people(),
-            person: person.map(shown),
+            person: user.map(shown),
             is_admin: rights.is_admin,
             has_directory: api.oidc.is_some(),
-            mail: person
-                .filter(|person| catalog.has_mail() && node_notify::mail::reaches(&person.name))
-                .map(|person| catalog.mail_choice(person.id)),
+            mail: user
+                .filter(|user| catalog.has_mail() && node_notify::mail::reaches(&user.name))
+                .map(|user| catalog.mail_choice(user.id)),
             projects,
         }
     })
@@ -336,12 +334,12 @@ pub(crate) async fn change_me(
 
 /// The caller for a user's change to their own account. Below format level 3, only administrators
 /// can change accounts, so the node proposes the change instead.
-fn as_user(api: &Api, person: PersonId) -> Caller {
+fn as_user(api: &Api, user: PersonId) -> Caller {
     if api.catalog.level() < FormatLevel::THIRD {
         return Caller::Node;
     }
     Caller::Client(Actor {
-        who: Principal::Account(catalog::access::users::account_of(person)),
+        who: Principal::Account(catalog::access::users::account_of(user)),
         project: protocol::id::ProjectId::LIBRARY,
     })
 }
@@ -440,19 +438,19 @@ pub(crate) async fn invitation_page(
     State(api): State<Api>,
     RawQuery(link): RawQuery<InvitationQuery>,
 ) -> Response {
-    let Some(person) = invited(&api, &link.code) else {
+    let Some(user) = invited(&api, &link.code) else {
         return gone();
     };
-    invitation(&api, &person, &link.code, "").into_response()
+    invitation(&api, &user, &link.code, "").into_response()
 }
 
-fn invitation(api: &Api, person: &Person, code: &str, message: &str) -> Html<String> {
+fn invitation(api: &Api, user: &Person, code: &str, message: &str) -> Html<String> {
     let company = if api.oidc.is_some() { "" } else { "hidden" };
     let page = include_str!("invitation.html");
     let page = page
         .replace("{message}", message)
         .replace("{company}", company)
-        .replace("{name}", &escaped(&person.name))
+        .replace("{name}", &escaped(&user.name))
         .replace("{code}", &escaped(code));
     Html(page)
 }
@@ -473,16 +471,16 @@ pub(crate) async fn choose_password(
     headers: HeaderMap,
     Form(chosen): Form<PasswordForm>,
 ) -> Response {
-    let Some(person) = invited(&api, &chosen.code) else {
+    let Some(user) = invited(&api, &chosen.code) else {
         return gone();
     };
     let code = chosen.code.clone();
-    match choose(&api, &headers, &person, chosen).await {
+    match choose(&api, &headers, &user, chosen).await {
         Ok(response) => response,
         Err(error) => {
             let text = escaped(error.detail());
             let message = format!("  <p class=\"wrong\" role=\"alert\">{text}</p>\n");
-            let page = invitation(&api, &person, &code, &message);
+            let page = invitation(&api, &user, &code, &message);
             (error.status(), page).into_response()
         }
     }
@@ -491,7 +489,7 @@ pub(crate) async fn choose_password(
 async fn choose(
     api: &Api,
     headers: &HeaderMap,
-    person: &Person,
+    user: &Person,
     chosen: PasswordForm,
 ) -> Result<Response, Error> {
     if chosen.password != chosen.again {
@@ -500,8 +498,8 @@ async fn choose(
     }
     let secret: Option<Secret> = chosen.code.parse().ok();
     let invitation = secret.map(|secret| secret.hash());
-    set_password(api, person.id, chosen.password, invitation).await?;
-    let (secret, _) = create_session(api, NewSignIn::browser(person.id, headers)).await?;
+    set_password(api, user.id, chosen.password, invitation).await?;
+    let (secret, _) = create_session(api, NewSignIn::browser(user.id, headers)).await?;
     let mut response = Redirect::to("/").into_response();
     set_cookie(&mut response, is_tls(headers), &secret);
     Ok(response)

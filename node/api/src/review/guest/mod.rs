@@ -102,10 +102,10 @@ async fn decide(
     };
     let set = Command::Review(ReviewCommand::SetApproval(Only(set)));
     guest.propose(&api, set).await?;
-    let verdicts = api
+    let approvals = api
         .catalog
         .read(|catalog| view::verdicts(catalog, &guest, video));
-    Ok(axum::Json(verdicts))
+    Ok(axum::Json(approvals))
 }
 
 /// Report how much of a video was played

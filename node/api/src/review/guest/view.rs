@@ -189,14 +189,14 @@ pub(super) fn verdicts(
 ) -> Vec<body::ReviewVerdict> {
     let verdicts = catalog.verdicts(video).into_iter();
     verdicts
-        .map(|verdict| body::ReviewVerdict {
+        .map(|approval| body::ReviewVerdict {
             name: public_name(
-                &verdict.name,
-                matches!(verdict.reviewer, Reviewer::Guest(_)),
+                &approval.name,
+                matches!(approval.reviewer, Reviewer::Guest(_)),
             ),
-            decision: verdict.decision,
-            at: verdict.at,
-            is_mine: verdict.reviewer == Reviewer::Guest(guest.id),
+            decision: approval.decision,
+            at: approval.at,
+            is_mine: approval.reviewer == Reviewer::Guest(guest.id),
         })
         .collect()
 }

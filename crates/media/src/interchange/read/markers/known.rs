@@ -25,8 +25,8 @@ struct Frame {
 
 impl KnownComments {
     /// Adds an approval, which most formats export as a marker. Add approvals before comments.
-    pub fn add_approval(&mut self, verdict: &Approval) {
-        self.add(&verdict.marker(), &[]);
+    pub fn add_approval(&mut self, approval: &Approval) {
+        self.add(&approval.marker(), &[]);
     }
 
     /// Adds a comment with its replies. Add the comments of a frame in export order.
