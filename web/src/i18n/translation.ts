@@ -41,7 +41,7 @@ import type { UPLOAD } from "../upload/strings";
 import type { COMPARE, VERSIONS } from "../review/versions/strings";
 import type { REVIEWERS, VERDICTS } from "../review/approvals/strings";
 import type { FACTS, LINKS, RENDER_AGAIN, TABS, VIDEO, WALK } from "../playback/video-page/strings";
-import type { WEBHOOKS } from "../access/webhooks/strings";
+import type { WEBHOOKS } from "../notify/webhooks/strings";
 
 type Text<T> = T extends string
   ? string

@@ -1,7 +1,7 @@
 // A webhook: its state, its messages, and what can be done with it.
 
 import { useId, useState } from "react";
-import { useMe } from "../api";
+import { useMe } from "../../access/api";
 import {
   changeWebhook,
   deleteWebhook,
@@ -13,7 +13,7 @@ import {
 import type { Webhook, WebhookSecret } from "../../api/types";
 import { dayAndTime } from "../../lib/format";
 import { deleteWithUndo } from "../../lib/undoableDelete";
-import { ACCESS } from "../strings";
+import { ACCESS } from "../../access/strings";
 import { SHELL } from "../../app/strings";
 import { WEBHOOKS as W } from "./strings";
 import { ActionMenu } from "../../ui/ActionMenu";

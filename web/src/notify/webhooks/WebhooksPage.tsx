@@ -1,16 +1,16 @@
 // Webhooks: addresses that are told what happens, with a form for new ones.
 
 import { useState, type FormEvent } from "react";
-import { useMe } from "../api";
+import { useMe } from "../../access/api";
 import { createWebhook, useWebhooks } from "./api";
 import type { EventKind, WebhookSecret } from "../../api/types";
 import { Snippet } from "../../ui/Snippet";
 import { useDeletedIds } from "../../lib/undoableDelete";
-import { ACCESS } from "../strings";
+import { ACCESS } from "../../access/strings";
 import { WEBHOOKS as W } from "./strings";
 import { Select } from "../../ui/Select";
 import { LoadFailed } from "../../ui/LoadFailed";
-import { Team } from "../Team";
+import { Team } from "../../access/Team";
 import { useChange } from "../../api/useChange";
 import { hostOf, WebhookBox } from "./WebhookBox";
 
