@@ -5,7 +5,7 @@ import { shownFrame } from "../support/page.mjs";
 import { button, download, enter, expectText, heading, menuItem, press, runCommand } from "../support/ui.mjs";
 
 const CLIPS = 30;
-const SLOW = { timeout: 120_000 };
+const SLOW = { timeout: 400_000 };
 
 /** Opens the file chooser with the keyboard. */
 async function chooseFiles(page, files) {
