@@ -65,8 +65,8 @@ test(
     await page.unrouteAll({ behavior: "wait" });
     await page.goto("/jobs");
     const first = page.locator('.work-row[data-index="0"]');
-    await expectText(first, /Failed|Cancelled/);
-    await button(first, /^Retry/).click();
+    await expectText(first, "Failed");
+    await button(page, "Retry New.mov").click();
     await poll(queued).not.toEqual([]);
   },
 );
