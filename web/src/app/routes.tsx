@@ -27,7 +27,7 @@ const OTHERS: Readonly<Record<string, LazyPage<object>>> = {
   "/import": lazyPage(() => import("../editing/timeline-import/ImportPage")),
   "/rules": lazyPage(() => import("../editing/proxy-rules/RulesPage")),
   "/sound": lazyPage(() => import("../editing/audio-sync/UncertainMatchesPage")),
-  "/webhooks": lazyPage(() => import("../access/webhooks/WebhooksPage")),
+  "/webhooks": lazyPage(() => import("../notify/webhooks/WebhooksPage")),
 };
 
 const NOTES_OF = /^\/videos\/([^/]+)\/notes\/?$/;
