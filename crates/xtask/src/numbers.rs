@@ -1,4 +1,5 @@
-//! Checks that the numbers of stored enum variants are their positions, since bincode stores those.
+//! Checks that each explicit discriminant of a stored enum equals the variant's position, since
+//! bincode stores the position.
 
 use crate::tree::{Complaint, Tree};
 
@@ -15,7 +16,7 @@ pub(crate) fn check(tree: &Tree) -> Vec<Complaint> {
 
 fn wrong_numbers(path: &str, text: &str) -> Vec<Complaint> {
     let mut complaints = Vec::new();
-    // Indentation of the present enum, and the position of its next variant.
+    // Indentation of the enum that is being read, and the position of its next variant.
     let mut present = None;
     for (line, at) in text.lines().zip(1..) {
         let indent = line.len() - line.trim_start().len();
@@ -31,7 +32,8 @@ fn wrong_numbers(path: &str, text: &str) -> Vec<Complaint> {
             present = None;
             continue;
         }
-        // rustfmt puts the end of each variant on this level.
+        // rustfmt puts the last line of each variant, with its discriminant, one indent level
+        // inside the enum.
         let number = words
             .strip_suffix(',')
             .and_then(|words| words.rsplit_once(" = "));

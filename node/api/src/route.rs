@@ -231,7 +231,8 @@ impl AccessTable {
             found.map(|(_, permission)| *permission)
         };
         let declared = of(method).or_else(|| of(&Method::GET).filter(|_| method == Method::HEAD));
-        // Other methods only reach the 405 response.
+        // An undeclared method only gets a 405 response. That needs an account unless all methods
+        // of the path are public.
         declared.or_else(|| {
             let is_public = methods.iter().all(|(_, permission)| permission.is_public());
             Some(if is_public {

@@ -40,7 +40,8 @@ const PREFIX: &str = "/api/v1";
 
 const NEW_SECRET: Idempotency =
     Ignored("the response has a secret that the cluster does not store");
-/// The fingerprint of a keyed request is stored, and is a fast hash of its body.
+/// For routes that can receive a password. They ignore idempotency keys, because the catalogue
+/// would store a fast hash of the request body, from which the password could be guessed.
 const PASSWORD: Idempotency = Ignored("the request can contain a password");
 const REPEATABLE: Idempotency = Ignored("repeating the request has no further effect");
 const IMPORT: Idempotency = Ignored("an import only creates the items that are missing");
@@ -64,7 +65,8 @@ pub(super) fn all() -> Vec<Declaration> {
 
 /// Serves everything but uploads and QUIC, which have their own state.
 pub(super) fn router(state: &Api) -> Router<Api> {
-    // Nested, because the fingerprints of idempotency keys contain the path without the prefix.
+    // Nest the API routes, so that handlers see the path without the prefix. The fingerprints of
+    // idempotent requests contain that path.
     let api = route::router(api(), PREFIX)
         .layer(from_fn_with_state(
             state.catalog.clone(),

@@ -341,7 +341,7 @@ mod tests {
         fs::set_permissions(&folder, Permissions::from_mode(0o755)).unwrap();
         assert_eq!(find_at(address, &folder), None);
         drop(socket);
-        // The node restricts the folder again.
+        // Opening the socket again restores the folder's restricted permissions.
         let socket = Socket::open_in(std::slice::from_ref(&folder), address).unwrap();
         assert_eq!(find_at(address, &folder).as_deref(), Some(socket.path()));
         let link = folder.with_file_name("link");
@@ -357,7 +357,7 @@ mod tests {
         let (http, address, socket) = node(&folder);
         let listener = listeners(&[address])[0];
         assert!(listener.owns(socket.path()).unwrap());
-        // As for a node in another network namespace.
+        // Simulate a node with the same address in another network namespace.
         let other = Listener {
             inode: listener.inode + 1_000_000,
             ..listener

@@ -11,9 +11,9 @@ use clap::builder::TypedValueParser;
 use clap::error::ErrorKind;
 use clap::{Arg, Command};
 
-/// A token, or `None` for an empty value. clap treats a field declared as `Option` as an optional
-/// argument, which an empty value cannot make `None`; this alias avoids that. Such an argument has
-/// the default `""`.
+/// A token, or `None` if the value is empty. This alias hides the `Option` from clap, which would
+/// otherwise not let the parser return `None` for an empty value. Give such an argument the default
+/// `""`.
 pub type OptionalArg<T> = Option<T>;
 
 /// Parses an [`OptionalArg`] token without including the value in errors.
@@ -114,7 +114,7 @@ mod tests {
 
     #[test]
     fn an_empty_variable_counts_as_unset() {
-        // PATH has a value here, which is not a valid token.
+        // The test argument is read from `PATH`, which is set but is not a valid token.
         assert!(parse(command(), &[]).is_err());
         let command = without_empty_variables(command(), |name| name == "PATH");
         assert_eq!(parse(command, &[]), Ok(None));

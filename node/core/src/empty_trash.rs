@@ -75,7 +75,7 @@ impl LeaderTask for Emptier {
             let delete = Command::Trash(Only(item));
             match catalog.propose(Caller::Node, delete).await {
                 Ok(_) => info!(?item, "permanently deleted from the trash"),
-                // Restored meanwhile, or its project is locked.
+                // The item was restored in the meantime, or its project is locked.
                 Err(raft::Error::Rejected(_)) => {}
                 Err(error) => warn!(?item, %error, "cannot delete from the trash now"),
             }

@@ -9,8 +9,8 @@ use crate::pipeline::{Pipeline, Running};
 /// Dark but not black, because verification treats black frames as missing.
 const COLOUR: u32 = 0xff24_282d;
 
-/// Builds `description` with a placeholder in the format of `video` as its input, limited to
-/// `frames` if given.
+/// Builds the pipeline `description` with a placeholder video as its input. The placeholder has the
+/// format of `video`, and is limited to `frames` if that is given.
 pub(crate) fn open(
     description: &Pipeline,
     video: &VideoTrack,

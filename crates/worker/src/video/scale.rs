@@ -1,7 +1,7 @@
 //! GStreamer element that scales frames.
 //!
-//! `videoscale` of GStreamer 1.22 loads each sample for each filter tap separately, which took a
-//! fifth of the processor time of a ladder.
+//! It replaces `videoscale`, which in GStreamer 1.22 loads each sample separately for each filter
+//! tap. That took a fifth of the CPU time of rendering a ladder.
 
 use std::sync::{LazyLock, Mutex, OnceLock, PoisonError};
 

@@ -13,7 +13,8 @@ use crate::ladder::fragments;
 use crate::pipeline::internal;
 use crate::verify::frame_check::{decode_each, parameter_sets};
 
-/// Reads the file `input`, which contains an init segment and segments.
+/// Returns the frame signatures of the file `input`, which is an init segment followed by media
+/// segments.
 pub(crate) fn run(input: &str) -> Result<Signatures, Failure> {
     let bytes = std::fs::read(input).map_err(|error| internal(&error.to_string()))?;
     // The timestamps are only used to order the frames.

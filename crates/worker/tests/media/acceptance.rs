@@ -29,7 +29,7 @@ fn same<T: PartialEq + std::fmt::Debug>(what: &str, wanted: &T, found: &T) -> Ch
     }
 }
 
-/// The numbers in all frames of a file.
+/// Reads the frame number that is drawn in each frame of a file.
 fn numbers(path: &Path, rotation: u16) -> Vec<Option<u64>> {
     let frames = grey(path);
     frames.iter().map(|frame| read(frame, rotation)).collect()
@@ -112,7 +112,8 @@ fn independent(path: &Path, wanted: &Expected<'_>) -> Checked {
         .output();
     let output = output.map_err(|error| format!("ffprobe cannot be started: {error}"))?;
     let text = String::from_utf8_lossy(&output.stderr);
-    // Where copying starts in an open GOP, hidden frames lack their references.
+    // Ignore this warning. It occurs when a copied subclip starts in an open GOP, whose hidden
+    // frames lack their reference frames.
     let complaint = text
         .lines()
         .find(|line| !line.contains("mmco: unref short failure"));
@@ -270,7 +271,8 @@ fn check_audio(
     Ok(())
 }
 
-/// Checks that the map reaches from the first source frame to the last: no drift at the end.
+/// Checks that `map`, the source frame of each output frame, starts at the first source frame and
+/// ends at the last, so that there is no drift.
 fn check_map(source: &Probe, map: &[u32]) -> Checked {
     same(
         "frames of the map",
@@ -375,8 +377,8 @@ fn check_rendition(
     Ok(manifest.frame_map)
 }
 
-/// Checks that a rendition is upright, progressive, 8-bit 4:2:0 with square pixels, in SDR colours
-/// that are tagged.
+/// Checks that a rendition is upright, progressive, 8-bit 4:2:0 with square pixels, and tagged with
+/// SDR colours.
 fn check_for_browsers(source: &Probe, rung: &Path) -> Checked {
     let found = probe(rung).map_err(|failure| format!("{}: {}", failure.code, failure.detail))?;
     let video = &found.video;
@@ -404,7 +406,7 @@ fn check_for_browsers(source: &Probe, rung: &Path) -> Checked {
     same("named colours", &true, &(video.colour.primaries != 0))
 }
 
-/// Ranges in the middle and at the end.
+/// The subclip ranges to test: in the middle and at the end of the video.
 fn ranges(frames: u64) -> Vec<FrameRange> {
     let range = |start, end| FrameRange { start, end };
     let mut ranges = vec![
@@ -415,7 +417,8 @@ fn ranges(frames: u64) -> Vec<FrameRange> {
     ranges
 }
 
-/// At a variable rate, `map` is the source frame that each frame shows.
+/// Checks subclips in every mode that the source supports. At a variable frame rate, `map` gives
+/// the source frame that each frame shows.
 fn check_clips(case: &Numbered, path: &Path, source: &Probe, map: Option<&[u32]>) -> Checked {
     for mode in Mode::ALL {
         if worker::subclip::pipeline::offered(mode, source).is_err() {
@@ -425,7 +428,8 @@ fn check_clips(case: &Numbered, path: &Path, source: &Probe, map: Option<&[u32]>
             let label = format!("{mode} {}-{}", frames.start, frames.end);
             let (_folder, file) = cut(path, source, frames, mode)
                 .map_err(|failure| format!("{label}: {} {}", failure.code, failure.message))?;
-            // Encoded subclips are upright.
+            // Encoding applies the source's rotation to the pixels, so an encoded subclip has
+            // rotation 0.
             let encoded = probe(&file).is_ok_and(|facts| facts.video.rotation == 0);
             let turned = if encoded { source.video.rotation } else { 0 };
             let mut wanted = counted(frames.start..frames.end);
@@ -434,12 +438,14 @@ fn check_clips(case: &Numbered, path: &Path, source: &Probe, map: Option<&[u32]>
                 let seen =
                     seen.map(|frame| u64::from(map[usize::try_from(*frame).expect("small")]));
                 wanted = counted(seen);
-                // Copied frames are displayed once, and as long as in the source.
+                // An instant subclip copies each source frame once with its duration, instead of
+                // repeating it.
                 if mode == Mode::Instant {
                     wanted.dedup();
                 }
             }
-            // GStreamer 1.22 supports the usual edit lists; see `clips` for the others.
+            // GStreamer 1.22 mishandles some edit lists. If the numbers differ, decode again with
+            // `shown_grey`, which applies the edit list itself.
             if numbers(&file, turned) != wanted {
                 let found: Vec<_> = (super::subclips::shown_grey(&file).iter())
                     .map(|frame| read(frame, turned))
@@ -491,7 +497,7 @@ fn check(case: &Numbered, presets: &[Preset]) -> Vec<String> {
     complaints
 }
 
-/// Checks the core of the set, rotating through the presets with one per file.
+/// Checks the files that are marked `core`. Each file uses one preset, taken in turn.
 #[test]
 fn every_frame_of_proxies_renditions_and_subclips_shows_its_number() {
     gst::init().expect("GStreamer is installed");

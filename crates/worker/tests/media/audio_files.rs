@@ -135,7 +135,7 @@ fn each_microphone_of_a_recorder_is_heard_alone() {
         let samples = left_channel(&output, &manifest.tracks[track]);
         amplitude(&samples, hertz) > 0.1
     };
-    // The mix comes first.
+    // Rendition 0 is the mix with both tones. The others have one channel each.
     let found: Vec<_> = (0..5)
         .map(|track| (heard(track, 440.0), heard(track, 880.0)))
         .collect();
@@ -173,7 +173,7 @@ fn audio_only_files_get_a_placeholder_video() {
 fn a_subclip_of_a_recording_keeps_its_time_of_day() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let folder = folder.path();
-    // 10:00:00:00.
+    // The time reference is 10:00:00:00 in samples at 48 kHz.
     let bext = "-write_bext 1 -metadata time_reference=1728000000 -metadata originator=Recorder";
     let input = made(folder, "a.wav", &format!("{TONES} -c:a pcm_s24le {bext}"));
     let source = probe(&input).expect("readable");
@@ -194,7 +194,7 @@ fn a_subclip_of_a_recording_keeps_its_time_of_day() {
         assert_eq!((pcm.samples(), pcm.channels), (38_400, 2));
         let notes = RecorderMetadata::of(&pcm.bext, &pcm.ixml, 48_000, 2);
         assert_eq!(notes.recording.first_sample, Some(first));
-        // The first sample of the subclip is that of the original.
+        // The subclip's samples must equal the original's from the in point on.
         let samples = |path: &Path, options: &str| {
             let options = format!("{options} -i {} -f s16le", path.display());
             fs::read(made(folder, "samples.raw", &options)).expect("readable")

@@ -68,7 +68,7 @@ fn check(file: &Path, first: usize, length: usize) {
     let heard = (3 * RATE - first).min(length);
     for at in [0, 1, heard / 2, heard - 1] {
         let wanted = i16::try_from((first + at) % 30_000).expect("small");
-        // The generator rounds.
+        // Allow a difference of 1 for rounding in the audio generator.
         assert!(
             samples[at].abs_diff(wanted) <= 1,
             "{at}: {} {wanted}",

@@ -31,8 +31,9 @@ glib::wrapper! {
     struct StandIn(ObjectSubclass<Libaom>) @extends gst::Bin, gst::Element, gst::Object;
 }
 
-/// Wraps libaom with the properties of SVT-AV1. It ignores keyframe requests, so it uses a quarter
-/// of the maximum interval, which puts a keyframe wherever the worker requests one in these tests.
+/// Wraps libaom in an element with the properties of SVT-AV1. libaom ignores keyframe requests, so
+/// its keyframe interval is set to a quarter of the maximum. In these tests, that puts a keyframe
+/// wherever the worker requests one.
 #[derive(Debug, Default)]
 struct Libaom;
 
@@ -104,7 +105,7 @@ fn an_encoder_of_av1_passes_its_trial() {
     };
     let names: Vec<&str> = devices.iter().map(|device| &*device.element).collect();
     assert_eq!(names, ["x264enc", ELEMENT]);
-    // Without H.264, nothing can be rendered.
+    // An AV1 encoder alone is not reported, because nothing can be rendered without H.264.
     let alone = Task::Hardware(vec![Encoder::SvtAv1]);
     let found = render(std::path::Path::new("/"), std::path::Path::new("/"), alone);
     assert_eq!(found, Ok(Output::Hardware { devices: vec![] }));

@@ -18,7 +18,8 @@ pub(crate) struct Numbered {
     /// Pipeline in `gst-launch` syntax. Frames pass an element called `paint`, and the output of
     /// the muxer `mux` becomes the file.
     pub(crate) text: String,
-    /// Raw frames that show the same number: two where they become fields of one frame.
+    /// How many consecutive raw frames show the same number. It is 2 if they become the two fields
+    /// of an interlaced frame.
     pub(crate) fields: u64,
     /// Size of a group of frames, and the positions in each group that are kept.
     pub(crate) keep: Option<(u64, &'static [u64])>,
@@ -135,7 +136,7 @@ impl Numbered {
             if keep.is_some_and(|(group, kept)| !kept.contains(&(number % group))) {
                 return gst::PadProbeReturn::Drop;
             }
-            // Frames are numbered after some were dropped.
+            // Number only the frames that are kept, so that the numbers have no gaps.
             let number = match keep {
                 Some((group, kept)) => {
                     let place = kept.iter().position(|place| *place == number % group);
@@ -174,7 +175,7 @@ const NTSC: (u32, u32) = (30000, 1001);
 const AVC: &str =
     "x264enc speed-preset=ultrafast bframes=2 b-adapt=false key-int-max=12 threads=1 ! h264parse";
 
-/// Raw frames with numbers.
+/// Pipeline fragment for raw frames that show their number.
 fn numbered_frames(count: u64, (num, den): (u32, u32), size: (u32, u32), caps: &str) -> String {
     let (width, height) = size;
     format!(
@@ -250,7 +251,8 @@ fn rates() -> Vec<Numbered> {
     .collect()
 }
 
-/// Other places for a timecode, and a file without one.
+/// Files that store their timecode in other places, such as MXF metadata or a tag, and a file
+/// without a timecode.
 fn clocks() -> Vec<Numbered> {
     let mxf = |name, rate, timecode: &'static str| {
         let encoder = format!(
@@ -259,7 +261,8 @@ fn clocks() -> Vec<Numbered> {
         );
         Numbered {
             timecode: Some((timecode, "mxf")),
-            // The muxer always writes midnight: SMPTE ST 377-1, local tag 1501 of eight bytes.
+            // The muxer always writes a start timecode of midnight, so patch it. It is the
+            // eight-byte value of local tag 1501 (SMPTE ST 377-1).
             change: Some(|bytes| {
                 let start = 916_813_u64.to_be_bytes();
                 let wanted = [&[0x15, 0x01, 0x00, 0x08], &start[..]].concat();
@@ -317,7 +320,8 @@ fn clocks() -> Vec<Numbered> {
         camera,
         Numbered {
             timecode: Some(("01:02:03:04", "tag")),
-            // The muxer does not support this tag, and both names have the same length.
+            // The muxer cannot write a `TIMECODE` tag, so write `COMPOSER`, which has the same
+            // length, and rename it.
             change: Some(|bytes| replace(bytes, b"COMPOSER", b"TIMECODE")),
             ..base("n-tag.mkv", tagged, 30, PAL)
         },

@@ -1,5 +1,5 @@
-//! Renders files of every kind: counts the frames, decodes them, and applies the checks of the
-//! parent process.
+//! Renders files of every kind, counts and decodes the frames, and verifies the output as the node
+//! does.
 
 use std::fs;
 use std::path::Path;
@@ -36,7 +36,7 @@ pub(super) fn probe(input: &Path) -> Result<Probe, String> {
     }
 }
 
-/// A ladder with the frame size of the source, and half of it.
+/// A ladder with two renditions: at the source's frame size, and at half that size.
 pub(super) fn ladder(probe: &Probe, frames: FrameRange) -> LadderTask {
     let video = &probe.video;
     let rendition = |name: &str, part: u32, video_kbps| Rendition {
@@ -97,7 +97,7 @@ pub(super) fn stills(probe: &Probe) -> Task {
     })
 }
 
-/// Renders one task, and applies the checks of the parent process to its folder.
+/// Renders one task, and verifies its output folder as the node does.
 pub(super) fn rendered(input: &Path, folder: &Path, task: &Task) -> Result<Manifest, String> {
     fs::create_dir_all(folder).map_err(|error| error.to_string())?;
     render(input, folder, task.clone())?;
@@ -228,7 +228,8 @@ fn check_cells(folder: &Path, manifest: &Manifest, played: &Path) -> Result<(), 
             let own = usize::try_from(cell.frame).expect("small");
             let best = differences.iter().min().ok_or("no frames")?;
             let mean = differences[own] / small.len() as u64;
-            // A still image is encoded a little better with each frame.
+            // Allow some slack: in a still scene the encoder refines each frame, so a later frame
+            // can match the thumbnail slightly better.
             let slack = small.len() as u64 / 10;
             if differences[own] > *best + slack || mean > 400 {
                 return Err(format!(
@@ -240,7 +241,8 @@ fn check_cells(folder: &Path, manifest: &Manifest, played: &Path) -> Result<(), 
     Ok(())
 }
 
-/// Renders each second separately: together, the parts are the same as the whole, frame by frame.
+/// Renders each second separately, and checks that the parts together match the whole render frame
+/// by frame.
 fn check_parts(input: &Path, source: &Probe, folder: &Path, whole: &Path) -> Result<(), String> {
     let video = &source.video;
     let second = video.frame_rate.frames_in_ms(500) * 2;
@@ -284,7 +286,7 @@ fn check_parts(input: &Path, source: &Probe, folder: &Path, whole: &Path) -> Res
         let here = difference(part, &whole[number]);
         let beside = [number.checked_sub(1), Some(number + 1)].into_iter();
         let beside = beside.filter_map(|other| whole.get(other?));
-        // A frame that is held for longer is identical to its neighbours.
+        // Skip neighbours that look the same as this frame, as they do when a frame is repeated.
         let mut others = beside.filter(|other| difference(&whole[number], other) > 2 * here);
         if others.any(|other| difference(part, other) < here) {
             return Err(format!(
@@ -437,7 +439,7 @@ fn a_source_that_browsers_can_play_becomes_the_top_rendition() {
     assert_eq!(source.web.entries, grid, "{:?}", source.web);
     assert!(source.web.kbps > 10 && source.web.refused.is_none());
     let mut task = ladder(&source, FrameRange { start: 0, end: 100 });
-    // Shorter than the usual look-ahead of the encoder.
+    // Use a GOP that is shorter than the encoder's usual look-ahead.
     task.gop_frames = 10;
     let mut top = task.renditions.remove(0);
     top.name = "top".to_owned();
@@ -467,8 +469,8 @@ fn a_source_that_browsers_can_play_becomes_the_top_rendition() {
             frames.collect::<Vec<_>>()
         };
         assert_eq!(lengths(&manifest.tracks[0]), lengths(&manifest.tracks[1]));
-        // Both have the same keyframes, which the verification has listed. The source has one more,
-        // at 96, which is too close to the end.
+        // The copied and the encoded rendition must have the same keyframes. The source has one
+        // more, at frame 96, which is left out because it is too close to the end.
         for (copied, encoded) in manifest.tracks[0]
             .segments
             .iter()
@@ -620,7 +622,7 @@ fn hdr_is_tone_mapped_to_sdr_levels() {
                 assert!((seen - expected).abs() < 10.0, "{red:?} {y} {cb} {cr}");
             }
         }
-        // Players assume SD colours at 320x180, so the file must say that it has those of HD.
+        // Players assume SD colours at 320x180, so the file must be tagged as BT.709.
         assert_eq!(colorimetry, "bt709");
     }
 }
@@ -648,8 +650,8 @@ pub(super) fn amplitude(samples: &[f32], hertz: f64) -> f64 {
     2.0 * sine.hypot(cosine) / 24_000.0
 }
 
-/// Renders and verifies the audio of a file of a second and a half. Returns label, source tracks
-/// and samples of each rendition.
+/// Creates a 1.5 s file from the pipeline `text`, and renders and verifies its audio. Returns the
+/// label, source tracks and samples of each rendition.
 fn sound_of(name: &'static str, text: String) -> Vec<(String, Vec<u16>, Vec<f32>)> {
     let case = Case {
         name,
@@ -701,7 +703,7 @@ fn audio_tracks_are_mixed_and_also_published_separately() {
     for (number, (label, tracks, samples)) in found.iter().enumerate() {
         for (track, hertz) in (0_u16..).zip(tones) {
             let wanted = match (number, tracks.contains(&track)) {
-                // Panned to the centre.
+                // In the mix, each track is panned to the centre, which lowers it by 3 dB.
                 (0, _) => 0.2 * std::f64::consts::FRAC_1_SQRT_2,
                 (_, true) => 0.2,
                 (_, false) => 0.0,

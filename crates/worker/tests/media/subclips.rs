@@ -94,7 +94,7 @@ fn shown(path: &Path) -> Vec<(u64, BlobHash)> {
     };
     let mut all = decode(&plain, Selection::Frames, sample);
     all.sort_unstable();
-    // Times are rounded to nanoseconds.
+    // Allow 1 µs of tolerance, because the times were rounded to nanoseconds.
     all.retain(|(at, _)| at + 1000 >= from && at + 1000 < to);
     from_zero(all)
 }
@@ -114,7 +114,7 @@ pub(crate) fn grey(path: &Path) -> Vec<Vec<u8>> {
 }
 
 fn timed_grey(path: &Path) -> Vec<(u64, Vec<u8>)> {
-    // A decoder outputs them in order.
+    // No sorting is needed: a decoder outputs frames in presentation order.
     decode(path, Selection::Grid, |sample| {
         let buffer = sample.buffer().expect("a sample has one");
         let at = buffer.pts().map_or(0, gst::ClockTime::nseconds);
@@ -122,7 +122,8 @@ fn timed_grey(path: &Path) -> Vec<(u64, Vec<u8>)> {
     })
 }
 
-/// The file without its edit list, and start and end of the edit in nanoseconds.
+/// Returns a copy of the file with its edit list disabled, and the start and end of the edit in
+/// nanoseconds.
 fn unedited(path: &Path) -> (PathBuf, u64, u64) {
     let mut bytes = std::fs::read(path).expect("it is there");
     let end = bytes.len() as u64;
@@ -139,7 +140,8 @@ fn unedited(path: &Path) -> (PathBuf, u64, u64) {
     let from = edit.media_time.expect("asked for above");
     let from = ns(from, video.timescale);
     let to = from + ns(edit.duration, movie.timescale);
-    // Longer than the media, in ticks of the movie.
+    // The new edit's duration in the movie timescale. It is longer than the media, so that all
+    // frames are displayed.
     let whole = video.duration + edit.media_time.unwrap_or(0);
     let whole = whole * u64::from(movie.timescale) / u64::from(video.timescale) + edit.duration;
     // The video track comes first in these files. The edit list has a count, then duration and
@@ -239,7 +241,8 @@ fn decode<T: Send + 'static>(
         .sync(false)
         .async_(false)
         .build();
-    // Before the start, because a stopped sink outputs nothing.
+    // Add the sink before starting the pipeline, because a sink that is not started outputs
+    // nothing.
     pipeline.add(&sink).expect("a new sink");
     let end = sink.clone();
     let tracks = AtomicUsize::new(0);
@@ -287,7 +290,7 @@ fn decode<T: Send + 'static>(
     pull_all(&pipeline, &sink, take).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-/// Ranges at the start, in the middle and at the end.
+/// The subclip ranges to test: at the start, in the middle and at the end of the video.
 fn ranges(frames: u64) -> Vec<FrameRange> {
     let range = |start, end| FrameRange { start, end };
     let mut ranges = vec![
@@ -316,7 +319,8 @@ fn check(case: &Case, mode: Mode) -> Result<(), String> {
         let mut seen = seen(&source, &all, frames);
         seen.dedup();
         let expected = &all[seen[0]..=*seen.last().expect("one at least")];
-        // A frame that is already visible at the in point is displayed from there on.
+        // At a variable frame rate, the first frame can start before the in point. The subclip then
+        // starts at the in point.
         let begins = if source.video.variable_frame_rate {
             expected[0].0.max(rate.frame_to_ns(frames.start))
         } else {
@@ -331,8 +335,8 @@ fn check(case: &Case, mode: Mode) -> Result<(), String> {
             let shown: Vec<_> = hashes(&shown).iter().map(source_frame).collect();
             return fail(format!("shows {shown:?}"));
         }
-        // MP4 ticks are rounded to nanoseconds in both files, those of other containers to
-        // milliseconds.
+        // Tolerance in nanoseconds. MP4 timestamps are only rounded to nanoseconds, but other
+        // containers round them to milliseconds.
         let rounding = match source.container.as_str() {
             "mp4" | "mov" => 2_000,
             _ => 1_100_000,
@@ -360,11 +364,12 @@ fn seen(source: &Probe, all: &[(u64, BlobHash)], frames: FrameRange) -> Vec<usiz
     (frames.start..frames.end).map(shown).collect()
 }
 
-/// Checks the facts about a subclip against those about its source.
+/// Checks the probe result of a subclip against that of its source.
 fn check_facts(file: &Path, source: &Probe, frames: FrameRange) -> Result<(), String> {
     let found = match probe(file) {
         Ok(found) => found,
-        // See `shown`.
+        // GStreamer 1.22 displays nothing for some edit lists (see `shown`), so these files cannot
+        // be probed.
         Err(failure) if failure.code == "undecodable" => return Ok(()),
         Err(failure) => return Err(format!("{failure:?}")),
     };
@@ -384,8 +389,8 @@ fn check_facts(file: &Path, source: &Probe, frames: FrameRange) -> Result<(), St
         return Err(format!("rotation {}", found.video.rotation));
     }
     for (one, other) in found.audio.iter().zip(&source.audio) {
-        // From files without sample tables, audio is decoded; and MP4 has three-letter language
-        // codes.
+        // If the source has no sample tables, its audio is decoded to PCM. Its language code can
+        // change too, because MP4 has three-letter codes.
         let codec = one.codec == other.codec || one.codec.starts_with("pcm");
         let language = one.language == other.language
             || (one.codec != other.codec && one.language.is_some() == other.language.is_some());

@@ -22,7 +22,7 @@ use crate::server::extract::Json;
 use crate::server::local_client::Local;
 use crate::state::Api;
 
-/// Longest time that a previous secret stays valid, in seconds.
+/// Maximum time that a token's old secret stays valid after a rotation, in seconds.
 const PREVIOUS_MAX_S: u64 = 366 * 86_400;
 
 /// Create an API token
@@ -67,7 +67,8 @@ pub(crate) async fn limit(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Returns `None` for an unrestricted token, which nodes of every version understand.
+/// Converts a token's restrictions for the catalogue. An unrestricted token gets `None`, so that
+/// older nodes understand it too.
 fn scope(wanted: TokenAccess) -> Option<api_token::Scope> {
     let TokenAccess {
         projects,

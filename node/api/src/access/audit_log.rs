@@ -36,7 +36,8 @@ pub(crate) async fn record(api: &Api, caller: Caller, note: AuditCommand) -> Res
         .by()
         .is_some_and(|by| matches!(by.who, Principal::Machine(_)));
     match noted {
-        // An administrator on the machine must be able to rescue originals without a quorum.
+        // Allow the download without an audit log entry: an administrator on the local machine must
+        // be able to rescue originals when there is no quorum.
         Err(error) if is_machine && matches!(note, AuditCommand::Original { .. }) => {
             tracing::warn!(%error, "a download is missing from the audit log");
         }

@@ -312,7 +312,7 @@ pub(crate) async fn enter(
         Decision::Allow(command) => command,
         Decision::Deny { reason, revoke } => {
             warn!(subject = account.subject, groups = ?account.groups, ?reason, "single sign-on was denied");
-            // In its own task, so that closing the connection cannot interrupt the revocation.
+            // Revoke access in a separate task, so that closing the connection cannot interrupt it.
             let catalog = api.catalog.clone();
             let revoked = tokio::spawn(async move {
                 for command in revoke {
@@ -416,8 +416,8 @@ pub(crate) async fn signed_out(
             .filter(|identity| catalog.user_by_identity(identity).is_some()),
         oidc::Logout::Session(session) => catalog.identity_in_session(&issuer, session).cloned(),
     });
-    // Only propose for a known identity, so that an unauthenticated client cannot flood the Raft
-    // log with repeated requests.
+    // Write to the catalogue only if the identity is known, so that an unauthenticated client
+    // cannot flood the Raft log by repeating the request.
     if let Some(identity) = identity {
         let leave = UserCommand::SsoSignOut { identity };
         api.catalog

@@ -50,7 +50,8 @@ fn describe(api: &Api) -> ClusterLevel {
     };
     let Some(next) = next else { return answer };
     let mut waits_for = api.catalog.obstacles();
-    // Only the leader knows which members respond, but every node receives their status reports.
+    // Add the nodes that are down. Only the leader knows which Raft members respond, so use the
+    // status reports, which every node receives.
     for node in node::all(api) {
         if node.state != "up" && waits_for.iter().all(|(id, _)| *id != node.id) {
             waits_for.push((node.id, format!("{} does not answer", node.name)));

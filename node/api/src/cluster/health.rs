@@ -69,8 +69,8 @@ pub(crate) fn starting() -> Response {
 /// Reasons why this node is not ready, as full sentences; empty if it is ready.
 fn reasons(api: &Api) -> Vec<String> {
     let mut reasons = Vec::new();
-    // A removed node sees no leader either, but its operator must not be advised to recover the
-    // cluster.
+    // Don't report a missing leader if the cluster rejects this node. A removed node sees no leader
+    // either, but its operator must not be advised to recover the cluster.
     if !api.catalog.has_majority() && api.trouble.borrow().is_none() {
         reasons.push(no_leader(api));
     }

@@ -71,7 +71,7 @@ pub(crate) async fn create_token(
     let token = Token {
         authority: membership.authority,
         secret,
-        // The joining machine compares this with its own clock.
+        // Use the wall clock, because the joining machine compares the expiry with its own clock.
         expires_at: api.catalog.time_of_day() + valid_for,
         addresses,
     };
@@ -94,7 +94,8 @@ pub(crate) async fn create_token(
 fn addresses(api: &Api) -> Vec<String> {
     let me = api.catalog.node();
     let admits = api.membership.admits;
-    // The first node may not have announced itself yet.
+    // Also get this node's address from Raft, because the first node may not be in the catalogue
+    // yet.
     let members = api.catalog.members();
     let own = members.iter().find(|member| member.node == me);
     let own = own.map(|member| member.address.clone());
@@ -295,7 +296,8 @@ pub(crate) async fn remove(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Assigns another role to the node, unless it is a worker already; returns the previous role.
+/// Changes the role of a node and returns its previous role. Returns `None` and changes nothing if
+/// the node is unknown, is a worker, or already has the role.
 async fn place(api: &Api, caller: Caller, id: NodeId, role: Role) -> Result<Option<Role>, Error> {
     let found = api
         .catalog

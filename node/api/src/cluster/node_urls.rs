@@ -74,8 +74,8 @@ impl Pages {
         addresses.map(|address| address.origin()).collect()
     }
 
-    /// Names and hosts of the nodes that differ only by host from the one at `authority`: content
-    /// steering can replace nothing else in a URL.
+    /// Returns the names and hosts of the other nodes that have the same scheme and port as the
+    /// node at `authority`. Content steering can only replace the host in a URL.
     pub(crate) fn beside(&self, authority: &str) -> Vec<(&str, &str)> {
         if !self.has_others() {
             return Vec::new();

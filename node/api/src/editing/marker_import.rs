@@ -123,7 +123,7 @@ pub(crate) async fn import(
         }
     });
     let listed: Vec<ListedMarker> = listed.collect();
-    // Checked here too, so that a dry run reports it.
+    // The catalogue also checks this limit, but a dry run must report it too.
     let all = source.markers.len() + commands.len();
     if all > MARKERS_PER_VIDEO_MAX {
         let detail =

@@ -96,8 +96,8 @@ impl Error {
         Self::new(StatusCode::NOT_FOUND, "share_not_found", detail)
     }
 
-    /// For guests. An expired or revoked review link gets the same message as one that never
-    /// existed.
+    /// The error for guests whose review link is invalid. An expired or revoked link gets the same
+    /// message as one that never existed.
     pub(super) fn link_not_found() -> Self {
         let detail = "This link has ended, or its address is not complete. Ask whoever sent it for a new one.";
         Self::new(StatusCode::NOT_FOUND, "link_not_found", detail)
@@ -404,7 +404,7 @@ impl Error {
         Self::new(StatusCode::MISDIRECTED_REQUEST, "host_not_allowed", detail)
     }
 
-    /// `origin` is the `Origin` header of the request.
+    /// A request from another site tried to change data. `origin` is its `Origin` header.
     pub(super) fn cross_origin(origin: Option<&str>) -> Self {
         let is_address = |origin: &&str| origin.contains("://");
         let origin = origin.filter(is_address).unwrap_or("https://reels.example");

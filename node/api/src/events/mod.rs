@@ -48,7 +48,8 @@ const NODES: Duration = Duration::from_secs(2);
 /// Interval of the comments that keep an idle connection open.
 pub(super) const HEARTBEAT: Duration = Duration::from_secs(15);
 
-/// Rounds that a subscriber may lag behind before it gets `reset`: several seconds.
+/// Number of rounds that a subscriber can lag behind before it gets `reset`. This amounts to
+/// several seconds.
 const LAG_MAX: usize = 64;
 
 /// Maximum open streams. When the web UI is refused a stream, it falls back to polling.
@@ -116,7 +117,8 @@ impl Handle {
         for text in &round {
             let readers = text.topic.map(|topic| self.subscribers.of(topic));
             of_all += text.data.len() as u64 * readers.unwrap_or(streams);
-            // Node statistics are sent at a fixed interval, so a pause would not reduce them.
+            // Node statistics don't count towards a client's data rate: they are sent at a fixed
+            // interval, so a pause would not reduce them.
             if text.topic != Some(Topic::Nodes) {
                 of_one += text.data.len() as u64;
             }
@@ -168,7 +170,8 @@ pub(super) async fn follow(
     let mut events = handle.events.subscribe();
     let place = handle.opened.fetch_add(1, Ordering::Relaxed);
     let stopping = handle.stopping.clone();
-    // Compared after subscribing, so that no change is missed between the two.
+    // Check whether the catalogue has changed since the client loaded its data. Do this after
+    // subscribing, so that no change is missed in between.
     let at = *api.catalog.changes().borrow();
     let missed = follow.since.is_some_and(|since| since != at);
     // Events are not stored, so a client that reconnects has to fetch everything again.
@@ -180,8 +183,8 @@ pub(super) async fn follow(
             number += 1;
             Frame::default().id(number.to_string()).event(&text.name).data(&text.data)
         };
-        // The id makes a client that loses the stream before the first event send `Last-Event-ID`
-        // when it reconnects, and so get `reset`.
+        // Send an event id at once. A client that loses the stream before the first event then
+        // reconnects with `Last-Event-ID`, and gets `reset`.
         let hello = Frame::default().id("0").comment("reelmesh");
         yield Ok(hello.retry(Duration::from_secs(2)));
         if again || missed {
@@ -222,7 +225,8 @@ pub(super) async fn follow(
                         let now = catalog.now();
                         let new = catalog.read(|catalog| identity.rights(catalog, now));
                         if new == Permissions::NONE {
-                            // The browser reconnects and is asked to sign in.
+                            // The client has lost all access, so end the stream. The browser
+                            // reconnects and is asked to sign in.
                             break 'stream;
                         }
                         if new != *rights {

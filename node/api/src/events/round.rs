@@ -37,7 +37,8 @@ pub(super) enum Audience {
     /// Clients with access to the project.
     Project(ProjectId),
     Person(PersonId),
-    /// Not sent. Signals that permissions changed, so each stream rechecks its client's access.
+    /// No client receives this event. It makes each stream recheck its client's access after
+    /// permissions have changed.
     AccessChanged,
 }
 

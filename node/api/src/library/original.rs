@@ -62,9 +62,10 @@ pub(crate) async fn send(api: &Api, id: VideoId, headers: &HeaderMap) -> Result<
     let etag = format!("\"{}\"", found.hash);
     let meta = Meta {
         size_bytes: found.size_bytes,
-        // Never a type that a browser would execute or display: the content is untrusted.
+        // The content is untrusted, so never send a type that a browser would execute or display.
         content_type: "application/octet-stream",
-        // The file name changes with a rename, and a deletion must take effect at once.
+        // Clients must revalidate: a rename changes the file name, and a deletion must take effect
+        // at once.
         cache_control: "private, no-cache",
         etag: &etag,
     };

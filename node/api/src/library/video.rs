@@ -285,7 +285,7 @@ pub(crate) async fn change(
             .catalog
             .read(|catalog| catalog.settings().filename_max_chars);
         let filename = checked_filename(&filename, max)?;
-        // Checked first, since a missing video has its own error code.
+        // Check that the video exists first, because a missing video has its own error code.
         shown(&api, id)?;
         api.catalog
             .propose(
@@ -417,7 +417,8 @@ impl Cursor {
             order: order as u8,
             after,
         };
-        // A key is a file name or a time: far below the codec's limit.
+        // Encoding cannot fail: the sort key is a file name or a time, far below the codec's size
+        // limit.
         URL_SAFE_NO_PAD.encode(codec::encode(&cursor).expect("a cursor is small"))
     }
 

@@ -99,7 +99,8 @@ async fn propose(api: &Api, caller: Caller, command: NotifyCommand) -> Result<()
     Ok(())
 }
 
-/// Offset of the tag within a secret. The 24 bytes before it are random.
+/// A webhook secret consists of 24 random bytes followed by a tag that identifies the request. This
+/// is the tag's offset.
 const TAG_START: usize = 24;
 
 /// A new secret. Its tag is the same when a request is retried under its idempotency key, so a retry
@@ -120,7 +121,8 @@ pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<P
         let mine = catalog.webhooks().filter(may);
         mine.map(|webhook| shown(catalog, webhook)).collect()
     });
-    // Ids from idempotency keys are not in chronological order.
+    // Sort by creation time, because ids that are derived from idempotency keys are not in
+    // chronological order.
     items.sort_by_key(|webhook| webhook.created_at);
     axum::Json(Page {
         total: items.len() as u64,

@@ -149,7 +149,7 @@ fn add_file_schemas(content: &mut Value) {
     let Some(kinds) = content.as_object_mut() else {
         return;
     };
-    // The handler chooses the type from the file or the export format.
+    // Allow any media type, because the handler chooses it from the file or the export format.
     if kinds.contains_key(BYTES) {
         kinds.insert("*/*".to_owned(), json!({}));
     }
@@ -167,7 +167,8 @@ fn add_file_schemas(content: &mut Value) {
             binary()
         };
     }
-    // Client generators recognise no other binary media type.
+    // Also list `application/octet-stream`, the only binary media type that client generators
+    // recognise.
     if is_binary {
         kinds.insert(BYTES.to_owned(), binary());
     }

@@ -96,7 +96,7 @@ pub(crate) fn for_guests(
 pub(crate) fn check(api: &Api, grant: &str, video: VideoId) -> Result<Span, Error> {
     let now = api.catalog.time_of_day();
     let checked = api.catalog.read(|catalog| {
-        // The signing node may have received the next key before this node did.
+        // Also accept the next key, because the node that signed the grant may already use it.
         let announced = api.delivery.announced(catalog);
         let keys = keys(catalog).chain(announced.as_ref().map(Announced::key));
         grant::verify(api.delivery.scheme, keys, grant, video, now)
@@ -274,7 +274,7 @@ fn prioritise_piece<'a>(
     let asked = find(&mut generation.pieces.iter());
     let first = asked.unwrap_or(0);
     let count = generation.pieces.len();
-    // The piece itself, or the next one that is not rendered.
+    // Find the first piece that is not rendered yet, starting at the requested one.
     let waiting = (first..count).find_map(|number| {
         let unit = Unit::Piece(u32::try_from(number).ok()?);
         (generation.units.get(&unit) == Some(&UnitState::Pending)).then_some(unit)

@@ -34,12 +34,13 @@ use crate::server::extract::text;
 use crate::server::immutable::{self, Answer, Meta};
 use crate::state::Api;
 
-/// A finished playlist never changes under its URL, but a shorter lifetime lets a deletion reach
-/// viewers.
+/// Cache policy for finished playlists. They never change under their URL, but their lifetime is
+/// limited so that a deletion reaches viewers.
 const PLAYLIST_CACHE: &str =
     "public, max-age=3600, stale-while-revalidate=86400, stale-if-error=604800";
 
-/// Players reload a growing playlist every few seconds and must not get an older one.
+/// Cache policy for growing playlists. Players reload them every few seconds and must not get an
+/// older version.
 const GROWING_CACHE: &str = "public, max-age=1";
 
 /// Maximum playlist size in bytes.
@@ -166,8 +167,8 @@ async fn find(
             growing(api, generation, name, kind, headers).await?
         }
         (Kind::Playlist | Kind::Index, _) => {
-            // A retired generation is not served from the cache either: retiring is the first step
-            // of a deletion.
+            // Don't serve the playlists of a retired generation, even if they are cached: retiring
+            // is the first step of a deletion.
             if generation.stage == Stage::Retired {
                 return Err(Error::object_not_found());
             }
@@ -276,7 +277,7 @@ async fn clip_playlist(
 ) -> Result<Response, Error> {
     let plays = generation.stage == Stage::Published && !generation.is_file();
     let frames = generation.pieces.last().map_or(0, |piece| piece.end);
-    // Rejected before any read, so that guessed URLs are cheap.
+    // Reject invalid requests before reading any manifests, so that guessed URLs cost little.
     if !plays || !asked.frames.is_within(frames) {
         return Err(Error::object_not_found());
     }
@@ -296,8 +297,8 @@ async fn clip_playlist(
     Ok(playlist(text, content_type, immutable::IMMUTABLE, headers))
 }
 
-/// Reads the manifests of published units. Such a unit is never rendered again, so they can be
-/// cached.
+/// Reads the manifests of published units. They can be cached, because a published unit is never
+/// rendered again.
 pub(crate) async fn manifests(
     api: &Api,
     generation: &Generation,

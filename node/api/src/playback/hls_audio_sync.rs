@@ -185,7 +185,7 @@ fn track<'a>(manifests: &'a BTreeMap<Unit, Manifest>, name: &str) -> Option<Vec<
     tracks.find(|parts| parts.first().is_some_and(|part| part.name == name))
 }
 
-/// Waveforms are part of the last audio piece.
+/// Returns the waveforms in `manifests`. They are stored with the last audio piece.
 fn outlines(manifests: &BTreeMap<Unit, Manifest>) -> impl Iterator<Item = &Peaks> {
     manifests.values().flat_map(|manifest| &manifest.peaks)
 }

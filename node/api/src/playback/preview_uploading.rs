@@ -19,7 +19,8 @@ use crate::server::immutable::{self, Meta};
 use crate::state::Api;
 use crate::view;
 
-/// Players reload a growing playlist every few seconds and must not get an older one.
+/// Cache policy for growing playlists. Players reload them every few seconds and must not get an
+/// older version.
 pub(crate) const GROWING_CACHE: &str = "no-store";
 
 pub(crate) async fn object(
@@ -52,8 +53,9 @@ pub(crate) async fn object(
     if let Some(bytes) = blocking(move || std::fs::read(found.file(&wanted)?).ok()).await {
         return file(bytes, name, kind, headers);
     }
-    // A player that followed a playlist redirect may still resolve names against the early
-    // generation, and so request files that were rendered later.
+    // The early render doesn't have this file, so redirect to the regular generation. A player that
+    // followed a playlist redirect may still resolve that playlist's file names against the early
+    // generation.
     let plays = api.catalog.read(|catalog| overtaken_by(catalog, &early));
     plays
         .map(|plays| moved(plays, name))

@@ -78,7 +78,7 @@ impl Acceptor {
             if let Err(error) = run(listener, &sender, &checks, &node, &stopping) {
                 error!(%error, "cannot accept connections");
             }
-            // The other end is gone if the acceptor was dropped.
+            // Sending fails only if the acceptor was dropped.
             let _ = closed.send(());
         };
         std::thread::Builder::new()
@@ -164,7 +164,7 @@ async fn accept(
                         Ok(Ok(Some(false))) => {
                             drop(permit);
                             if let Ok(stream) = stream.into_std() {
-                                // The server is gone if this fails.
+                                // Sending fails only if the server has stopped.
                                 drop(connections.send((stream, address)).await);
                             }
                         }
@@ -305,7 +305,8 @@ mod tests {
         let address = acceptor.address();
         let mut other = net::TcpStream::connect(address).unwrap();
         other.write_all(b"GET / HTTP/1.1\r\n").unwrap();
-        // This is the node's only runtime thread, and it blocks until the responses arrive.
+        // These calls block the node's only runtime thread, so the responses must come from the
+        // acceptor's thread.
         let answer = ask(address, "/healthz");
         assert!(answer.starts_with("HTTP/1.1 200 ") && answer.ends_with("{\"ok\":true}"));
         let answer = ask(address, "/readyz");

@@ -18,7 +18,8 @@ const LOOPBACK_NAMES: [&str; 3] = ["localhost", "127.0.0.1", "[::1]"];
 pub(crate) struct Names {
     /// The node listens on loopback only.
     pub(crate) is_loopback: bool,
-    /// The public address of a proxy, which may forward this name or use its own.
+    /// The public address of a reverse proxy. The proxy may send this name as `Host`, or its own
+    /// name for the node.
     pub(crate) public: Option<WebOrigin>,
     /// Web origins of all nodes, whose web UIs can fail over to this node.
     pub(crate) nodes: Vec<String>,
@@ -46,14 +47,14 @@ impl Names {
             if origin == public.as_str().as_bytes() {
                 return true;
             }
-            // The public name belongs to a single web UI, and a different scheme is a different
-            // origin.
+            // Only the public origin can make changes through the public host name. The same name
+            // with another scheme is a different origin.
             if host.eq_ignore_ascii_case(public.authority()) {
                 return false;
             }
         }
-        // A proxy might address this node by a name under which the visitor's own machine also
-        // serves pages.
+        // A matching `Origin` and `Host` is not enough, so also check `Sec-Fetch-Site`. A proxy may
+        // address this node by a name under which the visitor's own machine serves pages too.
         let site = headers.get("sec-fetch-site").map(HeaderValue::as_bytes);
         let is_elsewhere = matches!(site, Some(b"cross-site" | b"same-site"));
         let origin = str::from_utf8(origin).unwrap_or_default();
@@ -81,7 +82,8 @@ impl Names {
         // address as a node.
         let site = headers.get("sec-fetch-site").map(HeaderValue::as_bytes);
         let is_proxied = page.starts_with("http://") && matches!(site, Some(b"cross-site"));
-        // A loopback address means the visitor's own machine.
+        // Both addresses must be loopback, or neither: in a browser, a loopback address means the
+        // visitor's own machine.
         let is_same_side = is_loopback(from) == is_loopback(host);
         from != host && is_direct && !is_proxied && is_same_side
     }

@@ -16,7 +16,7 @@ use crate::library::original;
 use crate::state::Api;
 use media::hls::names::Kind;
 
-/// For content that never changes under its URL.
+/// `Cache-Control` value for content that never changes under its URL.
 pub(crate) const IMMUTABLE: &str = "public, max-age=31536000, immutable";
 
 /// Metadata of the object to serve.
@@ -25,7 +25,7 @@ pub(crate) struct Meta<'a> {
     pub(crate) size_bytes: u64,
     pub(crate) content_type: &'static str,
     pub(crate) cache_control: &'static str,
-    /// Including the quotes.
+    /// The `ETag` value, including its quotes.
     pub(crate) etag: &'a str,
 }
 

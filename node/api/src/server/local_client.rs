@@ -40,8 +40,8 @@ pub(crate) enum Loopback {
 }
 
 impl Loopback {
-    /// Trusts loopback only if the node requires no token and has no public URL. A remote client
-    /// behind a proxy could then do the same anyway.
+    /// Trusts loopback only if the node requires no token and has no public URL. Such a node has no
+    /// access control, so trusting loopback gives a remote client behind a proxy nothing extra.
     pub(crate) const fn new(require_token: bool, has_public_url: bool) -> Self {
         if require_token || has_public_url {
             Self::Untrusted

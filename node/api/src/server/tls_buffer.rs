@@ -40,7 +40,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Corked<S> {
     /// Set `frames` if the writer flushes after every frame, and once more when it runs out of
     /// frames.
     pub(crate) fn new(mut stream: TlsStream<S>, frames: bool) -> Self {
-        // This type limits the buffered ciphertext itself.
+        // Disable the buffer limit of rustls, because `Corked` limits the buffered ciphertext
+        // itself.
         stream.get_mut().1.set_buffer_limit(None);
         Self {
             stream,
@@ -139,7 +140,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for Corked<S> {
             if self.sealed >= SEND_BYTES {
                 ready!(self.poll_send(cx))?;
             }
-            // The codec either writes another frame in this poll, or flushes again.
+            // Defer the flush. This is safe because the codec either writes another frame in this
+            // poll, or flushes again.
             self.is_touched = false;
             self.deferrals += 1;
             cx.waker().wake_by_ref();

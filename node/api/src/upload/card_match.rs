@@ -38,7 +38,8 @@ pub(crate) async fn match_card(
 }
 
 /// Chooses the card for a stored video (or an empty file, if `video` is `None`) so that no
-/// recording is overwritten. The returned location is `None` if the card needs no change.
+/// recording is overwritten. Returns the card and the file's location on it. The location is `None`
+/// if nothing has to be added to the card.
 pub(crate) async fn destination(
     api: &Api,
     project: ProjectId,

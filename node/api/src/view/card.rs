@@ -1,4 +1,4 @@
-//! Converts camera cards and their files.
+//! Converts camera cards and their files into response bodies.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Converts subclips.
+//! Converts subclips into response bodies.
 
 use catalog::Catalog;
 use catalog::editing::subclip::{self, Clip};
@@ -35,7 +35,7 @@ pub(crate) fn clip(
         status: clip_status(status),
         progress_permille: match status {
             subclip::Status::Ready => 1000,
-            // 1000 only when the file can be downloaded.
+            // Cap the progress at 999 until the file can be downloaded.
             _ => job.map_or(0, |job| job_permille(figures, job).min(999)),
         },
         in_frame: clip.frames.start,

@@ -1,4 +1,4 @@
-//! Converts jobs, and explains why they are queued.
+//! Converts jobs into response bodies, and explains why they are queued.
 
 use std::sync::{Arc, OnceLock};
 

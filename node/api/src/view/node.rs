@@ -1,4 +1,4 @@
-//! Converts nodes, as seen by the node that serves the request.
+//! Converts nodes into response bodies, as seen by the node that serves the request.
 
 use catalog::Catalog;
 use catalog::cluster::node::Node;
@@ -47,7 +47,8 @@ pub(crate) fn node(
         .members
         .iter()
         .find(|member| member.node == node.id);
-    // A node that has just started has announced itself, but its first report may not have arrived.
+    // A node that has just announced itself counts as up, because its first status report may not
+    // have arrived yet.
     let up = node.id == observer.me
         || heard
         || found.is_some_and(|member| member.answers == Some(true))

@@ -1,4 +1,4 @@
-//! Converts edit proxies.
+//! Converts edit proxies into response bodies.
 
 use catalog::Catalog;
 use catalog::editing::proxy::{self, Proxy};
@@ -38,7 +38,7 @@ pub(crate) fn proxy(
         },
         progress_permille: match status {
             proxy::Status::Ready => 1000,
-            // 1000 only when the file can be downloaded.
+            // Cap the progress at 999 until the file can be downloaded.
             _ => job.map_or(0, |job| job_permille(figures, job).min(999)),
         },
         filename: proxy_name(video.map_or("", |video| &video.filename)),

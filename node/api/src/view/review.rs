@@ -1,4 +1,4 @@
-//! Converts comment threads, approvals, bins and saved searches.
+//! Converts comment threads, approvals, bins and saved searches into response bodies.
 
 use catalog::Catalog;
 use catalog::access::caller::AuthorId;

@@ -1,4 +1,4 @@
-//! Converts videos, with their status and progress.
+//! Converts videos into response bodies, with their status and progress.
 
 use std::collections::BTreeSet;
 
@@ -318,8 +318,8 @@ fn progress_permille(catalog: &Catalog, figures: &LiveStats, video: &Video) -> u
     }
 }
 
-/// Progress of a generation, with each unit weighted by its share of the work. 1000 only when
-/// published.
+/// Progress of a generation in thousandths, with each unit weighted by its share of the work. It
+/// reaches 1000 only when the generation is published.
 fn rendered(catalog: &Catalog, figures: &LiveStats, generation: &Generation) -> u16 {
     let frames: u64 = generation.pieces.iter().map(|piece| piece.len()).sum();
     let length = |ranges: &[FrameRange], number: u32| {

@@ -72,7 +72,7 @@ pub struct Identity {
     cluster: ClusterId,
     authority_pem: String,
     authority: CertificateDer<'static>,
-    /// Only on voters.
+    /// The CA's private key. Only voters have it.
     authority_key_pem: Option<Secret>,
     chain: Vec<CertificateDer<'static>>,
     key: PrivateKeyDer<'static>,
@@ -111,7 +111,8 @@ impl Identity {
             return Ok(None);
         }
         match Self::read(dir) {
-            // Certificates from before nodes had names; there was only one node then.
+            // Certificates from older versions don't name their node. Those clusters had only one
+            // node, so issue a new certificate for the first node.
             Err(Error::Nameless { .. }) if dir.join(AUTHORITY_KEY).exists() => {
                 certify_founder(dir)?;
                 Self::read(dir).map(Some)
@@ -297,7 +298,8 @@ pub fn candidate_key(dir: &Path) -> Result<Vec<u8>, Error> {
     Ok(key.public_key_raw().to_vec())
 }
 
-/// Set explicitly: with a second provider in the build, rustls would have no default.
+/// Returns the cryptography provider for rustls. It is passed explicitly, because rustls has no
+/// default if a second provider is in the build.
 pub fn provider() -> Arc<rustls::crypto::CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }

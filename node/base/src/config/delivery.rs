@@ -6,10 +6,11 @@ use serde::{Deserialize, Serialize};
 use super::Error;
 use super::units::{ByteSize, Span};
 
-/// A smaller cache cannot hold one segment of a large video.
+/// Minimum size of the memory cache. A smaller one cannot hold one segment of a large video.
 const MEMORY_MIN: u64 = 16 << 20;
 
-/// Prefetching more would slow down other viewers for segments that may never be watched.
+/// Maximum number of segments to prefetch. More would slow down other viewers for segments that may
+/// never be watched.
 const READ_AHEAD_MAX: u16 = 16;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -31,7 +31,7 @@ pub(super) fn read(path: &Path) -> Result<Config, Error> {
         path: path.to_owned(),
         source,
     })?;
-    // A wrong guess at the encoding could change a name or a path.
+    // Reject legacy encodings, because a wrong guess could change a name or a path.
     let text = text::decode(&bytes, Legacy::Refused).map_err(|source| Error::Text {
         path: path.to_owned(),
         source,
@@ -56,7 +56,7 @@ fn explained(path: &Path, text: &str, source: toml::de::Error) -> Error {
             source: Box::new(source),
         };
     }
-    // Other messages may quote the value.
+    // Replace messages that may quote the value, since it could be a credential.
     let message = match source.message() {
         message if message.starts_with("unknown field") => message,
         message if message.contains(['"', '`']) => "the value is not valid",
@@ -69,7 +69,8 @@ fn explained(path: &Path, text: &str, source: toml::de::Error) -> Error {
     }
 }
 
-/// Returns the lines from the key up to the line with index `line`, since a value can span several.
+/// Returns the whole `key = value` entry up to the line with index `line`. A value can span several
+/// lines.
 fn value(text: &str, line: usize) -> String {
     let lines: Vec<&str> = text.lines().take(line + 1).collect();
     let is_start = |line: &&str| line.contains('=') || line.trim_start().starts_with('[');

@@ -259,7 +259,8 @@ impl Config {
         self.oidc.check()?;
         self.limits.check()?;
         self.mail.check()?;
-        // The cluster would reject such settings, and this node could not register.
+        // Also run the catalogue's own check. If the cluster rejected these settings, this node
+        // could not register.
         let refused =
             |why: Rejection| Error::invalid("the settings for all nodes", why.to_string());
         self.settings().check().map_err(refused)
@@ -267,7 +268,7 @@ impl Config {
 }
 
 impl Config {
-    /// Checks that apply only to several nodes.
+    /// Runs the checks that apply only if the cluster has more than one node.
     fn check_cluster(&self) -> Result<(), Error> {
         let mut addresses = std::collections::BTreeMap::new();
         for node in &self.nodes {

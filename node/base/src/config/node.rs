@@ -219,8 +219,9 @@ impl From<Peer> for String {
 /// Number of parallel renders.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Slots {
-    /// One for every two cores plus one: a ladder keeps nearly two cores busy, and the additional
-    /// one fills the gaps at the start and end of each. Limited further by the machine's memory.
+    /// One render for every two cores, plus one, limited by the machine's memory. Rendering a
+    /// ladder keeps nearly two cores busy, and the extra render uses the cores that are idle at the
+    /// start and end of the others.
     Auto,
     Count(NonZeroU16),
 }

@@ -190,7 +190,8 @@ impl Origin {
         let timeout_s = self.request_timeout.as_millis() / 1000;
         between("request_timeout", timeout_s, 1, 600, "s")?;
         between("retries", self.retries.into(), 0, 10, "")?;
-        // A player that has just read a playlist still requests the segments listed in it.
+        // The grace period has a minimum, because a player that has just read a playlist still
+        // requests the segments listed in it.
         let grace_s = self.retired_grace.as_millis() / 1000;
         between("retired_grace", grace_s, 60, 366 * 86_400, "s")?;
         let sweep_grace_s = self.sweep_grace.as_millis() / 1000;

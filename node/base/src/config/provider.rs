@@ -86,7 +86,7 @@ impl Provider {
                 region: Some("garage"),
                 ..plain
             },
-            // B2 has the region in its host name; for the other providers it does not matter.
+            // No default region: B2 has it in its host name, and the other providers ignore it.
             _ => plain,
         }
     }

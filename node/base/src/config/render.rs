@@ -14,7 +14,8 @@ use super::Error;
 use super::units;
 use super::units::{ByteSize, Span};
 
-/// Bit rates are 1.5 to 2 times apart, so that a player uses at least half of the bandwidth it has.
+/// The default ladder. Its bit rates are 1.5 to 2 times apart, so that a player uses at least half
+/// of the bandwidth it has.
 const LADDER: [Rung; 4] = [
     rung(1080, 5000),
     rung(720, 2800),

@@ -55,7 +55,8 @@ impl Config {
             copies: self.cluster.copies,
             delivery_base_url: self.delivery.base_url.clone(),
             delivery_private: self.delivery.private,
-            // Nodes at the first format level know only the default.
+            // Store the default as `None`, because nodes at the first format level don't know this
+            // setting.
             trash_kept_for: Since(Some(self.limits.trash.into()).filter(|time| *time != KEPT_FOR)),
             raw: Since(self.render.raw.clone()),
             ..Settings::default()
@@ -109,7 +110,7 @@ pub fn change(settings: &Settings, changes: &Shared) -> Result<(Settings, Vec<Pr
     let config = Config::read(&file).expect("the last change was checked above");
     config.check()?;
     let changed = Settings {
-        // The file has no key for this setting.
+        // Keep the current value, because `cluster.toml` has no key for this setting.
         max_lost_attempts: settings.max_lost_attempts,
         ..config.settings()
     };
@@ -142,7 +143,7 @@ fn by_key(config: &Config) -> Shared {
         .collect()
 }
 
-/// The sections with cluster-wide keys.
+/// Converts the sections that have cluster-wide keys to JSON.
 fn to_json(config: &Config) -> Value {
     json!({
         "cluster": config.cluster,
@@ -164,7 +165,7 @@ fn preset_entry(preset: &Preset) -> (String, Value) {
     if *preset.synced_sound {
         value["synced_sound"] = json!(true);
     }
-    // Presets from a file have no LUT.
+    // Only presets in the catalogue can have a LUT; those from a file never do.
     if let Some(lut) = preset.lut {
         value["lut"] = json!(lut.to_string());
     }
@@ -175,7 +176,7 @@ fn rule_entry(rule: &Rule) -> (String, Value) {
     (format!("{RULES}{}", rule.name), json!(rule))
 }
 
-/// The file that corresponds to `settings`.
+/// Builds the configuration that corresponds to `settings`.
 fn sections(settings: &Settings) -> Config {
     let ladder = &settings.ladder;
     let span = |span: protocol::time::Span| Span::from_millis(span.as_millis());

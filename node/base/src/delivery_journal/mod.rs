@@ -98,7 +98,7 @@ impl Journals {
             };
             let mut file = folder.read(&name)?;
             let head = head(&mut file)?;
-            // The journal has only just been created.
+            // Skip a journal that was just created and has no complete header yet.
             if head.is_empty() {
                 continue;
             }

@@ -55,11 +55,12 @@ pub fn list(root: &Path, files_max: usize, deliveries: &mut Deliveries) -> io::R
     walk(root, files_max, deliveries, Mode::Watched)
 }
 
-/// Lists a folder that a user uploads. Nothing is writing into it, so temporary names and folders
-/// named [`TAKEN`] have no special meaning.
+/// Lists a folder that a user uploads. No program is writing into it, so files with temporary names
+/// and folders named [`TAKEN`] are listed too.
 ///
 /// # Errors
-/// As [`files`].
+///
+/// The folder cannot be read, or has more than [`FILES_MAX`] files.
 pub fn finished(root: &Path) -> io::Result<Listing> {
     walk(root, FILES_MAX, &mut Deliveries::default(), Mode::Finished)
 }

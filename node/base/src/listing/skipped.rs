@@ -40,7 +40,7 @@ pub enum Reason {
 }
 
 impl Reason {
-    /// The reason as the end of a sentence.
+    /// Describes the reason, worded to complete a sentence in a message.
     pub const fn text(self) -> &'static str {
         match self {
             Self::Hidden => "it is hidden",

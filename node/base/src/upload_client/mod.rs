@@ -151,7 +151,8 @@ pub async fn known(
     source: &Arc<Source>,
     on_event: impl Fn(Event) + Send + Sync + 'static,
 ) -> Result<Option<Finished>, Error> {
-    // Only `Open` can carry a project or a token, which quotas need.
+    // Skip the lookup if there is a token or a project. Only an `Open` request can carry them, and
+    // quotas depend on them.
     if source.secret.is_some() || source.project.is_some() {
         return Ok(None);
     }

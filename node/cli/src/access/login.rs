@@ -101,7 +101,8 @@ fn no_users() -> Error {
 pub(crate) async fn check_has_users(anonymous: &Client) -> Result<(), Error> {
     match anonymous.fetch::<Me>("/me", &[]).await {
         Ok(me) if !me.has_people => Err(no_users()),
-        // A command on the node's own machine needs no account, but can use one.
+        // On the node's own machine, the request succeeds without an account. Signing in is still
+        // possible there.
         Ok(_) => Ok(()),
         Err(error) if error.code() == "token_missing" => Ok(()),
         Err(error) => Err(error),

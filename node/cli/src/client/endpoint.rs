@@ -90,7 +90,7 @@ impl From<Failure> for Error {
 /// network.
 #[derive(Debug)]
 pub(super) struct Endpoint {
-    /// May contain a password; [`Self::shown`] does not.
+    /// The node's URL. It may contain a password, so use [`Self::shown`] in messages.
     base: String,
     pub(super) shown: String,
     http: reqwest::Client,
@@ -110,7 +110,8 @@ impl Endpoint {
         let mut builder = reqwest::Client::builder()
             .connect_timeout(connect_timeout)
             .timeout(Duration::from_secs(30))
-            // Never send the token to another address.
+            // Follow no redirects and use no proxy, so that the token never goes to another
+            // address.
             .redirect(redirect::Policy::none())
             .no_proxy();
         let base = base.trim_end_matches('/').to_owned();

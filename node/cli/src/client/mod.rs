@@ -52,7 +52,7 @@ const UNKNOWN_OUTCOME_HINT: &str =
 /// request, and fails over to the next if that node does not respond or is temporarily unavailable.
 #[derive(Debug)]
 pub struct Client {
-    /// At least one.
+    /// The nodes to try; never empty.
     nodes: Vec<Endpoint>,
     /// Index of the node that served the last request.
     current: AtomicUsize,

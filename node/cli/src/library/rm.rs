@@ -27,10 +27,12 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         deleted.push(video.id);
         if args.forever {
             match client.delete(&format!("/trash/{}", video.id)).await {
-                // Unfinished uploads skip the trash, as do all videos below format level 2.
+                // The video is already gone: unfinished uploads skip the trash, as do all videos
+                // below format level 2.
                 Err(error) if error.kind() == Kind::NotFound => {}
                 Err(error) if error.kind() == Kind::Refused => {
-                    // A refused command changes nothing, so the video must not stay in the trash.
+                    // Permanent deletion was refused. Restore the video from the trash, so that the
+                    // failed command changes nothing.
                     client
                         .post(&format!("/videos/{}/restore", video.id))
                         .await?;

@@ -39,7 +39,7 @@ pub(crate) async fn missing(shared: &Shared, client: &Client) -> Result<(), Erro
     loop {
         let mut query = vec![
             ("limit", "200".to_owned()),
-            // Rendering does not change the position of a video in this order.
+            // Sort by creation time, so that rendering a video doesn't move it to another page.
             ("sort", "created_at".to_owned()),
         ];
         query.extend(cursor.map(|cursor: String| ("cursor", cursor)));

@@ -68,7 +68,8 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 async fn forget(shared: &Shared, client: &Client, card: &CardContents) -> Result<(), Error> {
     let id = card.card.id;
     client.delete(&format!("/cards/{id}")).await?;
-    // Files that are also on another card stay, so only the trash has the exact number.
+    // Count the card's files in the trash, because files that are also on another card are not
+    // deleted.
     let ids: BTreeSet<_> = files(card).filter_map(|file| file.id).collect();
     let trash: Vec<TrashedVideo> = all(client, "/trash")
         .await
@@ -416,8 +417,8 @@ impl ExistingChecksums {
         Ok(earlier)
     }
 
-    /// Returns the hash algorithms to compute for a file: the default, and that of the first
-    /// checksum file, which is needed to tell whether the file has changed.
+    /// Returns the hash algorithms to compute for a file: the default (xxh128), and the one in the
+    /// first checksum file, which is needed to tell whether the file has changed.
     fn kinds(&self, path: &str) -> BTreeSet<Algorithm> {
         let before = self.kinds.get(&*composed(path)).copied();
         before.into_iter().chain([Algorithm::Xxh128]).collect()

@@ -225,7 +225,8 @@ impl KnownNodes {
         let seen = self.seen();
         let sightings: Vec<Candidate> = seen.iter().map(ConnectedNode::sighting).collect();
         let best = if self.inner.is_fixed && seen.len() == 1 {
-            // The user chose this node; it refuses the file itself if it has to.
+            // The user chose this node, so use it without checks. The node rejects the file if it
+            // cannot accept it.
             Some(0)
         } else {
             nearest::choose(size_bytes, &sightings)
@@ -312,7 +313,8 @@ impl KnownNodes {
                     }
                 }
                 Ok(Err(_)) => self.lose(&seen),
-                // A slow response shows in the round trip time, which the choice considers.
+                // Keep a node that timed out. Its round-trip time shows that it is slow, which
+                // counts when a node is chosen.
                 Err(_) => {}
             }
         }

@@ -102,7 +102,7 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
             Err(error) if error.kind() == Kind::Unreachable => return Err(error),
             Err(error) => {
                 ends.failed.push(error.kind());
-                // The exit code is that of the whole command, not of one file.
+                // Ignore this file's exit code, because the command returns one code for all files.
                 let _code_of_one = bars.suspend(|| error.report(shared));
             }
         }
@@ -117,7 +117,7 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         }
     }
     bars.finish();
-    // Last, so that the list is not scrolled away by the uploads.
+    // Report skipped files last, so that the upload output doesn't scroll them out of view.
     for (path, reason) in folders.iter().flat_map(|folder| &folder.skipped) {
         report_skipped(&bars, path, *reason);
         if *reason == Reason::Unreadable {
@@ -270,8 +270,9 @@ async fn one(
         return Ok(());
     }
     let client = match node.http() {
-        // The address in `--to` is reachable; the HTTP port of another node may not be. A token
-        // that was sent to one node over TLS must not go to another in plain text.
+        // Poll the node that received the file, unless `--to` or TLS is used. With `--to`, that
+        // node's HTTP port may be unreachable. With TLS, the token must not go to another node in
+        // plain text.
         Some(base)
             if shared.to.is_none() && !addresses(shared).any(|url| url.starts_with("https:")) =>
         {

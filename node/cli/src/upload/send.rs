@@ -72,7 +72,8 @@ pub(super) async fn send(
                     Err(error) => {
                         let is_gone = matches!(&error, upload_client::Error::Refused(refused)
                             if refused.code == ErrorCode::UploadNotFound);
-                        // If the upload no longer exists, start again, which finds or creates it.
+                        // Also retry if the upload no longer exists: the next attempt finds the
+                        // video or creates a new upload.
                         if !error.is_retryable() && !is_gone {
                             return Err(told(&error));
                         }

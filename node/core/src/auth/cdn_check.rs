@@ -1,5 +1,6 @@
-//! Checks that the CDN accepts grants signed with the current and the next key of private playback,
-//! so that a missing key is noticed before it signs.
+//! Checks that the CDN accepts playback grants signed with the current key and with the next one.
+//!
+//! This reveals a key that the CDN lacks before that key is used for signing.
 
 use std::time::Duration;
 
@@ -18,7 +19,7 @@ use super::rotation::{Announced, Options};
 const CHECK_INTERVAL: Duration = Duration::from_mins(10);
 const POLL_INTERVAL: Duration = Duration::from_secs(20);
 
-/// A response that takes longer says nothing about the keys.
+/// Timeout for the CDN's response. After a timeout, it is unknown whether the CDN has the key.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Largest response to read; a problem document is far shorter.
@@ -27,11 +28,12 @@ const ANSWER_MAX_BYTES: usize = 16 << 10;
 /// Lifetime of the grant sent with the check.
 const GRANT_LIFE: Span = Span::from_secs(300);
 
-/// No video has this id, so every node responds with a problem document.
+/// The video id to request. No video has it, so a request that reaches a node gets a problem
+/// document.
 const NO_VIDEO: &str = "00000000-0000-0000-0000-000000000000";
 
-/// Warn when a quarter of the key's life is left before the next key signs. A CDN that reads its
-/// keys by script has had most of that life to do so.
+/// Warn about the next key once a quarter of the current key's lifetime is left. A CDN that fetches
+/// its keys by script has had most of that lifetime to do so.
 const WARN_DIVISOR: u64 = 4;
 
 const HOW: &str = "`reelmesh delivery keys` prints them, and docs/delivery.md describes how to update a CDN automatically";
@@ -94,7 +96,8 @@ async fn check_keys(
     now: Timestamp,
 ) -> Option<String> {
     if base.is_empty() {
-        // Only nginx can check these signatures, and its address is not configured.
+        // Without a CDN address, no request can be sent. Still warn if grants use the nginx scheme,
+        // because an nginx in front of the nodes may be checking them.
         let unseen = CdnResponse::Unknown("delivery.base_url is not set".to_owned());
         let checks = options.scheme == Scheme::NginxMd5;
         return next.filter(|_| checks).and_then(|next| {
@@ -123,7 +126,8 @@ async fn check_keys(
     sentence_before(&name, &next, &verdict, options.key_life, now)
 }
 
-/// The warning about `next`, once the time at which it signs is near.
+/// Returns a warning if the key `next` will be used for signing soon and the CDN is not known to
+/// accept it.
 fn sentence_before(
     name: &str,
     next: &Announced,
@@ -176,8 +180,8 @@ async fn fetch(url: &str) -> reqwest::Result<(u16, Vec<u8>)> {
 
 fn judge(status: u16, body: &[u8]) -> CdnResponse {
     match status {
-        // This includes a refusal by the node itself: a node that is not a voter does not know the
-        // next key.
+        // Any problem document shows that the CDN passed the request on to a node. This includes a
+        // rejected grant, because only voters know the next key.
         _ if serde_json::from_slice::<Problem>(body).is_ok() => CdnResponse::Passed,
         401 | 403 | 410 => CdnResponse::Refused,
         _ => CdnResponse::Unknown(format!("it answers HTTP {status}")),
@@ -220,7 +224,7 @@ mod tests {
         format!("http://{address}")
     }
 
-    /// The warning on `day`, when key 1 signs from day 0 and key 2 from day 30.
+    /// Returns the warning on `day`, given that key 1 signs from day 0 and key 2 from day 30.
     async fn said(base: &str, scheme: Scheme, day: u64) -> Option<String> {
         drop(rustls::crypto::ring::default_provider().install_default());
         let at = |day| Timestamp::from_millis(1_800_000_000_000) + Span::from_secs(day * DAY);

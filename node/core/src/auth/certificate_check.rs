@@ -84,7 +84,7 @@ impl Validity {
         WARN_BEFORE.min(Span::from_millis(third))
     }
 
-    /// The problem that the certificate is not valid for `host`, if that is a name.
+    /// Returns a problem if the certificate is not valid for `host`. IP addresses are not checked.
     fn foreign(&self, host: Option<&str>) -> Option<Complaint> {
         let host = host?;
         let name = ServerName::try_from(host).ok()?;

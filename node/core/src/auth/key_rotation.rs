@@ -76,9 +76,10 @@ struct Due {
     secret: Option<Secret>,
 }
 
-/// The key to add now, if any. `now` is the leader's clock. Other voters use the time agreed on by
-/// the cluster, and add the announced key themselves in case the leader runs a version that would
-/// create a random one. The second attempt changes nothing.
+/// Returns the key to add now, if any. `now` is the clock on the leader, and `None` on other nodes.
+///
+/// Other voters use the cluster's time and also add the announced key, in case the leader runs an
+/// older version that would add a random one. Adding the same key twice changes nothing.
 fn due(state: &Catalog, options: &Options, now: Option<Timestamp>) -> Option<Due> {
     if !state.is_playback_private() {
         return None;
@@ -96,7 +97,7 @@ fn due(state: &Catalog, options: &Options, now: Option<Timestamp>) -> Option<Due
         let is_due = now.unwrap_or_else(|| state.at()) >= announced.signs_from;
         return is_due.then_some(Due { after, secret });
     }
-    // A leader that was not a voter at first may lack the seed.
+    // Without the seed, add a random key. A leader may lack the seed if it didn't join as a voter.
     let is_due = now?.since(newest.added_at) >= options.key_life;
     is_due.then_some(Due {
         after,

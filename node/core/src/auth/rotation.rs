@@ -17,8 +17,8 @@ use protocol::time::{Span, Timestamp};
 
 use super::grant::{Key, Scheme};
 
-/// Voters that know the next key add it this much before its time. A leader with an older version
-/// would add a random key at the full time, which no CDN would know.
+/// Voters add the announced key early, by this percentage of a key's lifetime. Otherwise a leader
+/// with an older version could first add a random key, which no CDN would know.
 const EARLY_PERCENT: u64 = 1;
 
 /// Seed from which the cluster's keys are derived. Never leaves the voters.

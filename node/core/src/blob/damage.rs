@@ -50,7 +50,8 @@ impl Damage {
             } else {
                 found.remove(hash)
             };
-            // Under the lock, or an older list could be written last.
+            // Write the file while holding the lock, so that an older list cannot overwrite a newer
+            // one.
             if is_news && let Err(error) = write(&self.file, found) {
                 // Not fatal: the damage will be detected again.
                 warn!(%error, "the list of damaged originals cannot be written");

@@ -8,7 +8,7 @@ use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::time::Timestamp;
 use testkit::cluster::voter;
 
-/// Announces a voter named `n` and its id.
+/// Returns the command that announces a voter named `n{id}`.
 pub fn announce(id: NodeId, address: &str) -> Command {
     let node = Box::new(Node {
         name: format!("n{id}"),

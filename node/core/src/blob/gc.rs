@@ -44,7 +44,8 @@ pub fn sweep(
     let mut gone = Vec::new();
     for hash in store.list()? {
         {
-            // Prevents the same content from being adopted and registered meanwhile.
+            // Hold the store's lock, so that the same content cannot be added and registered while
+            // it is being removed.
             let _closed = store.entrance();
             let fate = fate(&hash);
             if fate == LocalStatus::Keep || !is_older(store, &hash, now, grace) {
@@ -125,7 +126,7 @@ mod tests {
             (metadata.ctime(), metadata.ctime_nsec())
         };
         let before = adopt();
-        // Longer than the resolution of the file system's timestamps.
+        // Sleep for longer than the resolution of the file system's timestamps.
         std::thread::sleep(Duration::from_millis(50));
         assert!(adopt() > before);
     }

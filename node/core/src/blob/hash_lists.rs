@@ -12,13 +12,13 @@ use protocol::chunk_hashes::ChunkHashes;
 use protocol::id::BlobHash;
 use tracing::warn;
 
-/// Lists in memory: as many as a busy node reads at once. One takes 8 MiB for each TiB of the
-/// original.
+/// Number of originals whose chunk hashes stay in memory: as many as a busy node reads at once. The
+/// hashes take 8 MiB for each TiB of an original.
 const RECENT_MAX: usize = 16;
 
 type Recent = VecDeque<(BlobHash, Arc<ChunkHashes>)>;
 
-/// Handle to the lists. Cheap to clone.
+/// Stores the chunk hashes of each original. Cheap to clone.
 #[derive(Debug, Clone)]
 pub(super) struct ChunkHashStore {
     folder: PathBuf,
@@ -33,7 +33,7 @@ impl ChunkHashStore {
         }
     }
 
-    /// Blocks on the disk.
+    /// Returns the chunk hashes of an original, if they are stored. Blocks on the disk.
     pub(super) fn get(&self, hash: &BlobHash) -> Option<Arc<ChunkHashes>> {
         let known = {
             let recent = self.recent();
@@ -56,7 +56,8 @@ impl ChunkHashStore {
         Some(list)
     }
 
-    /// Blocks on the disk. A list that cannot be written is kept in memory only.
+    /// Stores the chunk hashes of an original. If they cannot be written, they are kept in memory
+    /// only. Blocks on the disk.
     pub(super) fn put(&self, hash: &BlobHash, list: ChunkHashes) {
         let list = Arc::new(list);
         self.remember(hash, &list);
@@ -67,7 +68,8 @@ impl ChunkHashStore {
 
     fn write(&self, hash: &BlobHash, list: &ChunkHashes) -> io::Result<()> {
         let path = self.path(hash);
-        // Not synced: an incomplete list does not match the root hash, and is computed again.
+        // No fsync is needed: an incomplete file doesn't match the root hash, so it is computed
+        // again.
         let new = path.with_extension("new");
         fs::create_dir_all(&self.folder)?;
         fs::write(&new, list.encode())?;
@@ -84,7 +86,7 @@ impl ChunkHashStore {
         }
     }
 
-    /// Drops all lists from memory.
+    /// Drops all chunk hashes from memory.
     #[cfg(test)]
     pub(super) fn forget(&self) {
         self.recent().clear();

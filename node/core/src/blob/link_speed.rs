@@ -13,7 +13,7 @@ const BYTES_MIN: u64 = 4 << 20;
 /// Moving averages in bytes per second.
 #[derive(Debug, Default)]
 pub(super) struct LinkSpeeds {
-    /// Of all transfers; 0 before the first one.
+    /// Average over all source nodes; 0 before the first transfer.
     overall: Arc<AtomicU64>,
     by_source: Arc<Mutex<BTreeMap<NodeId, u64>>>,
 }

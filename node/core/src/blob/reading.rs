@@ -120,7 +120,7 @@ impl Original {
             file,
             hashes,
         };
-        // Without a hash there is nothing to compare with.
+        // Skip verifying the whole file for in-place media whose hash is not known yet.
         Ok(chunks.stream(range, is_whole && !self.is_unread).boxed())
     }
 

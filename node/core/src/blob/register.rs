@@ -1,5 +1,6 @@
-//! Registers originals on this disk that the catalogue knows no copy of. They occur after a
-//! restore, when the old machines are gone but their disks are not.
+//! Registers originals that are on this disk but have no copy listed in the catalogue.
+//!
+//! This happens after a restore from a backup, when the disks of the old machines are reused.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -34,7 +35,8 @@ pub async fn run(catalog: Handle, store: Store, shutdown: CancellationToken) {
 
 /// Checks once. Returns whether the catalogue accepted everything that was found.
 async fn register_once(catalog: &Handle, store: &Store, damaged: &mut BTreeSet<BlobHash>) -> bool {
-    // A stale replica may not know yet that other nodes have them.
+    // Catch up with the leader first. A stale replica may not know yet that other nodes have these
+    // originals.
     if catalog.linearize().await.is_err() {
         return false;
     }
@@ -60,7 +62,8 @@ async fn register_once(catalog: &Handle, store: &Store, damaged: &mut BTreeSet<B
             continue;
         }
         let read = store.clone();
-        // The original now belongs to this node, and is removed with its videos.
+        // Verify the original and reset its age. From now on it belongs to this node, and is
+        // removed with its videos.
         let check = move || Ok::<_, super::Error>(read.verify(&hash)? && read.renew(&hash).is_ok());
         match tokio::task::spawn_blocking(check).await {
             Ok(Ok(true)) => {}

@@ -110,7 +110,7 @@ struct Rule {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Scan {
-    /// Continue after this video.
+    /// The scan continues after this video, or starts at the first one for `None`.
     At(Option<VideoId>),
     DoneAt(Timestamp),
 }
@@ -149,7 +149,8 @@ impl MissingCopies {
         let of_projects = (catalog.projects())
             .filter_map(|project| Some((project.id, count(project.copies?))))
             .collect();
-        // Measure silence from this node's start at the earliest: others need time to report to it.
+        // Count the time without a report from this node's start at the earliest, because other
+        // nodes need time to report to it.
         let is_there = |id: NodeId| {
             let heard = statuses
                 .get(&id)
@@ -198,7 +199,8 @@ impl MissingCopies {
         let mut last = None;
         for video in catalog.originals_after(after).take(SCAN_BATCH) {
             if self.open.len() >= REMEMBERED_MAX {
-                // Continue here once some of them are copied.
+                // Too many videos are pending. Pause the scan until some of their originals have
+                // been copied.
                 return;
             }
             last = Some(video.id);

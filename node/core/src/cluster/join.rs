@@ -82,7 +82,8 @@ impl Server {
             name: request.name,
             site: request.site,
             address: request.address,
-            // The command lacks this field at format level 1, where every version can join.
+            // At format level 1, the command has no `levels` field, and nodes of every version can
+            // join.
             levels: Since(if self.catalog.level() > FormatLevel::FIRST {
                 request.levels.0
             } else {

@@ -58,8 +58,9 @@ impl LeaderTask for Reconciler {
     }
 }
 
-/// Rewrites the record of a node whose address changed until the node responds. It only receives
-/// missed log entries together with the next new entry, which could otherwise be a long time away.
+/// Rewrites the catalogue record of a node whose address changed, until that node responds. This
+/// creates new Raft log entries: the node only receives the entries that it missed together with a
+/// new one, which could otherwise take a long time.
 async fn write_after_move(catalog: &Handle, node: NodeId) {
     for _ in 0..WRITES_AFTER_MOVE {
         tokio::time::sleep(2 * PAUSE).await;
@@ -102,7 +103,8 @@ fn next_step(catalog: &Catalog, members: &[Member]) -> Option<Change> {
             });
         }
         if wants_vote && !member.voter {
-            // A node that lags must not delay the promotion of another one.
+            // Prefer a node that has caught up, so that a lagging node doesn't delay the promotion
+            // of another.
             let caught_up = member.answers == Some(true);
             if promotion.is_none() || caught_up {
                 promotion = Some(Change::Promote { node: id });

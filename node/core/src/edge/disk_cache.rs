@@ -221,7 +221,8 @@ impl Inner {
                 Some(name) if metadata.len() >= HEAD as u64 => {
                     found.push((metadata.modified().ok(), name, metadata.len() - HEAD as u64));
                 }
-                // Temporary files of this process are indexed once they are complete.
+                // Once this process has started writing, keep temporary files: they may be its own,
+                // which are indexed when they are complete.
                 _ if self.next.load(Ordering::Relaxed) > 0 => {}
                 _ => drop(fs::remove_file(entry.path())),
             }

@@ -106,7 +106,7 @@ fn engines(text: &str) -> EncoderUse {
 fn busiest(before: &EncoderUse, now: &EncoderUse, passed_ns: u128) -> u16 {
     let mut engines: BTreeMap<(&str, &str), u128> = BTreeMap::new();
     for (key, used_ns) in now {
-        // A new client counts from the next call on.
+        // A new DRM client has no earlier reading, so its usage counts from the next call on.
         let since = before
             .get(key)
             .map_or(0, |then| used_ns.saturating_sub(*then));

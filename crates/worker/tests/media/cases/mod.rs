@@ -28,14 +28,14 @@ pub(crate) struct Case {
 /// How a file is created.
 #[derive(Clone, Hash)]
 pub(crate) enum Recipe {
-    /// Pipeline in `gst-launch` syntax; the output of the muxer `mux` becomes the file. With
-    /// `keep`, only frames at the listed positions in each group of that many pass the element
-    /// called `keep`.
+    /// A pipeline in `gst-launch` syntax; the output of the muxer `mux` becomes the file. `keep`
+    /// drops frames at the element called `keep`: it holds the size of a group of frames, and the
+    /// positions in each group that are kept.
     Pipeline {
         text: String,
         keep: Option<(u64, &'static [u64])>,
     },
-    /// The same buffer several times, muxed with false caps.
+    /// Muxes the same buffer several times, with caps that don't match its content.
     Frames {
         caps: &'static str,
         frame: Vec<u8>,
@@ -58,7 +58,8 @@ pub(crate) enum Change {
     NoIndex,
     /// Replaces every occurrence of a four-character code.
     Replace([u8; 4], [u8; 4]),
-    /// Track 1 displays `duration` ticks of the movie timescale, starting at media time `from`.
+    /// Adds an edit list, so that track 1 displays `duration` ticks of the movie timescale,
+    /// starting at media time `from`.
     EditList { from: u32, duration: u32 },
     /// Transformation matrix of track 1.
     Matrix([i32; 4]),
@@ -67,7 +68,7 @@ pub(crate) enum Change {
 #[derive(Clone)]
 pub(crate) enum Expect {
     Probe(Box<Facts>),
-    /// Code of the refusal.
+    /// The file must be rejected with this error code.
     Refused(&'static str),
 }
 
@@ -289,7 +290,8 @@ fn with_edit(mut bytes: Vec<u8>, from: u32, duration: u32) -> Vec<u8> {
     bytes
 }
 
-/// Runs the check `complaint` on every case in parallel, and fails with all errors that it returns.
+/// Runs the check `complaint` on every case in parallel. If it returns any errors, the test fails
+/// and lists them all.
 pub(crate) fn for_each(complaint: impl Fn(&Case) -> Option<String> + Sync) {
     let cases = cases();
     let next = AtomicUsize::new(0);

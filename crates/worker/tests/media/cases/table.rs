@@ -51,8 +51,8 @@ fn codings() -> Vec<Case> {
                 H264,
                 "mp4mux fragment-duration=500",
             ),
-            // The muxer delays the video by two frames without an edit list, and GStreamer displays
-            // only what is within the duration.
+            // Only 48 of the 50 frames are displayed: the muxer delays the video by two frames
+            // without an edit list, and GStreamer drops frames that are past the duration.
             facts("mp4", "h264", PAL, 48),
         ),
         good(

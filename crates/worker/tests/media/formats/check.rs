@@ -119,7 +119,7 @@ impl<'a> Rendered<'a> {
             && option(self.expect, "sound_of") != Some("none")
     }
 
-    /// A rendition of the whole video at the source's size.
+    /// Renders the whole video to one rendition at the source's size.
     fn ladder(self) -> Result<Option<Part<'a>>, String> {
         let all = FrameRange {
             start: 0,
@@ -139,7 +139,8 @@ impl<'a> Rendered<'a> {
         }))
     }
 
-    /// The last segments of a video that supports random access.
+    /// Renders the second half of the video as a separate piece. Returns `None` if the video is too
+    /// short or doesn't support random access.
     fn piece(self) -> Result<Option<Part<'a>>, String> {
         let video = &self.found.video;
         let segment = 2 * video.frame_rate.frames_in_ms(500);
@@ -210,7 +211,7 @@ impl<'a> Rendered<'a> {
         Ok((folder, file, manifest))
     }
 
-    /// Every audio rendition that contains a single track.
+    /// Renders the audio, to compare each rendition that contains a single source track.
     fn sound(self) -> Result<Option<Part<'a>>, String> {
         if self.found.audio.is_empty() {
             return Ok(None);
@@ -305,7 +306,7 @@ impl<'a> Rendered<'a> {
         }))
     }
 
-    /// A subclip of the middle, encoded.
+    /// Encodes a subclip from the middle of the video.
     fn clip(self) -> Result<Option<Part<'a>>, String> {
         let frames = self.found.video.frames;
         let range = FrameRange {
@@ -370,7 +371,7 @@ fn counts(shown: usize, wanted: u64) -> Result<(), String> {
     Err(format!("{shown} frames instead of {wanted}"))
 }
 
-/// The source frame that a frame of a result shows.
+/// Returns a function that maps each frame of a rendered file to the source frame that it shows.
 fn shows(map: Option<&[u32]>) -> impl Fn(usize) -> usize {
     move |frame| map.map_or(frame, |map| map[frame] as usize)
 }

@@ -74,7 +74,7 @@ pub(super) fn same_audio(facts: &Probe, wanted: &[f32], heard: &[f32]) -> Result
     if shift.abs() * 10 > frame_ms.max(20) {
         return Err(format!("{} ms late", shift * 10));
     }
-    // Coding smears each change of the level.
+    // Allow the level to differ in 20 % of the steps, because encoding smears each change of level.
     if share > 0.2 {
         return Err(format!(
             "another level for {:.0} % of the time",

@@ -20,7 +20,7 @@ use std::path::PathBuf;
 use self::sample::TestVideo;
 use self::subprocess::{Check, check_all, check_file_in_subprocess, check_in_subprocess};
 
-/// The core of the table.
+/// Checks the videos that are marked `core`, which run in every `make test`.
 #[test]
 fn films_are_rendered_as_ffmpeg_reads_them() {
     let videos = table::films().into_iter().filter(|video| video.core);

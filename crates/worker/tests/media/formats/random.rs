@@ -28,7 +28,7 @@ impl SplitMix64 {
     }
 }
 
-/// Arguments of an encoder, and whether it also takes full range.
+/// The ffmpeg arguments for an encoder, and whether it supports full-range video.
 type VideoEncoder = (&'static str, bool);
 
 const AVC: VideoEncoder = ("-c:v libx264 -preset veryfast -pix_fmt yuv420p", true);
@@ -122,7 +122,8 @@ pub(super) fn film(seed: u64) -> TestVideo {
     let frames = 12 + dice.below(28);
     let mut expect = format!("rate={num}/{den}");
     let is_hd = size == "1280x320";
-    // The matrix is named, or the one that players assume.
+    // Either tag the colour matrix, or leave it untagged and expect the one that players assume for
+    // this frame size.
     let (matrix, name) = match (dice.below(3), is_hd) {
         (0, _) => ("bt709", "-colorspace bt709"),
         (1, _) => ("bt601", "-colorspace smpte170m"),
@@ -167,7 +168,8 @@ pub(super) fn film(seed: u64) -> TestVideo {
     let output = format!("{maps} {encoder} {pixels} {name} {sound} {timecode}");
     let is_trimmed = matches!(ending, "mov" | "mp4") && timecode.is_empty() && dice.once_in(3);
     if is_trimmed {
-        // Between keyframes, at a whole frame: phones and QuickTime write such an edit list.
+        // Trim the start at a whole frame between keyframes. This gives an edit list like those
+        // that phones and QuickTime write.
         let start = 1 + dice.below(60);
         // A few extra frames after the end.
         let length = start + frames + 8;

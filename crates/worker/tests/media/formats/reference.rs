@@ -21,12 +21,13 @@ pub(super) type Picture = Vec<u8>;
 #[derive(Debug, Clone)]
 pub(super) struct Streams {
     path: PathBuf,
-    /// Stream specifier, and the matrix to assume where ffmpeg would take the wrong one.
+    /// The video's ffmpeg stream specifier, and a colour matrix option for files where ffmpeg would
+    /// assume the wrong matrix.
     video: Option<(String, String)>,
-    /// Numbers of audio streams.
+    /// Indices of the audio streams to decode.
     sounds: Vec<usize>,
-    /// Numbers of audio streams without packets. Mapping one would make ffmpeg decode nothing at
-    /// all.
+    /// Indices of the audio streams that have no packets. Mapping one would make ffmpeg decode
+    /// nothing at all.
     silent: Vec<usize>,
     /// Audio samples before the first video frame.
     skipped: usize,
@@ -65,7 +66,9 @@ impl Streams {
         })
     }
 
-    /// The only video of a result, whose colours are tagged, and its first `sounds` audio streams.
+    /// Selects the streams of a rendered file: its video if `frames` is set, and its first
+    /// `audio_tracks` audio streams. Rendered video has tagged colours, so it needs no matrix
+    /// option.
     pub(super) fn of_result(path: PathBuf, frames: bool, audio_tracks: usize) -> Self {
         Self {
             path,
@@ -193,7 +196,8 @@ impl Probe {
         })
     }
 
-    /// The video stream that players show: the one with most frames, the first of equals.
+    /// The video stream that players show: the one with the most frames, or the first of those if
+    /// there is a tie.
     fn video(&self) -> Option<&Value> {
         let frames = |stream: &Value| -> u64 {
             let text = stream["nb_read_packets"].as_str().unwrap_or("2");

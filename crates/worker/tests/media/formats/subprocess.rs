@@ -75,7 +75,7 @@ fn one_film() {
 /// Checks a video and returns its errors.
 pub(super) type Check = Box<dyn Fn() -> Vec<String> + Sync + Send>;
 
-/// Checks `films` on all cores, and prints a line for each.
+/// Checks `videos` on all cores, and prints a line for each.
 pub(super) fn check_all(videos: &[(String, Check)]) -> usize {
     let next = AtomicUsize::new(0);
     let failed = AtomicUsize::new(0);

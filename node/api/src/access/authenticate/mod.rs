@@ -105,7 +105,8 @@ pub(crate) async fn authenticate_request(
         Ok(None)
     };
     let now = gate.catalog.now();
-    // A browser that signs in again may still send an expired cookie.
+    // Ignore invalid credentials on the sign-in routes, because a browser that signs in again may
+    // still send an expired cookie.
     let signs_in = [SESSION, INVITATION].contains(&path) || path.starts_with(SIGN_IN);
     let secret = match bearer_token {
         Ok(secret) => secret.map(|secret| secret.hash()),
@@ -134,8 +135,8 @@ pub(crate) async fn authenticate_request(
         let home = catalog.home(&rights).unwrap_or_default();
         (identity.account(catalog, now), rights, home)
     });
-    // Without contact to the cluster, this node would not know that a user's permissions were
-    // revoked.
+    // Reject users once this node has been out of contact with the cluster for too long, because
+    // their permissions may have been revoked.
     if has_people && local.is_none() && !is_public && gate.out_of_contact.read() > gate.stale_for {
         return Error::out_of_contact().into_response();
     }
@@ -262,7 +263,7 @@ fn bearer_token(headers: &HeaderMap) -> Result<Option<Secret>, ParseSecretError>
     if let Some(value) = headers.get(header::AUTHORIZATION) {
         let text = value.to_str().unwrap_or_default();
         let (scheme, token) = text.split_once(' ').unwrap_or((text, ""));
-        // Other schemes belong to a proxy in front of the node.
+        // Ignore other schemes, such as `Basic`: they are meant for a proxy in front of the node.
         if scheme.eq_ignore_ascii_case("bearer") {
             return token.parse().map(Some);
         }

@@ -332,8 +332,8 @@ pub(crate) async fn change_me(
     Ok(response)
 }
 
-/// The caller for a user's change to their own account. Below format level 3, only administrators
-/// can change accounts, so the node proposes the change instead.
+/// Returns the caller for a change that a user makes to their own account. Below format level 3,
+/// only administrators can change accounts, so the caller is the node instead of the user.
 fn as_user(api: &Api, user: PersonId) -> Caller {
     if api.catalog.level() < FormatLevel::THIRD {
         return Caller::Node;

@@ -192,7 +192,8 @@ fn location(catalog: &Catalog, folder: &str, video: &Video, filename: &str) -> L
     Location::within(folder, card, &inside)
 }
 
-/// Edit proxies have a timecode track whenever their original has a timecode.
+/// Returns where the exported file stores its timecode. An edit proxy has a timecode track whenever
+/// its original has a timecode.
 fn timecode_origin(probe: &Probe, is_proxy: bool) -> TimecodeOrigin {
     match probe.timecode.as_ref().map(|found| found.source.as_str()) {
         None => TimecodeOrigin::None,
@@ -219,8 +220,8 @@ pub(crate) fn reel(catalog: &Catalog, video: &Video, probe: &Probe) -> Reel {
 /// Whether the library has another video with this name, ignoring the extension. This is common:
 /// every card has a C0001.
 fn has_namesake(catalog: &Catalog, video: &Video) -> bool {
-    /// Enough for the files that share one name. Missing one only affects the short form of the
-    /// reel name.
+    /// Maximum number of videos to inspect, enough for the files that share one name. Missing a
+    /// match only affects the short form of the reel name.
     const SCAN_LIMIT: usize = 16;
 
     let stem = |filename: &str| {

@@ -28,7 +28,7 @@ pub(super) fn proxies(
                     }
                 }
             }
-            // The export then refers to these proxies by file name only.
+            // Not fatal: the export refers to the proxies in this folder by file name only.
             Err(error) => debug!(folder = %folder.display(), %error, "delivery folder not read"),
         }
     }

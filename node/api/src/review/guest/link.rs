@@ -37,7 +37,7 @@ const COOKIE_LIFE_S: u32 = 180 * 86_400;
 /// Number of hex digits in an id, a secret or a password proof.
 const DIGITS: usize = 32;
 
-/// Rate limit for changes through one link: the burst size, followed by the refill interval.
+/// Rate limit for changes through one link: a burst of this many, then one per `ONE_MORE_AFTER`.
 const CHANGES_AT_ONCE: u32 = 120;
 const ONE_MORE_AFTER: Duration = Duration::from_millis(500);
 

@@ -143,7 +143,8 @@ async fn lead(
         is_playing: new.is_playing,
     });
     api.transient.guest_changes.check(&guest)?;
-    // The link has been validated, and the catalogue checks the video again.
+    // It is safe to propose this as the node: the link has been validated, and the catalogue checks
+    // the video again.
     api.catalog
         .propose(Caller::Node, Command::Share(Only(lead)))
         .await?;

@@ -21,7 +21,7 @@ use crate::tests::*;
 const ROLES: [&str; 8] = [
     "admin", "admin", "manager", "manager", "editor", "reviewer", "viewer", "outsider",
 ];
-/// Routes that the walk skips: streams, a hint that is stored only after the response, and
+/// Routes that the walk skips: streams, `/want` (it changes the catalogue after responding), and
 /// operations that would sign out the walk's users or stop the node.
 const SKIPPED: [&str; 7] = [
     "/want", "/events", "/session", "/people/", "/nodes/", "/uploads", "/quic",
@@ -32,7 +32,8 @@ struct Walk {
     document: Value,
     seed: u64,
     count: u64,
-    /// The projects that each name has been in.
+    /// Every project that has contained an object with this name, such as a video or subclip. A
+    /// response may contain the name only if the user has access to one of them, or sent the name.
     homes: BTreeMap<String, BTreeSet<ProjectId>>,
 }
 
@@ -270,7 +271,8 @@ async fn no_request_reveals_hidden_names_or_changes_anything_when_refused() {
         let mut walk = Walk::new(seed).await;
         for _ in 0..800 {
             let route = &all[walk.below(all.len())];
-            // Deleting as often as creating would leave nothing to reveal.
+            // Skip two thirds of the deletions. Otherwise too few objects would remain to test for
+            // leaks.
             if (route.method != Method::DELETE || walk.below(3) == 0) && walk.step(route).await {
                 succeeded.insert((route.method.as_str(), &route.path));
             }

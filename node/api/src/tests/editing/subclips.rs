@@ -125,7 +125,8 @@ async fn an_unsupported_mode_is_refused_before_the_subclip_is_created() {
         .check_problem(422, "mode_not_offered");
     let shown: Video = node.get(&format!("/api/v1/videos/{video}")).await.json();
     assert!(shown.clips.is_empty());
-    // An instant subclip needs no rendering and plays regardless.
+    // An instant subclip can still be created, since it plays without rendering. Only rendering it
+    // fails.
     let body = r#"{"in_frame":10,"out_frame":40,"mode":"instant"}"#;
     let clip: Clip = node.mark(video, body).await.json();
     node.json(
@@ -223,7 +224,8 @@ async fn a_subclip_is_rendered_and_downloaded() {
     let part = node.get_with(&download, &[("range", "bytes=6-8")]).await;
     assert_eq!(part.status, StatusCode::PARTIAL_CONTENT);
     assert_eq!(&part.body[..], b"are");
-    // The file has no playlist: the subclip plays from its video's segments.
+    // The video stays ready. The subclip's file has no playlist, because the subclip plays from the
+    // video's segments.
     let shown: Video = node.get(&format!("/api/v1/videos/{video}")).await.json();
     assert_eq!(shown.status, VideoStatus::Ready);
 

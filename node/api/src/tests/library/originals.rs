@@ -97,7 +97,7 @@ async fn the_analysis_of_a_file_is_returned_interpreted_and_raw() {
     assert_eq!(raw.header("content-type"), "application/json");
     assert!(raw.header("content-disposition").contains(".probe.json"));
     assert_eq!(&raw.body[..], b"these are the bytes of probe");
-    // It is not reachable by its name, unlike segments.
+    // Unlike segments, the raw probe result cannot be fetched under `/hls/` by its name.
     let keys = node.api.edge.origin().list("hls").await.unwrap();
     let name = keys.keys().find_map(|key| key.split("/probe-").nth(1));
     let name = name.expect("it was published");

@@ -63,7 +63,7 @@ async fn a_video_plays_while_it_is_rendered() {
         .await;
     assert_eq!(master.status, StatusCode::OK);
 
-    // Now the audio for the next piece is missing.
+    // Rendering the next piece doesn't extend the playlist, because its audio is missing.
     fixture::render_some(&node.catalog, id, &outbox, |unit| unit == Unit::Piece(2)).await;
     node.publish_until(published(Unit::Piece(2))).await;
     assert_eq!(texts().await.3, text);

@@ -1,4 +1,4 @@
-//! Records the termination of finished uploads: the video stays, the upload URL goes.
+//! Records the termination of finished uploads, which keeps the video but removes the upload URL.
 //!
 //! At the first format level, a video has no field for this. The termination is then stored as a
 //! request under an idempotency key derived from the upload id, which the catalogue keeps for a

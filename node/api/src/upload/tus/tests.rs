@@ -197,7 +197,8 @@ async fn a_chunk_can_arrive_out_of_order() {
     assert_eq!(put(1, &file[..7]).await, StatusCode::CONFLICT);
     assert_eq!(put(3, &file[..7]).await, StatusCode::BAD_REQUEST);
     assert_eq!(f.offset(&path).await, 0);
-    // The tus client does not know about that chunk, and sends everything in order.
+    // The tus client doesn't know that a chunk was sent ahead with PUT, and sends the whole file in
+    // order.
     let (status, _) = f.patch(&path, 0, file[..chunk].to_vec()).await;
     assert_eq!(status, StatusCode::NO_CONTENT);
     let (status, headers) = f.patch(&path, chunk as u64, file[chunk..].to_vec()).await;
@@ -258,7 +259,7 @@ async fn invalid_requests_get_the_status_that_tus_requires() {
     let unknown = "/api/v1/uploads/01890000-0000-7000-8000-000000000000";
     let ok = [("content-type", CHUNK), ("upload-offset", "0")];
     let table: &[Case<'_>] = &[
-        // Version.
+        // Protocol version checks.
         (
             "POST ",
             &[("tus-resumable", "-"), ("upload-length", "1")],
@@ -272,7 +273,7 @@ async fn invalid_requests_get_the_status_that_tus_requires() {
             412,
         ),
         (&patch, &[("tus-resumable", "2.0.0"), ok[0], ok[1]], 1, 412),
-        // Creation.
+        // Requests that create an upload.
         ("POST ", &[], 0, 400),
         ("POST ", &[("upload-length", "-1")], 0, 400),
         ("POST ", &[("upload-length", "+1")], 0, 400),
@@ -318,14 +319,14 @@ async fn invalid_requests_get_the_status_that_tus_requires() {
             0,
             201,
         ),
-        // `..`
+        // The file name is `..` in Base64.
         (
             "POST ",
             &[("upload-length", "1"), ("upload-metadata", "filename Li4=")],
             0,
             400,
         ),
-        // `../x`
+        // The file name is `../x` in Base64.
         (
             "POST ",
             &[
@@ -407,7 +408,7 @@ async fn bytes_before_a_cut_are_kept() {
         Err(std::io::Error::other("cut")),
     ]);
     let (status, _) = f.patch(&path, 0, Body::from_stream(cut)).await;
-    // A client that is still connected then requests the offset and resumes.
+    // The 409 makes a client that is still connected request the offset and resume.
     assert_eq!(status, StatusCode::CONFLICT);
     assert_eq!(f.offset(&path).await, 300);
     let (status, _) = f.patch(&path, 300, vec![7; 700]).await;

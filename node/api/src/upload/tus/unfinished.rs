@@ -89,8 +89,8 @@ pub(super) fn list(handle: &Handle, base: &str, request: &Request) -> Response {
             received_bytes: 0,
             created_at: away.opened_at,
             expires_at: away.opened_at + handle.options().expiry,
-            // Only the other node knows for sure. While it is up, its client is assumed to be
-            // connected.
+            // Only the node that holds the upload knows whether it is active. Assume that it is
+            // while that node is up.
             is_active: away.is_up,
             url: format!("{base}/{}", away.upload),
             node: away.node,

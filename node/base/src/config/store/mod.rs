@@ -61,7 +61,8 @@ impl S3 {
         Some(format!("{scheme}://{}.{host}", self.bucket))
     }
 
-    /// Like [`Self::endpoint`], for a `region` in another AWS partition.
+    /// Like [`Self::endpoint`], but returns the endpoint of AWS China if `region` is there and no
+    /// endpoint is configured.
     pub fn endpoint_in(&self, region: Option<&str>) -> Option<String> {
         let china = self.provider == Provider::Aws && region.is_some_and(|r| r.starts_with("cn-"));
         match region.filter(|_| china && self.endpoint.is_none()) {

@@ -137,8 +137,8 @@ pub(super) fn host_and_port(public: &WebOrigin) -> (&str, &str) {
     }
 }
 
-/// Returns the prefixes for the listening port: each address with a colon, or `all` if there is
-/// none.
+/// Returns the text to put before the port in each listen directive, such as `10.0.0.1:` or
+/// `[::1]:`. Returns only `all` if `addresses` is empty.
 fn listening(addresses: &[IpAddr], all: &str) -> Vec<String> {
     if addresses.is_empty() {
         return vec![all.to_owned()];

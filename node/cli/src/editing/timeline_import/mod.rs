@@ -114,7 +114,7 @@ pub(crate) fn read_file(path: &Path) -> Result<Vec<u8>, Error> {
     })
 }
 
-/// Returns the cut for an event whose match is unambiguous.
+/// Confirms an event for import. Returns `None` unless its match is unambiguous.
 fn sure(line: &ImportLine) -> Option<ImportCut> {
     let markers_only = match line.matched {
         ImportMatch::Sure => false,

@@ -81,7 +81,8 @@ pub fn decide(catalog: &Catalog, settings: &Oidc, attempt: &Attempt<'_>) -> Deci
         Ok(found) => found,
         Err(reason) => return deny(reason),
     };
-    // The name is only stored when the user is created, so a fallback would be permanent.
+    // Don't create a user whose name is unknown. The name is only stored at creation, so a fallback
+    // name would be permanent.
     if account.name.is_none() && known.is_none() && join.is_none() {
         return deny(Denial::UserInfoUnavailable);
     }

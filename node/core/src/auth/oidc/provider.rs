@@ -60,7 +60,7 @@ struct Tokens {
 
 #[derive(Debug, Clone, Deserialize)]
 struct Keys {
-    /// Authentik omits this if it has no signing key.
+    /// The provider's public keys. Authentik omits this field if it has no signing key.
     #[serde(default)]
     keys: Vec<Value>,
 }
@@ -139,7 +139,8 @@ impl Provider {
                 let request = self.client().await?.get(address);
                 let found = answer::<Value>(request.bearer_auth(&tokens.access_token)).await;
                 let found = found.inspect_err(|error| warn!(%error, "the UserInfo request failed"));
-                // The response could belong to another user (OpenID Connect Core 1.0, 5.3.2).
+                // Check the subject, because the response could belong to another user (OpenID
+                // Connect Core 1.0, 5.3.2).
                 if found
                     .as_ref()
                     .is_ok_and(|found| found["sub"] != claims["sub"])

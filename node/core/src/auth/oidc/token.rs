@@ -20,7 +20,7 @@ use super::{Account, Groups};
 
 /// Allowed clock skew between the provider and this cluster.
 const SKEW_S: i64 = 60;
-/// A token that was issued longer ago belongs to another sign-in.
+/// Maximum age of a token in seconds. An older one belongs to another sign-in.
 const AGE_MAX_S: i64 = 600;
 const LOGOUT_EVENT: &str = "http://schemas.openid.net/event/backchannel-logout";
 
@@ -111,7 +111,8 @@ fn json<T: serde::de::DeserializeOwned>(part: &str) -> Option<T> {
 /// Checks signature, issuer, audience and time; returns the claims.
 fn verified(token: &str, keys: &[Jwk], expected: Expected<'_>) -> Result<Value, Refusal> {
     let Header { alg, kid } = header(token)?;
-    // Checked first, because such a provider may publish no keys at all.
+    // Reject symmetric algorithms before looking for a key, because a provider that uses them may
+    // publish no keys at all.
     if matches!(alg.as_str(), "HS256" | "HS384" | "HS512") {
         return Err(Refusal::Symmetric);
     }
@@ -204,7 +205,7 @@ fn check_signature(key: &Jwk, alg: &str, signed: &[u8], found: &[u8]) -> Result<
         "ES256" => ("EC", "P-256", &signature::ECDSA_P256_SHA256_FIXED),
         "ES384" => ("EC", "P-384", &signature::ECDSA_P384_SHA384_FIXED),
         "EdDSA" => ("OKP", "Ed25519", &signature::ED25519),
-        // Most importantly, this rejects `none`.
+        // Reject all other algorithms, in particular `none`.
         _ => return Err(Refusal::Algorithm),
     };
     if key.kty != kind || key.crv != curve {
@@ -251,7 +252,7 @@ pub(crate) fn logout_token(
     expected: Expected<'_>,
 ) -> Result<Logout, Refusal> {
     let claims = verified(token, keys, expected)?;
-    // An ID token has a nonce and must not pass for this one.
+    // Reject tokens with a nonce, so that an ID token cannot be used as a logout token.
     if claims["events"][LOGOUT_EVENT].is_null() || !claims["nonce"].is_null() {
         return Err(Refusal::Logout);
     }

@@ -40,7 +40,7 @@ pub enum Error {
         path: PathBuf,
         source: io::Error,
     },
-    /// The existing file does not match its name. Nothing was changed.
+    /// The file that is already stored under this hash is damaged. Nothing was changed.
     #[error("{path} has the wrong size: expected {expected_bytes} bytes, got {found_bytes}")]
     Damaged {
         path: PathBuf,
@@ -153,7 +153,7 @@ impl Store {
                         expected_bytes: size_bytes,
                     });
                 }
-                // Reading a large file must not hold up other blobs.
+                // Release the lock, so that verifying a large file doesn't block other blobs.
                 drop(entrance);
                 let is_intact = self.verify(hash).unwrap_or(false);
                 entrance = self.entrance();
@@ -242,8 +242,8 @@ impl Store {
         set_mode(0o444).and(written).map_err(failed)
     }
 
-    /// Locks out the addition of blobs, so that a decision to remove one stays valid until it is
-    /// removed.
+    /// Takes the lock that blocks adding blobs. The garbage collector holds it from checking a blob
+    /// until it has removed it.
     pub(super) fn entrance(&self) -> MutexGuard<'_, ()> {
         self.entrance.lock().expect("no holder panics")
     }
@@ -354,7 +354,8 @@ impl Store {
                 Err(error) => return Err(Error::io("cannot read", &path)(error)),
             };
             hasher.update(&buffer[..read]);
-            // Otherwise reading all originals would evict everything else from the page cache.
+            // Drop the pages just read, or verifying all originals would evict everything else from
+            // the page cache.
             forget(offset, read as u64);
             offset += read as u64;
         }

@@ -25,5 +25,6 @@ pub(crate) fn films() -> Vec<TestVideo> {
     .collect()
 }
 
-/// Whether it is part of every `make test`, name, command, expected facts.
+/// One test video: whether it is part of every `make test`, its name, its command and its expected
+/// probe result.
 type Row = (bool, &'static str, &'static str, &'static str);

@@ -1,4 +1,5 @@
-//! API tokens through the whole router: creating, sending, counting and revoking them.
+//! Tests API tokens through the whole router: creating, sending and revoking them, and their
+//! quotas.
 
 mod tickets;
 mod unauthenticated;
@@ -163,7 +164,8 @@ async fn requests_without_a_required_token_are_rejected() {
     let answer = node.ask(FAR, videos, &[], "").await;
     assert_eq!(answer.headers()["www-authenticate"], "Bearer");
     assert_eq!(code(answer).await, (401, "token_missing".to_owned()));
-    // Not even over loopback, since a proxy on this machine forwards remote requests from there.
+    // A token is required over loopback too, since a proxy on this machine forwards remote requests
+    // from there.
     let answer = node.ask("127.0.0.1", videos, &[], "").await;
     assert_eq!(answer.status(), StatusCode::UNAUTHORIZED);
     let token = node.token("alice", "null").await;
@@ -213,7 +215,7 @@ async fn a_browser_signs_in_once() {
     let sign_in = "POST /api/v1/sign-in";
     let answer = node.ask(FAR, sign_in, &form, "token=wrong").await;
     assert_eq!(code(answer).await, (401, "token_unknown".to_owned()));
-    // A browser shows the form again.
+    // A browser gets the sign-in form again, with an error message.
     let browser = [form[0], page[0]];
     let answer = node.ask(FAR, sign_in, &browser, "token=wrong").await;
     assert_eq!(answer.status(), StatusCode::UNAUTHORIZED);

@@ -495,7 +495,7 @@ async fn a_cross_site_upload_cannot_use_the_session_cookie() {
         node.call(Method::POST, "/api/v1/uploads", &headers, "")
             .await
     };
-    // These tests have no route for uploads.
+    // The test node has no upload route, so a 404 means that authentication succeeded.
     upload("http://localhost:8080")
         .await
         .check_problem(404, "route_not_found");
