@@ -1,18 +1,19 @@
 //! Pure: an original's chunk hashes, which verify any chunk without reading the others.
 //!
-//! The hashes are nodes of the BLAKE3 tree whose root hash identifies the original, so the list can
-//! be verified on its own. A list that leads to a different root is discarded and recomputed.
+//! The hashes are nodes of the BLAKE3 tree whose root hash identifies the original, so they can be
+//! verified without reading the original. Hashes that lead to a different root are discarded and
+//! recomputed.
 
 use std::path::{Path, PathBuf};
 
 use crate::id::BlobHash;
 use crate::upload::{ChunkHash, Layout};
 
-/// Name of the folder that holds the lists, a sibling of the originals folder. Each list has the
-/// same file name as its original.
+/// Name of the folder with the chunk hash files, a sibling of the originals folder. Each file has
+/// the same name as its original.
 pub const FOLDER: &str = "chunk-hashes";
 
-/// The path of the list for the original at `path`.
+/// Returns the path of the chunk hash file for the original at `path`.
 pub fn beside(path: &Path) -> Option<PathBuf> {
     let originals = path.parent()?.parent()?;
     Some(originals.with_file_name(FOLDER).join(path.file_name()?))
@@ -20,8 +21,8 @@ pub fn beside(path: &Path) -> Option<PathBuf> {
 
 const HASH_BYTES: usize = 32;
 
-/// The chunk hashes of one original. An original with a single chunk needs no list file, since its
-/// name is the hash of that chunk.
+/// The chunk hashes of one original. An original with a single chunk needs no chunk hash file,
+/// since its name is the hash of that chunk.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ChunkHashes {
     layout: Layout,
@@ -29,13 +30,14 @@ pub struct ChunkHashes {
 }
 
 impl ChunkHashes {
-    /// `None` if `blob` is not the root of `hashes`.
+    /// Creates the chunk hashes of the original `blob`. Returns `None` if `blob` is not the root
+    /// hash of `hashes`.
     pub fn new(blob: &BlobHash, size_bytes: u64, hashes: Vec<ChunkHash>) -> Option<Self> {
         let layout = Layout::new(size_bytes)?;
         (layout.root(&hashes) == Some(*blob)).then_some(Self { layout, hashes })
     }
 
-    /// The list for an original with a single chunk, whose hash is `blob`.
+    /// Creates the chunk hashes of an original with a single chunk, whose hash is `blob`.
     pub fn of_one_chunk(blob: &BlobHash, size_bytes: u64) -> Option<Self> {
         let hashes = vec![ChunkHash::from_bytes(*blob.as_bytes())];
         Self::new(blob, size_bytes, hashes)

@@ -160,7 +160,8 @@ impl Encoder {
             .strip_prefix(begin)
             .and_then(|name| name.strip_suffix(end));
         match (self, between) {
-            // `vaapih264enc` belongs to another plugin.
+            // Accept only a device file name in between, so that `vaapih264enc` from another plugin
+            // does not match.
             (Self::Va | Self::VaLowPower, Some(between)) => {
                 between.is_empty() || between.starts_with("render")
             }
@@ -268,7 +269,7 @@ impl AudioTask {
 /// One audio rendition, in stereo.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 pub struct AudioOutput {
-    /// Such as `audio`; also the name of its folder.
+    /// Name of the rendition, such as `audio`; also the name of its folder.
     pub name: String,
     /// Display name.
     pub label: Option<String>,

@@ -44,7 +44,7 @@ struct Outgoing {
     letter: Option<Email>,
 }
 
-/// Sends the queued notification emails; see [`Self::run`].
+/// Background service that sends the queued notification emails.
 #[derive(Debug)]
 pub struct Service {
     catalog: Handle,
@@ -80,7 +80,7 @@ impl Service {
         }
     }
 
-    /// Sends while this node is the leader.
+    /// Sends the queued emails while this node is the leader, until `shutdown`.
     pub async fn run(self, shutdown: CancellationToken) {
         leader_task::run(self.catalog.clone(), self, shutdown).await;
     }

@@ -64,8 +64,8 @@ pub enum Error {
 }
 
 impl Mailer {
-    /// Returns `None` if there is no server, or no public URL for the links. `password` is used if
-    /// the settings name no password file.
+    /// Creates a mailer. Returns `None` if no mail server is configured, or no public URL for the
+    /// links. `password` is used if the settings name no password file.
     pub fn new(
         settings: &Mail,
         password: Option<String>,

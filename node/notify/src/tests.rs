@@ -197,7 +197,7 @@ async fn a_redirection_is_a_failure() {
 #[tokio::test]
 async fn a_name_that_changes_is_checked_again() {
     let mut inside = Receiver::start("127.0.0.1", &[]).await;
-    // Nothing else uses this address, so the port is free there too.
+    // Listen on the same port of 127.0.0.2. It is free, because nothing else uses that address.
     let listener = TcpListener::bind(("127.0.0.2", inside.port)).await;
     let mut outside = Receiver::serve(listener.unwrap(), inside.port, &[]);
     let catalog = catalog_with_message(format!("http://hooks.test:{}/", outside.port)).await;

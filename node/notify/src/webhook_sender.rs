@@ -50,8 +50,8 @@ struct GuardedResolver {
 }
 
 impl Sender {
-    /// `configured` lists the `host:port` addresses of the machines in the configuration. `private`
-    /// lists the private networks that are allowed as targets.
+    /// Creates a sender. `configured` lists the `host:port` addresses of the machines in the
+    /// configuration. `private` lists the private networks that are allowed as targets.
     pub fn new(catalog: Handle, configured: Vec<String>, private: Vec<IpNet>) -> Self {
         let own: OwnAddresses = Arc::new(move || {
             let announced = catalog.read(|catalog| {
@@ -178,7 +178,7 @@ impl GuardedResolver {
         for address in &found {
             (self.check)(*address, &own)?;
         }
-        // The port comes from the URL.
+        // Port 0 is a placeholder: the HTTP client uses the port of the URL.
         let found = found.into_iter();
         Ok(found.map(|address| SocketAddr::new(address, 0)).collect())
     }

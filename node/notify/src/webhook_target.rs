@@ -31,7 +31,7 @@ const METADATA: [IpAddr; 5] = [
 
 /// IPv4 networks that are always blocked.
 const NEVER_V4: [Ipv4Net; 6] = [
-    // This network.
+    // 0.0.0.0/8, which RFC 1122 reserves for "this network".
     Ipv4Net::new_assert(Ipv4Addr::UNSPECIFIED, 8),
     // Loopback.
     Ipv4Net::new_assert(Ipv4Addr::new(127, 0, 0, 0), 8),
@@ -52,7 +52,7 @@ const PRIVATE_V4: [Ipv4Net; 5] = [
     Ipv4Net::new_assert(Ipv4Addr::new(100, 64, 0, 0), 10),
     Ipv4Net::new_assert(Ipv4Addr::new(172, 16, 0, 0), 12),
     Ipv4Net::new_assert(Ipv4Addr::new(192, 168, 0, 0), 16),
-    // Benchmarking.
+    // Reserved for network benchmarks (RFC 2544).
     Ipv4Net::new_assert(Ipv4Addr::new(198, 18, 0, 0), 15),
 ];
 

@@ -42,8 +42,8 @@ struct Purger {
     arguments: Vec<String>,
     /// Retired generations that are purged or in `failed`.
     handled: BTreeSet<GenerationId>,
-    /// The retry queue. It outlives the term and the catalogue's record of a generation, because
-    /// the next leader may not know that generation.
+    /// The retry queue. Entries stay after this node loses leadership and after the catalogue
+    /// forgets the generation, because the next leader may not know that generation.
     failed: VecDeque<(VideoId, GenerationId)>,
     retry_at: Instant,
 }
@@ -115,7 +115,8 @@ impl LeaderTask for Purger {
     }
 
     fn reset(&mut self) {
-        // If this node leads again, purging twice is better than not at all.
+        // Forget which generations were purged. If this node becomes the leader again, purging one
+        // twice is better than missing it.
         self.handled.clear();
     }
 }

@@ -128,7 +128,8 @@ async fn put(
         };
         wanted.push((name, key, hash, text, standing));
     }
-    // This must happen after reading the existing playlists and before replacing any.
+    // Confirm that the video is still being rendered. This must happen after reading the existing
+    // playlists and before replacing any.
     catalog.linearize().await?;
     let builds = catalog.read(|catalog| {
         let generation = catalog.generation(generation.id);

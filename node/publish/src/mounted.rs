@@ -51,7 +51,8 @@ fn classify(evidence: Evidence) -> OriginStatus {
         return OriginStatus::Ours;
     }
     match (asked, remembered) {
-        // A few videos may have been published by mistake into the folder beneath a mount.
+        // Require at least half of the sample to exist, because a few videos may have been
+        // published by mistake into the folder beneath the mount point.
         (1.., _) if found * 2 >= asked => OriginStatus::Unmarked,
         (1.., _) | (0, Some(_)) => OriginStatus::Another,
         (0, None) if is_leaders => OriginStatus::Unmarked,

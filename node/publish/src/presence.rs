@@ -24,7 +24,7 @@ const SECOND_AFTER: Duration = Duration::from_secs(30);
 /// Time between later checks.
 const EVERY: Duration = Duration::from_mins(5);
 
-/// Only nodes read the markers.
+/// HTTP headers of the markers, which only nodes read.
 const HEADERS: Headers = Headers {
     content_type: "text/plain",
     cache_control: "no-store",

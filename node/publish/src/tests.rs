@@ -117,7 +117,8 @@ async fn published_files_are_added_to_the_viewer_cache() {
     let base = names::folder(setup.video, setup.generation);
     let first = format!("{base}/1080p/000000-");
     assert!(kept.iter().any(|key| key.starts_with(&first)));
-    // Manifests are not cached: several nodes can write one until the catalogue accepts a result.
+    // Only files with a hash in their name are cached. Manifests are not, because several nodes can
+    // overwrite one until the catalogue accepts a result.
     let hashed = |key: &String| names::hash_in(key).is_some();
     assert!(kept.iter().all(hashed), "{kept:?}");
 }
@@ -179,7 +180,7 @@ async fn units_of_a_lost_or_damaged_outbox_are_rendered_again() {
         service.reconcile().await;
         let again = fixture::waiting(&setup.catalog, setup.video);
         assert_eq!(again.len(), 1, "the posters are rendered again");
-        // The retry is delayed, but a user can start it at once.
+        // Skip the backoff by retrying the job manually, as a user could.
         let job = again[0].0;
         setup
             .catalog
@@ -295,7 +296,7 @@ async fn live(
 /// playlist ever refers to a missing object, and everything is eventually published.
 #[tokio::test(start_paused = true)]
 async fn publishing_continues_after_a_kill_at_any_call_and_playlists_stay_valid() {
-    // The full 30 seconds of the fixture would take half a minute to test.
+    // Shorten the video: with the fixture's full 30 seconds, this test would take half a minute.
     let mut probe = fixture::long_probe();
     (probe.video.frames, probe.video.duration_ns) = (450, 15_015_000_000);
     probe.video.display = Resolution {

@@ -119,6 +119,8 @@ impl LeaderTask for Service {
 }
 
 impl Service {
+    /// Creates the service.
+    ///
     /// # Errors
     /// The thread that starts workers cannot be created.
     pub fn new(
@@ -131,7 +133,7 @@ impl Service {
             catalog,
             origin,
             launcher: Launcher::new(options.process.clone())?,
-            // Workers run in a different working directory.
+            // Make the path absolute, because workers run in a different working directory.
             scratch: std::path::absolute(&scratch).unwrap_or(scratch),
             rest: options.rest.clone(),
             failed: BTreeMap::new(),

@@ -189,8 +189,8 @@ mod tests {
         takes(&mut devices, 3, Some("nvh264enc"));
     }
 
-    /// Runs one attempt per outcome, and returns whether each one got the GPU. An outcome of
-    /// `false` fails on the GPU but succeeds in software.
+    /// Runs one attempt per outcome, and returns whether each one got the GPU. `false` stands for
+    /// an attempt that fails on the GPU but succeeds in software.
     fn attempts<const N: usize>(outcomes: [bool; N]) -> [bool; N] {
         let mut devices = Devices::new(&[device(Encoder::Va, "vah264enc", None)]);
         outcomes.map(|is_good| {

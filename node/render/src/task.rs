@@ -310,8 +310,8 @@ pub(super) fn audio(
     })
 }
 
-/// The failure for a missing catalogue record. It is an internal error, because these records are
-/// only deleted together with the video and its jobs.
+/// Returns the failure for a missing catalogue record. It is an internal error, because these
+/// records are only deleted together with the video and its jobs.
 fn missing(what: &str) -> Failure {
     Failure::new(
         FailureClass::Internal,

@@ -221,7 +221,8 @@ async fn confined() {
     assert_eq!(std::fs::read(secret).expect("still there"), b"secret");
 }
 
-/// The same operations succeed without the sandbox, which shows that `confined` is not vacuous.
+/// Control test: the operations that the `confined` test expects to be denied succeed without the
+/// sandbox.
 async fn the_attempts_are_real() {
     let place = place(Limits::default());
     let failure = place.failure("tries everything, free", SHORT).await;
@@ -912,7 +913,8 @@ fn worker(flag: Option<&str>) -> ExitCode {
                     "SYS" => Signal::SYS,
                     _ => Signal::KILL,
                 };
-                // The first SIGSEGV only removes the handler of the standard library.
+                // Send the signal repeatedly: the first SIGSEGV only makes the standard library
+                // remove its signal handler.
                 loop {
                     let _ = rustix::process::kill_process(rustix::process::getpid(), signal);
                 }

@@ -19,7 +19,7 @@ const PAUSE: Duration = Duration::from_secs(5);
 /// Time limit for a binary to print its version.
 const VERSION_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Identifies a file and its content.
+/// File metadata that is compared to detect a replaced or modified binary.
 type FileStamp = (u64, u64, i64, i64, u64);
 
 fn mark(file: &Metadata) -> FileStamp {
@@ -45,7 +45,7 @@ pub(super) async fn watch(found: watch::Sender<Option<String>>, shutdown: Cancel
         let (own, mut seen, mut known) = (mark(&own), None, None);
         loop {
             tokio::time::sleep(PAUSE).await;
-            // Missing for a moment while it is replaced.
+            // The binary can be missing for a moment while it is being replaced.
             let Ok(file) = tokio::fs::metadata(&path).await else {
                 continue;
             };

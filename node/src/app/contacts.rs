@@ -14,7 +14,8 @@ use tracing::warn;
 /// File with a line for each node: its number and its address.
 const FILE: &str = "contacts";
 
-/// The voters that the worker last knew, then those in the configuration file.
+/// Returns the nodes to contact: first the voters that this worker last knew, then the nodes in the
+/// configuration file.
 pub(super) fn find(data_dir: &Path, config: &Config, node: &config::Node) -> Vec<Peer> {
     let text = fs::read_to_string(data_dir.join(FILE)).unwrap_or_default();
     let known = text.lines().filter_map(|line| {

@@ -16,8 +16,9 @@ use tracing::warn;
 /// File with the highest format level that may be in the folder. Absent at the first format level.
 const FORMAT: &str = "format.json";
 
-/// A file at the first format level, and a folder at later ones. A binary of the first format level
-/// does not read [`FORMAT`], but it opens this file first and exits if it is a folder.
+/// Name of the lock: a file at format level 1, and a folder at later levels. This keeps out
+/// binaries that support only level 1. They do not read [`FORMAT`], but they open the lock first
+/// and exit if it is a folder.
 const LOCK: &str = "lock";
 /// The lock file inside the [`LOCK`] folder.
 const HELD: &str = "held";
@@ -96,8 +97,8 @@ impl DataFolder {
         &self.path
     }
 
-    /// Durably records that the folder may contain data of format level `level` from now on.
-    /// Blocks.
+    /// Durably records that the folder may contain data of format level `level` from now on. Does
+    /// blocking disk I/O.
     pub(crate) fn support(&self, level: FormatLevel) -> io::Result<()> {
         let mut locks = self.locks.lock().expect("never poisoned");
         let known = read(&self.path)?.map_or(FormatLevel::FIRST, |format| format.level);
@@ -119,8 +120,9 @@ fn create(path: &Path) -> io::Result<()> {
     DirBuilder::new().recursive(true).mode(PRIVATE).create(path)
 }
 
-/// Makes the catalogue private in a folder that existed before. The mode of the folder itself stays,
-/// because a web server or a backup job may read `origin` or `blobs` as another user.
+/// Restricts the catalogue's subfolders to the node's user in an existing data folder. The mode of
+/// the data folder itself is not changed, because a web server or a backup job may read `origin` or
+/// `blobs` as another user.
 fn protect(path: &Path) {
     let allows = |path: &Path, bits: u32| {
         fs::metadata(path).is_ok_and(|found| found.permissions().mode() & bits != 0)
@@ -207,7 +209,7 @@ fn lock_out_first_level(path: &Path) -> io::Result<File> {
 mod tests {
     use super::*;
 
-    /// Mimics the first step of a binary of the first format level.
+    /// Whether a binary that supports only format level 1 could lock the folder.
     fn opens_at_first_level(path: &Path) -> bool {
         File::create(path.join(LOCK)).is_ok_and(|file| take(&file).is_ok())
     }

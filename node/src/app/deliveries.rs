@@ -64,7 +64,8 @@ fn options(
         let mut others = config.delivery_folders.iter();
         !folder.is_on(node) && others.any(|other| other.is_on(node))
     };
-    // Named by the folder, so that the order in the configuration file does not matter.
+    // Derive the name from the folder's path, so that the order in the configuration file does not
+    // matter.
     let name = BlobHash::of(folder.path.as_os_str().as_encoded_bytes());
     Options {
         location: Location {

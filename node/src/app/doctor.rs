@@ -16,7 +16,7 @@ use node_render::process::{End, Launcher, TimeLimits};
 use protocol::worker::{Device, Encoder, Output, Request, Task};
 use tokio_util::sync::CancellationToken;
 
-/// A slower sync delays every upload.
+/// A disk sync that takes longer than this counts as slow, because it delays every upload.
 const SLOW_SYNC: Duration = Duration::from_millis(100);
 
 /// Number of writes to time.
@@ -90,7 +90,8 @@ pub(crate) async fn examine(
     let page = "https://player.example";
     let report = check::run(&config.origin, &node.data_dir, environment, page).await;
     for mut step in report.steps {
-        // Only needed if browsers read the store directly; `origin check` reports them.
+        // Skip the CORS checks, which matter only if browsers read the store directly.
+        // `origin check` reports them.
         if step.name.starts_with("cors") {
             continue;
         }
@@ -282,7 +283,7 @@ async fn bucket(
     ))
 }
 
-/// Whether the worker has an element for this camera raw format.
+/// Whether the worker has a GStreamer element that reads this camera raw format.
 async fn reads_raw(launcher: &Launcher, scratch: &Path, format: &str) -> bool {
     let (clip, output) = (scratch.join("clip"), scratch.join("output"));
     let text = |path: &Path| path.to_string_lossy().into_owned();
@@ -297,7 +298,8 @@ async fn reads_raw(launcher: &Launcher, scratch: &Path, format: &str) -> bool {
     };
     let clocks = TimeLimits::of(&request.task);
     let stop = CancellationToken::new();
-    // Without an element, the worker looks for a container that it knows.
+    // Without such an element, the worker treats the file as an ordinary container and fails with
+    // `not_media`.
     match launcher.run(&request, clocks, |_| {}, &stop).await {
         End::Failed(failure) => failure.code != "not_media",
         _ => true,

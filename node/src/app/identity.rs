@@ -40,8 +40,8 @@ impl fmt::Debug for JoinToken {
     }
 }
 
-/// The identity of this node: loaded from the data folder, else received from the cluster for the
-/// token, else created for a new cluster.
+/// Loads this node's identity from the data folder. If there is none, joins the cluster with the
+/// token. Without a token, creates a new identity if the configuration has only one node.
 pub(super) async fn identify(
     config: &Config,
     node: &config::Node,
@@ -129,8 +129,8 @@ async fn join(node: &config::Node, folder: &DataFolder, token: &Token) -> anyhow
     Ok(identity)
 }
 
-/// File beside the keys which records that this node has had a log. If the log is lost, the node
-/// must not start an empty one.
+/// Marker file beside the keys, which records that this node has created a Raft log. If that log is
+/// lost, the node must not start with an empty one.
 const LOG_BEGUN: &str = "log-begun";
 
 pub(super) fn raft_options(
@@ -159,7 +159,7 @@ pub(super) fn raft_options(
     })
 }
 
-/// Records that the node has a log now.
+/// Records that the node has created its Raft log.
 pub(super) fn mark_log_created(data_dir: &Path) -> anyhow::Result<()> {
     let mark = data_dir.join("tls").join(LOG_BEGUN);
     if mark.exists() {
@@ -171,7 +171,7 @@ pub(super) fn mark_log_created(data_dir: &Path) -> anyhow::Result<()> {
         .with_context(|| format!("cannot write {}", mark.display()))
 }
 
-/// When the log of this node was created.
+/// Returns when this node's Raft log was created.
 pub(super) fn began_at(data_dir: &Path) -> anyhow::Result<SystemTime> {
     let mark = data_dir.join("tls").join(LOG_BEGUN);
     std::fs::metadata(&mark)

@@ -98,6 +98,6 @@ pub(super) async fn forget(catalog: Handle, names: BTreeSet<String>, stop: Cance
         }
     };
     stop.run_until_cancelled(work).await;
-    // A service that ends before the others stops the node.
+    // Wait for shutdown instead of returning, because the node stops if any service ends early.
     stop.cancelled().await;
 }

@@ -229,7 +229,8 @@ async fn requeue_missing_renders(
         .map(|generation| is_gone(&origin, generation))
         .collect();
     let asked = stream::iter(asked).buffer_unordered(CONCURRENT_REQUESTS);
-    // Check all of them first: the result of an unreliable origin is not used.
+    // Check all generations before changing anything, so that no result is used if the origin fails
+    // partway.
     let gone: Result<Vec<_>, _> = asked.try_collect().await;
     let gone = gone.map_err(|error| error.to_string())?;
     let gone: Vec<GenerationId> = gone.into_iter().flatten().collect();

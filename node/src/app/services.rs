@@ -31,8 +31,8 @@ impl std::fmt::Debug for Services {
 }
 
 impl Services {
-    /// An empty list for a node with the full catalogue, or for a worker that only sees its own
-    /// jobs.
+    /// Creates an empty list of services. `has_catalogue` is false for a worker that only sees its
+    /// own jobs.
     pub(crate) fn of(has_catalogue: bool) -> Self {
         Self {
             parts: Vec::new(),
@@ -52,7 +52,7 @@ impl Services {
         self.parts.push((name, token, run));
     }
 
-    /// Adds a service that needs a replica of the catalogue. Thin workers don't run it.
+    /// Adds a service that needs a replica of the catalogue. Worker nodes without one don't run it.
     pub(crate) fn add_on_replica<F, R>(
         &mut self,
         name: &'static str,

@@ -24,7 +24,8 @@ use tracing::{info, warn};
 
 /// File name in the data folder.
 const RECORD: &str = "settings.json";
-/// Time between two reads of the file: an applied edit must be noticed before the next one.
+/// Interval between reads of the file. An edit that was applied to the cluster must be recorded
+/// before the file is edited again.
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
 /// Pause before another attempt if there is no leader.
 const RETRY: Duration = Duration::from_secs(1);
@@ -65,7 +66,7 @@ impl Record {
         fs::rename(&beside, &path)
     }
 
-    /// The settings that were changed in the file since then.
+    /// Returns the settings that were edited in the file since it last agreed with the cluster.
     fn changed_in(&self, file: &Shared, cluster: &Shared) -> Shared {
         // A setting that did not exist in an older version had its default value.
         let default = Config::default().shared();
@@ -94,7 +95,7 @@ impl Record {
         let same = file
             .iter()
             .filter(|(key, value)| cluster.get(*key) == Some(value));
-        // Rules that were deleted in both.
+        // Forget the rules that were deleted from both the file and the cluster.
         self.agreed.retain(|key, _| {
             !key.starts_with(RULES) || file.contains_key(key) || cluster.contains_key(key)
         });
@@ -246,7 +247,7 @@ mod tests {
                 catalog: catalog.clone(),
             };
             machine.write("");
-            // Like a node that has joined.
+            // Start with the record that a node has after joining: the defaults.
             let record = Record {
                 cluster: cluster(),
                 agreed: Config::default().shared(),
@@ -356,7 +357,7 @@ mod tests {
         let machines = [Machine::new(&catalog), Machine::new(&catalog)];
         machines[0].write("[[rule]]\nname = \"Dailies\"");
         machines[0].restart().await;
-        // The file of the second machine never had it.
+        // The second machine's file never had the rule, so its restart must not delete it.
         machines[1].restart().await;
         let rules = || catalog.read(|catalog| catalog.rules().count());
         assert_eq!(rules(), 1);

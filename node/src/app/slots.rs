@@ -9,8 +9,8 @@ use tracing::info;
 /// Memory for one render, with a margin: the ladder of an Ultra HD video took 632 MiB.
 const MEMORY_BYTES: u64 = 1 << 30;
 
-/// Limits `wanted` by cores and memory, where 0 means unknown. A number in the configuration is not
-/// limited.
+/// Limits the automatic number of render slots by the available memory. A `memory_bytes` of 0 means
+/// unknown. An explicit number in the configuration is returned unchanged.
 pub(super) fn bounded(wanted: Slots, cores: u16, memory_bytes: u64) -> Slots {
     let by_cores = wanted.count(cores);
     let by_memory = u16::try_from(memory_bytes / MEMORY_BYTES).unwrap_or(u16::MAX);

@@ -137,7 +137,7 @@ pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Re
     }
 }
 
-/// For example "3 videos, 1 subclip, 12 other files of cards".
+/// Formats the counts as text, for example "3 videos, 1 subclip, 12 other files of cards".
 pub(crate) fn in_words(holds: ItemCounts) -> String {
     let videos = count(holds.videos, "video", "videos");
     let clips = count(holds.clips, "subclip", "subclips");

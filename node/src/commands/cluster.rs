@@ -79,8 +79,9 @@ pub(crate) fn init(shared: &Shared, args: &machine::Args) -> Result<(), Error> {
 pub(crate) async fn raise(shared: &Shared) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let mut after: ClusterLevel = client.fetch("/cluster/level", &[]).await?;
-    // Each request raises the format level by one. A node that blocks the raise is an error only on
-    // the first request.
+    // Each request raises the format level by one. Always send the first, so that a node that
+    // blocks the raise is reported as an error. After that, stop without an error if a node blocks
+    // it.
     let mut is_first = true;
     while after.next.is_some() && (is_first || after.waits_for.is_empty()) {
         is_first = false;

@@ -27,7 +27,8 @@ impl Args {
             return self.load();
         }
         let config = Config::load(self.config.as_deref()).map_err(usage)?;
-        // Any section will do: the origin of a cluster is not in a data folder.
+        // Use the first node's section. Any would do, because a cluster's origin does not depend on
+        // a node's data folder.
         let node = config.nodes[0].clone();
         Ok((config, node))
     }

@@ -16,7 +16,7 @@ use protocol::http::library::video::{Video, VideoStatus};
 use protocol::id::BlobHash;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_reelmesh");
-/// Much longer than any step takes, so only a failure reaches it.
+/// Timeout for each wait. Much longer than any step takes, so only a failing test reaches it.
 const PATIENCE: Duration = Duration::from_mins(4);
 const NAMES: [&str; 3] = ["a", "b", "c"];
 
@@ -291,7 +291,8 @@ fn a_video_uploaded_to_a_follower_becomes_ready_though_the_leader_is_killed() {
     recovery::goes_on_alone(&mut cluster, followers[0], followers[1], id);
 }
 
-/// Changes a setting in the file, and restarts a follower first.
+/// Changes a setting in the configuration file, restarts a follower, and checks that the setting
+/// reaches the cluster.
 fn a_restarted_follower_applies_a_changed_setting(cluster: &mut Cluster) {
     let follower = eventually("a leader", || {
         let nodes = cluster.nodes(0);

@@ -36,7 +36,8 @@ pub struct StatusReport {
     pub scratch_bytes: u64,
     /// Version of the installed binary, if it differs from the running one.
     pub installed: Since<2, Option<String>>,
-    /// Counts for the combinations of username and address with many failed sign-ins on this node.
+    /// Numbers of failed sign-ins on this node, for each combination of username and address that
+    /// has many.
     pub wrong_passwords: Since<2, Vec<WrongPasswords>>,
 }
 
@@ -92,11 +93,12 @@ pub enum PauseReason {
     InUse = 1,
 }
 
-/// The leader's response to a report: the latest reports of all nodes.
+/// The leader's response to a status report, with the latest reports of all nodes.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct VitalsReply {
     /// Current time on the leader's clock.
     pub now: Timestamp,
-    /// Timestamped with the leader's clock, so they don't depend on the nodes' clocks.
+    /// The latest reports. Their timestamps are on the leader's clock, so they don't depend on the
+    /// nodes' clocks.
     pub reports: Vec<StatusReport>,
 }

@@ -25,7 +25,7 @@ pub struct Object {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Segment {
     pub object: Object,
-    /// In ticks of the track's timescale.
+    /// Duration in ticks of the track's timescale.
     pub duration: u64,
     /// Number of video or AAC frames.
     pub frames: u32,
@@ -65,15 +65,15 @@ pub enum TrackKind {
 /// The part of a rendition that one unit contains.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Track {
-    /// Such as `1080p` or `audio`; also the name of its folder.
+    /// Name of the rendition, such as `1080p` or `audio`; also the name of its folder.
     pub name: String,
     pub kind: TrackKind,
-    /// RFC 6381, such as `avc1.640028` or `mp4a.40.2`.
+    /// Codec string as in RFC 6381, such as `avc1.640028` or `mp4a.40.2`.
     pub codec: String,
     /// Ticks per second of all times in this track.
     pub timescale: u32,
     pub init: Object,
-    /// Gap-free, in order of presentation.
+    /// The segments in presentation order, without gaps.
     pub segments: Vec<Segment>,
 }
 
@@ -82,7 +82,7 @@ impl Track {
         self.segments.iter().map(|s| u64::from(s.frames)).sum()
     }
 
-    /// In ticks of [`Track::timescale`].
+    /// Returns the total duration, in ticks of [`Track::timescale`].
     pub fn duration(&self) -> u64 {
         self.segments.iter().map(|s| s.duration).sum()
     }
@@ -134,7 +134,7 @@ pub struct Sheet {
     pub cell: Resolution,
     /// Thumbnails per row.
     pub columns: u32,
-    /// In order of presentation.
+    /// The thumbnails, in presentation order.
     pub cells: Vec<Cell>,
 }
 
@@ -180,7 +180,7 @@ pub struct Peaks {
     pub track: String,
     pub sample_rate: u32,
     pub channels: u16,
-    /// Coarsest first.
+    /// The zoom levels, coarsest first.
     pub levels: Vec<PeakLevel>,
 }
 
@@ -195,13 +195,13 @@ pub struct TextSegment {
 /// One subtitle track for the whole video.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Subtitles {
-    /// Such as `text-0`; also the name of its folder.
+    /// Name of the track, such as `text-0`; also the name of its folder.
     pub name: String,
     /// ISO 639 code, if the source names one.
     pub language: Option<String>,
     /// Name of the track in the source.
     pub label: Option<String>,
-    /// Gap-free, in order.
+    /// The segments in order, without gaps.
     pub segments: Vec<TextSegment>,
 }
 
@@ -236,7 +236,7 @@ pub struct Manifest {
     /// The complete output of the demuxer as JSON; part of the stills.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub raw_probe: Option<Object>,
-    /// In the order of the source.
+    /// The subtitle tracks, in the same order as in the source.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub subtitles: Vec<Subtitles>,
 }

@@ -211,7 +211,7 @@ impl Preset {
     /// # Errors
     /// The original is too small for the codec.
     pub fn size(&self, video: &VideoTrack) -> Result<Resolution, Error> {
-        /// Scales 8K down to 270 lines.
+        /// The largest divisor of the frame size. It scales 8K down to 270 lines.
         const DIVISOR_MAX: u32 = 16;
         let coded = video.coded;
         let smallest = self.codec.smallest();
@@ -224,7 +224,8 @@ impl Preset {
                 source_size: coded,
             });
         }
-        // With 4:2:0 two lines share their chroma samples, in interlaced video within each field.
+        // In 4:2:0, pairs of lines share their chroma samples. In interlaced video, this applies to
+        // each field separately.
         let lines_step = match (self.codec, video.field_order.as_str()) {
             (EditCodec::H264Intra, order) if order != "progressive" => 4,
             _ => 2,
@@ -244,7 +245,8 @@ impl Preset {
         let lines = |divisor: u32| divided(divisor).width.min(divided(divisor).height);
         let few = |divisor: &u32| lines(*divisor) <= self.lines;
         let exact = usable().filter(few).find(is_exact);
-        // A slightly larger size is better than one that does not divide the original evenly.
+        // If no exact divisor meets the line limit, prefer a larger size that divides the original
+        // exactly, up to twice the limit.
         let exact = exact.or_else(|| usable().rfind(is_exact));
         if let Some(divisor) = exact.filter(|divisor| lines(*divisor) <= self.lines * 2) {
             return Ok(divided(divisor));
@@ -354,7 +356,8 @@ mod tests {
             ((720, 576), (360, 288)),
             ((320, 180), (320, 180)),
             ((1080, 1920), (540, 960)),
-            // 429 is odd, so a quarter of the size cannot be stored.
+            // A quarter of the height would be 429 lines, which is odd and cannot be encoded, so
+            // the size is halved instead.
             ((4096, 1716), (2048, 858)),
         ] {
             let found = of("prores-proxy", source, "progressive");

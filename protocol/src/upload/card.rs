@@ -129,8 +129,8 @@ pub fn is_audio(path: &str) -> bool {
     has_extension(path, &AUDIO_EXTENSIONS) && !is_sidecar_path(path)
 }
 
-/// Whether the first path is audio that the camera recorded separately for the clip at `video`.
-/// That is the case if both are in the same folder and have the same base name.
+/// Whether `audio` is a file that the camera recorded separately for the clip at `video`. That is
+/// the case if both are in the same folder and have the same base name.
 pub fn is_audio_of(audio: &str, video: &str) -> bool {
     let of = stem(video);
     is_audio(audio)
@@ -205,7 +205,8 @@ pub fn clip_path_prefixes(proxy: &str) -> Vec<String> {
     let stem = stem(proxy);
     let names = shortened(&stem).filter_map(|stem| name.get(..stem.len()));
     let paths = names.flat_map(|name| folders.iter().map(move |folder| joined(folder, name)));
-    // Match either the complete name or the first part of a spanned clip.
+    // Return two prefixes per name: `NAME.` matches a single file, and `NAME_0` the first part of a
+    // spanned clip.
     paths
         .flat_map(|path| [format!("{path}."), format!("{path}_0")])
         .collect()
@@ -323,7 +324,8 @@ pub fn sort(files: &[File<'_>]) -> GroupedFiles {
             number
         });
         let parts = &mut sorted.recordings[of].parts;
-        // Some cameras name the parts so that the first one sorts last.
+        // Order the parts by number, because some cameras name them so that the first one sorts
+        // last.
         let at = numbers[of].partition_point(|&known| known <= number);
         numbers[of].insert(at, number);
         parts.insert(at, index);
@@ -376,7 +378,8 @@ fn chapter(path: &str) -> Option<((String, String), u32)> {
             return Some((key(&of), stem[2..4].parse().ok()?));
         }
     }
-    // Canon XF and RED: one folder per recording, whose name precedes the part number.
+    // Canon XF and RED use one folder per recording, and name each file after that folder plus a
+    // part number.
     let parent = split(folder).1.to_ascii_lowercase();
     let parent = parent.strip_suffix(".rdc").unwrap_or(&parent);
     let number = stem.strip_prefix(parent)?.trim_start_matches('_');
@@ -385,7 +388,8 @@ fn chapter(path: &str) -> Option<((String, String), u32)> {
         .flatten()
 }
 
-/// The file size limit of the card's file system, if files reach it.
+/// Returns the file size limit of the card's file system (2 or 4 GiB), if the largest file reaches
+/// it.
 fn split_at(files: &[File<'_>]) -> Option<u64> {
     let largest = files.iter().map(|file| file.size_bytes).max()?;
     [1_u64 << 31, 1 << 32]

@@ -75,9 +75,9 @@ pub struct Open {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Empty {
     pub place: Place,
-    /// As in [`Open`].
+    /// The client's secret, required by nodes that need authentication.
     pub secret: Option<Secret>,
-    /// As in [`Open`].
+    /// The card's project. If `None`, the node chooses one.
     pub project: Since<2, Option<ProjectId>>,
 }
 
@@ -92,10 +92,10 @@ pub struct Known {
     /// Hash of the whole file.
     pub hash: BlobHash,
     pub size_bytes: u64,
-    /// As in [`Open`].
+    /// File name on the client, for display only.
     pub filename: String,
     pub proof: Proof,
-    /// As in [`Open`].
+    /// Location of the file on its card, if it belongs to one.
     pub place: Option<Place>,
 }
 
@@ -273,7 +273,7 @@ impl FileKey {
             .update(&modified.as_millis().to_le_bytes())
             .update(first.as_bytes())
             .update(last.as_bytes())
-            // Last, because only the name has a variable length.
+            // The name is hashed last, because it is the only field with a variable length.
             .update(filename.as_bytes());
         Self(*hasher.finalize().as_bytes())
     }

@@ -46,7 +46,7 @@ impl Links {
         }
     }
 
-    /// The links in the format of a report.
+    /// Returns the latest measurement of each link, for this node's status report.
     pub(super) fn all(&self) -> Vec<Link> {
         let speeds = self.speeds.lock().expect("no holder panics");
         let trips = self.trips.lock().expect("no holder panics");
@@ -114,7 +114,7 @@ impl Links {
     }
 }
 
-/// Nodes that have started or stopped responding since the last measurement.
+/// Returns the nodes that have started or stopped responding since the last measurement.
 fn reachability_changes(
     known: &BTreeMap<NodeId, Option<u32>>,
     now: &BTreeMap<NodeId, Option<u32>>,

@@ -58,7 +58,7 @@ pub struct Options {
     pub speeds: Speeds,
     /// Disk and memory use of the edge cache.
     pub cache: Reading<u64>,
-    /// When the node accepts jobs.
+    /// Settings that decide when this node accepts jobs.
     pub work: Work,
     /// Version of the installed binary, if it differs from the running one.
     pub installed: watch::Receiver<Option<String>>,
@@ -85,13 +85,13 @@ impl Handle {
         self.table.subscribe()
     }
 
-    /// Why this node must not render now. The value changes only after the node has tried to report
-    /// it to the leader.
+    /// Returns a receiver for the reason why rendering is paused on this node, if it is. The value
+    /// changes only after the node has tried to report it to the leader.
     pub fn rest(&self) -> watch::Receiver<Option<PauseReason>> {
         self.rest.clone()
     }
 
-    /// Stores a report with a timestamp of this node's clock.
+    /// Stores a report, and replaces its timestamp with the time on this node's clock.
     fn take(&self, mut vitals: StatusReport, now: Timestamp) {
         vitals.at = now;
         self.table.send_modify(|table| {
@@ -122,8 +122,8 @@ impl Handle {
         VitalsReply { now, reports }
     }
 
-    /// Merges the reports of another node, converted to this node's clock. Reports about this node
-    /// are ignored.
+    /// Merges the reports received from another node, and converts their timestamps to this node's
+    /// clock. Reports about this node are ignored.
     fn merge(&self, me: NodeId, statuses: VitalsReply, now: Timestamp) {
         self.table.send_modify(|table| {
             let table = Arc::make_mut(table);
@@ -133,7 +133,8 @@ impl Handle {
                 }
                 let age = statuses.now.since(report.at);
                 report.at = now - age;
-                // Timestamps in the future date from before this machine's clock was set back.
+                // Also replace a stored report with a timestamp in the future: it was stored before
+                // this machine's clock was set back.
                 let newer = table
                     .get(&report.node)
                     .is_none_or(|known| known.at < report.at || known.at > now);
@@ -186,7 +187,7 @@ impl Service {
         loop {
             tokio::select! {
                 _ = tick.tick() => {}
-                // The link measurements end only on shutdown.
+                // The link measurements end only on shutdown, so stop this loop too.
                 () = &mut looks => return,
             }
             // Sampling reads only a few small kernel files, but can block if the data disk is a

@@ -41,8 +41,9 @@ pub(super) fn measured(me: NodeId, others: Vec<Peer>) -> Vec<Peer> {
     voters
 }
 
-/// Whether a node that holds `reports` reports replies with all of them or only with its own. Nodes
-/// without a replica of the catalogue do not need the others.
+/// Whether a node replies with all the status reports that it holds (`reports` is their number), or
+/// only with its own. Nodes without a replica of the catalogue do not need the reports of other
+/// nodes.
 pub(super) fn forwards_all_reports(reports: usize, leads_the_asker: impl FnOnce() -> bool) -> bool {
     reports <= SMALL_MAX || leads_the_asker()
 }
@@ -53,7 +54,8 @@ mod tests {
 
     use super::*;
 
-    /// The first three nodes are voters.
+    /// Returns the peers that node `me` measures in a cluster of `nodes` nodes, of which the first
+    /// three are voters.
     fn measured_by(me: u64, nodes: u64) -> Vec<u64> {
         let peer = |id| Peer {
             id: NodeId(id),

@@ -48,7 +48,8 @@ pub(super) async fn report(
     Ok(Some(told.0))
 }
 
-/// Sends a report to one node; returns its reports and the round-trip time, and records its clock.
+/// Sends a report to one node and records that node's clock. Returns the reports in its reply, and
+/// the round-trip time.
 pub(super) async fn exchange(
     catalog: &raft::Handle,
     cluster: ClusterId,

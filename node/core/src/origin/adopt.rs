@@ -21,7 +21,8 @@ pub(super) fn adopt<'a>(
 ) -> io::Result<()> {
     let mut target = folder.to_owned();
     for part in parts {
-        // `object_store` would percent-encode any other name.
+        // Accept only plain names. `object_store` percent-encodes other characters, so it would
+        // look for the object at a different path.
         let plain = part
             .bytes()
             .all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-'));
@@ -94,7 +95,7 @@ mod tests {
         for text in ["first", "second", "second"] {
             let source = place.path().join(text);
             fs::write(&source, text).expect("written");
-            // Left by a crash.
+            // Simulate a temporary link that was left by a crash.
             fs::create_dir_all(folder.join("hls/a")).expect("made");
             fs::write(folder.join("hls/a/clip.mp4#1"), "half").expect("written");
             adopt(&folder, object.split('/'), &source).expect("linked");

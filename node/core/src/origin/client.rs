@@ -29,7 +29,8 @@ use super::flow::{ConcurrencyLimit, CountedBody, SentCounter};
 /// Time limit for establishing a connection.
 pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Smaller bodies, such as playlists, are not queued behind larger ones.
+/// Minimum size of a large request body. Smaller ones, such as playlists, are not queued behind
+/// large ones.
 const LARGE_BYTES: usize = 256 << 10;
 
 /// Minimum throughput, in bytes per second, that is assumed for data in the kernel's send buffer.
@@ -51,7 +52,8 @@ impl Connector {
     /// # Errors
     /// `ca_file` cannot be read.
     pub(super) fn new(section: &config::Origin) -> Result<Self, Error> {
-        // The first call wins, and all calls install the same provider.
+        // Ignore the error if a TLS crypto provider is already installed: all callers install the
+        // same one.
         drop(rustls::crypto::ring::default_provider().install_default());
         Ok(Self {
             certificates: certificates(&section.ca_file)?,
@@ -88,7 +90,8 @@ impl HttpConnector for Connector {
     fn connect(&self, options: &ClientOptions) -> object_store::Result<HttpClient> {
         let value = |key| options.get_config_value(&key);
         let allow_http = value(ClientConfigKey::AllowHttp).is_some_and(|allowed| allowed == "true");
-        // Short, so that a machine without a metadata service notices soon.
+        // Use the connect timeout that `object_store` asks for. It is short for the cloud metadata
+        // service, so that a machine without one does not wait long.
         let connect = value(ClientConfigKey::ConnectTimeout).and_then(|text| text.parse().ok());
         let connect = connect.map_or(CONNECT_TIMEOUT, |connect: Span| connect.into());
         let client = self.client(allow_http, connect);
@@ -227,7 +230,7 @@ impl Client {
     }
 }
 
-/// No data was transferred for too long.
+/// Error for a transfer that made no progress for this long.
 #[derive(Debug, thiserror::Error)]
 #[error("timed out: nothing moved for {0:?}")]
 struct Stalled(Duration);
@@ -276,7 +279,7 @@ impl Body for TimedBody {
 
 /// Classifies the error, because `object_store` decides by its kind whether to retry.
 fn classify_error(error: reqwest::Error) -> HttpError {
-    // The URL may contain a signature.
+    // Remove the URL from the error, because it may contain a signature.
     let error = error.without_url();
     let kind = if error.is_timeout() {
         HttpErrorKind::Timeout

@@ -54,7 +54,7 @@ impl Profile {
             let named = environment(variable).map(PathBuf::from);
             named.or_else(|| usual(name))
         };
-        // `~/.aws/config` writes `[profile NAME]`, but `[default]`.
+        // In `~/.aws/config`, sections are named `[profile NAME]`, except for `[default]`.
         let section = match profile.as_str() {
             "default" => profile.clone(),
             _ => format!("profile {profile}"),

@@ -33,7 +33,8 @@ pub enum Error {
         size_bytes: u64,
         max_bytes: u64,
     },
-    /// `said` and `mend` are shown to users and contain no secrets; the source may.
+    /// The store failed. Its message (`said`) and the suggested fix (`mend`) are shown to users and
+    /// contain no secrets. The source error may contain secrets.
     #[error("cannot {action} {key} in the origin: {said}{}", hint(*mend))]
     Store {
         action: &'static str,
@@ -70,7 +71,8 @@ impl Error {
         }
     }
 
-    /// If no credentials were found, explains why the configured ones are not used.
+    /// If this error means that no credentials were found, adds `why` the configured ones are not
+    /// used.
     pub(super) fn without_credentials(self, why: &str) -> Self {
         match self {
             Self::Store {
@@ -100,7 +102,8 @@ impl Error {
                 source = inner.source();
             }
             let explained = explain::explain(&chain);
-            // Stores also answer "not found" if the bucket does not exist.
+            // Stores also answer "not found" if the bucket does not exist. Do not report that as a
+            // missing object.
             let missing = matches!(error, object_store::Error::NotFound { .. });
             if missing && explained.class != Class::NoBucket {
                 return Self::NotFound { key };

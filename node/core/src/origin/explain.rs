@@ -75,7 +75,7 @@ const KNOWN: [(&[&str], Class, &str); 17] = [
             "SignatureDoesNotMatch",
             "AuthenticationFailed",
             "InvalidSignature",
-            // Azure's emulator uses another code.
+            // Azure's emulator sends a different error code, so match its message instead.
             "failed to authenticate the request",
         ],
         Class::Refused,
@@ -177,7 +177,7 @@ pub(super) fn explain(chain: &[String]) -> Explanation {
     let root = chain.last().map_or("", String::as_str);
     let status = status(&whole);
     let said = match (element(&whole, "Code"), element(&whole, "Message")) {
-        // Azure appends the id and the time of the request to the message.
+        // Remove the request id and time that Azure appends to the message.
         (Some(code), Some(message)) => {
             let message = message.split("RequestId:").next().unwrap_or(message);
             format!("{code}, {message}")
@@ -192,7 +192,8 @@ pub(super) fn explain(chain: &[String]) -> Explanation {
             None => root.to_owned(),
         },
     };
-    // Codes are only searched for where stores write them: an object key may contain any digits.
+    // Search for known codes only in the parts where stores put them. The whole text includes the
+    // object key, which could match a code by accident.
     let status_word = status.map_or(String::new(), |status| format!("HTTP {status}"));
     let evidence = format!("{said} {root} {status_word} {}", metadata(&whole));
     let known = KNOWN

@@ -103,7 +103,7 @@ impl FakeStore {
     }
 
     pub fn origin(section: &config::Origin) -> Origin {
-        // With credentials, so that no other source is asked for them.
+        // Pass credentials in the environment, so that the client does not look for them elsewhere.
         Origin::from_section(section, std::path::Path::new("/nowhere"), &keys).unwrap()
     }
 

@@ -1,8 +1,8 @@
-//! Writes a mark into the cluster's origin, to detect an unmounted or different origin.
+//! Writes a marker object (the mark) into the origin, to detect an unmounted or different origin.
 //!
-//! An unmounted folder looks like an empty origin, and a different bucket like a new one. Marks
-//! increase over time. A mark older than the last one this node saw means that the folder hidden
-//! under the mount point was written to by mistake.
+//! Without a mark, an unmounted folder looks like an empty origin, and a different bucket like a
+//! new one. Each mark is a UUID that is greater than the one before. A mark older than the last one
+//! this node saw means that the folder hidden under the mount point was written to by mistake.
 
 use std::io;
 use std::path::PathBuf;
@@ -31,7 +31,7 @@ const HEADERS: Headers = Headers {
 /// The last mark that this node has seen.
 #[derive(Debug, Default)]
 pub(super) struct MarkCache {
-    /// File that keeps it across restarts; `None` in tests.
+    /// File that stores the mark across restarts; `None` in tests.
     file: Option<PathBuf>,
     seen: Mutex<Option<Seen>>,
     doubt: watch::Sender<Option<String>>,
@@ -177,8 +177,9 @@ impl Origin {
             .map(drop)
     }
 
-    /// Why this may not be the cluster's origin, as complete sentences without the final full stop.
-    /// While this is set, nothing is published to the origin or deleted from it.
+    /// Returns the reason to suspect that this is not the cluster's origin, as complete sentences
+    /// without the final full stop. While there is one, nothing is published to the origin or
+    /// deleted from it.
     pub fn doubt(&self) -> Option<String> {
         self.inner.memory.doubt.borrow().clone()
     }

@@ -38,7 +38,8 @@ pub use write::{Headers, PutReceipt};
 
 use crate::telemetry::metrics;
 
-/// Concurrent reads per allowed write: there are many viewers, and they mostly wait for the store.
+/// Ratio of the read concurrency limit to the write limit. Reads get more because there are many
+/// viewers, and they mostly wait for the store.
 const READS_FOR_A_WRITE: usize = 4;
 
 /// How long a signed request is valid.
@@ -263,7 +264,7 @@ impl Origin {
         Ok(self.inner.prefix.parts().chain(path.parts()).collect())
     }
 
-    /// The inverse of [`Self::path`].
+    /// Converts a path in the store to an object key, by removing the configured prefix.
     fn key(&self, path: &Path) -> String {
         match path.prefix_match(&self.inner.prefix) {
             Some(parts) => parts.collect::<Path>().to_string(),

@@ -38,7 +38,7 @@ pub(super) struct Opened {
     pub(super) client: Option<reqwest::Client>,
     /// Accesses multipart uploads by id.
     pub(super) multiparts: Option<Arc<dyn MultipartStore>>,
-    /// The same store, deleting one object per request, if it normally deletes several.
+    /// Fallback client that deletes one object per request. Set only if `store` uses bulk deletes.
     pub(super) single_deletes: Option<Arc<dyn ObjectStore>>,
     /// Whether objects keep their media type and cache lifetime.
     pub(super) keeps_headers: bool,
@@ -301,7 +301,7 @@ fn azure(
         prefix: Path::from(prefix),
         signer: Some(store),
         client: Some(connector.plain()?),
-        // Azure deletes uncommitted blocks after a week.
+        // No cleanup of multipart uploads is needed: Azure deletes uncommitted blocks after a week.
         multiparts: None,
         single_deletes: None,
         keeps_headers: true,
@@ -322,7 +322,7 @@ fn account(endpoint: &str) -> Option<String> {
     }
 }
 
-/// The options that [`Connector`] and `object_store` itself use.
+/// Builds the HTTP client options, which both [`Connector`] and `object_store` read.
 fn client_options(endpoint: Option<&str>) -> Result<ClientOptions, Error> {
     // `object_store` panics if it cannot parse the endpoint.
     if let Some(endpoint) = endpoint

@@ -75,7 +75,8 @@ impl Origin {
             range: range.map(GetRange::Bounded),
             ..GetOptions::default()
         };
-        // The permit only covers the request: a viewer may take long to read the body.
+        // Hold the concurrency permit only for the request, not for the body, which a viewer may
+        // take long to read.
         let found = self.read_request("read", key, || self.inner.store.get_opts(&path, options));
         let found = found.await?;
         Ok(ObjectStream {

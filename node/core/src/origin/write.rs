@@ -222,7 +222,8 @@ impl Origin {
         });
         match linked.await {
             Ok(Ok(())) => self.record("write", began, Ok(())).map(|()| {
-                // The store derives the tag from size and time, which are those of the file.
+                // The receipt has no entity tag. The store derives one from the size and
+                // modification time, which are those of the linked file.
                 Some(PutReceipt {
                     version: UpdateVersion {
                         e_tag: None,
@@ -276,7 +277,8 @@ impl Origin {
         if error.is_outage() {
             return Err(error);
         }
-        // Some stores do not support the request, or the checksum that it needs.
+        // Fall back to one request per object. Some stores do not support bulk deletes, or the
+        // checksum that they need.
         self.delete_paths(single_deletes, paths).await?;
         info!(%error, "the store cannot delete several objects at once, so they are deleted one by one");
         inner.rejects_bulk_deletes.store(true, Ordering::Relaxed);

@@ -86,7 +86,7 @@ pub fn whole(
     manifests: &BTreeMap<Unit, Manifest>,
 ) -> Result<Vec<(String, String)>, playlist::Error> {
     if generation.is_file() {
-        // A single file for download has no playlists.
+        // This generation is a single file for download, so it has no playlists.
         return Ok(Vec::new());
     }
     write(generation, manifests, None)
@@ -108,8 +108,8 @@ impl Building {
         }
     }
 
-    /// The planned bit rates, and the renditions still to come. `begun` lists the renditions that
-    /// have a segment, and `rate` is the frame rate.
+    /// Returns the planned bit rates, and the renditions that have no segment yet. `begun` lists
+    /// the renditions that have one, and `rate` is the frame rate.
     fn planned(self, generation: &Generation, begun: &[Rendition<'_>], rate: FrameRate) -> Planned {
         let rungs = || generation.renditions.iter();
         let kbps = |(index, rung): (usize, &Rung)| match index {

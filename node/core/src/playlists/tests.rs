@@ -214,7 +214,8 @@ fn players_begin_with_the_rendition_that_has_a_segment() {
 
 #[test]
 fn all_playlists_share_type_and_target_duration() {
-    // 2.5 s round to 3, while the 2.496 s of the audio would round to 2.
+    // The video lasts 2.5 s, which rounds to 3. The audio lasts 2.496 s, which on its own would
+    // round to 2.
     let generation = generation(75, 180);
     let manifests = manifests(&generation, 1);
     for (texts, kind) in [

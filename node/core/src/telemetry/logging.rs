@@ -22,7 +22,8 @@ pub const FILTER_VAR: &str = "REELMESH_LOG";
 const DEFAULT_FILTER: &str =
     "warn,openraft=error,openraft::raft::raft_inner=off,node=info,coordinator=info,reelmesh=info";
 
-/// Each line has a module path of a released version, and the path of that module now.
+/// Table of renamed modules. Each line has a module's path in a released version, and its current
+/// path.
 const RELEASED_TARGETS: &str = include_str!("released-targets.txt");
 
 /// Format of log lines.
@@ -94,7 +95,8 @@ pub fn init(format: Format, filter: Option<&str>) -> Result<(), Error> {
     Ok(())
 }
 
-/// Extends a filter so that module paths of released versions select the same code as they did.
+/// Extends a log filter with the current paths of renamed modules, so that filters written for
+/// released versions keep working.
 fn with_current_targets(filter: &str) -> String {
     let moves = || {
         RELEASED_TARGETS

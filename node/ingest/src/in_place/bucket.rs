@@ -35,7 +35,8 @@ impl Bucket {
     /// Lists the videos that are currently in the bucket.
     pub(super) async fn list(&self) -> Result<Listing, Error> {
         let (files, _) = videos(&self.origin).await?;
-        // An object only becomes visible once it is complete.
+        // Every listed object counts as complete, because a bucket does not list unfinished
+        // uploads.
         let found = |(path, state)| {
             let is_steady = true;
             (path, ListedFile { state, is_steady })

@@ -100,7 +100,8 @@ pub(super) fn compare(known: &BTreeMap<String, KnownFile>, listing: &Listing) ->
     }
     let free = free.into_values().flatten();
     let lost = free.filter(|(path, one)| {
-        // If another file now has this path, the catalogue notices when that file is reported.
+        // Do not report a video as lost if another file now has its path. The catalogue notices the
+        // replacement when that file is reported.
         !one.is_missing && !taken.contains(&one.video) && !listing.files.contains_key(*path)
     });
     changes.lost = lost.map(|(_, one)| one.video).collect();

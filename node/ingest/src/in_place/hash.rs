@@ -36,7 +36,8 @@ const SLICE_BYTES: usize = 8 << 20;
 const REPORT_INTERVAL: Duration = Duration::from_secs(5);
 /// Pause when there is nothing to read.
 const IDLE: Duration = Duration::from_secs(20);
-/// Videos to inspect per read of the catalogue, which blocks `apply`.
+/// Videos to inspect per read of the catalogue. Limited because a read blocks changes to the
+/// catalogue.
 const VIDEOS_PER_READ: usize = 2_000;
 
 /// Files that must be hashed to identify them, and the hashes computed so far.
@@ -81,7 +82,7 @@ pub(super) struct Content {
 }
 
 impl Hasher {
-    /// Never returns.
+    /// Hashes files in an endless loop.
     pub(super) async fn run(self) {
         let mut after = None;
         let mut read = Vec::new();

@@ -59,13 +59,14 @@ const SETTLED_WITHIN: Duration = Duration::from_mins(1);
 const WAITING_MAX: u64 = 200;
 /// Maximum total size of the paths in one command. A Raft log entry is limited to 64 KiB.
 const PATHS_MAX_BYTES: usize = 40 << 10;
-/// Files to fetch per read of the catalogue, which blocks `apply`.
+/// Files to fetch per read of the catalogue. Limited because a read blocks changes to the
+/// catalogue.
 const PER_READ: usize = 2_000;
 
 /// Settings of one external storage.
 #[derive(Debug)]
 pub struct Options {
-    /// Unique in the cluster.
+    /// Name of the storage, unique in the cluster.
     pub name: String,
     pub source: Source,
     /// Name of the project that new videos are added to. Defaults to the library.
@@ -190,7 +191,7 @@ impl Service {
     pub async fn step(&mut self, now: Timestamp) {
         let is_listed = self.is_due();
         let result = self.try_step(now).await;
-        // A warning about the folder stays until the next listing.
+        // Keep the previous warning unless this step listed the folder or failed.
         if is_listed || result.is_err() {
             let name = self.options.source.name();
             self.problem = result.err().map(|error| format!("{name} {error}."));
@@ -218,7 +219,8 @@ impl Service {
     }
 
     async fn try_step(&mut self, now: Timestamp) -> Result<(), Error> {
-        // A new cluster reaches the required format level within seconds.
+        // In-place media needs format level 2. A new cluster reaches it within seconds, so wait
+        // before reporting an error.
         let is_old = self.catalog.read(Catalog::level) < FormatLevel::new(2);
         if is_old && self.began.elapsed() < SETTLED_WITHIN {
             return Ok(());
@@ -293,8 +295,8 @@ impl Service {
     }
 
     async fn compare(&mut self, now: Timestamp) -> Result<(), Error> {
-        // A node that has just started may not have the newest videos yet, and would add them
-        // again.
+        // Wait until the catalogue is up to date. A node that has just started may not have the
+        // newest videos yet, and would add them again.
         self.catalog.linearize().await?;
         let known = self.known().await;
         let listing = self.list_files(now).await?;
@@ -312,7 +314,8 @@ impl Service {
         let has_new = !changes.new.is_empty();
         self.report_changes(changes).await?;
         if has_new {
-            // Also refreshes the list of videos to probe.
+            // Read the catalogue again, which also adds the new videos to the list of videos to
+            // probe.
             known = self.known().await;
         }
         if let Source::Bucket(bucket) = &self.options.source {

@@ -71,7 +71,7 @@ impl Reader {
         }
     }
 
-    /// Never returns.
+    /// Downloads files from the bucket in an endless loop.
     pub(super) async fn run(mut self) {
         loop {
             match self.step().await {

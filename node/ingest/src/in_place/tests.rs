@@ -77,7 +77,7 @@ impl Studio {
         }
     }
 
-    /// The video at `path`, and why it is missing.
+    /// Returns the video at `path` and, if its file is missing, the reason.
     fn at(&self, path: &str) -> Option<(VideoId, Option<Loss>)> {
         self.catalog.read(|all| {
             let video = all.video_in_folder("san", path)?;
@@ -176,7 +176,7 @@ async fn an_unmounted_folder_loses_no_videos() {
     let now = Timestamp::from_millis(studio.now);
     studio.service.step(now).await;
     assert_eq!(studio.told.borrow().len(), 1, "until it is listed again");
-    // An empty mount point.
+    // Simulate an unmounted share: the mount point is an empty folder.
     fs::create_dir(&san).unwrap();
     studio.settle().await;
     assert!(studio.told.borrow()[0].contains("is empty"));

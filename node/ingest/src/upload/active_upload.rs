@@ -38,7 +38,7 @@ pub struct ActiveUpload {
     on_chunk: Arc<dyn ChunkListener>,
     /// State of the transfer of chunks from the node that held the upload before.
     pub(super) gathering: watch::Sender<handover::State>,
-    /// Held while the upload is finished, so that this happens once.
+    /// Locked while the upload is being finished, so that only one task finishes it.
     pub(super) finishing: tokio::sync::Mutex<()>,
     /// Held while the parts of a file are joined.
     pub(super) joining: tokio::sync::Mutex<()>,
@@ -166,8 +166,8 @@ impl ActiveUpload {
         meta.shape.is_private()
     }
 
-    /// Stores the chunk hashes beside the original, where they serve to verify single chunks.
-    /// Blocks.
+    /// Stores the chunk hashes beside the original, so that single chunks can be verified later.
+    /// Does blocking disk I/O.
     pub(super) fn keep_chunk_hashes(&self, blobs: &Store, original: &BlobHash) {
         let chunks = self.session().chunks().map(|(_, hash)| hash).collect();
         if let Ok(size_bytes) = blobs.size(original) {
@@ -195,7 +195,8 @@ impl ActiveUpload {
         self.submit(record).await?.wait().await
     }
 
-    /// Like [`Self::commit`], but returns immediately with a handle to wait on.
+    /// Queues `record` like [`Self::commit`], but returns a handle instead of waiting until it is
+    /// on disk.
     pub(super) async fn submit(self: &Arc<Self>, record: Record) -> Result<Pending, Error> {
         let (done, result) = oneshot::channel();
         self.commits
@@ -244,7 +245,7 @@ impl ActiveUpload {
         })
     }
 
-    /// Closes the files of an upload that is idle. Blocks.
+    /// Closes the files of an upload that is idle. Does blocking disk I/O.
     pub(super) fn close_idle(&self) {
         if let Err(error) = self.state.folder.close_idle() {
             self.state.poison(&error);
@@ -257,7 +258,7 @@ impl ActiveUpload {
     }
 
     /// Verifies the chunks written before the last restart against their recorded hashes, and
-    /// returns the damaged ones. Blocks.
+    /// returns the damaged ones. Does blocking disk I/O.
     ///
     /// Chunks that this process hashed, wrote and synced are not read again: the bytes would come
     /// from the page cache and say nothing about the disk. The blob scrubber reads the whole file
@@ -280,7 +281,8 @@ impl ActiveUpload {
             }
             Ok(lost)
         };
-        // Two threads: one cannot keep up with a fast disk, more would starve the node.
+        // Verify on two threads: one cannot keep up with a fast disk, and more would starve the
+        // node's other work.
         let (left, right) = chunks.split_at(chunks.len() / 2);
         std::thread::scope(|scope| {
             let other = scope.spawn(|| check(right));

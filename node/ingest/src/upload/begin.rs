@@ -69,12 +69,14 @@ impl Handle {
         }
         let (first, is_trusted) = (begin.first, begin.is_trusted);
         let opened = self.begin_file(caller, begin).await?;
-        // A private upload has no video in the catalogue yet that could be registered on the card.
+        // An upload that only this node knows has no video in the catalogue yet, so it can't be
+        // added to the card.
         if let Some(place) = place
             && !opened.live.is_private()
         {
             let video = opened.live.video();
-            // A watched folder has compared the whole card, and may replace an incomplete copy.
+            // Use the location that a watched folder asks for: it has already compared the whole
+            // card, and may be replacing an incomplete copy.
             let place = if is_trusted {
                 Some(place)
             } else {
@@ -253,8 +255,8 @@ impl Handle {
     ) -> Result<Arc<ActiveUpload>, Error> {
         let (spool, on_disk) = (self.inner().spool.clone(), meta.clone());
         let folder = blocking(move || spool.create(&on_disk)).await?;
-        // Disk first, catalogue second: the reconciler aborts uploads in the catalogue that have no
-        // data on any node.
+        // Create the upload on disk before registering it, because the reconciler aborts uploads in
+        // the catalogue that have no data on any node.
         let session = Session::new(layout, meta.created_at);
         let live = self.insert(meta.clone(), session, folder, false);
         if meta.shape.is_private() {
@@ -332,7 +334,8 @@ impl Handle {
     async fn is_stale(&self, live: &ActiveUpload) -> Result<bool, Error> {
         let catalogue = &self.inner().catalogue;
         let is_gone = || match live.meta().stage {
-            // Sending a damaged original again repairs it.
+            // A damaged original makes the upload obsolete, so that the client sends the file again
+            // and repairs it.
             Stage::Finished(hash) => {
                 self.inner().blobs.is_damaged(&hash)
                     || catalogue.read(|all| all.video(live.video()).is_none())

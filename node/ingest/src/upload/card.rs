@@ -32,8 +32,8 @@ impl Handle {
         }
     }
 
-    /// Chooses a card for an upload such that no existing recording is replaced; see
-    /// [`Matcher::destination`].
+    /// Chooses a card for an upload so that no existing recording is replaced. See
+    /// [`Matcher::destination`] for the rules.
     pub(super) async fn destination(
         &self,
         video: VideoId,

@@ -44,7 +44,7 @@ pub fn file_at(catalog: &Catalog, card: CardId, path: &str) -> Option<Arc<Video>
     found.map(|(_, file)| Arc::clone(file))
 }
 
-/// The fallback id to use when `card` already holds different recordings.
+/// Derives the card id to use instead of `card` when that card already holds different recordings.
 fn successor(card: CardId) -> CardId {
     CardId::of_key(&format!("after {card}"))
 }
@@ -111,7 +111,8 @@ impl Matcher<'_> {
     }
 
     /// Chooses a location that replaces no existing recording: `place`, or the same path on a
-    /// successor of its card. Returns `None` if the card already has this content as another video.
+    /// fallback card (see `successor`). Returns `None` if the card already has this content as
+    /// another video.
     pub async fn destination(&self, place: Place, file: Incoming) -> Option<Place> {
         let is_protected = is_recording(&place.path);
         let mut card = place.card;
@@ -126,7 +127,8 @@ impl Matcher<'_> {
                 _ if !is_protected && !has_next => true,
                 Some(occupant) => {
                     let is_same = self.has_content(&occupant, file).await;
-                    // The existing video may have comments and delivered proxies.
+                    // The card already has this content. Keep the existing video, which may have
+                    // comments and delivered proxies.
                     if is_same && occupant.blob.is_some() && !occupant.is_kept {
                         return None;
                     }
@@ -185,7 +187,8 @@ impl Matcher<'_> {
             }
             // An unfinished upload can only be compared by its size.
             let Some(blob) = video.blob else { continue };
-            // The same applies to an original whose node is down; `destination` still protects it.
+            // If the original's node is down, only the size is compared. `destination` still
+            // prevents that original from being replaced.
             let sample = self.read(blob, sample_ranges(file.size_bytes)).await;
             if sample.is_some_and(|bytes| BlobHash::of(&bytes) != file.sample) {
                 return None;
@@ -210,7 +213,8 @@ impl Matcher<'_> {
         if occupant.size_bytes != file.size_bytes {
             return false;
         }
-        // An unfinished upload of the same size is being started again.
+        // An unfinished upload has no hash yet. The size matches, so assume that the same file is
+        // being uploaded again.
         let Some(blob) = occupant.blob else {
             return true;
         };

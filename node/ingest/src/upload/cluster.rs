@@ -48,7 +48,8 @@ pub struct RemoteUpload {
 }
 
 impl Handle {
-    /// Node status and addresses, from which a client with a file of `size_bytes` chooses a node.
+    /// Returns this node's status and the addresses of the others, so that a client can choose
+    /// where to upload a file of `size_bytes`.
     ///
     /// # Errors
     /// The free space on disk cannot be read.

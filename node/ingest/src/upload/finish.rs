@@ -75,7 +75,7 @@ async fn verify(
         return Err(Error::Incomplete { missing });
     };
     check_hash(hash, expected)?;
-    // Stops all writers; all chunks are present, so a new one has nothing to write.
+    // Stop all writers. All chunks are present, so a later writer has nothing to write.
     live.take_over().await?;
     let _turn = handle.inner().verifying.acquire().await;
     let shared = Arc::clone(live);
@@ -115,7 +115,8 @@ async fn announce(handle: &Handle, live: &Arc<ActiveUpload>, hash: BlobHash) -> 
         node: catalogue.node(),
     });
     match handle.propose(Caller::Node, complete).await {
-        // A completed upload is no longer in the catalogue.
+        // The catalogue removes an upload once it is complete, so "not found" is a success if the
+        // video already has this original.
         Err(error) if is_not_found(&error) => {
             let is_known = catalogue.read(|catalogue| {
                 let video = catalogue.video(live.video());

@@ -213,7 +213,8 @@ impl Handle {
                         .propose(Caller::Node, Command::Ingest(gathered))
                         .await
                     {
-                        // The donor keeps its chunks until the upload is finished.
+                        // This is harmless: the donor just keeps its chunks until the upload is
+                        // finished.
                         debug!(%upload, %error, "cannot record that all chunks were fetched");
                     }
                 }
@@ -315,7 +316,8 @@ async fn place(
         return Ok(());
     }
     let (claim, shared) = (live.claim(index)?, Arc::clone(live));
-    // The claim is held until the bytes are written and recorded, even if the caller is dropped.
+    // Hold the chunk's reservation until the bytes are written and recorded, even if the caller is
+    // dropped.
     let held = blocking(move || {
         let layout = shared.layout();
         if ChunkHash::of(layout, index, &bytes) != hash {

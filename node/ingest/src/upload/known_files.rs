@@ -38,7 +38,8 @@ impl Handle {
         known: &Known,
         secret: &[u8; 32],
     ) -> Result<Option<(VideoId, bool)>, Error> {
-        // This request is unauthenticated. The client falls back to `Open`, which carries a token.
+        // This request carries no token, so report the file as unknown if accounts are required.
+        // The client then sends `Open`, which does carry one.
         if self.requires_account() {
             return Ok(None);
         }
@@ -63,7 +64,7 @@ impl Handle {
             blob: Some(*hash),
             first_chunk: None,
         };
-        // Without accounts, these files go to the library.
+        // This is only reached if no account is required, so the file goes to the library project.
         let matcher = self.matcher(ProjectId::LIBRARY);
         let place = match place.clone() {
             Some(place) => matcher.destination(place, file).await,
@@ -101,7 +102,8 @@ impl Handle {
         }
         let filename = display_name(filename, self.options().filename_chars as usize)?;
         let catalogue = &self.inner().catalogue;
-        // The catalogue compares names byte by byte, so use its spelling of the name.
+        // The catalogue compares names byte by byte. If an existing video has the same name in
+        // another Unicode form, use that video's form.
         let filename = catalogue.read(|catalogue| {
             let alike = |video: &&Arc<Video>| is_same(&video.filename, &filename);
             let alike = catalogue.videos_of_blob(&blob).filter(alike);

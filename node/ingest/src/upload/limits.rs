@@ -128,7 +128,8 @@ impl Handle {
                 .catalogue
                 .read(|catalogue| match catalogue.authenticate(&hash, now) {
                     Some(token) => Some(token),
-                    // An expired secret must not resolve to its token.
+                    // The secret may have expired. Its hash would still identify its token, so hash
+                    // it again to get a value that matches none.
                     None => catalogue
                         .api_token(&hash)
                         .map(|_| BlobHash::of(hash.as_bytes())),

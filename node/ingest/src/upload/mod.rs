@@ -166,7 +166,8 @@ impl Error {
             Self::ChunkMismatch { .. } => ErrorCode::ChunkMismatch,
             Self::FileMismatch => ErrorCode::FileMismatch,
             Self::Incomplete { .. } => ErrorCode::Incomplete,
-            // Bytes received so far are kept; a client that is still connected asks for the offset.
+            // These errors keep the bytes received so far. This code makes a client that is still
+            // connected ask for the offset and resume.
             Self::Offset { .. }
             | Self::Gone(_)
             | Self::Checksum(node_base::checksum_files::Error::Read(_)) => {

@@ -1,7 +1,7 @@
 //! Uploads of unknown length, and files that are uploaded as several parts in parallel.
 //!
-//! Both stay private to this node until they are files of known length; from then on they are
-//! ordinary uploads.
+//! Both kinds are known only to this node until they become files of known length. They are then
+//! registered in the catalogue like any other upload.
 
 use std::sync::Arc;
 
@@ -28,7 +28,8 @@ const PRIVATE_MAX: usize = 10_000;
 const READ_BYTES: usize = 1 << 20;
 
 impl Handle {
-    /// Checks the limit on private uploads, and the size.
+    /// Checks that this node can accept another upload that is not registered in the catalogue, and
+    /// that `size_bytes` is within the size limit.
     pub(super) fn check_private(&self, size_bytes: u64) -> Result<(), Error> {
         if self.private_count() >= PRIVATE_MAX {
             return Err(Error::TooMany { max: PRIVATE_MAX });
@@ -361,7 +362,8 @@ fn rehash(
     if length == 0 {
         return Ok(Vec::new());
     }
-    // Check the bytes on disk against the old hash, or a damaged byte would now get a valid hash.
+    // Check the bytes on disk against the old hash first. Otherwise damaged data would get a new,
+    // valid hash.
     if let Some(tail) = tail
         && let found = before.folder().hash(tail.index, tail.length)?
         && found.finish() != tail.hash

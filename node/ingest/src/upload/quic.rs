@@ -132,7 +132,7 @@ impl Peer {
                 Answer::Refused(Refused::from(&error))
             }
         });
-        // The rest of the request is not needed.
+        // Tell the client to stop sending: the rest of the request is not needed.
         drop(recv.stop(VarInt::from_u32(0)));
         if write_frame_at(level(&self.connection), &mut send, &answer, FRAME_DEADLINE)
             .await
@@ -197,7 +197,8 @@ impl Peer {
     }
 
     async fn known(&self, known: &Known) -> Result<Answer, Error> {
-        // Each lookup reads parts of an original that may be on another node.
+        // Limit the lookups per connection, because each one reads parts of an original that may be
+        // on another node.
         let asked = self.known.fetch_add(1, Ordering::Relaxed);
         if asked >= KNOWN_MAX {
             return Err(Error::Invalid(format!(

@@ -193,10 +193,9 @@ impl Service {
                 self.handle.join_in_background(live);
                 Ok(())
             }
-            // A tus client that sends in order takes the last byte as the end of the upload and
-            // sends no further request, so a crash or disconnect right after that byte must not
-            // leave the upload unfinished. A QUIC client requests the end itself and sends the
-            // expected hash.
+            // Finish a tus upload that has all its chunks. A tus client sends no further request
+            // after the last byte, so a crash or disconnect at that point would leave the upload
+            // unfinished. A QUIC client sends its own `Finish` request, with the expected hash.
             Stage::Receiving
                 if live.meta().key.is_none()
                     && live.session().missing() == 0
@@ -247,7 +246,7 @@ impl Service {
     }
 
     async fn drop_upload(&self, live: &Arc<ActiveUpload>, why: &str) -> Result<(), Error> {
-        // It may have been finished since the catalogue was read.
+        // Keep an upload that was finished after the catalogue was read.
         if matches!(live.meta().stage, Stage::Finished(_)) {
             return Ok(());
         }

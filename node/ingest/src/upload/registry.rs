@@ -50,8 +50,8 @@ pub struct Inner {
     pub(super) statuses: OnceLock<watch::Receiver<node_status::Table>>,
     uploads: Mutex<Uploads>,
     buffers: Arc<Buffers>,
-    /// Held while a file is read back: each file takes two threads, and more files at once would
-    /// only take more memory.
+    /// Limits how many files are read back for verification at once. Each takes two threads, and
+    /// more files would only use more memory.
     pub(super) verifying: Semaphore,
     /// Held while an upload is opened, so that two requests for the same file find the same
     /// session.
@@ -88,7 +88,7 @@ impl Handle {
         Self::open_with_peers(None, options, spool, blobs, catalogue)
     }
 
-    /// Like [`Self::open`], for a node with peers.
+    /// Loads the uploads on disk like [`Self::open`], for a node in a cluster with other nodes.
     ///
     /// # Errors
     /// The spool cannot be read.

@@ -71,7 +71,7 @@ struct PeerSession {
     handle: Handle,
     node: NodeId,
     tickets: Mutex<BTreeMap<UploadId, (Arc<ActiveUpload>, WriterToken)>>,
-    /// Held while a session is created, so that this happens once.
+    /// Locked while a session is created, so that concurrent requests do not create it twice.
     opening: tokio::sync::Mutex<()>,
 }
 
@@ -159,8 +159,9 @@ impl PeerSession {
         if let Some(known) = known(&self.tickets.lock().expect("no holder panics")) {
             return Ok(known);
         }
-        // This replica of the catalogue may lag behind that of the requesting node. Once it has
-        // caught up, the reconciler sees the same state and leaves the session alone.
+        // Wait until this node's catalogue has caught up with that of the requesting node.
+        // Otherwise the reconciler might not find the upload there, and would remove the new
+        // session.
         let catalogue = &self.handle.inner().catalogue;
         catalogue.linearize().await?;
         let me = catalogue.node();

@@ -117,7 +117,7 @@ impl Replicator {
         }
         let handle = Handle::of(inner);
         let me = inner.catalogue.node();
-        // A replica must not be replicated further.
+        // Only the node that holds the upload replicates it. A replica is not replicated further.
         let is_mine = inner.catalogue.read(|catalogue| {
             let open = catalogue.upload(live.upload());
             open.is_some_and(|open| open.node == me)

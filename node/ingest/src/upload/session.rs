@@ -84,7 +84,7 @@ pub struct Session {
     chunks: BTreeMap<u32, ChunkHash>,
     /// Chunks that another node has and this node is fetching; clients need not send them.
     promised: BTreeMap<u32, ChunkHash>,
-    /// Number of consecutive chunks from the start, promised ones included.
+    /// Number of consecutive chunks from the start of the file, including those in `promised`.
     prefix: u32,
     /// The partial chunk right after the prefix, for clients that send in order.
     tail: Option<Tail>,
@@ -161,7 +161,7 @@ impl Session {
         wanted
     }
 
-    /// Marks promised chunks that did not arrive as missing again.
+    /// Marks the chunks that could not be fetched from the other node as missing again.
     pub fn break_promises(&mut self) {
         if let Some((&first, _)) = self.promised.first_key_value() {
             self.promised.clear();
@@ -176,7 +176,8 @@ impl Session {
         }
     }
 
-    /// Drops the tail unless it directly follows the prefix: any other chunk is sent as a whole.
+    /// Drops the partial chunk unless it directly follows the consecutive chunks at the start of
+    /// the file. Any other chunk must be sent whole.
     fn check_tail(&mut self) {
         if self.tail.is_some_and(|tail| tail.index != self.prefix) {
             self.tail = None;
@@ -234,7 +235,8 @@ impl Session {
         whole + self.tail.map_or(0, |tail| u64::from(tail.length))
     }
 
-    /// Like [`Self::offset`], but without chunks that are still on another node.
+    /// Returns the number of contiguous bytes from the start that are on this node. Unlike
+    /// [`Self::offset`], it excludes chunks that are still being fetched.
     pub fn readable_bytes(&self) -> u64 {
         match self.promised.first_key_value() {
             Some((&first, _)) => self.layout.offset(first).min(self.offset()),

@@ -55,9 +55,9 @@ impl Shape {
         matches!(self, Self::Part { .. })
     }
 
-    /// How the file is divided into chunks. A private upload uses the layout of the largest
-    /// possible file, so that its chunk hashes stay valid for any final length of more than one
-    /// chunk.
+    /// Returns how the file is divided into chunks. A part, or a file of unknown length, uses the
+    /// layout of the largest possible file, so that its chunk hashes stay valid for any final
+    /// length of more than one chunk.
     pub const fn layout(&self, size_bytes: u64) -> Option<Layout> {
         if self.is_private() {
             Layout::new(FILE_SIZE_MAX)

@@ -56,6 +56,8 @@ pub struct ChunkWriter {
 type Flushed = (Box<ChunkHasher>, Result<(), spool::Error>);
 
 impl ChunkWriter {
+    /// Creates a writer for chunk `index`.
+    ///
     /// # Errors
     /// The file has no such chunk, or another stream is writing it.
     fn new(live: &Arc<ActiveUpload>, leave: &WritePermit, index: u32) -> Result<Self, Error> {
@@ -183,7 +185,7 @@ where
     }
     let mut writer = ChunkWriter::new(live, &leave, index)?;
     if let Err(error) = fill(&mut writer, ticket, bytes).await {
-        // The sender may try again at once, so the chunk must be free by then.
+        // Wait for pending writes, so that the chunk is unlocked if the sender retries immediately.
         drop(writer.settle().await);
         return Err(error);
     }
@@ -239,15 +241,17 @@ pub enum GrowthLimit {
 pub trait Check: Send + std::fmt::Debug {
     fn update(&mut self, bytes: &[u8]);
 
+    /// Completes the check after the last byte.
+    ///
     /// # Errors
     /// The bytes do not match, or the expected value cannot be parsed.
     fn finish(&mut self) -> Result<(), Error>;
 }
 
-/// Like [`append_with`], for an upload of known length.
+/// Receives bytes in order for an upload of known length. A shorthand for [`append_with`].
 ///
 /// # Errors
-/// See [`append_with`].
+/// Same as [`append_with`].
 pub async fn append<S, E>(
     live: &Arc<ActiveUpload>,
     ticket: &WriterToken,

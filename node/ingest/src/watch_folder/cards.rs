@@ -111,7 +111,8 @@ fn history(
         .filter_map(|(_, file)| Some((file.gone_since?, file.card?)))
         .max()
         .filter(|(since, _)| *since + CONTINUED_WITHIN > now);
-    // One copy writes each path once, so a repeated path belongs to the next card.
+    // Copying one card writes each path only once. If a path appears again, the files belong to a
+    // new card.
     let continued = last_moved.map(|(_, card)| card).filter(|card| {
         let mut earlier = files.keys().filter_map(|path| known.get(path));
         !earlier.any(|file| file.card == Some(*card) && file.aside.is_some())

@@ -97,7 +97,8 @@ impl Service {
             if let Some(before) = before.filter(|before| before.content == Some(hash))
                 && is_filed(before)
             {
-                // Only its attributes have changed. The video may have been deleted since.
+                // The content is the same and only the file's attributes have changed. Do not
+                // import it again, even if its video has been deleted since.
                 return Ok(Taken {
                     content: hash,
                     video: before.video,

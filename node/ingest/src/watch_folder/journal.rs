@@ -296,7 +296,7 @@ mod tests {
     fn programs_of_the_first_level_read_and_write_their_own_list() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("journal");
-        // Format level 1, one entry: its path, size, time and inode.
+        // A legacy list at format level 1 with one entry: its path, size, time and inode.
         let old = [1, 1, 1, b'a', 5, 13, 3];
         fs::write(&path, old).unwrap();
         let mut journal = Journal::open(path.clone()).unwrap();

@@ -32,7 +32,8 @@ pub struct File {
     pub video: Option<VideoId>,
     /// The card that it belongs to.
     pub card: Option<CardId>,
-    /// When the file was removed from the folder. Not set if all files disappeared at once.
+    /// When the file was removed from the folder. Not set if all files disappeared at once, because
+    /// the share is then assumed to be unmounted.
     pub gone_since: Option<Timestamp>,
     /// Where the file was moved after its import.
     #[serde(default)]
@@ -78,7 +79,7 @@ impl ImportedFiles {
         file.is_some_and(|file| file.look == *look && file.gone_since.is_none())
     }
 
-    /// Files of this size; their content may be the same.
+    /// Returns the imported files of this size, which may be duplicates of a new file.
     pub fn of_size(&self, size_bytes: u64) -> impl Iterator<Item = (&Path, &File)> {
         let from = (size_bytes, PathBuf::new());
         (self.by_size.range(from..))

@@ -40,7 +40,8 @@ use tracing::{info, warn};
 use super::upload::Error;
 use crate::upload::registry::Handle;
 
-/// Time budget per poll for possible duplicates, so that they do not delay new files.
+/// Time per poll that can be spent on files that may be duplicates, so that they do not delay new
+/// files.
 const KNOWN_WITHIN: Duration = Duration::from_secs(10);
 
 /// How long a file that was moved away is watched for more data from a writer on another machine.
@@ -99,7 +100,8 @@ pub struct Service {
     /// Files whose import failed: their attributes at that time, the number of attempts, and the
     /// time of the next retry.
     failed: BTreeMap<PathBuf, (FileStamp, u32, Timestamp)>,
-    /// This node, acting in the folder's project. Set before each poll.
+    /// The identity used for imports: this node, acting in the folder's project. Set before each
+    /// poll.
     caller: Caller,
 }
 

@@ -111,7 +111,8 @@ struct Archived {
 
 impl Archived {
     fn new(first: &Entry, last: &Entry) -> Self {
-        // The entry's chain hash makes the name unguessable.
+        // Include the last entry's hash from the audit log's hash chain, so that the file name
+        // cannot be guessed.
         let name = format!(
             "{:012}-{:012}-{}-{}.jsonl",
             first.number,
@@ -215,11 +216,13 @@ impl LeaderTask for Archiver {
     const WAITS_FIRST: bool = true;
 
     fn next(&self, catalog: &Handle) -> Next {
-        // If the catalogue is still full, the origin is unavailable or another node is the leader.
+        // If the last run left excess entries, the origin is unavailable or another node is the
+        // leader. Wait for the full interval instead of retrying at once.
         if catalog.read(|catalog| is_full(catalog, SIZES)) {
             return Next::After(EVERY);
         }
-        // Thousands of entries can arrive within one interval.
+        // Run as soon as there are enough entries for a file, because thousands can arrive within
+        // one interval.
         Next::When(|catalog| is_full(catalog, SIZES), EVERY)
     }
 
@@ -257,7 +260,7 @@ async fn delete_old(catalog: &Handle, origin: &Origin, kept_for: Span) -> anyhow
         let over = catalog
             .audit_entries_after(0)
             .take_while(|entry| is_over(entry.at));
-        // The newest entry always stays.
+        // Delete nothing if the audit log has only one entry.
         over.last()
             .filter(|_| catalog.audit_log_len() > 1)
             .map(|entry| entry.number)

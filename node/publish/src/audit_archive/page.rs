@@ -106,8 +106,8 @@ async fn oldest_first(
     let mut found = EntryPage::default();
     for files_read in 0..=ARCHIVES_MAX {
         let left = room - found.entries.len();
-        // Entries can be archived concurrently, so check for a gap before them in the same
-        // catalogue read.
+        // Entries can be archived at any time. So use one catalogue read both to get the entries
+        // and to check that they directly follow `from`.
         let (newer, is_next) = handle.read(|catalog| {
             let mut entries = catalog
                 .audit_entries_after(from)

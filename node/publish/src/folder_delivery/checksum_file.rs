@@ -23,8 +23,8 @@ pub(super) enum Next {
     List(String),
 }
 
-/// Returns the checksum file of `originals`, or else the first original that no node has hashed
-/// yet.
+/// Returns the text of the checksum file for `originals` if all their hashes are known. Otherwise
+/// returns the first original that no node has hashed yet.
 pub(super) fn next(
     originals: &[Original],
     delivered: &Delivered,

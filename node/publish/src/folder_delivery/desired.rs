@@ -21,7 +21,8 @@ use super::names;
 const PROXIES: &str = "Proxy";
 const SUBCLIPS: &str = "Subclips";
 
-/// Folder with a card's own checksum files, which no checksum file covers.
+/// Folder with the checksum files that came with a card. Its files are not listed in the delivered
+/// checksum file.
 const HASH_LISTS: &str = "ascmhl/";
 
 /// Selects the files to deliver.
@@ -239,11 +240,11 @@ pub fn originals(catalog: &Catalog, rules: &Rules, card: CardId) -> Option<Vec<O
     Some(originals)
 }
 
-/// Identifies the content of a card.
+/// Returns a fingerprint of a card: a hash of the paths and hashes of its originals.
 pub fn source(originals: &[Original]) -> Source {
     let mut hasher = blake3::Hasher::new();
     for Original { path, blake3, .. } in originals {
-        // Paths contain no control characters.
+        // NUL is a safe separator, because paths contain no control characters.
         hasher.update(path.as_bytes()).update(b"\0");
         hasher.update(
             blake3

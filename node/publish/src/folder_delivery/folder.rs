@@ -14,7 +14,7 @@ const CLUSTER: &str = "cluster";
 #[derive(Debug)]
 pub struct Folder {
     pub root: Dir,
-    /// Its subfolder with the journals.
+    /// The `.reelmesh` subfolder, which holds the journals.
     pub own: Dir,
     /// Name of this node.
     pub node: String,

@@ -57,7 +57,8 @@ pub fn plan(wanted: &DesiredFiles, delivered: &Delivered) -> Plan {
     let cards = card_folders(cards.collect(), wanted, delivered);
 
     let mut plan = Plan::default();
-    // The paths of up-to-date files, and the subjects that still have to be written somewhere.
+    // Collect the paths of the files that are up to date, and the files that still have to be
+    // written.
     let mut current: BTreeMap<Subject, &str> = BTreeMap::new();
     let mut missing: BTreeSet<Subject> = BTreeSet::new();
     let mut somewhere: BTreeSet<Subject> = BTreeSet::new();

@@ -14,7 +14,7 @@ use protocol::time::{Span, Timestamp};
 
 use super::plan::Write;
 
-/// How long a node waits for each running node that ranks before it for a step.
+/// Delay before this node runs a step, per running node that is ranked ahead of it for that step.
 const TURN: Span = Span::from_secs(120);
 
 /// How long a card must be unchanged before its checksum file is written.
@@ -228,7 +228,7 @@ mod tests {
         let next = queue.next(at(15)).unwrap();
         assert_eq!(next, step("b"));
         queue.done(&next, at(16));
-        // They stay due after a new plan.
+        // The success made the other failed steps due, and they stay due after a new plan.
         queue.fill(at(16), ["a", "c"].map(step).to_vec(), |_| 0);
         assert_eq!(queue.next(at(16)), Some(step("a")));
         assert_eq!(queue.next(at(16)), Some(step("c")));

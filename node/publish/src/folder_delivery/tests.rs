@@ -158,7 +158,7 @@ async fn files_appear_beside_their_originals_and_go_with_them() {
     assert_eq!(listed[0].path, "PRIVATE/C0001.MXF");
     assert!(node.told().is_empty(), "{:?}", node.told());
 
-    // A restart writes nothing again.
+    // After a restart, no file is written again.
     let mut node = world.start(all);
     assert_eq!(node.run(1000).await, 0);
 

@@ -160,7 +160,8 @@ impl Service {
                 round = round => round,
                 () = shutdown.cancelled() => return,
             };
-            // Limit how often a permanent error is logged, without delaying other work.
+            // Back off after a failed round, so that a permanent error does not flood the log. A
+            // change in the catalogue can still start the next round after the minimum delay.
             let (at_least, at_most) = if round.fine {
                 backoff = BACKOFF;
                 (Duration::ZERO, round.soon.unwrap_or(TICK))
@@ -431,7 +432,8 @@ impl Service {
         if found.is_empty() {
             return Ok(());
         }
-        // A stale replica may not know a generation yet that this node is working on.
+        // Wait until the catalogue is up to date. Otherwise it may lack a generation that this node
+        // is working on.
         self.catalog.linearize().await?;
         for generation in found {
             let dead = self.catalog.read(|catalog| {

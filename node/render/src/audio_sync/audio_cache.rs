@@ -25,7 +25,8 @@ use crate::process::{self, End, Launcher, TimeLimits};
 
 /// Bytes of encoded audio per worker run: about ten minutes.
 const PART_BYTES: usize = 10 << 20;
-/// Size of the disk cache of decoded audio: 9 hours, whose band analysis takes 130 MB of memory.
+/// Size limit of the disk cache. It holds 9 hours of decoded audio, whose frequency band analysis
+/// takes 130 MB of memory.
 const KEPT_BYTES: u64 = 1 << 30;
 /// Maximum size of decoded audio to compare: eight hours.
 const LONGEST_BYTES: u64 = 8 * 3600 * BYTES_PER_SECOND;
@@ -42,7 +43,8 @@ pub(super) struct AudioCache {
     origin: Origin,
     launcher: Launcher,
     folder: PathBuf,
-    /// Most recently used last. `None` for a video without usable audio.
+    /// The cache entries, most recently used last. The audio is `None` if a video has none that is
+    /// usable.
     known: VecDeque<(GenerationId, Option<Arc<Sound>>)>,
 }
 
@@ -67,7 +69,7 @@ impl Sound {
 
 impl Drop for Sound {
     fn drop(&mut self) {
-        // The folder is emptied at the next start anyway.
+        // Ignore errors: the folder is emptied at the next start anyway.
         drop(fs::remove_file(&self.file));
     }
 }
@@ -78,7 +80,7 @@ impl AudioCache {
         Ok(Self {
             origin,
             launcher: Launcher::new(options.process.clone())?,
-            // Workers run in a different working directory.
+            // Make the path absolute, because workers run in a different working directory.
             folder: std::path::absolute(&folder).unwrap_or(folder),
             known: VecDeque::new(),
         })

@@ -37,8 +37,8 @@ const TICK: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_secs(2);
 /// Delay before a failed search is retried.
 const RETRY: Duration = Duration::from_mins(5);
-/// Synchronised clocks differ by less than this. A waveform match that is further from the timecode
-/// is marked as uncertain.
+/// Maximum expected difference between synchronised clocks. A waveform match that is further than
+/// this from the timecode is marked as uncertain.
 const CLOCKS_APART_NS: u64 = 5_000_000_000;
 
 /// The service that matches recordings to videos.
@@ -82,6 +82,8 @@ impl LeaderTask for Service {
 }
 
 impl Service {
+    /// Creates the service.
+    ///
     /// # Errors
     /// The thread that starts workers cannot be created.
     pub fn new(
@@ -271,7 +273,8 @@ fn combine_matches(
             let agrees = clock.abs_diff(start) <= CLOCKS_APART_NS;
             Some((start, FoundBy::Listening, agrees))
         }
-        // The camera may have recorded no audio, or only wind noise.
+        // Without a confident waveform match, trust the timecode. The camera may have recorded no
+        // audio, or only wind noise.
         (Some(clock), _) => Some((clock, FoundBy::Timecode, true)),
         (None, Some((start, is_sure))) => Some((start, FoundBy::Listening, is_sure)),
         (None, None) => None,

@@ -126,7 +126,7 @@ pub fn tracks(folder: &Path) -> io::Result<Vec<Track>> {
             continue;
         }
         let list = match File::open(path) {
-            // The worker has just finished.
+            // The worker has just finished and removed its segment list.
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
             list => list?,
         };
@@ -160,7 +160,8 @@ fn segments_until(tracks: &[Track], end: u64) -> usize {
     let mut frames = 0;
     let count = tracks.iter().map(|track| track.segments.len()).min();
     let ends = (0..count.unwrap_or(0)).map(|number| {
-        // Some renditions have a reduced frame rate.
+        // Count source frames by the track with the most frames, because some renditions have a
+        // reduced frame rate.
         let all = tracks.iter().map(|track| track.segments[number].frames);
         frames += u64::from(all.max().unwrap_or(0));
         frames

@@ -26,7 +26,7 @@ const PATH_VARIABLES: [&str; 5] = [
     "GST_PLUGIN_SYSTEM_PATH_1_0",
 ];
 
-/// A worker without a sandbox.
+/// Builds the command for a worker without a sandbox.
 pub(super) fn unconfined(options: &Options) -> Command {
     let mut command = Command::new(&options.program);
     command
@@ -40,7 +40,8 @@ pub(super) fn unconfined(options: &Options) -> Command {
         .env("GIO_USE_VFS", "local")
         .env("GSETTINGS_BACKEND", "memory")
         .env("GST_DEBUG_NO_COLOR", "1")
-        // Each arena reserves 64 MiB of address space, and libc creates eight for every core.
+        // Limit the number of malloc arenas. Each reserves 64 MiB of address space, and by default
+        // libc creates eight for every core.
         .env("MALLOC_ARENA_MAX", "8")
         // Hundreds of multi-megabyte frames are allocated and freed. Letting libc keep that memory
         // instead of returning it to the kernel saves 3 % of the render time.
@@ -55,8 +56,9 @@ pub(super) fn unconfined(options: &Options) -> Command {
     command
 }
 
-/// A worker that sandboxes itself. It can neither start GStreamer's plug-in scanner nor write the
-/// plug-in registry. Without a registry it loads all plug-ins itself, which is slow but works.
+/// Builds the command for a worker that sandboxes itself. Such a worker can neither start
+/// GStreamer's plug-in scanner nor write the plug-in registry. Without a registry it loads all
+/// plug-ins itself, which is slow but works.
 pub(super) fn confined(options: &Options) -> Command {
     let mut command = unconfined(options);
     command.env("GST_REGISTRY_FORK", "no");

@@ -4,8 +4,9 @@
 //! request from standard input and writes events to standard output. The tail of its standard error
 //! is kept for the log. Afterwards, its whole process group is killed.
 //!
-//! The child decodes untrusted files, so the parent does not trust it either: all sizes are
-//! limited, two timers run, and an exit without a result or a failure counts as a crash.
+//! The child decodes untrusted files, so the parent does not trust it either. All sizes are
+//! limited, as are the total time and the time without progress. An exit without a result or a
+//! failure counts as a crash.
 
 mod command;
 mod exit;
@@ -53,7 +54,7 @@ pub const SPARE_FLAG: &str = "--spare";
 /// How a node starts its workers.
 #[derive(Debug, Clone)]
 pub struct Options {
-    /// Usually [`std::env::current_exe`].
+    /// Path of the binary to start, usually [`std::env::current_exe`].
     pub program: PathBuf,
     /// GStreamer's plug-in registry, a file in the node's data folder.
     pub registry: PathBuf,
@@ -104,10 +105,12 @@ pub struct Launcher {
 }
 
 impl Launcher {
+    /// Creates a launcher.
+    ///
     /// # Errors
     /// The thread that starts workers cannot be created.
     pub fn new(mut options: Options) -> Result<Self, Error> {
-        // Workers run in a different working directory.
+        // Make the path absolute, because workers run in a different working directory.
         if let Ok(registry) = std::path::absolute(&options.registry) {
             options.registry = registry;
         }
@@ -120,7 +123,7 @@ impl Launcher {
         })
     }
 
-    /// Pauses or resumes all attempts, with their time limits.
+    /// Pauses or resumes all attempts. Their time limits do not run while they are paused.
     pub fn hold(&self, pause: bool) {
         self.paused.send_if_modified(|paused| {
             let changes = *paused != pause;
@@ -236,7 +239,8 @@ impl Launcher {
         let mut events = Events::new(group.child.stdout.take());
         let stderr = StderrTail::follow(group.child.stderr.take(), on_stderr);
 
-        // A child that does not read its input blocks this, but the time limits still apply.
+        // Sending the request blocks if the child does not read its input, but the time limits
+        // still apply.
         let (wanted, mut asked) = mpsc::unbounded_channel();
         let arrived = Notify::new();
         let send = async {

@@ -51,7 +51,8 @@ pub(super) async fn serve(
             Ok(Some(chunk)) => chunk,
             Ok(None) => return,
             Err(_) => {
-                // The worker may be waiting for a slow sender.
+                // A fetch is taking long. Report it as activity, so that a worker that is waiting
+                // for input does not count as stalled.
                 if under_way.load(Ordering::Relaxed) > 0 {
                     arrived.notify_one();
                 }
@@ -61,7 +62,7 @@ pub(super) async fn serve(
         let Some(frame) = chunk.and_then(|index| worker::frame(&index).ok()) else {
             return;
         };
-        // If the worker has exited, its output will show that.
+        // Ignore a write error: if the worker has exited, that is detected on its standard output.
         drop(stdin.write_all(&frame).await);
         arrived.notify_one();
     }

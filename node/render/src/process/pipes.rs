@@ -17,7 +17,7 @@ const STDERR_MAX: usize = 8 << 10;
 #[derive(Debug)]
 pub(super) struct Events<R> {
     pipe: Option<R>,
-    /// Never longer than one frame and one read.
+    /// Data not decoded yet. Never longer than one message frame plus one read.
     buffer: bytes::BytesMut,
 }
 

@@ -7,7 +7,7 @@ use std::sync::Mutex;
 
 use super::group::Group;
 
-/// Enough for a probe, the first piece, and one job that starts alongside it.
+/// Size of the pool: enough for a probe, the first piece, and one job that starts alongside it.
 const SPARES: usize = 3;
 
 #[derive(Debug, Default)]

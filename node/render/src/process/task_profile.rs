@@ -20,7 +20,8 @@ pub struct TimeLimits {
 }
 
 impl TimeLimits {
-    /// For most tasks, allows twenty times the source's duration, and at least two minutes.
+    /// Returns the time limits of `task`. Most tasks get twenty times the source's duration, and at
+    /// least two minutes.
     pub fn of(task: &Task) -> Self {
         let source_ns = match task {
             Task::Ladder(task) => task.probe.video.frame_rate.frame_to_ns(task.frames.len()),
@@ -65,8 +66,8 @@ impl TimeLimits {
 /// Tasks that playback needs in order to start get most of the CPU, regardless of other load. The
 /// segments that follow come next.
 pub(super) fn niceness(task: &Task) -> i32 {
-    /// Much lower than the other values, because the kernel shares the CPU between threads and the
-    /// other tasks have more threads.
+    /// Niceness of the tasks that playback needs first. It is much lower than the other values,
+    /// because the kernel divides CPU time by thread and the other tasks have more threads.
     const PLAYBACK_START: i32 = -6;
     const NEXT: i32 = 7;
     const LATER: i32 = 9;

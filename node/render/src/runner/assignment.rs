@@ -37,7 +37,8 @@ pub(super) struct Assignment {
 }
 
 impl Assignment {
-    /// Runs `hardware` if there is a device, and `software` if there is none or it fails.
+    /// Runs the `hardware` task if there is one. Falls back to the `software` task if there is none
+    /// or it fails.
     pub(super) async fn run(
         self,
         software: Result<AttemptTask, Failure>,
@@ -140,9 +141,9 @@ async fn report(catalogue: &raft::Handle, mut command: Command) {
         match catalogue.propose(Caller::Node, command.clone()).await {
             Ok(_) => return,
             Err(raft::Error::Rejected(rejection)) => {
-                // A lost attempt would be retried immediately, up to a hundred times, so report
-                // this one as failed. If the job is no longer assigned to this node, that report is
-                // rejected too.
+                // The result was rejected, so report the attempt as failed. Without a report it
+                // would count as lost and be retried immediately, up to a hundred times. If the job
+                // is no longer assigned to this node, the failure report is rejected too.
                 let Command::FinishJob(FinishJob {
                     job, epoch, node, ..
                 }) = command

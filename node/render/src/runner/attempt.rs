@@ -327,9 +327,10 @@ impl AttemptContext {
     async fn path_of(&self, original: BlobHash) -> Result<String, StopReason> {
         let store = self.originals.store().clone();
         let path = blocking(move || Ok(store.readable(&original))).await?;
-        // A file on external storage may just have been moved or changed.
+        // Stop without failing the job if the original is gone: a file on external storage may have
+        // just been moved or changed.
         let path = path.ok_or(StopReason::Stopped)?;
-        // Workers run in a different working directory.
+        // Make the path absolute, because workers run in a different working directory.
         let path = std::path::absolute(&path).unwrap_or(path);
         Ok(process::path_text(&path).map_err(|error| not_started(&error))?)
     }
@@ -416,7 +417,7 @@ impl FetchedParts {
 
     fn path(&self) -> Result<String, StopReason> {
         let path = self.parts.path();
-        // Workers run in a different working directory.
+        // Make the path absolute, because workers run in a different working directory.
         let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
         Ok(process::path_text(&path).map_err(|error| not_started(&error))?)
     }

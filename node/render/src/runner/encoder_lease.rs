@@ -31,7 +31,8 @@ impl Pool {
         Self(Arc::new(Mutex::new(devices)))
     }
 
-    /// See [`Devices::take`].
+    /// Reserves `sessions` hardware encoder sessions. Returns `None` if the attempt must encode in
+    /// software.
     pub(super) fn lend(&self, sessions: u16) -> Option<EncoderLease> {
         let grant = self.lock().take(sessions)?;
         Some(EncoderLease {

@@ -143,8 +143,8 @@ pub struct Service {
 struct Entry {
     attempt: Attempt,
     stop: CancellationToken,
-    /// Set when only the result has to be reported. The assignment then ends because the catalogue
-    /// accepts the report.
+    /// Set when the work is done and only the result has to be reported. If the assignment then
+    /// disappears, the catalogue has accepted the report.
     has_ended: Arc<AtomicBool>,
     task: tokio::task::Id,
 }
@@ -266,7 +266,8 @@ impl Service {
                     self.pool = Pool::new(Devices::new(&abilities.devices));
                     let has_encoder = self.resources.encoder.is_some();
                     if !has_encoder && trials_left > 0 {
-                        // A trial has a time limit, which a busy machine may exceed.
+                        // Retry, because a busy machine may have exceeded the time limit of the
+                        // encoder test.
                         info!("no encoder works here, trying again");
                         self.abilities.send_replace(Some(abilities));
                         tokio::time::sleep(SETUP_RETRY).await;
@@ -436,7 +437,7 @@ impl Service {
         let job = match ended {
             Ok(job) => Some(job),
             Err(error) => {
-                // Its lease is not renewed and expires, and the job is tried again.
+                // The attempt's lease is no longer renewed, so it expires and the job is retried.
                 error!(%error, "attempt panicked");
                 let mut entries = self.running.iter();
                 entries

@@ -19,8 +19,8 @@ use super::Service;
 const PAUSED_MAX: Duration = Duration::from_mins(5);
 
 impl Service {
-    /// Applies the configured policy while the machine is needed for something else, and resumes
-    /// afterwards.
+    /// While the machine is needed for something else, applies the configured policy: running jobs
+    /// finish, are paused or are released. Resumes paused jobs afterwards.
     pub(super) fn yield_machine(&mut self, why: Option<PauseReason>) {
         let Some(why) = why else {
             if self.paused_since.take().is_some() {
@@ -72,7 +72,7 @@ impl Service {
     }
 }
 
-/// Releases those of the jobs that are still assigned to this node.
+/// Releases each of `jobs` that is still assigned to this node.
 pub(super) async fn release(catalogue: raft::Handle, jobs: Vec<(JobId, u32)>, reason: &str) {
     for (job, epoch) in jobs {
         if !is_assigned(&catalogue, catalogue.node(), job, epoch) {

@@ -4,8 +4,9 @@
 //! create symbolic links or sockets, or open devices other than `/dev/null`, `/dev/random`,
 //! `/dev/urandom` and those in the policy.
 //!
-//! Landlock also denies TCP from Linux 6.7, and signals to and sockets of other processes from
-//! 6.12. On older kernels, only the seccomp filter denies these.
+//! Since Linux 6.7, Landlock also denies TCP. Since 6.12, it denies sending signals to other
+//! processes and connecting to their sockets. On older kernels, only the seccomp filter denies
+//! these.
 
 use std::path::Path;
 

@@ -36,7 +36,8 @@ impl Default for Limits {
     }
 }
 
-/// Seconds between SIGXCPU, which identifies the cause, and SIGKILL, which cannot be caught.
+/// Seconds between SIGXCPU and SIGKILL. SIGXCPU shows that the CPU limit was the cause; SIGKILL
+/// stops a worker that catches it.
 const CPU_GRACE_S: u64 = 5;
 
 pub(super) fn apply(limits: &Limits) -> Result<(), Error> {

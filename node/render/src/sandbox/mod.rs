@@ -212,10 +212,10 @@ pub fn enter() -> Result<Confinement, Error> {
     enter_with_policy(&std::env::var(POLICY_VAR).map_err(|_| Error::NoPolicy)?)
 }
 
-/// Like [`enter`], with the policy passed as JSON.
+/// Sandboxes this process with a policy that is given as JSON.
 ///
 /// # Errors
-/// See [`enter`].
+/// Same as [`enter`].
 pub fn enter_with_policy(text: &str) -> Result<Confinement, Error> {
     let policy: Policy = serde_json::from_str(text)?;
     let level = confine(&policy)?;

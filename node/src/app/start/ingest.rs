@@ -93,7 +93,8 @@ fn upload_options(config: &Config) -> upload::Options {
         filename_chars: config.limits.filename_chars,
         copies: config.ingest.copies,
         reserve_bytes: config.limits.disk_reserve.as_bytes(),
-        // The web UI fails over to another node if its own goes down.
+        // Also allow the URLs of all nodes, because the web UI fails over to another node if its
+        // own goes down.
         cors_origins: (config.http.cors_origins.iter().cloned())
             .chain(config.nodes.iter().filter_map(config::Node::page_url))
             .chain(config.http.public_url.iter().map(ToString::to_string))

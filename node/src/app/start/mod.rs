@@ -1,4 +1,4 @@
-//! Creates the services of each subject, and registers them in their start order.
+//! Creates the node's services, one submodule per area, and registers them in start order.
 
 pub(super) mod api;
 pub(super) mod cluster;

@@ -23,7 +23,8 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> 
     services.add_on_replica("register originals", |stop| {
         blob::register::run(catalog.clone(), blobs.clone(), stop)
     });
-    // Originals that were on this disk before the node was created.
+    // Tell the garbage collector how to recognise originals that were on this disk before the node
+    // was created, and where to move them.
     let unknown = blob::gc::UnknownOriginals {
         folder: core.data_dir.join("found"),
         before: if core.node.has_catalogue() {

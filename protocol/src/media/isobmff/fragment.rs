@@ -191,7 +191,7 @@ fn run(trun: &[u8], defaults: Defaults) -> Result<(i64, Vec<Sample>), Error> {
             Some(Sample {
                 duration,
                 size,
-                // sample_is_non_sync_sample (8.8.3.1).
+                // The bit is `sample_is_non_sync_sample` (8.8.3.1), so it is clear for a keyframe.
                 sync: sample_flags & 0x0001_0000 == 0,
                 offset: if version == 0 {
                     i64::from(offset)

@@ -11,8 +11,9 @@ pub use locate_index::{IndexLocation, find_index};
 
 /// Reads consecutive big-endian fields. Each method returns `None` if too few bytes remain.
 ///
-/// The methods that read sample tables, which have millions of entries, are marked `inline`,
-/// because the worker is always compiled with optimisation and this crate is not.
+/// The methods that read sample tables, which have millions of entries, are marked `inline`. They
+/// are then compiled as part of the worker, which is always optimised, even in builds where this
+/// crate is not.
 #[derive(Debug, Clone, Copy)]
 pub struct Reader<'a> {
     rest: &'a [u8],

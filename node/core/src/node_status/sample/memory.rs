@@ -14,7 +14,7 @@ pub struct Memory {
     pub used_bytes: u64,
 }
 
-/// Memory available to this process, given that of the machine.
+/// Returns the memory available to this process: `machine`, or the cgroup's limit if that is lower.
 pub fn available(machine: Memory) -> Memory {
     let own = fs::read_to_string(OWN).unwrap_or_default();
     limited(machine, Path::new(GROUPS), &own)
@@ -64,7 +64,8 @@ fn limited(machine: Memory, groups: &Path, own: &str) -> Memory {
     let narrowest = VERSIONS.iter().flat_map(|version| {
         let root = groups.join(version.folder);
         let group = root.join(group(own, version.controller));
-        // In a container this may be the group's name on the host; its limit is then at the root.
+        // Check all ancestors up to the root. In a container, the path may be the cgroup's path on
+        // the host, and the container's limit is then found at the root.
         let around: Vec<PathBuf> = (group.ancestors())
             .take_while(|folder| folder.starts_with(&root))
             .map(Path::to_owned)

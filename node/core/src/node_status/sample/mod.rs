@@ -42,8 +42,8 @@ pub struct Sampler {
 /// Time of all processors, in kernel ticks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Ticks {
-    /// Time of processes with normal priority, and kernel time. Workers run with reduced priority
-    /// (`nice`).
+    /// CPU time of the kernel and of processes with normal priority. This excludes workers, which
+    /// run with reduced priority (`nice`).
     others: u64,
     all: u64,
 }
@@ -93,8 +93,8 @@ impl Sampler {
         }
     }
 
-    /// Load since the previous sample, current memory and disk space, and the use of the machine by
-    /// others since then.
+    /// Samples the current memory and disk space, and the load since the previous sample. Also
+    /// returns how much users and other programs have used the machine in that time.
     ///
     /// # Errors
     /// The free space of the data folder's disk cannot be read.
@@ -141,7 +141,7 @@ fn size_of(folder: &Path) -> u64 {
     let mut left = FILES_MAX;
     let mut folders = vec![folder.to_owned()];
     while let Some(folder) = folders.pop() {
-        // An attempt may end in the meantime.
+        // Skip a folder that is gone: its render attempt may have just ended.
         let Ok(entries) = std::fs::read_dir(folder) else {
             continue;
         };

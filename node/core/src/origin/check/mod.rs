@@ -17,10 +17,10 @@ use self::report::Finding;
 pub use self::report::{Outcome, Report, Step};
 use super::{Environment, Headers, Origin};
 
-/// Folder of the checks' objects.
+/// Folder in the origin for the test objects.
 pub const FOLDER: &str = "check";
 
-/// The headers of segments: cached for a year.
+/// Headers of the test objects. They are the same as for segments, which are cached for a year.
 const HEADERS: Headers = Headers {
     content_type: "video/mp4",
     cache_control: "public, max-age=31536000, immutable",

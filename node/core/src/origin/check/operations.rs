@@ -62,7 +62,7 @@ impl Check {
         ))
     }
 
-    /// Whether this is the origin that the node has published to before.
+    /// Checks that this is the origin that the node has published to before.
     pub(super) async fn mark(&self) -> CheckResult {
         Ok(match self.origin.has_its_mark().await? {
             None => Finding::skipped("this node has not published to it yet"),
@@ -159,7 +159,8 @@ impl Check {
         Ok(self.check_conditions(twice).await)
     }
 
-    /// Evaluates two conditional puts, of which only the first meets its condition.
+    /// Checks that the store honours conditional puts. `twice` makes two puts, of which the store
+    /// must accept the first and reject the second.
     async fn check_conditions(
         &self,
         twice: impl Future<Output = Result<(bool, bool), Error>>,

@@ -186,7 +186,7 @@ impl Folder {
         self.data()?
             .sync_data()
             .map_err(Error::io("cannot sync", &self.dir))?;
-        // Only the commit task appends, so the order is safe.
+        // Only the commit task appends to the log, so the records stay in order.
         self.log()
             .and_then(|log| log.append(records))
             .map_err(Error::io("cannot record chunks in", &self.dir))

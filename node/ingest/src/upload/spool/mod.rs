@@ -151,7 +151,7 @@ fn fill(dir: &Path, meta: &Meta) -> Result<(), Error> {
         .open(&path)
         .map_err(Error::io("cannot make", &path))?;
     match &meta.shape {
-        // The file takes over the disk space of its parts as it grows.
+        // Reserve nothing: a joined file reuses the disk space of its parts as it grows.
         Shape::Joined { .. } => data
             .set_len(meta.size_bytes)
             .map_err(Error::io("cannot lengthen", &path))?,

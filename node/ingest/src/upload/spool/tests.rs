@@ -125,7 +125,7 @@ fn verifying_finds_damaged_bytes() {
 fn a_file_that_does_not_fit_is_refused_and_leaves_nothing() {
     let dir = tempfile::tempdir().unwrap();
     let spool = Spool::open(dir.path()).unwrap();
-    // More than the disk of any test machine.
+    // The maximum file size is larger than the disk of any test machine.
     let refused = spool.create(&meta(protocol::upload::FILE_SIZE_MAX));
     assert!(matches!(refused, Err(Error::NoSpace { .. })), "{refused:?}");
     assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 0);
@@ -187,7 +187,8 @@ proptest! {
         cut_data in any::<bool>(),
         flip in prop::option::of((0..140_usize, 0..8_u32)),
     ) {
-        // Created once: every case restores what the previous one damaged.
+        // The fixture is created only once. Each test case repairs the damage done by the previous
+        // one.
         static FIXTURE: LazyLock<(Mutex<Fixture>, Vec<u8>)> = LazyLock::new(|| {
             let f = Fixture::new();
             let log = fs::read(f.path("chunks")).unwrap();

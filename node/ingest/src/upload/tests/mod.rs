@@ -287,7 +287,7 @@ async fn a_second_upload_of_the_same_file_sends_nothing() {
     let first = node.upload(&path).await.unwrap();
     let second = node.upload(&path).await.unwrap();
     assert_eq!((second.video, second.was_there), (first.video, true));
-    // The same holds after a restart, until the video is deleted.
+    // The file is still recognised after a restart, until its video is deleted.
     node.stop().await;
     let node = world.start();
     assert!(node.upload(&path).await.unwrap().was_there);
@@ -563,7 +563,7 @@ async fn an_inactive_upload_expires() {
         .join("chunks");
     let old = std::time::SystemTime::now() - std::time::Duration::from_hours(8 * 24);
     std::fs::File::open(log).unwrap().set_modified(old).unwrap();
-    // The creation time in the session file must be old too.
+    // Also backdate the creation time in the session file, so that the upload counts as expired.
     let spool = Spool::open(world.dir.path().join("spool")).unwrap();
     let (mut meta, _, folder) = spool.load().unwrap().pop().unwrap();
     meta.created_at = protocol::time::Timestamp::from_millis(0);

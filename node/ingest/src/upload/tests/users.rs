@@ -111,7 +111,7 @@ async fn a_user_cannot_resume_another_users_upload() {
     assert_ne!(second.video, third.video);
     assert_eq!(open(ana).await.upload, first.upload, "her own one");
 
-    // Another user's finished upload does not let the client skip the file either.
+    // A client must still send the file if another user has already uploaded it.
     let upload = async |secret| {
         let source = source(&path, Some(secret));
         let sent = upload_client::upload(

@@ -45,7 +45,8 @@ pub enum State {
 #[derive(Debug)]
 pub(super) struct PartialUpload {
     pub(super) upload: Arc<dyn Upload>,
-    /// A hard link to the data file, which itself is moved when the upload completes.
+    /// A hard link to the upload's data file. It stays valid when that file is moved at the end of
+    /// the upload.
     pub(super) path: PathBuf,
     pub(super) received: Received,
 }

@@ -161,7 +161,7 @@ impl Service {
         let context = Context {
             catalog,
             launcher: Launcher::new(options.process.clone())?,
-            // Workers run in a different working directory.
+            // Make the path absolute, because workers run in a different working directory.
             folder: folder.canonicalize().map_err(failed)?,
             slots: usize::from(options.slots.max(1)),
             resources: Resources {
@@ -312,7 +312,8 @@ impl Context {
             bail!("the worker gave another answer");
         };
         verify::facts(&probe)?;
-        // Whether to keep the recording location is decided when the complete file is probed.
+        // Drop the recording location here. Whether to keep it is decided when the complete file is
+        // probed.
         probe.found.recording.place = None;
         let level = self.catalog.read(Catalog::level);
         fit_into_command(&mut probe, level);
