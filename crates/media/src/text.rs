@@ -33,7 +33,7 @@ pub const LEGACY_ENCODINGS: [&Encoding; 8] = [
     encoding_rs::BIG5,
     encoding_rs::SHIFT_JIS,
     encoding_rs::EUC_KR,
-    // UTF-8 with a few corrupt bytes.
+    // UTF-8 is listed for files that have only a few corrupt bytes.
     UTF_8,
 ];
 
@@ -52,11 +52,11 @@ pub enum Error {
     Binary,
 }
 
-/// Decodes UTF-8 and UTF-16, with and without a byte-order mark, and what `legacy` allows. Lines of
-/// the result end with `\n`.
+/// Decodes UTF-8 and UTF-16, with or without a byte-order mark. `legacy` decides how other input is
+/// handled. Lines of the result end with `\n`.
 ///
 /// # Errors
-/// The bytes are not text, or in another encoding.
+/// The bytes are not text, or are in another encoding.
 pub fn decode(bytes: &[u8], legacy: Legacy) -> Result<Cow<'_, str>, Error> {
     if let Some((encoding, rest)) = marked(bytes)? {
         return unicode(encoding, rest);
@@ -85,7 +85,8 @@ pub fn decode_xml(bytes: &[u8]) -> Result<Cow<'_, str>, Error> {
         return decode(bytes, Legacy::Refused);
     };
     match Encoding::for_label(label) {
-        // A declaration that is readable as ASCII cannot be UTF-16, even if it says so.
+        // The declaration was readable as ASCII, so the document is not UTF-16, even if it declares
+        // that.
         Some(encoding) if encoding == UTF_8 || encoding == UTF_16LE || encoding == UTF_16BE => {
             decode(bytes, Legacy::Refused)
         }
@@ -146,7 +147,7 @@ fn with_one_line_end(text: Cow<'_, str>) -> Cow<'_, str> {
 
 /// The encoding in an XML declaration.
 fn declared(bytes: &[u8]) -> Option<&[u8]> {
-    /// Longer than any declaration.
+    /// Number of bytes to search, which is more than any XML declaration needs.
     const DECLARATION_MAX: usize = 200;
 
     let head = &bytes[..bytes.len().min(DECLARATION_MAX)];

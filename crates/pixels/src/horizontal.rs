@@ -37,7 +37,8 @@ impl HorizontalScaler {
     /// Bytes past the end of an input line that are read but do not affect the result.
     pub(super) const PADDING: usize = WINDOW;
 
-    /// `None` for upscaling, or if an output sample needs too many input samples.
+    /// Creates a scaler from width `from` to width `to`. Returns `None` for upscaling, or if an
+    /// output sample needs too many input samples.
     pub(super) fn new(from: u32, to: u32) -> Option<Self> {
         if to > from {
             return None;
@@ -49,12 +50,13 @@ impl HorizontalScaler {
         Some(Self { blocks })
     }
 
-    /// Both lines must have the lengths given to [`Self::new`], `from` with [`Self::PADDING`].
+    /// Scales one line. The lines must have the lengths given to [`Self::new`], and `from` must
+    /// have [`Self::PADDING`] extra bytes.
     pub(super) fn scale(&self, from: &[u8], to: &mut [u8]) {
         self.scale_with(to, |block| block.samples(from));
     }
 
-    /// [`Self::scale`] with AVX2.
+    /// Scales one line like [`Self::scale`], using AVX2.
     #[cfg(target_arch = "x86_64")]
     #[target_feature(enable = "avx2")]
     pub(super) fn scale_avx2(&self, from: &[u8], to: &mut [u8]) {
@@ -74,7 +76,8 @@ impl HorizontalScaler {
 }
 
 impl Block {
-    /// `None` if the input of a group does not fit into a window.
+    /// Arranges the taps of `samples` as a block. Returns `None` if the input of a group does not
+    /// fit into a window.
     fn of(samples: &[(usize, [i16; TAPS])]) -> Option<Self> {
         let mut block = Self::default();
         for (at, (first, weights)) in samples.iter().enumerate() {

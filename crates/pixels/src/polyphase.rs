@@ -20,7 +20,7 @@ pub(super) struct PolyphaseScaler {
 }
 
 impl PolyphaseScaler {
-    /// `None` if there is no fast method for these sizes.
+    /// Creates a scaler. Returns `None` if there is no fast method for these sizes.
     pub(super) fn new(from: Shape, to: Shape) -> Option<Self> {
         let horizontal = HorizontalScaler::new(from.width, to.width)?;
         let vertical = VerticalScaler::new(from.width, from.height, to.height)?;
@@ -37,7 +37,7 @@ impl PolyphaseScaler {
         (self.from, self.to) == ((from.width, from.height), (to.width, to.height))
     }
 
-    /// `None` if the buffers do not match the shapes.
+    /// Scales the plane in `from` into `to`. Returns `None` if the buffers do not match the shapes.
     pub(super) fn scale(&mut self, from: (&[u8], Shape), to: (&mut [u8], Shape)) -> Option<()> {
         #[cfg(target_arch = "x86_64")]
         if std::arch::is_x86_feature_detected!("avx2") {
@@ -53,7 +53,7 @@ impl PolyphaseScaler {
         )
     }
 
-    /// The same code compiled for AVX2.
+    /// Scales the plane with the same code as [`Self::scale`], compiled for AVX2.
     #[cfg(target_arch = "x86_64")]
     #[target_feature(enable = "avx2")]
     fn scale_avx2(&mut self, from: (&[u8], Shape), to: (&mut [u8], Shape)) -> Option<()> {

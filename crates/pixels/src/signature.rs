@@ -1,7 +1,8 @@
 //! Pure: 32-byte frame signatures that survive grading, scaling and encoding.
 
 const COLUMNS: usize = 4;
-/// Twice the number of columns, because black bars are usually at the top and bottom.
+/// Number of grid rows. It is twice the number of columns, because black bars are usually at the
+/// top and bottom.
 const ROWS: usize = 8;
 pub(crate) const CELLS: usize = COLUMNS * ROWS;
 /// Maximum luma of a pixel in a black bar after encoding.
@@ -31,7 +32,7 @@ pub struct Bars {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Signatures {
     pub frames: Vec<Signature>,
-    /// `None` if every frame is black.
+    /// The black bars; `None` if every frame is black.
     pub bars: Option<Bars>,
 }
 
@@ -63,7 +64,7 @@ pub struct Reader {
 }
 
 impl Reader {
-    /// For frames of at least 8×8 pixels.
+    /// Creates a reader for frames of this size, which must be at least 8×8 pixels.
     pub fn new(width: usize, height: usize) -> Self {
         Self {
             width: width.max(ROWS),

@@ -15,7 +15,8 @@ pub(super) struct VerticalScaler {
 }
 
 impl VerticalScaler {
-    /// `None` for upscaling, or if an output line needs too many input lines.
+    /// Creates a scaler from height `from` to height `to`. Returns `None` for upscaling, or if an
+    /// output line needs too many input lines.
     pub(super) fn new(width: u32, from: u32, to: u32) -> Option<Self> {
         if to > from {
             return None;
@@ -25,7 +26,8 @@ impl VerticalScaler {
             let mut lines = [(0, 0); TAPS];
             let taps = taps(at, from, to)?;
             let positions = taps.map(|tap| tap.sample);
-            // The ring buffer holds no more lines than this.
+            // The input lines of one output line must fit into the ring buffer, which holds `TAPS`
+            // lines.
             if positions.iter().max()? - positions.iter().min()? >= i64::try_from(TAPS).ok()? {
                 return None;
             }

@@ -11,7 +11,7 @@ pub(super) const BLOCK: usize = 32;
 const SAMPLE_BITS: i32 = 7;
 /// Fractional bits that remain in a sum.
 const SUM_BITS: i32 = SAMPLE_BITS + WEIGHT_BITS - 16;
-/// One half, plus the average truncation error of the products.
+/// Added to each sum for rounding: one half, plus the average truncation error of the products.
 const ROUNDING: i16 = (1 << (SUM_BITS - 1)) + 4;
 
 #[inline(always)]

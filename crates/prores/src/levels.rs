@@ -63,7 +63,8 @@ impl Levels {
         self.code_dc(&blocks, bits);
         let all = u64::MAX >> (64 - blocks.len());
         let (mut run, mut level) = (4, 2);
-        // Positions, counted over all blocks of a row.
+        // Coefficient positions, used to compute run lengths. They count through all blocks of a
+        // row, then continue in the next row.
         let (mut row_start, mut next) = (0, 0);
         for (row, present) in self.rows.iter().zip(self.present).skip(1) {
             let row = &row[blocks.clone()];

@@ -103,7 +103,7 @@ impl Encoder {
         self.encode_frame(samples)
     }
 
-    /// The same code compiled for AVX2.
+    /// Encodes a frame with the same code as [`Self::encode`], compiled for AVX2.
     #[cfg(target_arch = "x86_64")]
     #[target_feature(enable = "avx2")]
     fn encode_avx2(&mut self, samples: [Samples<'_>; 3]) -> Option<Vec<u8>> {

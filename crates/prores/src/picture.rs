@@ -11,7 +11,7 @@ use crate::{Encoder, Profile, Samples};
 pub(crate) struct Plane<'a> {
     bytes: &'a [u8],
     stride: usize,
-    /// In samples.
+    /// Width in samples.
     width: usize,
     height: usize,
 }
@@ -131,7 +131,8 @@ impl Encoder {
                 self.levels.code(blocks, &mut BitWriter::new(frame));
                 *size = u16::try_from(frame.len() - before).ok()?;
             }
-            // The size of the last plane follows from that of the slice.
+            // The size of the last plane is not stored, because decoders derive it from the size of
+            // the slice.
             frame[slice + 2..slice + 4].copy_from_slice(&sizes[0].to_be_bytes());
             frame[slice + 4..slice + 6].copy_from_slice(&sizes[1].to_be_bytes());
             let size = u16::try_from(frame.len() - slice).ok()?;

@@ -130,7 +130,7 @@ mod tests {
         };
         // The budget allows the finest scale.
         assert_eq!(choose(30_000), scales(4, 4, 0));
-        // Between 8000 and 7272.
+        // The budget is halfway between the sizes at scale 10 (8000) and scale 11 (7272).
         assert_eq!(choose(7_636), scales(10, 11, 128));
         assert_eq!(choose(1), scales(223, 224, 0));
         let fine = (0..256).filter(|number| scales(10, 11, 64).is_fine(*number));

@@ -1,4 +1,4 @@
-//! A catalogue with its log, short ids, and random commands.
+//! A test catalogue that records its command log, with helpers for short ids and random commands.
 
 #![allow(
     clippy::cast_possible_truncation,
@@ -167,7 +167,8 @@ pub fn fresh_reports(catalog: &Catalog, at: Timestamp) -> BTreeMap<NodeId, Statu
 }
 
 pub fn probe(width: u32, height: u32, frames: u64, has_audio: bool) -> Probe {
-    // Random access varies with the frame count, so that only some videos are split into pieces.
+    // Only videos with an odd frame count allow random access, so that only some videos are split
+    // into pieces.
     let mut builder =
         ProbeBuilder::new(width, height, frames).random_access(!frames.is_multiple_of(2));
     if has_audio {

@@ -74,7 +74,7 @@ pub fn bind(
     bind_on(&threads, address, tls, secret)
 }
 
-/// As [`bind`], on existing `threads`.
+/// Binds an endpoint like [`bind`], but runs it on existing `threads`.
 ///
 /// # Errors
 /// The address is in use or not local.
@@ -91,8 +91,8 @@ pub fn bind_on(
     config.transport_config(Arc::new(transport));
     config.max_incoming(HANDSHAKES_MAX);
     let mut endpoint = EndpointConfig::new(Arc::new(ResetKey(secret)));
-    // Only connection ids generated with this key are answered with a reset, so it must be stable
-    // too.
+    // This key must also stay the same across restarts, because only connection ids generated with
+    // it are answered with a stateless reset.
     let ids = blake3::derive_key("reelmesh 2026 quic ids v1", &secret);
     let key = u64::from_le_bytes(*ids.first_chunk().expect("32 bytes have a first eight"));
     endpoint.cid_generator(move || Box::new(HashedConnectionIdGenerator::from_key(key)));
@@ -123,7 +123,7 @@ fn open(
     mut config: EndpointConfig,
     server: Option<(ServerConfig, &Threads)>,
 ) -> Result<Endpoint, Error> {
-    // Announced to the peer as the upper limit of its path MTU discovery.
+    // This size is announced to the peer as the upper limit of its path MTU discovery.
     config
         .max_udp_payload_size(MTU_MAX)
         .expect("within what QUIC allows");

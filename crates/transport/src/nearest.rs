@@ -24,7 +24,7 @@ pub struct Candidate {
     pub free_bytes: u64,
     /// CPU load of all cores, 0 to 1000.
     pub cpu_permille: u16,
-    /// Number of open uploads.
+    /// Number of uploads in progress on the node.
     pub uploads: u32,
     /// Whether it refuses uploads at the moment.
     pub is_closed: bool,
@@ -36,7 +36,7 @@ impl Candidate {
         uploads.saturating_add(u32::from(self.cpu_permille))
     }
 
-    /// Why it cannot accept a file of `size_bytes`.
+    /// Returns the reason why the node cannot accept a file of `size_bytes`, if there is one.
     fn obstacle(&self, size_bytes: u64) -> Option<&'static str> {
         if self.is_closed {
             Some("does not accept uploads at the moment")

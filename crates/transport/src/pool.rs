@@ -120,7 +120,7 @@ impl Pool {
                 slots.insert(key, Slot::Up(connection.clone()));
             }
             Err(_) => {
-                // Keep the slot if a newer dial has started.
+                // Remove the failed dial, but not a newer one that is still in progress.
                 if matches!(slots.get(&key), Some(Slot::Dialling(d)) if d.peek().is_some()) {
                     slots.remove(&key);
                 }
@@ -163,7 +163,8 @@ impl Inner {
                 .map_err(|error| other(error.to_string()))?;
             connecting.await.map_err(|error| match error {
                 ConnectionError::TimedOut => silent(),
-                // Recovery relies on `Unwanted` to detect a running node, whatever its reason.
+                // Report every refusal as `Unwanted`, whatever its reason, because cluster recovery
+                // uses that error to detect that the peer is running.
                 error => unwanted(&error).unwrap_or_else(|| {
                     let why = error.to_string();
                     // TLS alerts 42 to 48 concern certificates.
@@ -229,7 +230,7 @@ mod tests {
                 },
             ))
         };
-        // The text that released nodes send.
+        // This is the exact close reason that nodes of released versions send.
         let full = closed("too many connections, try again later");
         assert_eq!(full, Some(DialError::Full));
         let why = "removed".to_owned();

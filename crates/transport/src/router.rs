@@ -25,8 +25,9 @@ const HANDSHAKE_DEADLINE: Duration = Duration::from_secs(10);
 /// Time that handlers have to finish at shutdown.
 const CLOSING_DEADLINE: Duration = Duration::from_secs(5);
 
-/// QUIC application close code for a connection beyond its protocol's connection limit.
-/// Released nodes use the same code to refuse a peer, so only [`FULL_REASON`] tells them apart.
+/// QUIC application close code for a connection beyond its protocol's connection limit. Nodes of
+/// released versions use the same code to refuse a peer, so only [`FULL_REASON`] tells the two
+/// cases apart.
 const CLOSE_FULL: VarInt = VarInt::from_u32(13);
 
 /// The close reason sent with [`CLOSE_FULL`]. Peers compare it, so it must not change.

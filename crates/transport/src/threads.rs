@@ -13,7 +13,7 @@ use std::time::Instant;
 use quinn::{AsyncTimer, AsyncUdpSocket, Runtime, TokioRuntime};
 use tokio::runtime;
 
-/// More threads would only cause additional wake-ups.
+/// Maximum number of threads. More would only cause additional wake-ups.
 const THREADS_MAX: usize = 4;
 
 /// The runtime shared by quinn and Raft, so that a Raft message doesn't have to wake a thread of
@@ -29,6 +29,8 @@ struct Owner {
 }
 
 impl Threads {
+    /// Starts the runtime and its threads.
+    ///
     /// # Errors
     /// The system cannot start threads.
     pub fn start() -> io::Result<Self> {
@@ -47,7 +49,8 @@ impl Threads {
         })
     }
 
-    /// A handle for other latency-critical tasks. Valid as long as a clone of this exists.
+    /// Returns a runtime handle for other latency-critical tasks. It is valid as long as any clone
+    /// of this `Threads` exists.
     pub fn handle(&self) -> runtime::Handle {
         self.runtime().handle().clone()
     }

@@ -7,12 +7,12 @@ use std::fmt::Write as _;
 /// A video codec, and the elements for it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct VideoCodec {
-    /// As in `VideoTrack::codec`.
+    /// The codec's name, as stored in `VideoTrack::codec`.
     pub name: &'static str,
     /// An element, with its properties, that either splits the stream into frames and parses their
     /// headers, or sets the caps that the decoder expects. Empty if none is needed.
     pub parser: &'static str,
-    /// Empty for raw video.
+    /// The decoder element. Empty for raw video.
     pub decoder: &'static str,
     /// Whether the decoder can use several threads.
     has_threads: bool,
@@ -50,7 +50,8 @@ const CODECS: &[VideoCodec] = &[
     codec("mpeg2", "mpegvideoparse", "avdec_mpeg2video", true),
     codec("mpeg4", "mpeg4videoparse", "avdec_mpeg4", true),
     codec("prores", "", "avdec_prores", true),
-    // In QuickTime files, the demuxer does not recognise the codec, but outputs the data.
+    // Set the caps explicitly, because the QuickTime demuxer outputs DNxHD data without recognising
+    // the codec.
     codec("dnxhd", renamed!("video/x-dnxhd"), "avdec_dnxhd", true),
     codec("cineform", "", "avdec_cfhd", true),
     codec("mjpeg", "jpegparse", "avdec_mjpeg", false),
@@ -83,7 +84,8 @@ const CODECS: &[VideoCodec] = &[
     codec("theora", "theoraparse", "theoradec", false),
     codec("flv1", "", "avdec_flv", false),
     codec("vp6f", "", "avdec_vp6f", false),
-    // avidemux reports a negative pixel aspect ratio for frames that are stored top-down.
+    // Force square pixels, because avidemux reports a negative pixel aspect ratio for frames that
+    // are stored top-down.
     codec(
         "raw",
         renamed!("video/x-raw,pixel-aspect-ratio=1/1"),
@@ -96,7 +98,7 @@ impl VideoCodec {
     /// The codec with this name; `None` if it is not supported.
     pub fn named(name: &str) -> Option<Self> {
         let name = match name {
-            // Codec names in probe results stored by older versions.
+            // Translate the codec names that older Reelmesh versions stored in probe results.
             "h265" => "hevc",
             "v210" => "raw",
             name => name,
@@ -154,7 +156,8 @@ fn name_of(caps: &gst::StructureRef) -> Option<&'static str> {
         "video/x-divx" if number("divxversion") == 3 => "msmpeg4",
         "video/x-divx" | "video/x-xvid" => "mpeg4",
         "video/x-prores" => "prores",
-        // qtdemux does not recognise it, but outputs the data.
+        // qtdemux does not recognise DNxHD, and labels the data with its four-character code
+        // instead.
         "video/x-dnxhd" | "video/x-gst-fourcc-AVdh" | "video/x-gst-fourcc-AVdn" => "dnxhd",
         "video/x-cineform" => "cineform",
         "image/jpeg" => "mjpeg",

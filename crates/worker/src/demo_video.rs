@@ -55,8 +55,8 @@ pub fn write(file: &Path, seconds: u32) -> anyhow::Result<()> {
     result
 }
 
-/// Installs the gate, which gives all frames continuous timestamps. Each scene starts at 0 in its
-/// own segment, so the encoder would otherwise see time going backwards.
+/// Installs the frame gate (`Pipeline::GATE`), which gives all frames continuous timestamps. Each
+/// scene starts at 0 in its own segment, so the encoder would otherwise see time going backwards.
 fn retime(pipeline: &gst::Pipeline, seconds: u32) -> anyhow::Result<()> {
     let gate = pipeline
         .by_name(Pipeline::GATE)
@@ -108,8 +108,8 @@ fn description(seconds: u32) -> String {
             )
         })
         .collect();
-    // The muxer waits for both tracks, and x264 looks ahead: the queues must not fill up before
-    // that.
+    // Use unlimited queues, because the muxer waits for both tracks while x264 fills its
+    // look-ahead. A full queue would stall the pipeline.
     let queue = "queue max-size-time=0 max-size-bytes=0 max-size-buffers=0";
     format!(
         "concat name=scenes ! identity name={} silent=true ! x264enc speed-preset=veryfast bitrate=6000 key-int-max=50 \

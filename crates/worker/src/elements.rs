@@ -123,7 +123,8 @@ pub(crate) fn audio_decoder(codec: &str) -> Result<&'static str, Error> {
     Ok(match codec {
         "aac" => "aacparse ! avdec_aac",
         "aac_latm" => "aacparse ! avdec_aac_latm",
-        // All three layers. mpg123audiodec needs a second frame to decode the first.
+        // One decoder handles all three MPEG audio layers. mpg123audiodec is not used, because it
+        // needs a second frame to decode the first.
         "mp3" | "mp2" | "mp1" => "mpegaudioparse ! avdec_mp3float",
         "opus" => "opusparse ! opusdec",
         "vorbis" => "vorbisparse ! vorbisdec",

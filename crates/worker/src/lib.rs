@@ -61,7 +61,7 @@ const COMMON_PLUGINS: [&str; 8] = [
 pub fn stand_by() -> Option<String> {
     if gst::init().is_ok() {
         for name in COMMON_PLUGINS {
-            // The task that needs a missing plugin reports it.
+            // Ignore load errors here. A task that needs the missing plugin reports it.
             drop(gst::Plugin::load_by_name(name));
         }
     }
@@ -121,7 +121,7 @@ fn serve(events: &mut File) -> Result<Output, Failure> {
             if task.mode == Mode::Instant && !task.probe.is_audio() && task.recording.is_none()
     );
     if !is_stream_copy {
-        // Loading GStreamer takes longer than most stream copies.
+        // Stream copies skip this step, because loading GStreamer takes longer than most of them.
         init_gstreamer()?;
     }
     let (major, minor, micro, _) = gst::version();
@@ -131,7 +131,8 @@ fn serve(events: &mut File) -> Result<Output, Failure> {
     send_event(events, &started)?;
     let mut throttle = ProgressThrottle::new();
     render(&request, &mut |progress| {
-        // If the parent is gone, writing the last event fails.
+        // Only log a failed progress event. If the parent is gone, writing the final event fails
+        // too.
         if throttle.allows(progress)
             && let Err(failure) = send_event(events, &Event::Progress(progress))
         {
@@ -225,7 +226,7 @@ fn send_event(events: &mut File, event: &Event) -> Result<(), Failure> {
 
 /// Writes a line to standard error, which the parent logs.
 fn log(line: &str) {
-    // There is nowhere else to report this.
+    // Ignore a write error, because there is nowhere left to report it.
     drop(writeln!(io::stderr(), "{line}"));
 }
 

@@ -68,7 +68,8 @@ impl Output {
         }
     }
 
-    /// Writes `bytes` as `{stem}-{h16}.{extension}`; `stem` may contain `/`.
+    /// Writes `bytes` as `{stem}-{h16}.{extension}`, where `h16` is 16 hex digits of the content
+    /// hash. `stem` can contain `/`.
     pub(super) fn write(
         &self,
         stem: &str,
@@ -157,7 +158,8 @@ impl Output {
         // Remove the segment lists last, so that players always find either the lists or the
         // manifest.
         for track in &manifest.tracks {
-            // The lists are still needed while the input file is arriving.
+            // Keep the segment lists while the input file is still arriving, because they are still
+            // needed then.
             let path = self
                 .folder
                 .join(format!("{}{PROGRESS_FILE_SUFFIX}", track.name));
@@ -325,7 +327,8 @@ impl Stream {
             .map_err(|error| disk_error(&self.path, &error))
     }
 
-    /// Names the file `{stem}-{h16}.{extension}`.
+    /// Finishes the file and names it `{stem}-{h16}.{extension}`, where `h16` is 16 hex digits of
+    /// the content hash.
     pub(super) fn finish(self, stem: &str, extension: &str) -> Result<Object, Failure> {
         let blake3 = BlobHash::from(self.hasher.finalize());
         let name = format!("{stem}-{}.{extension}", blake3.short());

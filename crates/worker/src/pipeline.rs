@@ -89,11 +89,11 @@ impl Pipeline {
 /// Which tracks of a demuxer are linked to which entries of a pipeline.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Selection {
-    /// The first video track with this codec, to [`Pipeline::ENTRY`].
+    /// Links the first video track with this codec to [`Pipeline::ENTRY`].
     Video { codec: String },
-    /// The audio tracks at these positions in the file, each to its [`Pipeline::entry`].
+    /// Links each audio track at these positions in the file to its [`Pipeline::entry`].
     Audio(Vec<u16>),
-    /// The tracks with these ids, each to its [`Pipeline::entry`].
+    /// Links each track with one of these ids to its [`Pipeline::entry`].
     Ids(Vec<u32>),
 }
 
@@ -107,7 +107,8 @@ pub(super) struct Running {
     failure_slot: FailureSlot,
     unlinked: Arc<AtomicBool>,
     audio_decoders: AudioDecoders,
-    /// The feed, if any. It starts when the pipeline does.
+    /// The reader that supplies samples in place of a demuxer, if any. It starts when the pipeline
+    /// does.
     feed: Mutex<Option<Feed>>,
 }
 
@@ -259,7 +260,8 @@ impl Running {
             unlinked: Arc::clone(&running.unlinked),
         });
         let demux = running.element(Pipeline::DEMUX)?;
-        // mxfdemux exposes the tracks in reverse, all of them before their first samples.
+        // Link pads as they appear, except for mxfdemux. It exposes its tracks in reverse order,
+        // but all of them before the first sample.
         let at_once = demux.factory().is_none_or(|f| f.name() != "mxfdemux");
         let adder = Arc::clone(&linker);
         if let Some(pad) = demux.static_pad("src") {
@@ -451,7 +453,7 @@ impl Drop for Running {
 /// Wakes up [`Running::run`], so that it calls its `tick` at once.
 pub(super) fn wake(element: &impl IsA<gst::Element>) {
     let enough = gst::message::Application::new(gst::Structure::new_empty("enough"));
-    // A pipeline that is shutting down takes no messages.
+    // Ignore the error, which only means that the pipeline is shutting down.
     let _posted = element.post_message(enough);
 }
 
@@ -489,7 +491,8 @@ impl Linker {
             return;
         };
         if let Err(error) = pad.link(entry) {
-            // Without this link nothing reaches the sinks; the flag ends the loop.
+            // Without this link nothing reaches the sinks, so record the failure and set
+            // `unlinked`, which ends the run loop.
             let _ = self
                 .failure_slot
                 .set(undecodable(&format!("link: {error}")));

@@ -20,7 +20,7 @@ use protocol::media::manifest::Track;
 use super::names;
 use super::playlist::{self, Ending, Lists, Rendition};
 
-/// Folder of all such playlists, below the generation of the video.
+/// Folder of the synced-audio playlists, inside the folder of the video's generation.
 const FOLDER: &str = "sound";
 /// Relative path from the folder of the multivariant playlist to the generation of the video.
 const UP: &str = "../../";
@@ -41,7 +41,7 @@ pub struct RecordingOffset {
     start: i64,
 }
 
-/// A parsed request for a synced-audio file below a video's generation.
+/// A parsed request for a synced-audio file in the folder of a video's generation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FileRequest<'a> {
     pub placed: RecordingOffset,
@@ -54,7 +54,7 @@ pub enum File<'a> {
     Multivariant,
     /// Media playlist of this rendition of the recording.
     Media(&'a str),
-    /// Init segment, by its name below the generation of the recording.
+    /// An init segment, named by its path within the recording's generation folder.
     Init(&'a str),
     Segment(&'a str, Frames),
     /// Index of all waveforms.
@@ -133,14 +133,15 @@ impl RecordingOffset {
             recording: recording.parse().ok()?,
             start: start.parse().ok()?,
         };
-        // Only the canonical form, so that each file has one URL.
+        // Accept only the canonical spelling (no leading zeros or plus sign), so that each file has
+        // one URL.
         let is_canonical = format!("{}.{}", placed.recording, placed.start) == text;
         (is_canonical && (-START_MAX..=START_MAX).contains(&placed.start)).then_some(placed)
     }
 }
 
 impl<'a> FileRequest<'a> {
-    /// Parses a name below the generation of a video, such as `sound/ID.-4800/audio/media.m3u8`.
+    /// Parses a path within a video's generation folder, such as `sound/ID.-4800/audio/media.m3u8`.
     pub fn parse(name: &'a str) -> Option<Self> {
         let name = name.strip_prefix(FOLDER)?.strip_prefix('/')?;
         let (placed, rest) = name.split_once('/')?;
@@ -206,8 +207,9 @@ impl Frames {
     }
 }
 
-/// The multivariant playlist of a video, with the recording's audio listed before the camera's.
-/// `master` is the video's own playlist, and `sound` holds the renditions of the recording.
+/// Returns the multivariant playlist of a video, with the recording's audio listed before the
+/// camera's. `master` is the video's own playlist, and `audio` holds the renditions of the
+/// recording.
 pub fn multivariant(master: &str, audio: &[Rendition<'_>], kbps: u32) -> String {
     const HEAD_ENDS: &str = "#EXT-X-INDEPENDENT-SEGMENTS";
     let mut text = String::with_capacity(master.len() * 2);
@@ -238,7 +240,7 @@ fn as_camera_audio(line: &str) -> String {
     if line.contains("NAME=\"Sound") {
         return line.replacen("NAME=\"Sound", "NAME=\"Camera", 1);
     }
-    // Names are unique within the group.
+    // Add a prefix, because track names must be unique within the audio group.
     line.replacen("NAME=\"", "NAME=\"Camera: ", 1)
 }
 
@@ -277,11 +279,11 @@ pub fn media(
     let _ = writeln!(text, "#EXT-X-MAP:URI=\"{}\"", rendition.init());
     let mut clock = playlist::Clock::new(TIMESCALE.into());
     let mut first = placed.frame_from(0);
-    // The first AAC frame can start slightly after the video, but its segment's duration counts
-    // from zero.
+    // Measure the first segment's duration from zero, even though its first AAC frame can start
+    // slightly later.
     let mut last = 0;
     for end in ends {
-        // The frame boundary nearest to the cut.
+        // End the segment at the AAC frame boundary nearest to the end of the video segment.
         let next = placed.frame_from(end - FRAME / 2).max(first);
         let mut left = u32::try_from(next - first).ok()?;
         while left > 0 {

@@ -1,4 +1,4 @@
-//! Pure: maps language codes of files to playlist tags and names.
+//! Pure: maps the language codes in media files to the tags and names used in playlists.
 
 #![deny(
     clippy::disallowed_methods,

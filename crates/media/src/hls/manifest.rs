@@ -1,4 +1,5 @@
-//! Pure: validates a unit's manifest, because the worker that wrote it decoded an untrusted file.
+//! Pure: validates the manifest of a rendered unit. The manifest is untrusted, because the worker
+//! that wrote it decoded an untrusted file.
 
 #![deny(
     clippy::disallowed_methods,
@@ -146,7 +147,8 @@ fn check(unit: Unit, manifest: &Manifest) -> Result<(), Error> {
     }
     let mut seen = BTreeMap::new();
     for object in manifest.objects() {
-        // Two segments with equal content and name are one object.
+        // A name can be listed twice, but only for identical objects, such as two segments with the
+        // same content.
         if seen
             .insert(object.name.as_str(), object)
             .is_some_and(|other| other != object)
@@ -166,7 +168,8 @@ fn check_outlines(unit: Unit, manifest: &Manifest) -> Result<(), Error> {
     }
     for peaks in &manifest.peaks {
         check_object(&peaks.object, &[Kind::Peaks])?;
-        // The track name is written to the waveform index, so it must be a validated one.
+        // Require the name of a track that was already validated, because the name is written to
+        // the waveform index.
         let mut tracks = manifest.tracks.iter();
         if !tracks.any(|track| track.name == peaks.track) {
             return content("a waveform of another track");
@@ -245,7 +248,7 @@ fn check_track(track: &Track) -> Result<(), Error> {
     if !names::is_valid(&track.name) || track.name.contains(['/', '.']) {
         return wrong("a name that is not allowed");
     }
-    // The codec is written into a quoted playlist attribute.
+    // Allow only safe characters, because the codec is written into a quoted playlist attribute.
     let codec = |b: u8| b.is_ascii_alphanumeric() || b == b'.';
     if track.codec.is_empty() || track.codec.len() > 64 || !track.codec.bytes().all(codec) {
         return wrong("a codec that is not an RFC 6381 name");

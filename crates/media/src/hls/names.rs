@@ -28,7 +28,7 @@ pub const PEAKS: &str = "peaks.json";
 /// The I-frame playlist, in the folder of a rendition.
 pub const IFRAMES: &str = "iframes.m3u8";
 
-/// Maximum length of a name below a generation in bytes.
+/// Maximum length in bytes of an object name, which is a path within a generation's folder.
 pub const NAME_MAX: usize = 200;
 
 /// Maximum folder depth of a name.
@@ -38,7 +38,8 @@ const DEPTH_MAX: usize = 4;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     Image,
-    /// Written from manifests like a playlist, but not an entry point for players.
+    /// A sprite or waveform index. It is generated from manifests like a playlist, but players do
+    /// not start from it.
     Index,
     Init,
     Manifest,
@@ -97,23 +98,24 @@ pub fn content_type(name: &str, kind: Kind) -> &'static str {
     }
 }
 
-/// For names that contain a content hash.
+/// The `Cache-Control` value for objects whose name contains a content hash.
 pub const IMMUTABLE_CACHE: &str = "public, max-age=31536000, immutable";
 
-/// A finished playlist does not change either; the shorter lifetime makes a deletion take effect
-/// for viewers.
+/// The `Cache-Control` value for finished playlists. They do not change either, but a shorter
+/// lifetime makes a deleted video disappear from caches sooner.
 pub const PLAYLIST_CACHE: &str =
     "public, max-age=3600, stale-while-revalidate=86400, stale-if-error=604800";
 
-/// For playlists that still grow; players reload them every few seconds.
+/// The `Cache-Control` value for playlists that are still growing. Players reload them every few
+/// seconds.
 pub const GROWING_CACHE: &str = "public, max-age=1, stale-if-error=30";
 
 /// The `Cache-Control` value for clients that read the object store directly.
 pub const fn cache_control(kind: Kind) -> &'static str {
     match kind {
-        // Names without a content hash.
+        // These names contain no content hash, so they are not cached as immutable.
         Kind::Index | Kind::Playlist => PLAYLIST_CACHE,
-        // Only read by nodes.
+        // Manifests are read only by nodes, never by players.
         Kind::Manifest => "no-cache",
         Kind::Image
         | Kind::Init
@@ -136,17 +138,17 @@ pub fn key(video: VideoId, generation: GenerationId, name: &str) -> String {
     format!("hls/{video}/{generation}/{name}")
 }
 
-/// Name of a unit's manifest, below the generation.
+/// Path of a unit's manifest within the generation's folder.
 pub fn unit_manifest(unit: Unit) -> String {
     format!("units/{unit}.json")
 }
 
-/// Name of a rendition's playlist, below the generation.
+/// Path of a rendition's playlist within the generation's folder.
 pub fn media_playlist(rendition: &str) -> String {
     format!("{rendition}/{MEDIA}")
 }
 
-/// Name of a rendition's I-frame playlist, below the generation.
+/// Path of a rendition's I-frame playlist within the generation's folder.
 pub fn iframe_playlist(rendition: &str) -> String {
     format!("{rendition}/{IFRAMES}")
 }
@@ -172,8 +174,8 @@ pub fn clip_master_url(video: VideoId, generation: GenerationId, frames: FrameRa
     format!("/hls/{video}/{generation}/clips/{start}-{end}/{MASTER}")
 }
 
-/// Whether `name` is valid below a generation: parts of `[a-z0-9._-]+` that do not begin with a
-/// dot, joined by `/`.
+/// Whether `name` is a valid path within a generation's folder: parts of `[a-z0-9._-]+` that do not
+/// begin with a dot, joined by `/`.
 pub fn is_valid(name: &str) -> bool {
     name.len() <= NAME_MAX && name.split('/').count() <= DEPTH_MAX && name.split('/').all(is_part)
 }

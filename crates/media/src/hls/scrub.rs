@@ -35,7 +35,7 @@ pub fn indexes(manifests: &BTreeMap<Unit, Manifest>, end_ns: u64) -> Vec<(String
     texts
 }
 
-/// `None` if there are no thumbnails.
+/// Builds the sprite index. Returns `None` if there are no thumbnails.
 fn sprites(sheets: &[&Sheet], end_ns: u64) -> Option<Sprites> {
     let cell = sheets.first()?.cell;
     let mut listed = Vec::new();
@@ -128,7 +128,7 @@ fn outlines(manifests: &BTreeMap<Unit, Manifest>) -> Outlines {
 }
 
 fn json(value: &impl serde::Serialize) -> String {
-    // Structs of numbers and strings: serialisation cannot fail.
+    // Serialisation cannot fail, because the structs contain only numbers and strings.
     serde_json::to_string(value).unwrap_or_default()
 }
 

@@ -24,7 +24,7 @@ const TTL_S: u32 = 300;
 /// Adds the `EXT-X-CONTENT-STEERING` tag to a multivariant playlist.
 pub fn steered(playlist: &str) -> String {
     let tag = format!("#EXT-X-CONTENT-STEERING:SERVER-URI=\"{URL}\",PATHWAY-ID=\"{HERE}\"\n");
-    // Tags of the whole playlist precede the renditions.
+    // Insert the tag among the playlist-wide tags, which precede the renditions.
     let Some(at) = playlist.find("#EXT-X-INDEPENDENT-SEGMENTS") else {
         return playlist.to_owned();
     };

@@ -21,7 +21,7 @@ use protocol::media::manifest::{Manifest, Segment, Track};
 use super::names;
 use super::playlist::{self, Captions, Ending, Lists, Planned, Rendition, Variants};
 
-/// Folder of all subclip playlists, below the generation.
+/// Folder of all subclip playlists, inside the generation's folder.
 const FOLDER: &str = "clips";
 
 /// Relative path from the folder of a subclip's media playlist to the generation's folder.
@@ -127,12 +127,13 @@ struct Cut {
     first_frame: u64,
     pace: FrameDuration,
     videos: Vec<Vec<Track>>,
-    /// Tracks without segments in this range are left out.
+    /// The audio renditions. Tracks without segments in this range are left out.
     sound: Vec<Vec<Track>>,
 }
 
 impl Cut {
-    /// `None` if the video does not have these frames.
+    /// Selects the segments that cover `frames`. Returns `None` if the video does not have these
+    /// frames.
     fn of(manifests: &BTreeMap<Unit, Manifest>, frames: FrameRange) -> Option<Self> {
         // Units are ordered by piece number, which is the order of presentation.
         let pieces: Vec<&Manifest> = manifests
@@ -244,8 +245,8 @@ struct FrameDuration {
     timescale: u64,
 }
 
-/// Start offset, `frames` into the first segment. Rounded up, because a microsecond too early would
-/// show the previous frame.
+/// Returns the `EXT-X-START` tag for an in point `frames` frames into the first segment. The offset
+/// is rounded up, because starting a microsecond too early would show the previous frame.
 fn start(frames: u64, pace: &FrameDuration) -> String {
     let us = u128::from(frames) * 1_000_000 * u128::from(pace.ticks);
     let us = us.div_ceil(u128::from(pace.frames.max(1)) * u128::from(pace.timescale.max(1)));
@@ -476,7 +477,7 @@ mod tests {
             "clips/0-10/media.m3u8",
             "clips/0-10/720p/master.m3u8",
             "clips/0-10/a/720p/media.m3u8",
-            // Its segments have no keyframe index.
+            // This rendition has no I-frame playlist, because its segments have no keyframe index.
             "clips/0-10/720p/iframes.m3u8",
             "clips/0-10/audio/iframes.m3u8",
             "clips/0-10",

@@ -28,7 +28,8 @@ pub fn playlist(track: &Subtitles, lists: Lists) -> String {
         .map(|segment| segment.duration_ms)
         .max();
     let longest_s = longest.unwrap_or(0).saturating_add(500) / 1000;
-    // Earlier Reelmesh versions wrote subtitle segments that are longer than the video segments.
+    // Raise the target duration if necessary, because earlier Reelmesh versions wrote subtitle
+    // segments that are longer than the video segments.
     let lists = Lists {
         target_s: lists.target_s.max(longest_s),
         ..lists
@@ -70,7 +71,8 @@ pub(super) fn write(text: &mut String, tracks: &[Subtitles]) {
         if let Some(tag) = &tag {
             let _ = write!(text, ",LANGUAGE=\"{tag}\"");
         }
-        // Players that select by language need a unique track per language.
+        // Mark only the first track of each language as `AUTOSELECT`, so that selecting by language
+        // is unambiguous.
         let auto = tag.is_some() && !languages.contains(&tag);
         let _ = writeln!(
             text,

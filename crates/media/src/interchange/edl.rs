@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 use super::recording::remark_left_out;
 use super::{Error, Event, Named, events, mixed, one_hour, remark_loose_markers};
 
-/// Event numbers have three digits, or four in long lists.
+/// Maximum number of events. Event numbers have three digits, or four in long EDLs.
 const EVENTS_MAX: usize = 9999;
 
 /// Highest frame rate that NLEs accept in an EDL, whose timecodes have two digits for frames.
@@ -124,7 +124,8 @@ fn event(text: &mut String, event: &Event<'_>, number: u32) {
             );
         }
     }
-    // This is Final Cut Pro 7's notation, which Resolve also reads.
+    // Record the full name of a shortened reel in Final Cut Pro 7's notation, which Resolve also
+    // reads.
     if let Some(full) = reel.full {
         let _ = write!(
             text,

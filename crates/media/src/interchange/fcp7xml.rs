@@ -29,7 +29,8 @@ pub(super) fn write(title: &str, sources: &[Named<'_>], remarks: &mut Vec<String
         xml.element("bin", &[], |xml| {
             xml.text("name", title);
             xml.element("children", &[], |xml| {
-                // Written first, since some readers expect the file description there.
+                // Write the sequence first, because some NLEs expect the full file descriptions to
+                // be in it.
                 if mixed(sources).is_none() {
                     let start = one_hour(sources[0].clock());
                     sequence(xml, title, start, &events, &mut described, |_| ());
@@ -101,7 +102,7 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, number: u32, described: &mut [bool]
             xml.text("startoffset", frames.start);
             xml.text("endoffset", named.source.frames.saturating_sub(frames.end));
         });
-        // Relative to the first frame of the subclip.
+        // Marker positions count from the first frame of the subclip.
         markers(xml, event.markers(), frames.start);
         xml.element("media", &[], |xml| {
             xml.element("video", &[], |xml| {
@@ -275,7 +276,7 @@ fn item(
     });
 }
 
-/// Markers with frames relative to `origin` in the source.
+/// Writes `markers`, with positions that count from the source frame `origin`.
 fn markers<'a>(xml: &mut Xml, markers: impl Iterator<Item = &'a Marker>, origin: u64) {
     for marker in markers {
         let frames = marker.frames;
@@ -291,7 +292,7 @@ fn markers<'a>(xml: &mut Xml, markers: impl Iterator<Item = &'a Marker>, origin:
             };
             xml.text("comment", format!("{}{by}", marker.text));
             xml.text("in", frames.start - origin);
-            // In this format -1 stands for a marker on a single frame.
+            // In this format, an out point of -1 means that the marker covers a single frame.
             if frames.len() == 1 {
                 xml.text("out", -1);
             } else {
@@ -428,7 +429,8 @@ fn links(xml: &mut Xml, items: &[Linked]) {
     }
 }
 
-/// The file with this index, described in full the first time.
+/// Writes a reference to the file with this index. The first reference includes its full
+/// description.
 fn file(xml: &mut Xml, named: &Named<'_>, index: usize, described: &mut [bool]) {
     let id = format!("file-{}", index + 1);
     if std::mem::replace(&mut described[index], true) {
@@ -467,7 +469,8 @@ fn sounds(xml: &mut Xml, tracks: &[u16], sample_rate: u32) {
     }
 }
 
-/// 29.97 frames per second is written as "30, NTSC".
+/// Writes the frame rate. For example, 29.97 frames per second is written as timebase 30 with the
+/// NTSC flag.
 fn rate(xml: &mut Xml, named: &Named<'_>) {
     let clock = named.clock();
     let ntsc = clock.rate().den() == 1001;

@@ -16,10 +16,11 @@ use super::{
 /// The NLE that the document is written for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Reader {
-    /// Reads timecode only from timecode tracks, and rejects clips outside the resulting media
-    /// range.
+    /// Final Cut Pro. It reads timecode only from timecode tracks, and rejects clips outside the
+    /// resulting media range.
     FinalCut,
-    /// Reads the camera's timecode from tracks or metadata, and finds media by clip name.
+    /// Resolve. It reads the camera's timecode from tracks or metadata, and finds media by clip
+    /// name.
     Resolve,
 }
 
@@ -207,8 +208,8 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, offset: Option<String>, reader: Rea
         Reader::FinalCut => (&event.clip.name, None),
         Reader::Resolve => (&named.filename, Some(event.clip.name.as_str())),
     };
-    // Not the printed timecode of the in point: after midnight it would precede the start of the
-    // asset.
+    // Add the in point to the media start instead of using its timecode. Timecode wraps at
+    // midnight, which would put the in point before the start of the asset.
     let start = reader.start(named) + frames.start;
     attributes.extend([
         ("name", name.clone()),
@@ -282,10 +283,10 @@ fn clip<'a>(
     });
 }
 
-/// Times are relative to the start of the media, like those of the clip. A resolved marker is a
-/// completed to-do item.
+/// Writes a marker. Its time is offset by the media's `start`, like the times of the clip. A
+/// resolved marker is written as a completed to-do item.
 fn marker(xml: &mut Xml, marker: &Marker, start: u64, rate: FrameRate) {
-    // Markers without text are not displayed.
+    // Use a placeholder, because markers without text are not displayed.
     let value = if marker.text.is_empty() {
         "Marker"
     } else {

@@ -58,9 +58,9 @@ pub struct Source {
     pub sample_rate: u32,
     /// Separately recorded audio that is synced to the video.
     pub recording: Option<Recording>,
-    /// In the order of the original list.
+    /// The subclips, in the order in which they were listed.
     pub clips: Vec<Subclip>,
-    /// Sorted by frame.
+    /// The markers, sorted by frame.
     pub markers: Vec<Marker>,
     pub verdicts: Vec<Approval>,
 }
@@ -68,7 +68,7 @@ pub struct Source {
 /// Where a file stores its start timecode. This determines which NLEs can read it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TimecodeOrigin {
-    /// The file has none and counts from zero.
+    /// The file has no timecode, so its frames count from zero.
     None,
     /// In a timecode track, which every NLE reads.
     Track,
@@ -79,10 +79,10 @@ pub enum TimecodeOrigin {
 /// A comment on one frame or a range of frames, exported as a marker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Marker {
-    /// The end is exclusive.
+    /// The frames that the marker covers. The end is exclusive.
     pub frames: FrameRange,
     pub colour: Colour,
-    /// Includes the replies.
+    /// The text of the comment, including its replies.
     pub text: String,
     pub author: String,
     pub resolved: bool,
@@ -118,7 +118,7 @@ impl Approval {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Subclip {
     pub name: String,
-    /// The end is exclusive.
+    /// The frames of the subclip. The end is exclusive.
     pub frames: FrameRange,
     /// Sort key among the subclips of all sources. Ties keep the order of their sources.
     pub position: usize,
@@ -131,7 +131,7 @@ pub enum Format {
     Csv,
     Edl,
     Fcp7xml,
-    /// For Final Cut Pro.
+    /// FCPXML for Final Cut Pro.
     Fcpxml,
     FcpxmlResolve,
     Otio,
@@ -217,10 +217,10 @@ impl Format {
     }
 }
 
-/// Writes the subclips and markers of `sources` in `format`, with `title` as the name of the list.
+/// Writes the subclips and markers of `sources` as a document in `format`, named `title`.
 ///
 /// # Errors
-/// There are none, or the format cannot represent them.
+/// There are no subclips or markers, or the format cannot represent them.
 pub fn write(format: Format, title: &str, sources: &[Source]) -> Result<Document, Error> {
     let sources: Vec<Named<'_>> = named(sources, format);
     if sources.is_empty() {
@@ -249,7 +249,7 @@ pub fn write(format: Format, title: &str, sources: &[Source]) -> Result<Document
 #[derive(Debug)]
 struct Named<'a> {
     source: &'a Source,
-    /// Contains no line breaks.
+    /// The file name, without line breaks.
     filename: String,
     clips: Vec<Subclip>,
     markers: Vec<Placed>,
@@ -269,7 +269,7 @@ struct Event<'a> {
     /// Index of its source.
     source: usize,
     named: &'a Named<'a>,
-    /// Index in the source.
+    /// Index of the subclip among those of its source.
     index: usize,
     clip: &'a Subclip,
     /// Position in the sequence in frames.
@@ -298,7 +298,7 @@ impl Named<'_> {
         self.clock().start().counting().is_drop_frame()
     }
 
-    /// `DF` or `NDF`.
+    /// The timecode mode: `DF` (drop-frame) or `NDF` (non-drop-frame).
     fn counting(&self) -> &'static str {
         if self.is_drop_frame() { "DF" } else { "NDF" }
     }
@@ -341,7 +341,7 @@ fn named(sources: &[Source], format: Format) -> Vec<Named<'_>> {
                 });
             }
             let approvals = source.verdicts.iter().map(Approval::marker);
-            // CSV has separate rows for approvals.
+            // Do not turn approvals into markers for CSV, which has separate rows for them.
             let approvals = approvals.filter(|_| format != Format::Csv);
             let markers = approvals.chain(source.markers.iter().cloned());
             let markers = markers.map(|marker| Placed {

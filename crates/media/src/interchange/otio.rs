@@ -102,7 +102,7 @@ fn clip(event: &Event<'_>, markers: &[Value]) -> Value {
     let named = event.named;
     let start = u64::from(named.clock().start().frame());
     let rate = named.clock().rate();
-    // Relative to the source timecode, also after midnight.
+    // The range counts from the source's start timecode, and does not wrap at midnight.
     let used = FrameRange {
         start: start + event.clip.frames.start,
         end: start + event.clip.frames.end,
@@ -199,7 +199,8 @@ fn gap(event: &Event<'_>, length: u64) -> Value {
     })
 }
 
-/// Relative to the media start of the clip, like its range.
+/// Converts a marker. Its position is offset by the source's start timecode, like the range of its
+/// clip.
 fn marker(marker: &Marker, named: &Named<'_>) -> Value {
     let clock = named.clock();
     let start = u64::from(clock.start().frame());
@@ -225,7 +226,8 @@ fn range(frames: FrameRange, rate: FrameRate) -> Value {
     })
 }
 
-/// The format requires a floating-point rate; the frame count stays an integer.
+/// Converts a frame count to an OTIO time. The format requires a floating-point rate, but the frame
+/// count stays an integer.
 fn time(frames: u64, rate: FrameRate) -> Value {
     json!({
         "OTIO_SCHEMA": "RationalTime.1",

@@ -8,7 +8,7 @@ use protocol::media::probe::{Colour, VideoTrack};
 pub struct FrameFormat {
     /// The stored frame size.
     pub size: Resolution,
-    /// Width and height of a pixel.
+    /// The pixel aspect ratio, as width and height.
     pub pixel_aspect: (u32, u32),
     /// The frame size with square pixels.
     pub display: Resolution,
@@ -118,7 +118,8 @@ impl FrameFormat {
         }
     }
 
-    /// `anamorphic` of Final Cut Pro 7: 16:9 in the frame size of 4:3.
+    /// Whether to set Final Cut Pro 7's `anamorphic` flag, which means a 16:9 image stored in a 4:3
+    /// frame size.
     pub(super) fn is_anamorphic(&self) -> bool {
         self.size.width == 720 && self.display.width * 3 > self.display.height * 4 + 60
     }

@@ -17,7 +17,7 @@ pub enum Reel {
     },
 }
 
-/// Maximum length in an edit decision list (CMX 3600).
+/// Maximum length of a reel name in an edit decision list (CMX 3600).
 const LENGTH: usize = 8;
 
 /// Names that mean black, colour bars or an unknown source.
@@ -26,7 +26,7 @@ const RESERVED: [&str; 5] = ["AX", "BARS", "BL", "BLACK", "BLK"];
 /// A reel in an edit decision list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Short {
-    /// 1 to 8 characters.
+    /// The short name, 1 to 8 characters long.
     pub(super) name: String,
     /// The full name, if it differs.
     pub(super) full: Option<String>,
@@ -125,7 +125,7 @@ mod tests {
         let long = of_file("A001C003_240101_R1AB").short();
         assert_eq!((long.name.len(), &long.name[..3]), (8, "A00"));
         assert_eq!(long.full.as_deref(), Some("A001C003_240101_R1AB"));
-        // A space would end the name.
+        // Short names contain no spaces, because a space ends the reel field in an EDL.
         assert!(!of_file("Tape 1").short().name.contains(' '));
         assert_ne!(of_file("Tape 1").short(), of_file("Tape.1").short());
     }

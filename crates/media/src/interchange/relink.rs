@@ -48,7 +48,7 @@ const NLES: [Nle; 4] = [
     },
 ];
 
-/// Every rule, in the order of the API description.
+/// Evaluates every relinking rule, in the order in which the API description lists them.
 pub fn rules(pair: &Pair<'_>) -> Vec<Rule> {
     let (original, proxy) = (pair.original, &pair.proxy.facts);
     vec![
@@ -125,7 +125,7 @@ fn name(pair: &Pair<'_>) -> Rule {
     )
 }
 
-/// Without a timecode both count from zero.
+/// Compares the start timecodes. A file without a timecode counts from zero.
 fn timecode(original: &Probe, proxy: &Probe) -> Rule {
     let describe = |probe: &Probe| match (&probe.timecode, Clock::of(probe)) {
         (Some(_), Some(clock)) => clock.start().to_string(),
@@ -255,7 +255,7 @@ fn pixel_aspect(original: &Probe, proxy: &Probe) -> Rule {
     )
 }
 
-/// Properties missing in the original are not compared.
+/// Compares the colour properties, except for those that the original does not specify.
 fn colour(original: &Probe, proxy: &Probe) -> Rule {
     let (one, other) = (original.video.colour, proxy.video.colour);
     let describe = |colour: protocol::media::probe::Colour| {

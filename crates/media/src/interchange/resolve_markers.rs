@@ -14,7 +14,7 @@ pub(super) fn write(title: &str, sources: &[Named<'_>]) -> Result<String, Error>
     for (number, same) in (1..).zip(timeline_markers::by_frame(named)) {
         let first = &same[0].marker;
         let texts = same.iter().map(|placed| {
-            // This character separates the fields.
+            // Replace `|` in the text, because it separates the fields of a marker.
             timeline_markers::text_with_author(&placed.marker).replace('|', "/")
         });
         let (from, to) = (

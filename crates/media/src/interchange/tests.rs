@@ -71,7 +71,8 @@ fn verdict(name: &str, is_approved: bool) -> Approval {
     }
 }
 
-/// Starts two seconds before midnight; the second subclip crosses midnight, the third a minute.
+/// A source that starts two seconds before midnight. Its second subclip crosses midnight, and its
+/// third crosses a minute boundary.
 pub(super) fn source(num: u32, den: u32, drop_frame: bool) -> Source {
     let mark = if drop_frame { ';' } else { ':' };
     let rate = FrameRate::new(num, den).unwrap();
@@ -229,7 +230,8 @@ fn markers_keep_their_frames() {
         assert_eq!(marked["duration"]["value"], 2 * second);
 
         let xml = text(Format::Fcp7xml, sources);
-        // Relative to the subclip in the subclip, and to the file in the sequence.
+        // The marker appears twice: relative to the in point in the subclip, and relative to the
+        // start of the file in the sequence.
         for (begin, end) in [(second, 3 * second), (2 * second, 4 * second)] {
             let found = xml.lines().map(str::trim).collect::<String>();
             let points = format!("<in>{begin}</in><out>{end}</out><pproColor>");

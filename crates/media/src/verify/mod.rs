@@ -296,7 +296,8 @@ fn raw_probe(folder: &Path, manifest: &Manifest) -> Result<(), Error> {
         .map_err(Error::Manifest)
 }
 
-/// The worker has verified the file through its index; only the box structure is checked here.
+/// Verifies a subclip file. Only its box structure is checked here, because the worker has already
+/// verified the file through its index.
 fn clip(folder: &Path, manifest: &Manifest, task: &ClipTask) -> Result<(), Error> {
     Error::unless_equal("the number of tracks", &0, &manifest.tracks.len())?;
     Error::unless_equal("the number of posters", &0, &manifest.stills.len())?;
@@ -322,7 +323,8 @@ fn wave(folder: &Path, found: &Object) -> Result<(), Error> {
     Error::unless_equal("the kind of file", &"WAVE", &kind)
 }
 
-/// The worker has decoded the whole file; its report must be plausible and the file complete.
+/// Verifies an edit proxy. The worker has already decoded the whole file, so this only checks that
+/// its report is plausible and the file is complete.
 fn proxy(folder: &Path, manifest: &Manifest, task: &ProxyTask) -> Result<(), Error> {
     Error::unless_equal("the number of tracks", &0, &manifest.tracks.len())?;
     Error::unless_equal("the number of posters", &0, &manifest.stills.len())?;
@@ -415,8 +417,8 @@ fn read_bounded(path: &Path, max: u64) -> Result<Vec<u8>, Error> {
     Ok(bytes)
 }
 
-/// Reads the header of the box at `offset` and perhaps more; `available` is the number of bytes from
-/// there to the end of the file.
+/// Reads enough bytes at `offset` to hold the largest box header. `available` is the number of
+/// bytes from there to the end of the file.
 fn read_head(file: &File, path: &Path, offset: u64, available: u64) -> Result<Vec<u8>, Error> {
     let count = usize::try_from(available).unwrap_or(Header::MAX);
     read_at(file, path, offset, count.min(Header::MAX))

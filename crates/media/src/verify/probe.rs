@@ -121,7 +121,7 @@ pub fn check(probe: &Probe) -> Result<(), String> {
     }
 }
 
-/// Short printable text without spaces.
+/// Whether `text` is short and printable, and has no spaces.
 fn is_word(text: &str) -> bool {
     !text.is_empty() && text.len() <= 64 && text.bytes().all(|byte| byte.is_ascii_graphic())
 }
@@ -131,7 +131,7 @@ fn is_note(text: Option<&str>) -> bool {
     text.is_none_or(|text| text.len() <= 1024 && !text.contains(char::is_control))
 }
 
-/// Short display text.
+/// Whether `text` is a short line that is fit for display.
 fn is_line(text: &str) -> bool {
     !text.trim().is_empty() && text.len() <= 128 && !text.contains(char::is_control)
 }

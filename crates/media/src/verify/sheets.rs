@@ -11,7 +11,8 @@ use super::{Error, STILL_MAX, jpeg, read_bounded, waveform};
 /// Maximum size of a waveform: the finest level has at most 2^17 buckets of two channels.
 const OUTLINE_MAX: u64 = 1 << 20;
 
-/// Checks that every grid frame in the range has its thumbnail, with the right time.
+/// Checks that the sprite sheets have a thumbnail, with the right time, at every thumbnail interval
+/// in the task's range.
 pub(super) fn check(folder: &Path, manifest: &Manifest, task: &LadderTask) -> Result<(), Error> {
     let Some(cells) = task.cells else {
         return Error::unless_equal("the number of sprite sheets", &0, &manifest.sheets.len());

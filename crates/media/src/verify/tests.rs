@@ -353,7 +353,7 @@ fn names_cannot_leave_the_folder() {
         ".hidden",
     ] {
         let sentence = spoiled(&good(), |_, manifest| {
-            // Even if the file content matches the hash.
+            // An unsafe name is rejected even though the file's content matches its hash.
             let init = &mut manifest.tracks[0].init;
             init.name = name.to_owned();
         });

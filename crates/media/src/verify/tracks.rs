@@ -145,7 +145,8 @@ fn video(
         Error::unless_equal(what, &task.frames.len(), &track.frames())?;
         on_the_grid(track, &times, task)?;
     } else {
-        // The cuts are compared with those of the other renditions.
+        // Check only the frame count here. The segment boundaries are compared with those of the
+        // other renditions instead.
         let wanted = thinned(track, &times, rendition, task);
         Error::unless_equal(what, &wanted, &track.frames())?;
     }
@@ -216,7 +217,7 @@ fn at_frame(
     let (num, den) = (u128::from(rate.num()), u128::from(rate.den()));
     let exact = u128::from(frame) * u128::from(track.timescale) * den;
     let off = (u128::from(ticks) * num).abs_diff(exact);
-    // Less than one tick: `num` equals one tick here.
+    // Accept an error of less than one tick. `off` is scaled by `num`, so `num` is one tick.
     if off < num {
         Ok(())
     } else {
@@ -304,8 +305,8 @@ fn read(
     Ok((Times { starts, end }, all_keys))
 }
 
-/// Start and end of a segment that should begin at `at`, if known. Adds keyframes that begin a
-/// fragment to `keys`.
+/// Parses a segment and returns its start and end. If `at` is given, the segment must start there.
+/// Keyframes that begin a fragment are added to `keys`.
 fn read_segment(
     folder: &Path,
     segment: &Segment,

@@ -113,7 +113,8 @@ impl Comparison {
             let wide = |frames: &[Signature]| frames.iter().map(|f| f.map(f32::from)).collect();
             return with(wide(old_frames), wide(&new_frames), all);
         }
-        // The bars either mask part of the image, or the image was scaled down to fit between them.
+        // The black bars either cover part of the image, or the image was scaled down to fit
+        // between them. Try both interpretations.
         let is_seen = |cell: &usize| old_bars.shows(*cell) && new_bars.shows(*cell);
         let hidden = with(
             signature::without_bars(old_frames, old_bars),

@@ -31,7 +31,7 @@ pub(super) struct Cubic {
     /// Window at the last loss.
     pub(super) top: u64,
     pub(super) since: Instant,
-    /// Window of a Reno-friendly flow, the minimum for this one.
+    /// The window that a Reno-friendly flow would have. The CUBIC window never falls below it.
     pub(super) linear: u64,
     pub(super) seconds_to_top: f64,
     /// Until the first loss the window grows by an eighth per round, like that of a starting flow.
@@ -71,7 +71,7 @@ impl Cubic {
         self.seconds_to_top = (segments / CUBIC_SLOPE).cbrt();
     }
 
-    /// Called once per round.
+    /// Grows the window. Call this once per round.
     pub(super) fn grow(&mut self, now: Instant, mtu: u64) {
         if self.is_ramping {
             self.window = (self.window + self.window / 8).min(WINDOW_MAX);

@@ -43,7 +43,7 @@ const PROBE_RTT_EVERY_SHARED: Duration = Duration::from_secs(8);
 /// Delay that timers and scheduling of both hosts add to a round trip.
 const HOST_DELAY: Duration = Duration::from_millis(1);
 
-/// Gains in thousandths.
+/// Multipliers (gains) for the estimated rate, in thousandths.
 const PROBE_GAIN: u64 = 1_250;
 /// Gain of the first probe if the start-up found only a short queue.
 const PROBE_GAIN_SHORT: u64 = 1_060;
@@ -179,7 +179,8 @@ impl Rate {
         };
         self.delivery.is_app_limited = is_app_limited;
         self.delivery.is_idle = in_flight == 0;
-        // Add the bytes just acknowledged, which were in flight until now.
+        // Allow a margin of eight datagrams for the bytes just acknowledged, which were in flight
+        // until now.
         if !is_app_limited || in_flight + 8 * self.mtu >= self.window {
             self.round.was_full = true;
         }
@@ -355,7 +356,8 @@ impl Rate {
         rtt: Option<Duration>,
     ) -> Phase {
         self.path.record_cycle_rtt(rtt);
-        // Packets acknowledged in a round were sent in the previous one.
+        // The results of a round arrive one round later, so round 1 evaluates the probe that was
+        // sent in round 0.
         match round {
             0 => self.path.full_rate = self.path.rate().unwrap_or(0),
             1 => {
@@ -367,7 +369,8 @@ impl Rate {
                     self.probe_gain = (self.probe_gain + 10).min(PROBE_GAIN);
                     let rate = self.path.rate().unwrap_or(0);
                     if self.cubic.is_none() && rate * 8 > self.path.full_rate * 9 {
-                        // The whole probe was delivered at once, so there is much more bandwidth.
+                        // The delivery rate rose by more than an eighth during the probe, so there
+                        // may be much more bandwidth. Return to start-up to find it.
                         (self.path.full_rate, self.path.full_rounds) = (rate, 0);
                         return Phase::Startup;
                     }
@@ -455,7 +458,8 @@ impl Rate {
                 let gain = match round {
                     0 => self.probe_gain,
                     1 => DRAIN_GAIN,
-                    // A path with a short queue is recognised by its small probes.
+                    // Never cruise above the probe gain. A small probe gain indicates a path with a
+                    // short queue.
                     _ => CRUISE_GAIN.min(self.probe_gain),
                 };
                 bdp * gain / 1_000 + slack

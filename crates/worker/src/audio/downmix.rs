@@ -1,6 +1,7 @@
-//! Pure: downmix of a track to stereo, by ITU-R BS.775-3, annex 4.
+//! Pure: downmixes a track to stereo, following ITU-R BS.775-3, annex 4.
 //!
-//! Levels are not lowered as a precaution against clipping: see [`super::mix::Limiter`].
+//! The downmix does not lower the level to avoid clipping. [`super::mix::Limiter`] prevents
+//! clipping afterwards.
 
 #![deny(
     clippy::disallowed_methods,

@@ -1,6 +1,6 @@
-//! Decodes the audio of files that are exported for NLEs.
+//! Decodes the audio for files that are exported to NLEs.
 //!
-//! That is the video's own tracks and those of its synced audio recording.
+//! This includes the video's own tracks and those of its synced audio recording.
 
 use std::fs::File;
 

@@ -96,7 +96,7 @@ impl Mixer {
         let mut taken = Vec::with_capacity(ready * 2);
         let kept = ready.min(self.sums.len());
         taken.extend(self.sums.drain(..kept).flatten());
-        // Silence at the end of all tracks is not stored.
+        // Pad with zeros, because trailing silence is not stored in `sums`.
         taken.resize(ready * 2, 0.0);
         self.start += ready as u64;
         taken
@@ -178,8 +178,8 @@ impl Limiter {
             self.required.pop_back();
         }
         self.required.push_back((self.position, wanted));
-        // Keep the window long enough that every gain in a sample's moving average covers that
-        // sample.
+        // Keep each required gain for `LOOKAHEAD` samples, so that all gains in a sample's moving
+        // average are low enough for that sample.
         let oldest = self.position.saturating_sub(LOOKAHEAD as u64);
         while self.required.front().is_some_and(|(at, _)| *at < oldest) {
             self.required.pop_front();

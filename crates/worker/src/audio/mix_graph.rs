@@ -47,7 +47,8 @@ struct Mix {
     mixer: Mixer,
     /// `None` if the mix cannot clip, because it is a single track of at most two channels.
     limiter: Option<Limiter>,
-    /// Peaks of the whole track; only the job for the last piece gets all of its samples.
+    /// Builds the waveform of the whole track. Only the job for the last piece has one, because
+    /// only that job decodes all samples.
     waveform: Option<PeakBuilder>,
     source: gst_app::AppSrc,
 }

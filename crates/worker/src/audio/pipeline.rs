@@ -20,8 +20,9 @@ use crate::pipeline::Pipeline;
 
 /// Sample rate of all published audio.
 pub const SAMPLE_RATE: u32 = 48_000;
-/// Mono becomes two equal channels, and surround is downmixed: every player supports stereo, and
-/// players switch only between renditions with the same layout.
+/// Number of channels of all published audio. Mono becomes two equal channels, and surround is
+/// downmixed, because every player supports stereo and players switch only between renditions with
+/// the same layout.
 pub const CHANNELS: u16 = 2;
 
 /// Samples in an AAC frame (ISO/IEC 14496-3, 4.5.2.1.1).
@@ -78,7 +79,8 @@ pub fn outputs(probe: &Probe) -> Result<Vec<AudioOutput>, Error> {
     let offered = |(_, track): &(u16, &AudioTrack)| audio_decoder(&track.codec).is_ok();
     let tracks: Vec<(u16, &AudioTrack)> = (0..).zip(&probe.audio).filter(offered).collect();
     let Some((first, _)) = tracks.first() else {
-        // Returns the error that names the codec.
+        // No track can be decoded. Look up the first track's decoder to get an error that names its
+        // codec.
         let first = probe.audio.first().ok_or(Error::Track(0))?;
         audio_decoder(&first.codec)?;
         return Err(Error::Track(0));
@@ -87,7 +89,7 @@ pub fn outputs(probe: &Probe) -> Result<Vec<AudioOutput>, Error> {
     let mut separate: Vec<(u16, &AudioTrack)> = tracks.clone();
     let mut outputs = Vec::new();
     if let Some(existing_mix) = existing_mix {
-        // Only the mix moves to the front.
+        // Move the existing mix to the front, and keep the order of the other tracks.
         separate.sort_by_key(|(position, _)| *position != existing_mix);
     } else if tracks.len() > 1 && can_be_mixed(&tracks) {
         outputs.push(AudioOutput {
@@ -239,7 +241,7 @@ mod tests {
         assert_eq!(first_frame(0), 0);
         assert_eq!(first_frame(10_666_666), 0);
         assert_eq!(first_frame(10_666_667), 1);
-        // 281.25 and 281.53 frames.
+        // The two times correspond to 281.25 and 281.53 AAC frames.
         assert_eq!(first_frame(6_000_000_000), 281);
         assert_eq!(first_frame(6_006_000_000), 282);
     }

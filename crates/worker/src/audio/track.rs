@@ -17,7 +17,7 @@ use crate::pipeline::{FailureSlot, internal};
 
 /// AAC-LC (ISO/IEC 14496-3, table 1.17; RFC 6381, 3.3).
 const CODEC: &str = "mp4a.40.2";
-/// Players stall on shorter segments.
+/// Minimum segment duration. Players stall on shorter segments.
 const SHORTEST_SEGMENT_NS: u64 = 500_000_000;
 
 /// The track of an audio rendition that is being encoded.

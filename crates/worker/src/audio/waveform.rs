@@ -12,8 +12,8 @@
 
 use protocol::media::manifest::PeakLevel;
 
-/// The finest level has a bucket every five milliseconds. If that gives more than [`BUCKETS_MAX`],
-/// the size of a bucket doubles until it does not.
+/// Samples per bucket at the finest zoom level, about five milliseconds. If that gives more than
+/// [`BUCKETS_MAX`] buckets, the bucket size is doubled until they fit.
 const FINEST_SAMPLES: u32 = 256;
 const BUCKETS_MAX: u64 = 1 << 17;
 /// Factor between two zoom levels.
@@ -43,7 +43,7 @@ pub struct PeakBuilder {
 }
 
 impl PeakBuilder {
-    /// For a track of `length` samples per channel.
+    /// Creates a builder for a track of `length` samples per channel.
     pub fn new(length: u64, channels: u16, sample_rate: u32) -> Self {
         let mut samples_per_bucket = FINEST_SAMPLES;
         while length.div_ceil(u64::from(samples_per_bucket)) > BUCKETS_MAX
@@ -125,7 +125,8 @@ impl PeakBuilder {
                 buckets,
                 offset: file.len() as u64,
             });
-            // Version 2; flag: 8 bits; sample rate; samples per bucket; buckets; channels.
+            // The header fields are version (2), flags (8-bit samples), sample rate, samples per
+            // bucket, bucket count and channel count.
             let header = [
                 2,
                 1,

@@ -39,7 +39,7 @@ impl Counter {
             // Theora, 6.1: header packets have the first bit set. An empty packet repeats the
             // previous frame.
             Self::Theora => buffer.first().map_or(1, |byte| u32::from(byte >> 7 == 0)),
-            // RFC 6386, 9.1: the fifth bit of the frame tag.
+            // The fifth bit of the frame tag is `show_frame` (RFC 6386, 9.1).
             Self::Vp8 => buffer.first().map_or(0, |tag| u32::from(tag >> 4 & 1)),
             Self::Vp9 => vp9(buffer),
         }
@@ -67,7 +67,7 @@ pub fn size(codec: &str, picture: &[u8]) -> Option<(u32, u32)> {
             reader.skip(8)?;
             icpf.then_some((u32::from(reader.u16()?), u32::from(reader.u16()?)))
         }
-        // SMPTE ST 2019-1: active lines and samples per line.
+        // The header gives the active lines and the samples per line (SMPTE ST 2019-1).
         "dnxhd" => {
             reader.skip(0x18)?;
             let (lines, samples) = (reader.u16()?, reader.u16()?);
@@ -138,7 +138,8 @@ fn mpeg2(fields: &mut Fields, buffer: &[u8]) -> u32 {
         _ => None,
     });
     let Some(first) = structures.next() else {
-        // MPEG-1 has no such extension and no fields.
+        // MPEG-1 has no picture coding extension and no fields, so look for a picture start code
+        // instead.
         return u32::from(units(buffer).any(|unit| unit.first() == Some(&0)));
     };
     std::iter::once(first)
@@ -289,7 +290,7 @@ impl H264 {
             }
             _ => {}
         }
-        // Reference frames, gaps, width, height.
+        // Skip the number of reference frames, the gaps flag, the width and the height.
         bits.unsigned()?;
         bits.read(1)?;
         bits.unsigned()?;
@@ -530,7 +531,8 @@ mod tests {
     fn hidden_vp8_and_vp9_frames_are_not_counted() {
         let mut vp8 = Counter::new("vp8");
         assert_eq!((vp8.shown(&[0x10, 0]), vp8.shown(&[0x00, 0])), (1, 0));
-        // Marker 10, profile 00, existing 0, type 0, shown x.
+        // The bits are the frame marker (10), profile (00), `show_existing_frame` (0), frame type
+        // (0) and `show_frame`.
         let (hidden, shown) = (0b1000_0000_u8, 0b1000_0010_u8);
         let mut vp9 = Counter::new("vp9");
         assert_eq!((vp9.shown(&[shown]), vp9.shown(&[hidden])), (1, 0));

@@ -2,7 +2,7 @@
 
 use protocol::media::isobmff::Reader;
 
-/// Units per degree, which is the resolution of a GPS receiver.
+/// Coordinate units per degree. One unit is the resolution of a GPS receiver.
 const PER_DEGREE: i64 = 10_000_000;
 
 /// Formats latitude and longitude, given in ten-millionths of a degree, as in `geo:` URIs (RFC
@@ -64,7 +64,7 @@ fn coordinate(text: &str, digits: usize) -> Option<i64> {
 /// Parses the `loci` box of the user data (3GPP TS 26.244, 8.10).
 pub(super) fn of_loci(loci: &[u8]) -> Option<String> {
     let mut reader = Reader::new(loci);
-    // Version and flags, language.
+    // Skip the version, flags and language.
     reader.skip(4 + 2)?;
     let name = reader.rest();
     let end = name.iter().position(|byte| *byte == 0)?;

@@ -207,7 +207,7 @@ impl<'a> Iterator for Children<'a> {
 struct Element {
     id: u32,
     start: u64,
-    /// `None` if its size is not known.
+    /// Offset of the element's end; `None` if its size is not known.
     end: Option<u64>,
 }
 

@@ -72,7 +72,8 @@ impl Atom {
                 break;
             };
             let length = value.end - value.start;
-            // The keys of the primer pack and the random index pack have the same prefix.
+            // Check the partition kind too, because the keys of the primer pack and the random
+            // index pack have the same prefix.
             if key.starts_with(&PARTITION) && matches!(key[13], 2..=4) {
                 // The operational pattern is the second-to-last field.
                 let pattern = bytes(file, value.start + 64..value.end.min(value.start + 80))?;
@@ -188,7 +189,7 @@ fn frames(mut segments: Vec<Segment>, essence: &Range<u64>) -> Option<(FrameRate
         (0..count.min(MAX_FRAMES as u64)).map(same).collect()
     } else {
         let entries = segments.into_iter().flat_map(|segment| segment.entries);
-        // Some writers add an entry for the end.
+        // Drop the extra entry that some writers add for the end of the last frame.
         entries.filter(|entry| entry.offset < length).collect()
     };
     let mut shown: Vec<i64> = (0..).take(entries.len()).collect();

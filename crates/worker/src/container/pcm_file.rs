@@ -13,7 +13,7 @@ pub struct PcmFile {
     pub container: &'static str,
     pub coding: Coding,
     pub channels: u16,
-    /// In hertz.
+    /// Sample rate in hertz.
     pub sample_rate: u32,
     /// Size in bytes of one sample of one channel, and the number of valid bits in it.
     pub sample_bytes: u16,
@@ -157,7 +157,7 @@ impl PcmFile {
     }
 }
 
-/// The chunks of a WAV file that matter.
+/// The chunks of a WAV file that this parser uses.
 #[derive(Debug, Default)]
 struct Chunks {
     data: Option<Range<u64>>,
@@ -376,7 +376,7 @@ pub(crate) mod tests {
         bytes
     }
 
-    /// `fmt ` for samples of `bits` at 48 kHz.
+    /// Builds the `fmt ` chunk for samples of `bits` bits at 48 kHz.
     pub(crate) fn format(tag: u16, channels: u16, bits: u16) -> Vec<u8> {
         let align = channels * bits.div_ceil(8);
         let rate = 48_000_u32;

@@ -75,7 +75,8 @@ impl RecorderMetadata {
     /// Timecode of the start of the recording at the video frame rate `rate`.
     pub fn timecode(&self, rate: FrameRate, sample_rate: u32) -> Option<SourceTimecode> {
         let first = u128::from(self.recording.first_sample?);
-        // The recorder rounded the start of a frame to a sample.
+        // Add half a sample before rounding down, because the recorder rounded the frame's start to
+        // a whole sample.
         let frame = (2 * first + 1) * u128::from(rate.num())
             / (2 * u128::from(sample_rate.max(1)) * u128::from(rate.den()));
         let drop_frame = self.counting.is_some_and(|(_, drop_frame)| drop_frame);
@@ -225,8 +226,8 @@ pub fn ixml_at(ixml: &[u8], first_sample: u64) -> Vec<u8> {
         ("BWF_TIME_REFERENCE_LOW", low),
     ];
     let Ok(text) = std::str::from_utf8(ixml) else {
-        // Drop a document in a legacy code page. The time is then only in `bext`, where it is
-        // correct.
+        // Omit a document that is not UTF-8, because its time references cannot be updated. The
+        // `bext` chunk still has the correct time.
         return Vec::new();
     };
     let mut text = text.to_owned();

@@ -1,4 +1,4 @@
-//! Pure: when a file was recorded, and with which camera and lens.
+//! Pure: reads when a file was recorded, and with which camera and lens.
 
 use protocol::media::probe::Recording;
 
@@ -9,7 +9,8 @@ use super::mp4::movie::Movie;
 const NAME_MAX: usize = 100;
 /// Seconds from the MP4 epoch (1904) to the Unix epoch (1970).
 const MOVIE_EPOCH: i64 = 2_082_844_800;
-/// Recordings that claim to be older come from a clock that was not set.
+/// The earliest plausible recording year. An earlier date means that the camera's clock was not
+/// set.
 const FIRST_YEAR: i16 = 1996;
 
 /// Reads the recording metadata of an MP4 or MOV file from its `QuickTime` metadata, its user data,
@@ -90,7 +91,7 @@ fn log_curve(xml: &str, gamma_of: impl Fn(&str) -> Option<String>) -> Option<Str
         "log-c4" | "logc4" => "logc4",
         "v-log" => "v-log",
         "d-log" => "d-log",
-        // Display-referred video, or a curve without a published definition.
+        // The video is either not log-encoded, or uses a curve without a published definition.
         _ => return None,
     };
     Some(curve.to_owned())

@@ -13,7 +13,7 @@ pub struct Timing {
     pub duration_ns: u64,
 }
 
-/// Rates that cameras, editors and broadcasters use.
+/// Frame rates that cameras, NLEs and broadcasters use.
 const COMMON: [(u32, u32); 26] = [
     (24000, 1001),
     (24, 1),
@@ -188,7 +188,8 @@ impl Grid<'_> {
     }
 }
 
-/// The common rates that variable-rate video can be conformed to: those of cameras and NLEs.
+/// The entries of [`COMMON`] that variable-rate video can be conformed to: the rates of cameras and
+/// NLEs.
 const CONFORMED: std::ops::Range<usize> = 0..16;
 
 /// The NLE frame rate for video whose typical rate is `usual`: the nearest within half a percent,

@@ -18,7 +18,7 @@ use crate::pipeline::Pipeline;
 
 use crate::ladder::pipeline::KeyframeInterval;
 
-/// Placeholders for the elements of a device: see [`fill`].
+/// Placeholders for the names of a device's elements. [`fill`] replaces them.
 const ENCODER: &str = "{encoder}";
 const DECODER: &str = "{decoder}";
 pub(crate) const SCALER: &str = "{scaler}";
@@ -92,7 +92,8 @@ pub(crate) fn element(
 fn hardware(encoder: Encoder, rendition: &Rendition, keys: KeyframeInterval) -> String {
     let kbps = rendition.video_kbps;
     let max_kbps = kbps.saturating_mul(3) / 2;
-    // Never reached, because the worker requests each keyframe.
+    // Set the encoder's own keyframe interval so long that it is never reached, because the worker
+    // requests each keyframe.
     let keyint_max = keys.max.saturating_mul(4).clamp(8, 1024);
     match encoder {
         Encoder::Nv => format!(
@@ -194,7 +195,8 @@ pub fn trials() -> Vec<Trial> {
 /// Maximum look-ahead of the encoder, and the number of frames that it holds back in addition.
 pub(crate) const LOOK_AHEAD: u32 = 20;
 pub(crate) const ENCODER_DELAY: u32 = 8;
-/// Frames up to the first size count as small, and above the second as large.
+/// Size limits in pixels: frames up to the first limit count as small, and frames above the second
+/// as large.
 const SMALL_PIXELS: u64 = 640 * 480;
 const LARGE_PIXELS: u64 = 1280 * 720;
 /// Maximum x264 bit rate for small, medium and large frames, in percent of the target bit rate. Its

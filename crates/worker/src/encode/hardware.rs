@@ -198,14 +198,14 @@ mod tests {
         };
         let x264 = "{encoder} name=encoder0 speed-preset=ultrafast bframes=0";
         check(&format!("{x264} key-int-max=100"), true);
-        // It inserts keyframes that were not requested.
+        // An encoder that inserts unrequested keyframes fails the trial.
         check(&format!("{x264} key-int-max=5"), false);
-        // It changes the image.
+        // An encoder that changes the image fails the trial.
         check(
             &format!("videobalance brightness=-1 ! {x264} key-int-max=100"),
             false,
         );
-        // It drops frames.
+        // An encoder that drops frames fails the trial.
         check(
             &format!("identity drop-probability=0.5 ! {x264} key-int-max=100"),
             false,

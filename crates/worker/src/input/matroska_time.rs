@@ -7,7 +7,7 @@
 
 use gst::prelude::*;
 
-/// Corrects the segments that leave `pad`, if it belongs to matroskademux.
+/// Corrects the GStreamer segment events that leave `pad`, if it belongs to matroskademux.
 pub(crate) fn correct(pad: &gst::Pad) {
     let factory = pad.parent_element().and_then(|element| element.factory());
     if factory.is_none_or(|factory| factory.name() != "matroskademux") {

@@ -198,8 +198,8 @@ impl<'a> Input<'a> {
                     Some((track.id, clock, entry.is_little_float))
                 })
                 .collect();
-            // An older version may have numbered the tracks differently when it probed the
-            // original.
+            // Use the index only if it has as many audio tracks as the probe result. An older
+            // Reelmesh version may have numbered the tracks differently.
             if let Some(chosen) = chosen.filter(|_| tracks.len() == self.probe.audio.len()) {
                 let ids: Vec<u32> = chosen.iter().map(|(id, _, _)| *id).collect();
                 let patches = index.patches(Some(&ids));

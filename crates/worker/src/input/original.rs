@@ -203,7 +203,7 @@ pub(crate) fn set_location(source: &gst::Element, path: impl AsRef<Path>) -> Res
     let pad = source.static_pad("src");
     let pad = pad.ok_or_else(|| internal("the source has no pad"))?;
     let size_bytes = path.metadata().map_or(u64::MAX, |metadata| metadata.len());
-    // The probe runs before each read that a demuxer requests.
+    // This pad probe runs before each read that a demuxer requests.
     let mask = gst::PadProbeType::PULL | gst::PadProbeType::BLOCK;
     pad.add_probe(mask, move |_, info| {
         let end = info.offset.saturating_add(info.size.into());

@@ -80,7 +80,8 @@ impl SampleFeed {
         let video = movie
             .video()
             .ok_or_else(|| internal("the file has no video track"))?;
-        // Leave this case to the demuxer, which signals each change of codec parameters.
+        // Leave tracks with several sample entries to the demuxer, which signals each change of
+        // codec parameters.
         if video.entries() > 1 {
             return Ok(None);
         }
@@ -174,7 +175,8 @@ impl SampleFeed {
             };
             let time = buffer.pts().and_then(|pts| shown.time_of(pts.nseconds()));
             let Some(time) = time else {
-                // Not `Drop`; see `frame_range::install`.
+                // Discard the frame with `Handled`. With `Drop`, GStreamer 1.22 releases the buffer
+                // twice (see `frame_range::install`).
                 return gst::PadProbeReturn::Handled;
             };
             let fields = buffer.make_mut();
@@ -217,7 +219,8 @@ impl SampleFeed {
                     break;
                 }
             };
-            // The gate has passed all wanted frames, or the pipeline is shutting down.
+            // The push fails once all wanted frames have been decoded, or when the pipeline is
+            // shutting down.
             if source.push_buffer(buffer).is_err() {
                 return;
             }

@@ -78,7 +78,7 @@ pub struct Sample {
     pub sync: bool,
 }
 
-/// `avc1.PPCCLL` (RFC 6381, 3.3) of an avcC record.
+/// Returns the codec string `avc1.PPCCLL` (RFC 6381, 3.3) for an `avcC` record.
 pub fn avc_codec(avcc: &[u8]) -> Option<String> {
     let [_, profile, constraints, level, ..] = avcc else {
         return None;

@@ -38,7 +38,7 @@ pub(super) fn run(
 ) -> Result<Manifest, Failure> {
     let opening = opening::render(task, input, output)?;
     if !opening.tracks.is_empty() {
-        // A progress event makes the node check for playable segments.
+        // Send a progress event now, because it makes the node check for playable segments.
         progress(1, task.frames.len());
     }
     let is_done = |rendition: &Rendition| {
@@ -200,7 +200,9 @@ impl TrackClock {
                 if task.by_index {
                     grid
                 } else {
-                    // A video that is rendered in pieces already has an equally short first piece.
+                    // Make the first segment short, so that playback starts early. A video that is
+                    // rendered in pieces does not need this, because its first piece is equally
+                    // short.
                     grid.with_short_first(video.frames, shortest)
                 }
             } else {
@@ -209,8 +211,8 @@ impl TrackClock {
         }
     }
 
-    /// The numerator of the frame rate, so that each frame lasts a whole number of ticks and no
-    /// time is rounded.
+    /// Ticks per second. This is the numerator of the frame rate, so that each frame lasts a whole
+    /// number of ticks and no time is rounded.
     pub(super) fn timescale(&self) -> u32 {
         self.rate.num()
     }
@@ -280,7 +282,8 @@ fn leave_out_frames(pad: &gst::Pad, clock: TrackClock, step: u32) {
         if (frame - first).is_multiple_of(step.into()) {
             gst::PadProbeReturn::Ok
         } else {
-            // Not `Drop`; see `frame_range::install`.
+            // Discard the frame with `Handled`. With `Drop`, GStreamer 1.22 releases the buffer
+            // twice (see `frame_range::install`).
             gst::PadProbeReturn::Handled
         }
     });

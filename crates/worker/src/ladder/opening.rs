@@ -13,10 +13,10 @@ use super::{TrackClock, pipeline, run_pipeline};
 use crate::input::original::is_arriving;
 use crate::output::Output;
 
-/// The part of a task that is rendered first.
+/// The opening: the first segment of a task, rendered ahead of the full ladder.
 #[derive(Debug, Default)]
 pub(super) struct Opening {
-    /// Tracks with one segment.
+    /// The rendered tracks, each with one segment.
     pub(super) tracks: Vec<Track>,
     pub(super) captions: BTreeMap<String, Vec<String>>,
     /// Whether the opening covers all frames of the task.
@@ -47,8 +47,8 @@ pub(super) fn render(task: &LadderTask, input: &str, output: &Output) -> Result<
 /// The task that renders the opening of `task`.
 fn of(task: &LadderTask) -> Option<LadderTask> {
     let is_longer = task.probe.video.frames > u64::from(task.segment_frames);
-    // Skip the opening if the input is incomplete. In that case either no viewer is waiting, or
-    // other parts are already playable.
+    // Skip the opening if parts of the input file are still arriving. In that case either no viewer
+    // is waiting, or other parts are already playable.
     if task.frames.start != 0 || !is_longer || is_arriving() {
         return None;
     }

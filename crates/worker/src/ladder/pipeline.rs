@@ -59,7 +59,7 @@ impl KeyframeInterval {
         }
     }
 
-    /// Minimum keyframe interval for a target of `gop_frames`. It does not need to exceed the
+    /// Minimum distance in frames between requested keyframes: `gop_frames`, capped at the
     /// encoder's look-ahead plus its delay.
     pub fn min_distance(gop_frames: u32) -> u32 {
         gop_frames.clamp(1, LOOK_AHEAD + ENCODER_DELAY)

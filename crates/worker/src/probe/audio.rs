@@ -24,7 +24,8 @@ pub(super) fn tracks(
                 .collect()
         }
         Some(index) => {
-            // Tracks can be matched by position only if both have the same number of them.
+            // Match tracks by position only if the index and the demuxer report the same number of
+            // them.
             let matches = index.sound.len() == streams().count();
             let sound = |position: usize| index.sound.get(position).filter(|_| matches);
             let streams = streams().enumerate();
@@ -55,8 +56,8 @@ fn track(stream: Option<&Stream>, indexed: Option<&Sound>) -> AudioTrack {
         let of = |caps: &gst::Caps| caps.structure(0)?.get::<i32>(field).ok();
         of(caps).or_else(|| of(container)).unwrap_or(0)
     };
-    // Demuxers and parsers of GStreamer 1.22 guess these values, but the codec's own header has
-    // them.
+    // Prefer the sample rate and channel count in the AAC header, because the demuxers and parsers
+    // of GStreamer 1.22 only guess them.
     let own = [caps, container].into_iter().find_map(aac_config);
     let (sample_rate, channels) = own.unwrap_or_else(|| {
         let channels = u16::try_from(number("channels")).unwrap_or(0);
@@ -76,7 +77,8 @@ fn track(stream: Option<&Stream>, indexed: Option<&Sound>) -> AudioTrack {
     });
     let codec = match (stream, indexed) {
         (None, Some(audio)) => audio.codec.to_lowercase(),
-        // This codec's parser is a decoder, so the parsed caps would say PCM.
+        // Use the container's codec name. The element that parses these streams also decodes them,
+        // so the parsed caps would say PCM.
         _ if audio_name(container).starts_with("private1-") => audio_name(container),
         _ => audio_name(caps),
     };

@@ -76,7 +76,8 @@ pub(super) fn is_audio_only(scan: &Scan, headers: &Headers) -> bool {
     if let Some(index) = &headers.index {
         return index.audio_only.is_some();
     }
-    // `mxfdemux` can abort the process on MXF files with a single track.
+    // Never treat MXF as audio-only, because `mxfdemux` can abort the process on files with a
+    // single track.
     headers.container.name != "mxf"
         && scan.of_kind(Kind::Video).next().is_none()
         && scan.of_kind(Kind::Audio).next().is_some()
@@ -96,7 +97,8 @@ pub(super) fn of_streams(
         let name = name.unwrap_or_default();
         return Err(Refusal::UnsupportedAudioCodec { name }.with_detail(path.display().to_string()));
     }
-    // `wavparse` reports wrong timestamps for blocks of compressed samples.
+    // Refuse ADPCM in WAV files, because `wavparse` reports wrong timestamps for blocks of
+    // compressed samples.
     let compressed = audio.iter().find(|track| track.codec.starts_with("adpcm"));
     if let Some(track) = compressed.filter(|_| headers.container.name == "wav") {
         let name = track.codec.clone();
@@ -107,7 +109,7 @@ pub(super) fn of_streams(
     }
     let rate = index.and_then(|index| index.audio_only.as_ref()?.rate);
     let container = match (headers.container.demuxer, audio.first()) {
-        // Only the parser can identify the format that follows the tags.
+        // Only the parser can identify the format that follows the ID3 tags.
         ("parsebin", Some(track)) if track.codec != "mp2" && track.codec != "mp1" => {
             track.codec.clone()
         }

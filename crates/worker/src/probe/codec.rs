@@ -3,7 +3,7 @@
 /// A supported container.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Container {
-    /// As in `Probe::container`.
+    /// The container's name, as stored in `Probe::container`.
     pub name: &'static str,
     pub demuxer: &'static str,
 }
@@ -15,7 +15,7 @@ impl Container {
         let structure = caps.structure(0)?;
         let of = |name, demuxer| Some(Self { name, demuxer });
         match structure.name().as_str() {
-            // The brand decides between MP4 and MOV.
+            // Report MP4 for now. The file's brand later decides between MP4 and MOV.
             "video/quicktime" | "audio/x-m4a" | "application/x-3gp" => of("mp4", "qtdemux"),
             "video/x-matroska" | "video/x-matroska-3d" | "audio/x-matroska" => {
                 of("mkv", "matroskademux")
@@ -93,7 +93,7 @@ pub(super) fn audio_name(caps: &gst::CapsRef) -> String {
     match short {
         "true-hd" => "truehd".to_owned(),
         "private1-ac3" => "ac3".to_owned(),
-        // An unknown four-character code in an MP4 or MOV file.
+        // For an unknown codec in an MP4 or MOV file, this leaves only its four-character code.
         short => short
             .strip_prefix("gst-fourcc-")
             .unwrap_or(short)

@@ -23,9 +23,9 @@ pub(super) struct FirstFrame {
     pub(super) height: u32,
     pub(super) pixel_aspect: (u32, u32),
     pub(super) bit_depth: u8,
-    /// As in `VideoTrack::chroma`.
+    /// Chroma subsampling, in the format of `VideoTrack::chroma`.
     pub(super) chroma: &'static str,
-    /// As in `VideoTrack::field_order`.
+    /// Field order, in the format of `VideoTrack::field_order`.
     pub(super) field_order: &'static str,
     /// The colour description in the stream, as reported by the decoder.
     pub(super) colour: Colour,
@@ -84,13 +84,14 @@ pub(super) fn first_frame(
 pub(super) fn describe(sample: &gst::Sample) -> Option<FirstFrame> {
     let info = gst_video::VideoInfo::from_caps(sample.caps()?).ok()?;
     let format = info.format_info();
-    // These are flags of GStreamer's video library, not of its core.
+    // Use `video_flags`, because the interlacing flags belong to GStreamer's video library and are
+    // not among the core buffer flags.
     let flags = sample.buffer()?.video_flags();
     let first_field_is_top = flags.contains(gst_video::VideoBufferFlags::TFF);
     let is_interlaced = flags.contains(gst_video::VideoBufferFlags::INTERLACED);
     let field_order = match (info.interlace_mode(), info.field_order()) {
         (gst_video::VideoInterlaceMode::Progressive, _) => "progressive",
-        // Some frames are interlaced; the first one decides.
+        // In a stream that mixes progressive and interlaced frames, the first frame decides.
         (gst_video::VideoInterlaceMode::Mixed, _) if !is_interlaced => "progressive",
         (_, gst_video::VideoFieldOrder::TopFieldFirst) => "tff",
         (_, gst_video::VideoFieldOrder::BottomFieldFirst) => "bff",
@@ -121,7 +122,8 @@ pub(super) fn describe(sample: &gst::Sample) -> Option<FirstFrame> {
         bit_depth: u8::try_from(*format.depth().first()?).ok()?,
         chroma,
         field_order,
-        // Not from `info`, which replaces a colorimetry that is not complete.
+        // Read the colour from the caps, because `info` replaces an incomplete colorimetry with
+        // defaults.
         colour: sample.caps().and_then(colour_of_caps).unwrap_or_default(),
     })
 }

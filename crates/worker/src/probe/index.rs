@@ -53,7 +53,7 @@ pub(super) struct Index {
     pub(super) reel: Option<(String, &'static str)>,
     /// Keyframes at which decoding can start.
     pub(super) keys: Vec<u32>,
-    /// From the sample entry.
+    /// The colour description in the sample entry.
     pub(super) colour: Option<Colour>,
     pub(super) field_order: Option<&'static str>,
     pub(super) pixel_aspect: Option<(u32, u32)>,
@@ -418,7 +418,8 @@ fn timing(
     movie: &Movie<'_>,
     remarks: &mut Vec<String>,
 ) -> Result<(Vec<i64>, Timing), Failure> {
-    // Each sample has at least one byte, so the size of the file limits the size of the tables.
+    // Memory use is bounded here: each sample takes at least one byte, so the file's size limits
+    // the number of samples.
     let shown = Presentation::of(video, movie.timescale).map_err(refuse)?;
     if video
         .edits

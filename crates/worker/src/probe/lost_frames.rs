@@ -34,7 +34,8 @@ pub(super) fn lost_frame(
     let length_bytes = nal_length_bytes(caps);
     let is_lost = |sample: &Sample| {
         let mut head = [0; HEAD_BYTES];
-        // Smaller samples are repeat or skip frames.
+        // Skip samples shorter than `HEAD_BYTES`. They only tell the decoder to repeat or skip a
+        // frame.
         let size = u64::from(sample.size);
         size >= HEAD_BYTES as u64
             && file.has(sample.offset..sample.offset.saturating_add(size))

@@ -112,7 +112,7 @@ fn probe_video(
     let pictures = timing.variable.then_some(frames);
     let (frames, duration_ns) = timestamps::displayed(frames, &timing);
     let longest_gop = longest_gop.or_else(|| longest_gop_of(&blocks?, scan, stream, frames));
-    // Nothing has been decoded so far, so a refused file is never decoded.
+    // This is the first step that decodes, so files that were refused above never reach a decoder.
     let feed = access.as_ref();
     let feed = feed.map(|access| first_feed(&request.input, access, stream, &timing));
     let first_frame = first_frame(path, container, codec, feed.transpose()?)?;
@@ -320,7 +320,8 @@ fn undecodable(codec: &str, mxf: &mxf::HeaderMetadata, why: String) -> Failure {
     Refusal::Undecodable { codec }.with_detail(why)
 }
 
-/// Text tracks. Browsers cannot show bitmap subtitles.
+/// Returns the text subtitle tracks. Bitmap subtitles are skipped with a warning, because browsers
+/// can't show them.
 fn subtitles(scan: &Scan, index: Option<&Index>, remarks: &mut Vec<String>) -> Vec<SubtitleTrack> {
     let has_bitmaps = scan.streams.iter().any(|stream| {
         let name = stream.caps.structure(0).map(gst::StructureRef::name);

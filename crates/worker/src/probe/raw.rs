@@ -152,7 +152,7 @@ fn movie(path: &Path, facts: &Probe) -> Value {
     })
 }
 
-/// Keyframes are listed for the rendered track only.
+/// Describes a track. Keyframes are listed only for the video track that is rendered.
 fn track(track: &Track<'_>, movie_timescale: u32, shown: Option<&Probe>) -> Value {
     let edit = |edit: &Edit| {
         json!({

@@ -32,7 +32,7 @@ pub(super) enum Depth {
 /// Result of a scan.
 #[derive(Debug, Default)]
 pub(super) struct Scan {
-    /// In the order in which the demuxer exposes them.
+    /// The streams, in the order in which the demuxer exposes them.
     pub(super) streams: Vec<Stream>,
     /// Tags of the whole file.
     pub(super) tags: Vec<gst::TagList>,
@@ -72,11 +72,11 @@ pub(super) struct Stream {
     pub(super) coded: Option<(u32, u32)>,
     /// Timecode attached to the first frame, and whether it is drop-frame.
     pub(super) timecode: Option<(String, bool)>,
-    /// Buffers that left the parser.
+    /// Number of buffers that the parser has output.
     parsed_buffers: u64,
     segment: Option<gst::FormattedSegment<gst::ClockTime>>,
     counter: Counter,
-    /// Frames outside the segment that the container specifies.
+    /// Number of frames outside the time range that the container specifies.
     pub(super) outside: u64,
 }
 
@@ -147,7 +147,7 @@ pub(super) fn scan(
         attach(&pipeline.0, &pad, &shared, container, depth);
         lock(&shared).complete = true;
     }
-    // Weak, because the pipeline owns the closures.
+    // Use a weak reference to avoid a cycle, because the pipeline owns the closures.
     let weak = pipeline.0.downgrade();
     let on_pad = shared.clone();
     demuxer.connect_pad_added(move |_, pad| {
@@ -169,7 +169,7 @@ pub(super) fn scan(
             ))),
         );
     });
-    // An error also arrives as a message, with more details.
+    // Ignore the result, because an error also arrives as a bus message with more details.
     let _started = pipeline.0.set_state(gst::State::Playing);
 
     let (mut moved, mut since) = (0, Instant::now());
@@ -259,8 +259,8 @@ pub(super) fn internal(error: impl std::fmt::Display) -> Failure {
     )
 }
 
-/// How to count the frames of a stream. Where each buffer of the demuxer is one frame, only hidden
-/// frames matter.
+/// Chooses how to count the frames of a stream. If the demuxer outputs one frame per buffer, the
+/// stream needs parsing only for codecs with hidden frames.
 fn counter(codec: Option<VideoCodec>, container: Container) -> Counter {
     let name = codec.map_or("", |codec| codec.name);
     match name {

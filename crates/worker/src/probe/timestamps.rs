@@ -70,8 +70,8 @@ pub(super) fn timing(
         .and_then(|ns| i64::try_from(ns).ok())
         .unwrap_or(mean);
     let end = last.unwrap_or(0).saturating_add(length);
-    // Timestamps have the container's resolution: milliseconds in Matroska and FLV, 90 kHz in MPEG.
-    // In these units, [`Timing`] recognises rounding.
+    // Convert the timestamps back to the container's resolution, so that `Timing` can recognise
+    // rounding errors: milliseconds in Matroska and FLV, and 90 kHz in MPEG.
     let ticks: u32 = match container.name {
         "mkv" | "webm" | "flv" => 1000,
         "ts" | "ps" => 90_000,

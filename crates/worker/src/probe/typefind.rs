@@ -12,7 +12,8 @@ use super::scan::{check_readable, make};
 use crate::input::check::{Magic, Refusal};
 use crate::input::original::{Original, set_location};
 
-/// Long enough for any disk; typefind reads a few hundred kilobytes.
+/// Time limit for type detection. It is long enough for any disk, because typefind reads only a few
+/// hundred kilobytes.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The container of a supported file.

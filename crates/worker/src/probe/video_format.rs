@@ -41,7 +41,8 @@ pub(super) fn colour(
     }
 }
 
-/// DNxHD streams do not signal interlacing, but their containers do.
+/// Returns the field order of the first decoded frame. For DNxHD the container's value is used,
+/// because the stream does not signal interlacing.
 pub(super) fn field_order(
     index: Option<&Index>,
     codec: VideoCodec,

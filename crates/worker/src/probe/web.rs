@@ -58,7 +58,8 @@ fn entries(
     if length & 3 != NAL_LENGTH_BYTES - 1 {
         return Err("its NAL units have an unusual length field");
     }
-    // Only parameter sets that we can write byte for byte are published.
+    // Build a trial init segment, because the video can be published only if its parameter sets can
+    // be written byte for byte.
     let media = Media::Video {
         resolution: Resolution {
             width: 2,

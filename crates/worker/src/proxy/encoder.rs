@@ -37,7 +37,8 @@ pub(super) fn link(running: &Running, lane: u16, lanes: u16) -> Result<(), Failu
         if number % u64::from(lanes) == u64::from(lane) {
             gst::PadProbeReturn::Ok
         } else {
-            // Not `Drop`; see `frame_range::install`.
+            // Discard the frame with `Handled`. With `Drop`, GStreamer 1.22 releases the buffer
+            // twice (see `frame_range::install`).
             gst::PadProbeReturn::Handled
         }
     });

@@ -55,7 +55,7 @@ pub struct PcmTrackPlan {
     pub pipeline: Pipeline,
     pub sample_rate: u32,
     pub channels: u16,
-    /// 16 or 24.
+    /// Bit depth of the samples: 16 or 24.
     pub sample_bits: u16,
 }
 
@@ -102,7 +102,7 @@ pub(crate) fn plan(task: &ProxyTask) -> Result<Plan, Error> {
         threads,
     } = task;
     let lanes = match preset.codec {
-        // x264 has its own threads.
+        // One encoder is enough, because x264 uses several threads itself.
         EditCodec::H264Intra => 1,
         _ => (*threads).clamp(1, LANES_MAX),
     };
@@ -156,7 +156,8 @@ fn video(
     Ok(Pipeline { text })
 }
 
-/// The `DNxHR` encoder refuses interlaced caps, although it can code both fields as one frame.
+/// Returns an element that labels interlaced frames as progressive for `DNxHR`, or an empty string.
+/// That encoder refuses interlaced caps, although it can code both fields as one frame.
 fn progressive_caps(video: &VideoTrack, codec: EditCodec) -> &'static str {
     if codec == EditCodec::DnxhrLb && video.field_order != "progressive" {
         "capssetter caps=\"video/x-raw,interlace-mode=(string)progressive\" ! "
@@ -174,7 +175,7 @@ fn conversion(video: &VideoTrack, preset: &Preset, size: Resolution) -> String {
         EditCodec::H264Intra => "I420",
     };
     let colours = colours(video, preset.codec);
-    // LUT and overlay need RGB, so the format of the proxy comes last.
+    // Convert to the proxy's pixel format last, because the LUT and the overlay need RGB.
     let mut text = format!(
         "{} ! video/x-raw,width={},height={} ! capssetter caps=\"video/x-raw,pixel-aspect-ratio={}/{}\" ! ",
         scaler(video),
@@ -224,7 +225,7 @@ fn colours(video: &VideoTrack, codec: EditCodec) -> String {
     format!(",colorimetry=(string){}", colour::notation(codes))
 }
 
-/// The encoder of one lane.
+/// Returns the encoder element for `lane`, which is one of the parallel encoders.
 fn encoder(lane: usize, video: &VideoTrack, preset: &Preset, threads: u16) -> String {
     let name = Pipeline::encoder(lane);
     match preset.codec {
@@ -262,8 +263,8 @@ fn sound(probe: &Probe, number: u16, track: &AudioTrack) -> Result<PcmTrackPlan,
     if rate == 0 || channels == 0 {
         return Err(Error::Track(number));
     }
-    // No mix matrix is set, because an empty one would mix the channels; the channel mask is kept
-    // instead.
+    // The pipeline below keeps the channel mask and sets no mix matrix, because an empty matrix
+    // would mix the channels.
     source(&probe.container)?;
     let text = format!(
         "{} ! {} ! audioconvert dithering=none noise-shaping=none ! audioresample quality=6 ! capsfilter caps=\"audio/x-raw,format={format},layout=interleaved,rate={rate},channels={channels}\" ! appsink name={} sync=false async=false max-buffers=32",

@@ -7,17 +7,17 @@ use protocol::preset::EditCodec;
 
 use crate::pipeline::internal;
 
-/// The encoder of one lane.
+/// One of the ProRes encoders that run in parallel.
 #[derive(Debug)]
 pub(super) struct Prores {
     profile: prores::Profile,
     scan: prores::Scan,
-    /// Created on the first frame, which determines the frame size.
+    /// The encoder. It is created for the first frame, which determines the frame size.
     encoder: Option<prores::Encoder>,
 }
 
 impl Prores {
-    /// `None` for other codecs.
+    /// Creates an encoder. Returns `None` if `codec` is not ProRes.
     pub(super) fn new(codec: EditCodec, video: &VideoTrack) -> Option<Self> {
         let profile = match codec {
             EditCodec::ProresProxy => prores::Profile::Proxy,

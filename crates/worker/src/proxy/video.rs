@@ -31,7 +31,7 @@ use crate::video::frame_range::{self, FrameNumbering, Timing};
 pub(super) struct EncodedVideo {
     /// All encoded frames, in the order in which they were finished.
     pub(super) file: File,
-    /// Sorted by time.
+    /// The encoded frames, sorted by time.
     pub(super) frames: Vec<EncodedFrame>,
     /// Caps of the encoder, for a decoder.
     pub(super) caps: gst::Caps,
@@ -114,7 +114,7 @@ pub(super) fn run(
         let callbacks = gst_app::AppSinkCallbacks::builder()
             .new_sample(move |sink| {
                 let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
-                // Lanes encode in parallel and only synchronise to write.
+                // The encoders run in parallel, and synchronise only to write their output.
                 let encoded = match &mut prores {
                     Some(prores) => {
                         let colour = lock(&colour).unwrap_or_default();
@@ -138,7 +138,7 @@ pub(super) fn run(
     drop(running);
     let mut received = lock(&received);
     let fingerprints = std::mem::take(&mut *lock(&fingerprints));
-    // A LUT can legitimately turn frames black.
+    // Skip the check for black frames if there is a LUT, which can legitimately turn frames black.
     if task.preset.lut.is_none() {
         check_not_black(&frame_check.fingerprints(), &fingerprints)?;
     }

@@ -66,7 +66,8 @@ pub(super) fn replace_video(
         main_video: 0,
         begins_with_key: true,
     });
-    // At a variable rate, the source's frames may end a little before the last encoded frame.
+    // Extend the cut to cover all encoded frames. At a variable frame rate, the source's frames can
+    // end slightly earlier.
     let encoded: u64 = chunks.iter().map(|chunk| chunk.duration).sum();
     let length = rescale(encoded, track.timescale, new_cut.timescale);
     new_cut.duration = new_cut.duration.max(length);
@@ -125,7 +126,8 @@ fn rescale(ticks: u64, from: u32, to: u32) -> u64 {
 }
 
 /// Returns the samples of all segments, the presentation time of the first frame, and a file with
-/// all segments concatenated. A long subclip has more segments than the open file limit allows.
+/// all segments concatenated. One file is used because a long subclip has more segments than can be
+/// open at once.
 pub(super) fn chunks(
     scratch: &Output,
     encoded: &Encoded,

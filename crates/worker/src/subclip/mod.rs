@@ -211,7 +211,8 @@ fn verify(
     let shown = Presentation::of(video, movie.timescale);
     let shown = shown.map_err(|error| mismatch(&error.to_string()))?;
     let (found, wanted) = (shown.starts.len() as u64, task.frames.len());
-    // At a variable rate, frames are copied with their own timestamps, so their number differs.
+    // At a variable rate, accept any non-zero frame count. The frames are copied with their own
+    // timestamps, so their number differs from that at the constant rate.
     let fits = task.probe.video.variable_frame_rate && found > 0;
     if found != wanted && !fits {
         return Err(mismatch(&format!(

@@ -48,8 +48,8 @@ fn drop_from_chunk(
     for span in std::mem::take(&mut chunk.spans) {
         let duration = i64::from(span.duration);
         let displayed_at = at.saturating_add(span.composition).saturating_add(shift);
-        // Twice the duration, because some files have rounded timestamps, and the first displayed
-        // frame must stay.
+        // Leave a margin of one more frame duration, so that rounded timestamps cannot cause the
+        // first displayed frame to be dropped.
         let ends_before = displayed_at.saturating_add(2 * duration) <= shown;
         at = at.saturating_add(duration.saturating_mul(span.count.into()));
         let can_drop = ends_before && span.count == 1 && !span.sync;
@@ -123,7 +123,7 @@ mod tests {
             (shows, at)
         };
         let (before, end) = shows(&chunk);
-        // Displayed from the frame at 60 on; the one directly before it stays in any case.
+        // Playback starts at time 60. The frame directly before that is always kept.
         drop_from_chunk(&mut chunk, 60, 0, is_non_reference);
         let (after, new_end) = shows(&chunk);
         assert_eq!(new_end, end);

@@ -97,7 +97,8 @@ pub(crate) fn plan(task: &ClipTask) -> Result<Plan, Error> {
     let encode = encoder.map(|encoder| encode(task, encoder)).transpose()?;
     let sequential = match sequential_read(task, encoder) {
         Ok(sequential) => Some(sequential),
-        // A file with sample tables is unlikely to need sequential reading.
+        // Ignore the error, because a file with sample tables is unlikely to need sequential
+        // reading.
         Err(_) if has_sample_tables(probe) => None,
         Err(error) => return Err(error),
     };
@@ -187,15 +188,17 @@ fn ladder(probe: &Probe, task: &ClipTask, encoder: Encoder) -> Result<Encode, Er
     Ok(Encode { task, pipeline })
 }
 
-/// Encoders of a ladder have one thread each, because several of them run in parallel.
+/// The thread setting in a ladder pipeline. Its encoders have one thread each, because several of
+/// them run in parallel.
 const ONE_THREAD: &str = " threads=1 ";
-/// More threads reduce quality, because each can reference only the finished part of the previous
-/// frame.
+/// Maximum number of encoder threads. More reduce quality, because each can reference only the
+/// finished part of the previous frame.
 const THREADS_MAX: u16 = 8;
 
 /// The x264 option that sets the look-ahead in frames.
 const LOOKAHEAD_OPTION: &str = "rc-lookahead=";
-/// At the source's bit rate, half the look-ahead of a ladder gives the same visual quality.
+/// Maximum look-ahead in frames, half that of a ladder. At the source's bit rate, this gives the
+/// same visual quality.
 const LOOKAHEAD_MAX: u32 = 10;
 
 /// Limits the look-ahead, so that the first frame is ready sooner.
@@ -218,7 +221,8 @@ fn limit_lookahead(text: &str) -> String {
     }
 }
 
-/// A user waits for this one encoder, so it gets all cores.
+/// Returns the setting that gives the encoder all threads, up to [`THREADS_MAX`]. A subclip has
+/// only one encoder, and a user is waiting for it.
 fn all_threads(threads: u16) -> String {
     format!(" threads={} ", threads.clamp(1, THREADS_MAX))
 }

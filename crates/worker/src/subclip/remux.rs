@@ -25,7 +25,8 @@ use crate::subclip::copy;
 /// Reorder window: this many frames after the out point in decoding order can still be displayed
 /// before it.
 const REORDER_FRAMES: u64 = 64;
-/// A group before the in point ends at the next keyframe once it has this size.
+/// Minimum size of a [`Group`] before the in point. Once a group is this large, the next keyframe
+/// starts a new one.
 const GROUP_MIN_BYTES: u64 = 4 << 20;
 /// Frames in a chunk.
 const CHUNK_FRAMES: usize = 15;
@@ -72,7 +73,8 @@ pub(super) fn video(
     let mut reached_end = true;
     running.run(|| {
         let remuxer = lock(&remuxer);
-        // Progress counts the frames that are encoded later; reading is the smaller part.
+        // Report zero progress while reading. Progress counts the frames that are encoded later,
+        // which takes most of the time.
         progress(0, task.frames.len());
         reached_end = !remuxer.is_done;
         reached_end
@@ -154,7 +156,8 @@ impl Remuxer {
             .and_then(|caps| caps.structure(0)?.get::<gst::Buffer>("codec_data").ok())
             .and_then(|record| Some(record.map_readable().ok()?.to_vec()));
         let at_ns = sample_time(sample).filter(|at| *at >= 0);
-        // Streams without timestamps, or whose parameter sets change, must be decoded.
+        // A stream cannot be copied, and must be decoded instead, if it has no timestamps or its
+        // parameter sets change.
         let known = self
             .record
             .get_or_insert_with(|| record.clone().unwrap_or_default());

@@ -75,8 +75,8 @@ impl Captions {
             return;
         }
         match head & 3 {
-            // The two fields of CEA-608. Only control codes name a channel, and no caption is
-            // displayed without one; other data in the second field describes the programme.
+            // CEA-608 data in field 1 or 2. Count only control codes, because they name the channel
+            // and every displayed caption needs one. Other data in field 2 describes the programme.
             field @ (0 | 1) if matches!(first & 0x7f, 0x10..=0x1f) => {
                 self.channels.insert(1 + 2 * field + (first >> 3 & 1));
             }

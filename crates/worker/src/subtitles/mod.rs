@@ -97,7 +97,8 @@ fn read_timed_text(input: &str, origin_ns: i64) -> Result<Vec<TrackCues>, Failur
     let mut tracks = Vec::new();
     for track in timed_text::tracks(&movie) {
         let mut found = TrackCues::default();
-        // Every other sample may be empty: it ends the display of the one before.
+        // Read twice as many samples as cues, because each cue can be followed by an empty sample
+        // that clears it.
         for sample in track.samples.iter().take(2 * CUES_MAX) {
             let size = sample.size.min(SAMPLE_MAX_BYTES);
             let Some(left) = room.checked_sub(size.into()) else {

@@ -28,12 +28,12 @@ pub enum TextFormat {
     WebVtt,
 }
 
-/// A text and the time when it is displayed.
+/// A subtitle text and the time range in which it is displayed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Cue {
     pub start_ms: u64,
     pub end_ms: u64,
-    /// In WebVTT syntax.
+    /// The text in WebVTT syntax.
     pub text: String,
 }
 
@@ -44,7 +44,8 @@ pub fn cue_text(form: TextFormat, packet: &str) -> String {
         TextFormat::Markup => convert_markup(packet),
         TextFormat::Ass => convert_ass(packet),
         TextFormat::WebVtt => {
-            // The timings are those of the packet, and the cue's position settings are dropped.
+            // Drop the block's timing line, including its position settings. The packet's own
+            // timestamps are used instead.
             let mut lines = packet.lines().skip_while(|line| !line.contains("-->"));
             match lines.next() {
                 Some(_) => convert_markup(&lines.collect::<Vec<_>>().join("\n")),
@@ -238,7 +239,8 @@ fn convert_ass(event: &str) -> String {
     out
 }
 
-/// `p1` and above start a drawing; `pos` and `pbo` do not.
+/// Whether an ASS override code starts a vector drawing. `p1` and above do, but `pos` and `pbo` do
+/// not.
 fn is_drawing(code: &str) -> bool {
     code.strip_prefix('p')
         .is_some_and(|scale| scale.bytes().all(|b| b.is_ascii_digit()) && !scale.is_empty())

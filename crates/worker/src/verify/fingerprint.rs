@@ -13,9 +13,10 @@ const MAX_MEAN_DIFFERENCE: u32 = 6;
 const SAMPLES: usize = 8;
 const SAMPLES_PER_CELL: u32 = 64;
 const CELLS: u32 = 64;
-/// Black is 16 or 0; cells up to this value look black.
+/// Maximum brightness of a cell that looks black. Pure black is 16 in limited range and 0 in full
+/// range.
 const BLACK_MAX: u8 = 24;
-/// Cells from this value on are clearly visible.
+/// Minimum brightness of a cell that is clearly not black.
 const VISIBLE_MIN: u8 = 56;
 
 impl Fingerprint {

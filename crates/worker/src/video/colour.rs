@@ -112,7 +112,7 @@ pub(crate) fn notation(codes: Codes) -> String {
 /// Elements that tag decoded frames with their colorimetry and the probed frame rate.
 ///
 /// In GStreamer 1.22, `videoconvert` does not convert 8-bit frames if only the range differs, so
-/// the range is converted here: see [`crate::full_range`].
+/// our own code in `video::full_range` converts the range.
 pub(crate) fn normalised(video: &VideoTrack) -> String {
     let (num, den) = (video.frame_rate.num(), video.frame_rate.den());
     let rate = format!("capssetter caps=\"video/x-raw,framerate={num}/{den}");

@@ -49,7 +49,7 @@ pub(crate) fn install(pad: &gst::Pad, rate: FrameRate, frames: FrameRange) -> Fr
                     state.ended = true;
                     let end = state.frames.end;
                     let rest = state.mapper.up_to(end);
-                    // The pipeline reports failures downstream.
+                    // Ignore the result, because the pipeline itself reports downstream failures.
                     let _ended = state.push_copies(pad, rest);
                 }
                 gst::PadProbeReturn::Ok
@@ -72,7 +72,8 @@ pub(crate) fn install(pad: &gst::Pad, rate: FrameRate, frames: FrameRange) -> Fr
                 if is_last {
                     pad.push_event(gst::event::Eos::new());
                 }
-                // Not `Drop`; see `frame_range::install`.
+                // Discard the original frame with `Handled`. With `Drop`, GStreamer 1.22 releases
+                // the buffer twice (see `frame_range::install`).
                 info.flow_res = pushed;
                 gst::PadProbeReturn::Handled
             }

@@ -25,8 +25,8 @@ impl FrameMapper {
         Self { rate, next: 0 }
     }
 
-    /// Output frames that show the source frame before the one that starts at `at_ns`. Time counts
-    /// from the first source frame.
+    /// Advances to the source frame that starts at `at_ns`, and returns the output frames that show
+    /// the previous source frame. Time counts from the first source frame.
     pub(crate) fn until(&mut self, at_ns: u64) -> Range<u64> {
         // Rounding to nearest gives the first output frame whose middle is after `at_ns`.
         self.up_to(self.rate.ns_to_frame(at_ns))

@@ -23,12 +23,12 @@ pub(crate) struct Timing {
     pub(crate) numbering: FrameNumbering,
 }
 
-/// How the gate determines the number of a frame.
+/// How the gate, which filters decoded frames, determines the number of a frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum FrameNumbering {
-    /// By its arrival: all frames arrive in order, from the first.
+    /// By counting, because all frames arrive in order, starting with the first.
     Arrival,
-    /// By its timestamp, which counts from frame 0.
+    /// From its timestamp, which counts from frame 0.
     Time,
 }
 
@@ -166,7 +166,8 @@ impl FrameFilter {
         FrameAction::Pass { at, duration }
     }
 
-    /// Timestamp from the source's stream time, counted from its first frame, and duration.
+    /// Returns a frame's timestamp and duration. The timestamp is the source's stream time, counted
+    /// from its first frame.
     fn source_time(&mut self, pts: Option<gst::ClockTime>, rate: FrameRate) -> (u64, u64) {
         let frame_ns = rate.frame_to_ns(1);
         let segment = self.segment.as_ref();

@@ -52,7 +52,7 @@ impl<'a> Rendition<'a> {
     /// Joins the tracks of one rendition.
     ///
     /// # Errors
-    /// There are none, or they have different properties.
+    /// `parts` is empty, or the tracks have different properties.
     pub fn join(parts: Vec<&'a Track>) -> Result<Self, Error> {
         let first = *parts.first().ok_or(Error::Empty)?;
         for part in &parts {
@@ -86,7 +86,7 @@ impl<'a> Rendition<'a> {
         &self.parts[0].kind
     }
 
-    /// `None` for audio.
+    /// The frame rate of a video rendition; `None` for an audio rendition.
     pub fn frame_rate(&self) -> Option<FrameRate> {
         match self.kind() {
             TrackKind::Video { frame_rate, .. } => Some(*frame_rate),
@@ -154,7 +154,7 @@ impl<'a> Rendition<'a> {
         (!iframe_entries.is_empty()).then_some(iframe_entries)
     }
 
-    /// In bits per second, rounded up.
+    /// The average bit rate in bits per second, rounded up.
     fn average_bandwidth(&self) -> u64 {
         let bytes = self.segments().map(|s| s.object.size_bytes).sum();
         bit_rate(
@@ -176,7 +176,7 @@ impl<'a> Rendition<'a> {
 /// The tracks of each audio rendition, in order of presentation; every audio piece contains all of
 /// them.
 pub fn sound(manifests: &BTreeMap<Unit, Manifest>) -> Vec<Vec<&Track>> {
-    // Units are ordered by number.
+    // The map is sorted by unit number, so the pieces come in order of presentation.
     let pieces = manifests.iter();
     let pieces = pieces.filter(|(unit, _)| matches!(unit, Unit::Audio(_)));
     let mut tracks: Vec<Vec<&Track>> = Vec::new();
@@ -227,7 +227,8 @@ fn peak(segments: &[(u64, u64)], target_s: u64, timescale: u64) -> u64 {
             }
         }
     }
-    // A video shorter than half a target duration has no such set.
+    // A video shorter than half a target duration has no set of segments that is long enough, so
+    // use its overall bit rate.
     let bytes = segments.iter().map(|segment| segment.0).sum();
     let ticks = segments.iter().map(|segment| segment.1).sum();
     peak.max(bit_rate(bytes, ticks, timescale))
@@ -271,7 +272,8 @@ impl Lists {
         )
     }
 
-    /// Players treat a playlist without an end tag as live and would begin near its end.
+    /// The tag that makes players start at the beginning. Without it, they treat a playlist that
+    /// has no end tag as live, and start near its end.
     pub(super) fn start(self) -> &'static str {
         match self.ending {
             Ending::Whole => "",
@@ -376,17 +378,18 @@ pub fn iframes(rendition: &Rendition<'_>, lists: Lists) -> Option<String> {
 /// The renditions listed by a multivariant playlist.
 #[derive(Debug, Clone, Copy)]
 pub struct Variants<'a> {
-    /// Highest first; the middle one is listed first, since players begin with the first entry.
+    /// The video renditions, highest first. The playlist lists the middle one first, because
+    /// players start with the first entry.
     pub videos: &'a [Rendition<'a>],
-    /// The first is the default.
+    /// The audio renditions. The first is the default.
     pub sound: &'a [Rendition<'a>],
     pub texts: &'a [Subtitles],
     /// Closed captions embedded in the video.
     pub captions: Captions<'a>,
     /// Target duration of all media playlists.
     pub target_s: u64,
-    /// Planned bit rates, used while too little is rendered to measure them. All zero when
-    /// complete.
+    /// Planned bit rates, used until enough is rendered to measure the real ones. They are all zero
+    /// once rendering is complete.
     pub planned: &'a Planned,
 }
 
@@ -532,19 +535,19 @@ fn quotable(label: &str) -> String {
     kept.take(LABEL_MAX).collect::<String>().trim().to_owned()
 }
 
-/// The video of an entry in a multivariant playlist.
+/// The video properties of one variant in a multivariant playlist.
 struct Variant<'a> {
     name: &'a str,
     resolution: Resolution,
     frame_rate: FrameRate,
     codecs: Vec<String>,
-    /// Bits per second.
+    /// Peak bit rate in bits per second.
     peak: u64,
     average: u64,
 }
 
 impl<'a> Variant<'a> {
-    /// `None` for an audio rendition.
+    /// Describes a video rendition as a variant. Returns `None` for an audio rendition.
     fn of(video: &Rendition<'a>, variants: &Variants<'_>) -> Option<Self> {
         let TrackKind::Video {
             resolution,
@@ -653,7 +656,7 @@ fn write_iframe_variant(text: &mut String, video: &Rendition<'_>, target_s: u64)
     );
 }
 
-/// Rounded to the nearest second, at least one.
+/// Converts ticks to seconds, rounded to the nearest second. The result is at least one.
 fn whole_seconds(ticks: u64, timescale: u64) -> u64 {
     ((2 * ticks + timescale) / (2 * timescale)).max(1)
 }
@@ -668,13 +671,13 @@ fn bit_rate(bytes: u64, ticks: u64, timescale: u64) -> u64 {
     u64::try_from(bits.div_ceil(u128::from(ticks.max(1)))).unwrap_or(u64::MAX)
 }
 
-/// Microseconds, rounded to the nearest.
+/// Converts ticks to microseconds, rounded to the nearest.
 fn micros(ticks: u64, timescale: u64) -> u64 {
     let us = (u128::from(ticks) * 2_000_000 + u128::from(timescale)) / (2 * u128::from(timescale));
     u64::try_from(us).unwrap_or(u64::MAX)
 }
 
-/// Rounded to three decimals, as `FRAME-RATE` requires (RFC 8216, 4.3.4.2).
+/// Formats a frame rate with three decimals, as `FRAME-RATE` requires (RFC 8216, 4.3.4.2).
 fn three_decimals(rate: FrameRate) -> String {
     let (num, den) = (u64::from(rate.num()), u64::from(rate.den()));
     let thousandths = (num * 2000 + den) / (2 * den);

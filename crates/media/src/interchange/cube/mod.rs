@@ -52,7 +52,8 @@ const CURVE_SIZE_MAX: usize = 300_000;
 /// # Errors
 /// The input is not a valid `.cube` file.
 pub fn parse(bytes: impl AsRef<[u8]>, name: &str, size_max: u8) -> Result<Lut, Error> {
-    // Only titles and comments have letters outside ASCII.
+    // A wrongly guessed encoding is harmless, because only titles and comments contain non-ASCII
+    // characters.
     let text = text::decode(bytes.as_ref(), Legacy::Windows1252)?;
     let (title, table) = read(&text)?;
     let title = title.as_deref().unwrap_or(name);

@@ -14,7 +14,7 @@ pub(super) struct Domain {
 #[derive(Debug)]
 pub(super) struct Curves {
     pub(super) domain: Domain,
-    /// Has at least two entries.
+    /// The points of the curves. There are at least two.
     pub(super) rows: Vec<Colour>,
 }
 

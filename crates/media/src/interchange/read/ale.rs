@@ -45,7 +45,8 @@ pub(super) fn read(text: &str) -> List {
     };
     let per_second = told("FPS").and_then(table::rate);
     let names = lines.next().unwrap_or_default();
-    // A spreadsheet may have saved it with other separators.
+    // Detect the separator, because a spreadsheet may have replaced the tabs when it saved the
+    // file.
     let separator = [';', ',', '\t']
         .into_iter()
         .max_by_key(|mark| names.matches(*mark).count());

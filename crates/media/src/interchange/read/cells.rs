@@ -11,7 +11,7 @@ pub(super) enum Unit {
     Seconds,
 }
 
-/// The point in a cell; `None` if it is empty.
+/// Parses the in or out point in a cell; `None` if the cell is empty.
 pub(super) fn point(cell: &str, unit: Unit) -> Option<Point> {
     let text = cell.trim().trim_start_matches('\'').chars().map(ascii);
     let text: String = text.collect();
@@ -42,7 +42,7 @@ fn read(text: &str, unit: Unit) -> Option<Point> {
         let marks: String = text.chars().filter(|c| !c.is_ascii_digit()).collect();
         let decimals = text.rsplit(['.', ',']).next().map_or(0, str::len);
         return match marks.as_str() {
-            // `01.00.10.05`
+            // A timecode separated by dots, such as `01.00.10.05`.
             "..." => {
                 let [hours, minutes, seconds, frames] = found.numbers;
                 let text = format!("{hours:02}:{minutes:02}:{seconds:02}:{frames:02}");
@@ -65,7 +65,7 @@ fn read(text: &str, unit: Unit) -> Option<Point> {
             _ => time(us),
         });
     }
-    // `01001005`
+    // A timecode without separators, such as `01001005`.
     if text.len() == 8 && unit == Unit::Unknown {
         let pairs = [&text[..2], &text[2..4], &text[4..6], &text[6..]];
         return Some(Point::Timecode(pairs.join(":")));
@@ -78,7 +78,8 @@ fn read(text: &str, unit: Unit) -> Option<Point> {
     })
 }
 
-/// `H:MM:SS` or `MM:SS`, with or without decimals, in microseconds. Spreadsheets append AM or PM.
+/// Parses `H:MM:SS` or `MM:SS`, with or without decimals, into microseconds. Also accepts the AM or
+/// PM that spreadsheets append.
 fn clock(text: &str) -> Option<u64> {
     let lower = text.to_ascii_lowercase();
     let half = lower.strip_suffix("am").map(|rest| (rest, 0));
@@ -103,7 +104,7 @@ fn clock(text: &str) -> Option<u64> {
     whole.checked_add(seconds(last)?)
 }
 
-/// `1h 2m 3s`, `90s` or `12.5 sec`, in microseconds.
+/// Parses a time such as `1h 2m 3s`, `90s` or `12.5 sec` into microseconds.
 fn with_letters(text: &str) -> Option<u64> {
     let lower = text.to_ascii_lowercase();
     let mut rest = lower.trim();
@@ -129,7 +130,7 @@ fn with_letters(text: &str) -> Option<u64> {
     is_known.then_some(us)
 }
 
-/// `12`, `12.5` or `12,500`, in microseconds.
+/// Parses seconds such as `12`, `12.5` or `12,500` into microseconds.
 fn seconds(text: &str) -> Option<u64> {
     let (whole, decimals) = text.split_once(['.', ',']).unwrap_or((text, ""));
     let whole = match whole {

@@ -160,7 +160,8 @@ pub(super) fn column(head: &str) -> Option<Column> {
         (false, false) if has(Word::Clip) => (Role::File, 2),
         (false, false) if is_source > 0 => (Role::File, 1),
         (false, false) if has(Word::Name) => (Role::Name, 1),
-        // A column called `IN-OUT` holds a duration or an image.
+        // Ignore unknown headings, and those that name both points: an `IN-OUT` column holds a
+        // duration or an image.
         (true, true) | (false, false) => return None,
     };
     Some(Column { role, rank, unit })

@@ -82,7 +82,7 @@ struct Event {
     is_transition: bool,
     /// In and out point of the source, then of the sequence.
     timecodes: [String; 4],
-    /// In tenths of a frame per second.
+    /// Playback speed in tenths of a frame per second.
     speed: Option<i64>,
     /// Names of the clip and its file.
     files: Vec<String>,
@@ -92,7 +92,8 @@ struct Event {
 }
 
 impl Event {
-    /// `001  REEL  V  C  [length]` and four timecodes. The reel may have spaces, or be empty.
+    /// Parses an event line: `001  REEL  V  C  [length]`, followed by four timecodes. The reel can
+    /// contain spaces or be empty.
     fn parse(line: &str) -> Option<Self> {
         let words: Vec<&str> = line.split_whitespace().collect();
         let (head, timecodes) = words.split_at_checked(words.len().checked_sub(4)?)?;
@@ -165,7 +166,7 @@ fn is_reel(reel: &str) -> bool {
     !reel.is_empty() && !names.any(|name| reel.eq_ignore_ascii_case(name))
 }
 
-/// `C`, `D`, `K` or `W001`.
+/// Whether `word` is an edit type: `C` (cut), `D` (dissolve), `K` (key) or a wipe such as `W001`.
 fn is_edit(word: &str) -> bool {
     let word = word.to_ascii_uppercase();
     let wipe = word.strip_prefix('W');

@@ -81,7 +81,8 @@ pub(super) fn read(document: &Document<'_>) -> Result<List, Error> {
         let items = document.descendants().filter(|node| {
             node.has_tag_name("clipitem") && !node.ancestors().any(|node| is_sequence(&node))
         });
-        // Items of whole files only carry markers.
+        // Skip items without an in point. They stand for whole files, and exist only to carry
+        // markers.
         for item in items.filter(|item| number(*item, "in").is_some()) {
             let is_audio = item.ancestors().any(|node| node.has_tag_name("audio"));
             reader.item(item, None, 0, 0, is_audio)?;
@@ -143,7 +144,7 @@ impl<'a, 'input> Reader<'a, 'input> {
             }
             _ => return Ok(before),
         }
-        // -1 stands for a point that is not set.
+        // A value of -1 means that the point is not set.
         let set = |name| number(item, name).and_then(|frame| i64::try_from(frame).ok());
         let own = |name| set(name).filter(|frame| *frame < MAX);
         let first = own("in").unwrap_or(0);
@@ -172,7 +173,7 @@ impl<'a, 'input> Reader<'a, 'input> {
             return Ok(end);
         }
         let file = child(item, "file").or_else(|| {
-            // The angles of a multicam clip.
+            // A multicam clip has no file of its own, so take the first file among its angles.
             let mut inner = child(item, "multiclip")?.descendants();
             inner.find(|node| node.has_tag_name("file"))
         });
@@ -214,7 +215,7 @@ fn cut(
     let markers = item.children().filter(|node| node.has_tag_name("marker"));
     let markers = markers.filter_map(|marker| {
         let start = number(marker, "in")?;
-        // -1 stands for a marker on a single frame.
+        // An out point of -1 means that the marker covers a single frame.
         let end = number(marker, "out").unwrap_or(0);
         let end = end.max(start.saturating_add(1));
         let comment = text(marker, "comment").or_else(|| text(marker, "name"));
@@ -285,7 +286,7 @@ fn retimed(
         let frame = i128::from(frame) * i128::from(thousandths.abs()) / 100_000;
         i64::try_from(frame).unwrap_or(MAX)
     };
-    // Some NLEs write source frames even for a retimed item.
+    // Some NLEs write the source frames even for a retimed item, and these need no conversion.
     if !is_stretched {
         return (start, end);
     }
@@ -312,13 +313,13 @@ fn thousandths(text: &str) -> Option<i64> {
     Some(sign * (whole * 1000 + decimals.parse::<i64>().ok()?))
 }
 
-/// A frame number.
+/// Parses the child element `name` as a frame number.
 pub(super) fn number(node: Node<'_, '_>, name: &str) -> Option<u64> {
-    // Hiero writes `326400.0`.
+    // Ignore any decimals, because Hiero writes frame numbers such as `326400.0`.
     text(node, name)?.split('.').next()?.parse().ok()
 }
 
-/// "30, NTSC" is 29.97 frames a second.
+/// Reads the frame rate of an item. Timebase 30 with the NTSC flag means 29.97 frames per second.
 pub(super) fn rate(item: Node<'_, '_>) -> Option<FrameRate> {
     let rate = child(item, "rate")?;
     let timebase: u32 = text(rate, "timebase")?.parse().ok()?;

@@ -60,7 +60,7 @@ pub(super) fn assets<'a>(document: &'a Document<'_>) -> BTreeMap<&'a str, Asset>
     assets.collect()
 }
 
-/// The clips of all projects; those of the events if there is no project.
+/// Reads the clips of all projects, or the clips in the event browser if there is no project.
 pub(super) fn read(document: &Document<'_>) -> Result<List, Error> {
     let media = document
         .descendants()

@@ -42,8 +42,8 @@ pub struct Library {
     by_reel: BTreeMap<String, BTreeSet<usize>>,
     /// Names of videos that have not been probed yet.
     unprobed: BTreeSet<String>,
-    /// Whether the user chose the only candidate, so that it matches regardless of the names in the
-    /// list.
+    /// Whether the user chose the only candidate. It then matches every event, whatever file name
+    /// the event gives.
     is_chosen: bool,
 }
 
@@ -110,9 +110,9 @@ struct Evidence {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum NameMatch {
     No,
-    /// Equal except for a suffix that NLEs append.
+    /// The names are equal except for a suffix that NLEs append.
     Nearly,
-    /// Equal except for the extension.
+    /// The names are equal except for the extension.
     Stem,
     Yes,
 }
@@ -229,7 +229,8 @@ impl Library {
                 placed.push((evidence.and_file(cut, candidate), offer));
             }
         }
-        // A doubt about the frames outweighs one about the name.
+        // Rank videos whose frame range is certain first, even if another video's name matches
+        // better.
         placed.sort_by_key(|(evidence, offer)| (offer.doubt.is_some(), Reverse(*evidence)));
         let Some((best, first)) = placed.first() else {
             let (index, _) = (known.iter())
@@ -267,8 +268,8 @@ impl Library {
         }
     }
 
-    /// Why the only matching video might still be wrong. `is_named` is whether any video has the
-    /// name given in the list.
+    /// Returns the reason why the only matching video might still be wrong. `is_named` says whether
+    /// any video has the file name that the event gives.
     fn doubted(
         &self,
         cut: &Cut,

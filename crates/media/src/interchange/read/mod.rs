@@ -35,7 +35,7 @@ pub const CUTS_MAX: usize = 10_000;
 pub struct List {
     pub kind: Kind,
     pub title: Option<String>,
-    /// Deduplicated, in the order of the list.
+    /// The events without duplicates, in the order in which they appear in the file.
     pub cuts: Vec<Cut>,
     pub left_out: LeftOut,
 }
@@ -99,7 +99,8 @@ pub struct ClipMarker {
 /// The position of a marker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum MarkerPosition {
-    /// Offset from the in point by the distance between the record timecodes `start` and `marker`.
+    /// The marker is as far after the event's in point as the record timecode `marker` is after the
+    /// record timecode `start`.
     After { start: String, marker: String },
     /// A source range, in the same notation as the event's.
     In(Range),
@@ -167,7 +168,8 @@ fn parse_as(bytes: &[u8], legacy: Legacy) -> Result<List, Error> {
     } else if text.starts_with('<') {
         match text::decode_xml(bytes) {
             Ok(declared) => of_xml(declared.trim_start_matches('\u{feff}'))?,
-            // The file was re-saved in a different encoding than it declares.
+            // The file was re-saved in a different encoding than it declares, so use the text that
+            // was already decoded.
             Err(_) => of_xml(text)?,
         }
     } else if ale::is_one(text) {
@@ -219,7 +221,8 @@ fn repaired(text: &str) -> String {
 /// Parses an XML document from an NLE.
 fn xml(text: &str) -> Result<Document<'_>, Error> {
     let options = ParsingOptions {
-        // These files have a DOCTYPE declaration, though without definitions of their own.
+        // Allow a DTD, because NLEs write a DOCTYPE declaration, although it contains no
+        // definitions.
         allow_dtd: true,
         ..ParsingOptions::default()
     };

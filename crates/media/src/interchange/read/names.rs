@@ -34,7 +34,8 @@ const GENERATED: [&str; 12] = [
     "solidcolor",
 ];
 
-/// All names in a list, for preselecting the videos that it could refer to.
+/// The file and reel names in an imported timeline, used to preselect the videos that it could
+/// refer to.
 #[derive(Debug)]
 pub struct NameFilter {
     names: BTreeSet<String>,
@@ -64,12 +65,12 @@ impl NameFilter {
         wanted
     }
 
-    /// Whether the list mentions this file name.
+    /// Whether the imported timeline mentions this file name.
     pub fn has_name(&self, filename: &str) -> bool {
         self.names.contains(&key(filename))
     }
 
-    /// Whether a reel in the list could refer to this video.
+    /// Whether a reel in the imported timeline could refer to this video.
     pub fn has_reel(&self, filename: &str, reel: &Reel, card: Option<&str>) -> bool {
         if self.reels.is_empty() {
             return false;
@@ -166,7 +167,8 @@ pub(super) fn is_generated(name: &str) -> bool {
     GENERATED.contains(&key(name).as_str())
 }
 
-/// `take 1.2` has no extension, and `A001.mov` has one.
+/// Removes the file extension, such as `.mov` from `A001.mov`. The `.2` of `take 1.2` is not an
+/// extension.
 fn without_extension(name: &str) -> &str {
     let is_extension = |text: &str| {
         (2..=5).contains(&text.len())

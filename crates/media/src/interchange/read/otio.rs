@@ -17,7 +17,7 @@ pub(super) fn read(text: &str) -> Result<List, Error> {
     }
     let mut list = List::new(Kind::Otio);
     list.title = self::text(&value["name"]);
-    // serde_json limits the depth.
+    // The recursion is bounded, because `serde_json` limits the nesting depth.
     walk(&value, None, false, &mut list);
     Ok(list)
 }

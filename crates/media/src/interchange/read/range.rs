@@ -1,4 +1,4 @@
-//! Pure: resolves the in and out points of a list to frames of a video.
+//! Pure: resolves the in and out points of an imported event to frames of a video.
 
 use protocol::media::timecode::{Error, Timecode};
 use protocol::media::{FrameRange, FrameRate};
@@ -6,7 +6,7 @@ use protocol::subclip::Clock;
 
 use super::fcpxml::FLICKS;
 
-/// In and out point in the notation of the list.
+/// An in point and an out point, in the notation of the imported file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Range {
     /// Points as users type them and as EDLs write them.
@@ -15,8 +15,8 @@ pub enum Range {
     Frames {
         frames: FrameRange,
         rate: FrameRate,
-        /// The start of the media according to the list. Depending on the NLE, this may or may not
-        /// be its timecode.
+        /// The start of the media according to the imported file. Some NLEs write the source
+        /// timecode here, and others do not.
         media_start: Option<u64>,
     },
 }
@@ -24,9 +24,9 @@ pub enum Range {
 /// An in point and an out point, both optional.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Points {
-    /// `None` means the first frame of the video.
+    /// The in point. `None` means the first frame of the video.
     pub start: Option<Point>,
-    /// `None` means the end of the video.
+    /// The out point. `None` means the end of the video.
     pub end: Option<Point>,
     /// Whether `end` is a duration.
     pub is_length: bool,
@@ -115,7 +115,7 @@ impl Range {
             .min_by_key(|placed| placed.doubt.is_some())
     }
 
-    /// Both points as the list writes them.
+    /// Returns the in and out points as they are written in the imported file.
     pub fn told(&self) -> [String; 2] {
         match self {
             Self::Points(points) => {
@@ -146,7 +146,8 @@ impl Range {
         common > 0 && 2 * common >= end.saturating_sub(start)
     }
 
-    /// Both points as numbers that are only meaningful for comparison within the list.
+    /// Returns the in and out points as numbers, which can be compared only with others from the
+    /// same imported file.
     fn ticks(&self) -> Option<(u64, u64)> {
         let of = |point: &Option<Point>| match point {
             Some(Point::Timecode(text)) => {

@@ -75,8 +75,8 @@ impl Head {
     /// and a file.
     fn guessed(rows: &[Vec<String>]) -> Option<Self> {
         let width = rows.iter().map(Vec::len).max()?;
-        // Require only three quarters of the non-empty cells to pass, because there may be a title
-        // row.
+        // A column passes a test if three quarters of its non-empty cells do, because the table may
+        // have a title row.
         let all = |column: usize, passes: &dyn Fn(&str) -> bool| {
             let cells = rows.iter().filter_map(|row| row.get(column));
             let cells: Vec<_> = cells.filter(|cell| !cell.trim().is_empty()).collect();

@@ -97,7 +97,7 @@ pub fn layout(chan: &[u8]) -> Option<String> {
             let mut labels = Vec::new();
             for _ in 0..count {
                 labels.push(label(reader.u32()?));
-                // Flags and three coordinates.
+                // Skip the flags and three coordinates.
                 reader.skip(4 + 12)?;
             }
             labels

@@ -238,7 +238,7 @@ impl<'a> Cut<'a> {
     /// frames decoded after it are displayed after it.
     ///
     /// # Errors
-    /// As [`Cut::of`].
+    /// The movie cannot be cut this way.
     pub fn seam(movie: &Movie<'_>, frames: FrameRange) -> Result<Option<Seam>, Error> {
         let video = movie.video().ok_or(Error::Damaged)?;
         let window = Window::of(video, movie.timescale)?;
@@ -261,7 +261,8 @@ impl<'a> Cut<'a> {
         let (Some(start), Some(end)) = (place(frames.start), place(frames.end)) else {
             return Ok(None);
         };
-        // A frame that is partly trimmed by an edit does not fit the encoder's frame grid.
+        // Give up if an edit trims part of the first frame, because a shortened frame does not fit
+        // the encoder's constant frame duration.
         if !video.edits.is_empty() && times.get(start).is_none_or(|time| *time < window.from) {
             return Ok(None);
         }

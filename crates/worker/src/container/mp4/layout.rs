@@ -35,7 +35,7 @@ impl Layout {
                 break;
             };
             let promised = match header.size_bytes {
-                // Size 0 means that the box extends to the end of the file (14496-12, 4.2).
+                // Size 0 means that the box extends to the end of the file (ISO/IEC 14496-12, 4.2).
                 0 => size_bytes - at,
                 size => size,
             };

@@ -30,7 +30,7 @@ pub struct VideoDescription<'a> {
     pub size: Resolution,
     /// Ticks per second.
     pub timescale: u32,
-    /// Provides the rotation, pixel aspect ratio and field order.
+    /// The source's probe result, which provides the rotation, pixel aspect ratio and field order.
     pub source: &'a Probe,
     pub colour: Colour,
     /// The `avcC` record of H.264, or the `hvcC` record of H.265.
@@ -122,7 +122,7 @@ fn matrix(degrees: u16, size: Resolution) -> [u8; 36] {
     matrix
 }
 
-/// `QuickTime` File Format, "Video sample description".
+/// Builds the sample entry of a video track (`QuickTime` File Format, "Video sample description").
 fn visual_entry(description: &VideoDescription<'_>) -> Vec<u8> {
     let (kind, name): (_, &[u8]) = match description.coding {
         Coding::Edit(EditCodec::ProresProxy) => (*b"apco", b"Apple ProRes 422 Proxy"),
@@ -133,7 +133,7 @@ fn visual_entry(description: &VideoDescription<'_>) -> Vec<u8> {
     };
     let mut entry = Body::default();
     entry.zeros(6).u16(1).u16(0).u16(0).bytes(b"appl");
-    // Temporal and spatial quality. NLEs that read the latter take this value as lossless.
+    // Temporal and spatial quality. NLEs that read the spatial quality treat 0x400 as lossless.
     entry.u32(0).u32(0x0000_0400);
     let side = |side: u32| u16::try_from(side).unwrap_or(u16::MAX);
     entry
@@ -302,7 +302,7 @@ fn packed(language: &str) -> Option<u16> {
     })
 }
 
-/// `QuickTime` File Format, "Sound sample description".
+/// Builds the sample entry of an audio track (`QuickTime` File Format, "Sound sample description").
 fn audio_entry(task: &PcmTrackPlan, track: &AudioTrack) -> Vec<u8> {
     let bytes: u8 = if task.sample_bits == 24 { 3 } else { 2 };
     let mut entry = Body::default();

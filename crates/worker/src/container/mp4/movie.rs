@@ -10,7 +10,7 @@ use super::samples::Table;
 /// A parsed `moov` box. It borrows the sample tables and anything else that can be large.
 #[derive(Debug, Clone)]
 pub struct Movie<'a> {
-    /// Ticks per second of edit durations.
+    /// The timescale of edit durations, in ticks per second.
     pub timescale: u32,
     /// The tracks in file order.
     pub tracks: Vec<Track<'a>>,
@@ -32,7 +32,7 @@ pub struct Track<'a> {
     pub language: Option<String>,
     /// The rotation to apply to the stored frames.
     pub orientation: Orientation,
-    /// Ticks per second of sample times.
+    /// The timescale of sample times, in ticks per second.
     pub timescale: u32,
     /// Duration of the media in ticks of the track; zero if unknown.
     pub duration: u64,
@@ -70,7 +70,7 @@ pub struct Orientation {
 /// An entry of an edit list (14496-12, 8.6.6).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Edit {
-    /// In ticks of the movie; zero means to the end of the track.
+    /// Duration in ticks of the movie. Zero means that the edit lasts to the end of the track.
     pub duration: u64,
     /// Start in the media, in ticks of the track; `None` for an empty edit, which delays the track.
     pub media_time: Option<u64>,
@@ -184,7 +184,8 @@ impl Movie<'_> {
     /// The text stored under `key` in the `QuickTime` metadata (`QuickTime` File Format,
     /// "Metadata").
     pub fn text_of(&self, key: &str) -> Option<String> {
-        // ffmpeg puts it into the user data, as a full box.
+        // FFmpeg writes the `meta` box inside the user data, as a full box (with version and
+        // flags).
         let user = || Boxes::new(Boxes::new(self.moov).find(*b"udta")?).find(*b"meta");
         let own = self.meta.and_then(|meta| text_in(meta, key));
         own.or_else(|| text_in(user()?.get(4..)?, key))
@@ -268,7 +269,7 @@ fn line(bytes: &[u8]) -> Option<String> {
 /// The handler name, if it looks like a label that a user chose. Most muxers write a generic name
 /// there.
 fn handler_name(hdlr: &[u8]) -> Option<String> {
-    /// Version, flags, component, kind, reserved.
+    /// Size of the fields before the name: version and flags, component, kind and reserved bytes.
     const FIXED: usize = 4 + 4 + 4 + 12;
     const WORDS: [&str; 6] = ["handler", "media", "gpac", "bento", "iso", "mainconcept"];
     const PLAIN: [&str; 5] = ["audio", "sound", "stereo", "mono", "video"];
@@ -308,7 +309,8 @@ impl<'a> Track<'a> {
 
     /// The reel name of a timecode track.
     pub fn reel(&self) -> Option<String> {
-        /// Reserved, flags, timescale, frame duration, frames per second, reserved.
+        /// Size of the fields before the reel name: reserved bytes, flags, timescale, frame
+        /// duration, frames per second and another reserved byte.
         const FIXED: usize = 8 + 4 + 4 + 4 + 4 + 1 + 1;
         let (_, entry) = self.entry()?;
         international(Boxes::new(entry.get(FIXED..)?).find(*b"name")?)
@@ -459,7 +461,7 @@ fn media_duration(mdhd: &[u8]) -> Option<u64> {
         reader.skip(8 + 4)?;
         u64::from(reader.u32()?)
     };
-    // All ones: unknown (14496-12, 8.4.2.3).
+    // A duration with all bits set means unknown (ISO/IEC 14496-12, 8.4.2.3).
     let unknown = if version == 1 {
         u64::MAX
     } else {
@@ -473,7 +475,7 @@ fn track_header(tkhd: &[u8]) -> Option<(u32, bool, Orientation)> {
     let (version, flags) = reader.version_flags()?;
     reader.skip(if version == 1 { 16 } else { 8 })?;
     let id = reader.u32()?;
-    // Reserved, duration, reserved, layer, alternate group, volume, reserved.
+    // Skip the duration, layer, alternate group, volume and the reserved fields around them.
     reader.skip(if version == 1 { 12 } else { 8 } + 16)?;
     let (a, b) = (reader.i32()?, reader.i32()?);
     reader.skip(4)?;
@@ -558,7 +560,7 @@ fn edits(elst: &[u8]) -> Option<Vec<Edit>> {
 
 fn timecode_entry(entry: &[u8]) -> Option<TimecodeEntry> {
     let mut reader = Reader::new(entry);
-    // Reserved and data reference index, reserved.
+    // Skip the reserved fields and the data reference index.
     reader.skip(8 + 4)?;
     let flags = reader.u32()?;
     let (timescale, frame_duration) = (reader.u32()?, reader.u32()?);

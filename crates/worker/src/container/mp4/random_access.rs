@@ -16,14 +16,14 @@ pub struct FrameIndex {
     ranks: Vec<u32>,
     /// Sample indices in presentation order.
     shown: Vec<u32>,
-    /// The ranks that the edit list shows.
+    /// The ranges of ranks that the edit list displays.
     runs: Runs,
 }
 
 /// The samples to decode for a range of frames.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Span {
-    /// In decoding order, starting with a sync sample.
+    /// The samples in decoding order, starting with a sync sample.
     pub pictures: Vec<RankedSample>,
 }
 
@@ -95,7 +95,7 @@ impl FrameIndex {
             let (earliest, last) = (*wanted.iter().min()?, *wanted.iter().max()?);
             // A frame that follows a sync sample in both decoding and presentation order needs no
             // earlier samples (ISO/IEC 14496-12, 8.6.2). Leading frames, which are displayed before
-            // the sync sample, can.
+            // the sync sample, can need earlier ones.
             let mut entries = (0..=earliest).rev();
             // If a file starts with an open GOP, its leading frames have no sync sample before
             // them. Decoders reconstruct them as well as they can.
@@ -265,7 +265,7 @@ mod tests {
 
     #[test]
     fn closed_gops_are_decoded_from_their_own_keyframe() {
-        // I P B B | I P B B
+        // Two closed GOPs, each decoded in the order I P B B.
         let times = [0, 3, 1, 2, 4, 7, 5, 6].map(|time| (time, time % 4 == 0));
         let access = access(&times, 0..8);
         check(&access, 0, 2, Some(&[0, 3, 1]));

@@ -36,14 +36,14 @@ impl Default for Sizes<'_> {
 /// One sample. The tables list samples in decoding order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sample {
-    /// In ticks of the track.
+    /// Decoding time in ticks of the track.
     pub decode_time: i64,
     /// Presentation time in ticks of the track, before the edit list is applied.
     pub time: i64,
     pub duration: u32,
     pub offset: u64,
     pub size: u32,
-    /// Decoding can start here.
+    /// Whether this is a sync sample, at which decoding can start.
     pub sync: bool,
 }
 
@@ -455,7 +455,8 @@ pub(crate) struct Edges {
 }
 
 impl Edges {
-    /// `times` are the start times of the frames in ascending order.
+    /// Measures the usual frame duration from `times`, the start times of the frames in ascending
+    /// order.
     pub(crate) fn of(times: &[i64]) -> Self {
         let pairs = times.windows(2);
         let mut distances: Vec<i64> = pairs.map(|pair| pair[1].saturating_sub(pair[0])).collect();

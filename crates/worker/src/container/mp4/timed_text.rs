@@ -1,7 +1,7 @@
-//! Pure: text tracks of MP4 (3GPP TS 26.245, "Timed text format") and `QuickTime`.
+//! Pure: reads the text tracks of MP4 (3GPP TS 26.245, "Timed text format") and `QuickTime` files.
 //!
-//! GStreamer 1.22 omits disabled tracks, and muxers disable all but the first. It also omits tracks
-//! that end within the first fifth of the video.
+//! GStreamer 1.22 cannot be used for this. It omits disabled tracks, and muxers disable all text
+//! tracks but the first. It also omits tracks that end within the first fifth of the video.
 
 use protocol::media::isobmff::{Boxes, Reader, descend};
 

@@ -22,7 +22,7 @@ const POSITIONS_PERMILLE: [u64; 6] = [100, 200, 350, 500, 700, 50];
 /// Number of consecutive frames (ten seconds) to decode if all keyframes are blank or the file is
 /// not seekable.
 const SEARCH_FRAMES: usize = 250;
-/// Frames with less contrast are blank.
+/// Minimum contrast of a poster frame. Frames with less count as blank.
 const CONTRAST_MIN: u64 = 10;
 /// Every poster is written in both formats: WebP is smaller, JPEG is supported everywhere. Above
 /// these qualities, the files grow faster than the images improve.
@@ -315,7 +315,8 @@ impl FrameStats {
         Self { mean, contrast }
     }
 
-    /// Luma is 16 for black and 235 for white. Titles on black and fades are too dark or too flat.
+    /// Whether the frame is too dark or too flat for a poster, as titles on black and fades are.
+    /// Luma is 16 for black and 235 for white.
     fn is_blank(self) -> bool {
         !(32..=225).contains(&self.mean) || self.contrast < CONTRAST_MIN
     }

@@ -26,7 +26,8 @@ pub(crate) fn describe(probe: &Probe) -> Result<Pipeline, Error> {
         "deinterlace mode=interlaced fields=top method=linear ! "
     };
     let to_sdr = ladder::to_sdr(video);
-    // As in a ladder, tone mapping comes after scaling, but before deinterlacing.
+    // As in a ladder, progressive video is tone-mapped after scaling. Interlaced video is
+    // tone-mapped first, because the deinterlacer supports only 8 bits.
     let (sdr_first, sdr_last) = match deinterlace {
         "" => ("", to_sdr.as_str()),
         _ => (to_sdr.as_str(), ""),

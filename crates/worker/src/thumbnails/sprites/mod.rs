@@ -33,7 +33,7 @@ pub(crate) struct SpriteCapture {
 struct State {
     /// Numbers of the frames that passed the filter and have not reached the sink yet.
     pending: Vec<u64>,
-    /// Packed I420, without padding.
+    /// The captured thumbnails, as packed I420 without padding.
     thumbnails: Vec<(Cell, Vec<u8>)>,
     sheets: Vec<Sheet>,
 }
@@ -66,7 +66,8 @@ impl SpriteCapture {
                 in_filter.lock().pending.push(frame);
                 gst::PadProbeReturn::Ok
             } else {
-                // Not `Drop`; see `frame_range::install`.
+                // Discard the frame with `Handled`. With `Drop`, GStreamer 1.22 releases the buffer
+                // twice (see `frame_range::install`).
                 gst::PadProbeReturn::Handled
             }
         });

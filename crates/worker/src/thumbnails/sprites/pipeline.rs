@@ -65,7 +65,8 @@ pub(crate) fn branch_on_device(renditions: usize, cells: &Cells, encoder: Encode
     branch_with(renditions, cells, &format!("{download} ! video/x-raw ! "))
 }
 
-/// JFIF has one colour space: full-range BT.601.
+/// Builds the thumbnail branch. It converts frames to full-range BT.601, the only colour space of
+/// JPEG (JFIF).
 fn branch_with(renditions: usize, cells: &Cells, download: &str) -> String {
     format!(
         " tee{}. ! identity name={} silent=true ! queue max-size-buffers=4 max-size-bytes=0 max-size-time=0 ! {download}videoscale add-borders=false ! video/x-raw,width={},height={},pixel-aspect-ratio=1/1 ! videoconvert ! video/x-raw,format=I420,colorimetry=1:4:7:1 ! appsink name={} sync=false async=false max-buffers=4",

@@ -101,7 +101,8 @@ impl BaseTransformImpl for Filter {
         let known = other.make_mut();
         for structure in caps.iter() {
             let mut structure = structure.to_owned();
-            // These fields describe the source, not the output.
+            // Remove the fields that describe the source's colour, because they do not apply to the
+            // converted frames.
             for gone in [
                 "colorimetry",
                 "mastering-display-info",
@@ -183,7 +184,7 @@ fn peak(caps: &gst::Caps) -> f32 {
         .map(|level| u32::from(level.max_content_light_level()));
     let screen = gst_video::VideoMasteringDisplayInfo::try_from(&**caps)
         .map(|info| info.max_display_mastering_luminance() / 10_000);
-    // Some encoders write zero or nonsense there.
+    // Ignore implausible values, because some encoders write zero or garbage in these fields.
     let sane = |nits: &u32| (400..=10_000).contains(nits);
     let nits = content.into_iter().chain(screen).find(sane);
     nits.and_then(|nits| u16::try_from(nits).ok())
@@ -200,7 +201,7 @@ fn lines<'a>(
     Some(move |line: usize| data.get(line * stride..))
 }
 
-/// `None` if a frame is smaller than its caps say.
+/// Converts one frame to SDR. Returns `None` if a frame is smaller than its caps say.
 fn convert(
     lut: &Lut3d,
     from: &gst_video::VideoFrameRef<&gst::BufferRef>,

@@ -51,7 +51,7 @@ pub struct Source {
     pub transfer: Transfer,
     pub matrix: Matrix,
     pub primaries: Primaries,
-    /// All code values are used, not only 64 to 940 of 10 bits.
+    /// Whether the source uses all 10-bit code values, not only 64 to 940.
     pub full_range: bool,
     /// Peak luminance in nits.
     pub peak: f32,
@@ -226,7 +226,7 @@ const C_SHIFT: u32 = 4;
 /// Fractional bits of the 8-bit values in the LUT.
 const FRACTION_BITS: u32 = 6;
 
-/// All luma values for one chroma value.
+/// One column of the LUT: the output colours for every luma step at one input chroma value.
 #[derive(Debug, Clone, Copy)]
 struct Column {
     y: [u16; Y_STEPS + 1],
@@ -331,7 +331,8 @@ impl Neighbours<'_> {
             let (a, b) = (u32::from(values[low]), u32::from(values[low + 1]));
             sum += share * (a * (16 - part) + b * part);
         }
-        // The column weights have 8 bits, and the position between two luma steps has 4.
+        // Round, and shift out the fractional bits: 8 from the column weights, 4 from the position
+        // between two luma steps, and `FRACTION_BITS` from the LUT values.
         ((sum + (1 << (11 + FRACTION_BITS))) >> (12 + FRACTION_BITS)) as u8
     }
 }

@@ -39,7 +39,8 @@ pub(super) fn read(text: &str) -> Vec<Marker> {
     markers
 }
 
-/// The length after the text; older versions have none.
+/// Parses the marker's length from the columns after its text. Defaults to one frame, because older
+/// versions of Media Composer omit it.
 fn length(rest: &[&str]) -> u64 {
     let length = rest.first().and_then(|length| length.parse().ok());
     length.unwrap_or(1)

@@ -17,7 +17,7 @@ pub(super) fn read(document: &Document<'_>) -> List {
             let parent = node.parent_element()?;
             let rate = rate(parent)?;
             let start = number(node, "in")?;
-            // -1 stands for a marker on a single frame.
+            // An out point of -1 means that the marker covers a single frame.
             let end = number(node, "out")
                 .unwrap_or(0)
                 .max(start.saturating_add(1));

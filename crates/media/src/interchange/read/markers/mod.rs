@@ -36,7 +36,7 @@ pub struct List {
 /// A marker of a list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Marker {
-    /// Can span several lines.
+    /// The marker's text, which can span several lines.
     pub text: String,
     pub author: String,
     pub colour: Colour,
@@ -63,7 +63,7 @@ enum MarkerPosition {
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Length {
     Frames(u64),
-    /// Up to this timecode.
+    /// The marker lasts until this timecode.
     Until(String),
 }
 

@@ -13,7 +13,7 @@ use super::{Error, Length, List, Marker, MarkerPosition, Span};
 pub struct Video<'a> {
     pub filename: &'a str,
     pub clock: Clock,
-    /// If `false`, the clock starts at zero by default.
+    /// Whether the video has its own timecode. If not, its clock starts at zero.
     pub has_timecode: bool,
     /// Length in frames.
     pub frames: u64,
@@ -27,7 +27,7 @@ pub struct Placed {
     pub start: Option<Timecode>,
     /// Length of the timeline in frames of the video, if the list gives it.
     pub timeline_frames: Option<u64>,
-    /// In the order of the list.
+    /// The frames of each marker, or why it could not be placed, in the order of the marker list.
     pub frames: Vec<Result<FrameRange, Missed>>,
 }
 

@@ -37,7 +37,7 @@ fn record_in(line: &str) -> Option<&str> {
     (is_event && are_timecodes).then_some(timecodes[2])
 }
 
-/// `tags` are the colour and what follows it.
+/// Builds the marker at timecode `start`. `tags` is the rest of its line, from the colour onwards.
 fn marker(start: &str, note: &str, tags: &str) -> Option<Marker> {
     let (name_of_colour, rest) = tags.split_once("|M:")?;
     let (name, length) = rest.rsplit_once("|D:").unwrap_or((rest, "1"));

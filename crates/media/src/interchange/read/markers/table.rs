@@ -30,7 +30,7 @@ pub(super) fn read(text: &str) -> Vec<Marker> {
     }
 }
 
-/// Whether the first line has our columns.
+/// Whether the first line has the column headings of our own CSV export.
 fn is_own(text: &str) -> bool {
     let head = rows(text).next().unwrap_or_default();
     NEEDED
@@ -98,7 +98,7 @@ fn own(text: &str) -> Vec<Marker> {
     markers.collect()
 }
 
-/// `25` or `30000/1001`.
+/// Parses a frame rate such as `25` or `30000/1001`.
 fn rate(text: &str) -> Option<FrameRate> {
     let (num, den) = text.split_once('/').unwrap_or((text, "1"));
     FrameRate::new(num.parse().ok()?, den.parse().ok()?)

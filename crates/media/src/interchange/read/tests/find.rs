@@ -151,8 +151,8 @@ fn a_list_can_be_for_a_chosen_video() {
     );
 }
 
-/// Exports give files with the same name different short reels, which the full reel name would not
-/// distinguish.
+/// An export generates a different short reel name for each file with the same name, which
+/// identifies the file on import.
 #[test]
 fn files_of_one_name_are_found_by_the_reels_of_an_export() {
     let video = |id: &str| Candidate {

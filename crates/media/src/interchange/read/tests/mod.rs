@@ -41,7 +41,8 @@ fn library(videos: Vec<Candidate>) -> Library {
     Library::new(videos, std::iter::empty())
 }
 
-/// Name, video, frames, and first frames of the markers.
+/// A matched event: its name, the index of its video, its frames, and the first frame of each
+/// marker.
 type Found = (Option<String>, usize, (u64, u64), Vec<u64>);
 
 /// Matches each event of `list`, and asserts that every match is confident.

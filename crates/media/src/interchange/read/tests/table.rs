@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// Video and frames of each row.
+/// Checks the video and frames that each row of `table` resolves to.
 fn check(table: &str, expected: &[(usize, u64, u64)]) {
     let found = found(table);
     let found = found
