@@ -18,8 +18,8 @@ fn now() -> Timestamp {
     Timestamp::from_millis(millis.ok().and_then(|m| i64::try_from(m).ok()).unwrap_or(0))
 }
 
-/// Proposes commands until `end`, and returns the latency of each commit. The catalogue rejects the
-/// command, but it costs as much to log as an accepted one.
+/// Proposes commands until `end`, and returns the latency of each commit. The catalogue rejects
+/// these commands, but writing them to the log costs as much as for accepted ones.
 async fn propose(handle: Handle, end: Instant) -> Vec<Duration> {
     let video = VideoId::derived(Timestamp::default(), 0, 0);
     let mut took = Vec::new();

@@ -68,7 +68,8 @@ async fn main() -> anyhow::Result<()> {
             _ => tokio::spawn(http3(target, start, stop)),
         });
     }
-    // Use a timeout, because a failed connection would leave the others waiting at the barrier.
+    // Use a timeout, because a failed connection never reaches the barrier, and the others would
+    // wait for it forever.
     tokio::time::timeout(Duration::from_mins(1), start.wait())
         .await
         .context("not every connection came to be")?;

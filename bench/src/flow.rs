@@ -26,7 +26,7 @@ pub(crate) const FAR_VARIABLE: &str = "LINKS_FAR";
 const TCP_PORT: u16 = 5_000;
 const QUIC_PORT: u16 = 5_001;
 
-/// These values match the upload client's.
+/// The number of streams and the chunk and piece sizes match those of the real upload client.
 const STREAMS: usize = 12;
 const CHUNK_BYTES: usize = 4 << 20;
 const PIECE_BYTES: usize = 512 << 10;
@@ -149,7 +149,8 @@ async fn send_quic(length: Duration, keys: &Path) -> anyhow::Result<()> {
                 drop(send.set_priority(-number.fetch_add(1, Ordering::Relaxed)));
                 let mut left = chunk.clone();
                 while !left.is_empty() {
-                    // Copy the piece, because each piece of a real file has its own allocation.
+                    // Copy the data, because a real upload also allocates a separate buffer for
+                    // each piece of a file.
                     let piece = left.split_to(PIECE_BYTES.min(left.len()));
                     if send.write_chunk(Bytes::from(piece.to_vec())).await.is_err() {
                         return;

@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
 
-/// The addresses at both ends.
+/// The IP addresses of the two ends of the link.
 pub(crate) const NEAR: &str = "10.77.0.1";
 pub(crate) const FAR: &str = "10.77.0.2";
 pub(crate) const NEAR_NAMESPACE: &str = "rm-links-near";
@@ -23,7 +23,7 @@ pub(crate) const FAR_NAMESPACE: &str = "rm-links-far";
 
 const MTU: u32 = 1_500;
 
-/// Maximum number of packets to read before writing those that are due.
+/// Maximum number of packets to read in a row before writing the packets that are due for delivery.
 const BATCH: usize = 64;
 
 /// Parameters of the emulated link.

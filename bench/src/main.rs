@@ -30,7 +30,7 @@ const fn profile(name: &'static str, mbit: u64, rtt_ms: u64) -> Profile {
         name,
         mbit,
         rtt: Duration::from_millis(rtt_ms),
-        // One bandwidth-delay product.
+        // The buffer holds one bandwidth-delay product.
         buffer: mbit * 125 * rtt_ms,
         loss: 0,
         burst: 1,
@@ -161,7 +161,7 @@ fn shared(wanted: &str, keys: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Both ends of one flow, as processes.
+/// The sender and receiver processes of one flow.
 struct Flow {
     receiver: Child,
     receiver_says: BufReader<ChildStdout>,

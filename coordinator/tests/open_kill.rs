@@ -21,7 +21,8 @@ const DIR: &str = "REELMESH_OPEN_KILL_DIR";
 
 fn open(dir: &Path) -> (LogStore, Machine) {
     let mut options = Options::new(dir, NodeId(1), Arc::new(Timestamp::default));
-    // A killed process loses nothing that it has passed to the kernel.
+    // No sync is needed, because a killed process loses nothing that it has already passed to the
+    // kernel.
     options.durability = Durability::Process;
     let (log, machine, _) = open_storage(&options).expect("opens");
     (log, machine)
@@ -73,8 +74,9 @@ fn has_all(dir: &Path, at_least: u64) {
     log.close();
 }
 
-/// Lock held by each test. Until it calls `exec`, a child forked by one test holds the open files
-/// of all others, and with them the lock of a store that another test wants to open.
+/// Makes the tests run one at a time. Until it calls `exec`, a child process forked by one test
+/// inherits the open files of all tests, including the lock on a store that another test wants to
+/// open.
 static ONE_AT_A_TIME: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
 
 fn spawn(role: &str, dir: &Path) -> Child {

@@ -39,7 +39,7 @@ const STOPPED: i32 = 3;
 enum Case {
     /// Every acknowledged write of this workload must survive.
     Durable(Load),
-    /// Without `fdatasync`, this kind of cut must lose entries.
+    /// A control run without `fdatasync`, in which this kind of power cut must lose entries.
     Control(Cut),
 }
 
@@ -90,8 +90,8 @@ fn run_trials() -> ExitCode {
     let mut arguments = Arguments::from_args();
     // The control runs depend on timing, so `cargo test` runs the cases one at a time.
     arguments.test_threads = arguments.test_threads.or(Some(1));
-    // nextest lists the tests, then starts each with `--exact`. A test that ignored itself at that
-    // point would be reported as passed.
+    // Don't ignore a test that nextest has selected with `--exact`, because nextest would report it
+    // as passed. Tests are marked as ignored when nextest lists them.
     let is_selected = arguments.exact && !arguments.list;
     let obstacle = if is_selected { None } else { missing() };
     if let Some(reason) = &obstacle {
@@ -180,7 +180,7 @@ enum Cut {
 enum Load {
     /// Small and large entries and votes, written directly to the log.
     Entries,
-    /// Commands to a whole node with frequent snapshots, which truncate its log.
+    /// Commands proposed to a complete node. It takes frequent snapshots, which truncate its log.
     Commands,
 }
 
@@ -319,7 +319,7 @@ impl Round {
 /// Writes that the child reported as durable.
 #[derive(Debug, Default)]
 struct Acks {
-    /// Entries from 0 to this index, exclusive.
+    /// Number of acknowledged entries. Their indexes start at 0.
     entries: u64,
     /// Term of the newest vote.
     vote: u64,
@@ -420,7 +420,7 @@ fn exit_code(child: &mut Child, within: Duration) -> Result<Option<i32>> {
     bail!("the child goes on after the cut");
 }
 
-/// Xorshift generator: sufficient to spread the cuts; the seed is printed.
+/// A xorshift generator that varies the timing of the power cuts. The test prints its seed.
 struct Random(u64);
 
 impl Random {

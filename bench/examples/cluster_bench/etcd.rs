@@ -191,8 +191,8 @@ fn varint(message: &mut &[u8]) -> anyhow::Result<u64> {
     bail!("a number without end")
 }
 
-/// Whether the member at `port` is the leader. Its own id is in the response header, and the
-/// leader's is in field 4.
+/// Whether the member at `port` is the leader. Compares the member's own id, in the response
+/// header, with the leader's id, in field 4.
 async fn leads(port: u16) -> anyhow::Result<bool> {
     let status = Client::connect(port)
         .await?

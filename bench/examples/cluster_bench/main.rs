@@ -224,7 +224,8 @@ fn main() -> anyhow::Result<()> {
     let mut table = Table::default();
     if arguments.wants("writes") {
         for round in 0..arguments.rounds {
-            // Alternate the order, because the system that runs first gets a colder machine.
+            // Alternate which system runs first, because the machine has not warmed up yet for the
+            // first one.
             for turn in 0..2 {
                 let dir = work.path().join(format!("{round}-{turn}"));
                 std::fs::create_dir(&dir)?;

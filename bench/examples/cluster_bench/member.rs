@@ -89,7 +89,7 @@ pub(crate) fn say(line: &str) {
     println!("{line}");
 }
 
-/// The lines of standard input, until it is closed.
+/// Returns a channel that receives the lines of standard input until the input is closed.
 pub(crate) fn orders() -> mpsc::Receiver<String> {
     let (told, hears) = mpsc::channel(4);
     std::thread::spawn(move || {

@@ -26,7 +26,7 @@ use super::{Handle, Options, open_storage};
 #[derive(Debug)]
 pub struct Backup {
     pub catalog: Catalog,
-    /// Log index of its newest entry.
+    /// Log index of the newest entry that the backup includes.
     index: u64,
 }
 
@@ -87,9 +87,11 @@ impl Stopped {
 }
 
 impl Backup {
-    /// Reads the state of a node that is not running. See [`Stopped`].
+    /// Reads the catalogue and the cluster members from the data folder of a node that is not
+    /// running.
     ///
     /// # Errors
+    ///
     /// The folder is in use, damaged, or belongs to another node.
     pub fn of_stopped(options: Options) -> BoxFuture<'static, Result<Stopped, OpenError>> {
         Box::pin(async move { Stopped::read(options).await })
@@ -100,7 +102,8 @@ impl Backup {
         // Copies references to the records, so the cost depends on their number and not on their
         // size.
         let catalog = handle.read(Catalog::without_indexes);
-        // Read after the copy, so that the index is never lower than that of the contents.
+        // Read the index after copying the catalogue, so that the copy never contains entries
+        // beyond it.
         let index = *handle.changes().borrow();
         Self { catalog, index }
     }

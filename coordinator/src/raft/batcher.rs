@@ -31,8 +31,8 @@ use super::storage::record::{COMMAND_OVERHEAD, COMMANDS_MAX};
 use super::types::{Batch, Commands, Raft, TypeConfig};
 use super::{COMMIT_WITHIN, RaftTiming};
 
-/// Maximum number of commands in one entry. An entry is applied as a whole, and blocks readers
-/// meanwhile.
+/// Maximum number of commands in one log entry. Readers are blocked while a whole entry is applied,
+/// so entries must stay small.
 const ENTRY_MAX_COMMANDS: usize = 512;
 /// Capacity of the proposal queue. When it is full, proposers wait for space.
 pub(super) const QUEUE: usize = 4096;
@@ -47,9 +47,10 @@ pub(super) const LEADER_WITHIN: Duration = Duration::from_secs(5);
 /// Timeout for asking a member whether it is the leader.
 const FIND_LEADER_WITHIN: Duration = Duration::from_millis(500);
 
-/// Number of concurrent proposers from which it pays to wait for their next commands.
+/// Minimum number of concurrent proposers for which [`gather`] waits briefly for their next
+/// commands.
 const GATHER_MIN_PROPOSERS: usize = 8;
-/// Maximum wait for those commands: a fraction of one commit round.
+/// Maximum time that [`gather`] waits for more commands. It is a fraction of one commit round.
 const GATHER_MAX: Duration = Duration::from_micros(200);
 const YIELDS_MAX: usize = 200;
 
@@ -128,7 +129,8 @@ pub async fn gather<T>(queue: &mut mpsc::Receiver<T>, waiting: &mut VecDeque<T>,
     } else {
         expected.min(ENTRY_MAX_COMMANDS)
     };
-    // Also limit the number of yields, because simulated time doesn't advance here.
+    // Limit the number of yields as well as the time, because in a simulation the clock doesn't
+    // advance during this loop.
     for _ in 0..YIELDS_MAX {
         while waiting.len() < ENTRY_MAX_COMMANDS
             && let Ok(proposal) = queue.try_recv()
@@ -138,7 +140,7 @@ pub async fn gather<T>(queue: &mut mpsc::Receiver<T>, waiting: &mut VecDeque<T>,
         if waiting.len() >= expected || began.elapsed() >= GATHER_MAX {
             return;
         }
-        // Timers are too coarse for such a short wait.
+        // Yield instead of sleeping, because timers are too coarse for such a short wait.
         tokio::task::yield_now().await;
     }
 }
@@ -175,8 +177,8 @@ pub(super) struct Batcher {
 impl Batcher {
     pub(super) async fn run(self, mut queue: mpsc::Receiver<Proposal>) {
         let mut waiting = VecDeque::new();
-        // Proposers that have just received a reply may send another command at once, in addition
-        // to those already waiting.
+        // The number of commands to expect for the next entry: those already queued, plus one from
+        // each proposer that has just received a reply.
         let mut expected = 0;
         loop {
             if waiting.is_empty() {
@@ -243,7 +245,8 @@ impl Batcher {
             };
             let error = match tried {
                 Err(error @ (Error::NotLeader { .. } | Error::Timeout)) => error,
-                // This node is stopping, but an earlier attempt may have reached the others.
+                // This node is stopping, but an earlier attempt may have reached other nodes, so
+                // report the outcome as unknown.
                 Err(Error::Closed | Error::Storage(_)) if unsure => return Err(Error::Timeout),
                 done => return done,
             };
@@ -324,7 +327,7 @@ impl Batcher {
             )) => {
                 return Err(Error::Timeout);
             }
-            // This error only concerns membership changes.
+            // These errors occur only for membership changes, so they are not expected here.
             Ok(Err(RaftError::APIError(
                 error @ (ClientWriteError::ChangeMembershipError(_)
                 | ClientWriteError::PreconditionFailed(_)),
@@ -367,7 +370,8 @@ impl Batcher {
             commands,
             COMMIT_WITHIN,
         );
-        // A leader that has been replaced may never answer.
+        // Also watch for a change of leader, because a leader that has been replaced may never
+        // respond.
         let id = leader.node.0;
         let known = self.raft.metrics().borrow_watched().current_leader;
         let wait = self.raft.wait(None);
@@ -451,8 +455,8 @@ fn leader_elsewhere(forward: ForwardToLeader<TypeConfig>, this: u64) -> Option<P
 
 impl From<ForwardToLeader<TypeConfig>> for Error {
     fn from(forward: ForwardToLeader<TypeConfig>) -> Self {
-        // After its lease has expired, openraft still names this node, which is no longer the
-        // leader.
+        // openraft still names this node as the leader after its lease has expired. Report no
+        // leader in that case.
         let leader = (forward.reason != ForwardReason::LeaseExpired)
             .then_some(forward.leader_id)
             .flatten();

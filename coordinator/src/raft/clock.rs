@@ -32,7 +32,7 @@ pub(crate) struct Clocks {
 struct State {
     /// Latest readings of the other nodes.
     heard: BTreeMap<NodeId, Timestamp>,
-    /// The last time on which a majority agreed.
+    /// The most recent clock reading on which a majority of the voters agreed.
     agreed: Option<Timestamp>,
     /// The last result of [`Clocks::now`], minus the time since the process started.
     latest: Option<Timestamp>,
@@ -66,11 +66,11 @@ impl Clocks {
         }
     }
 
-    /// Returns the timestamp for a new log entry, never earlier than `newest`, that of the last
-    /// entry.
+    /// Returns the timestamp for a new log entry. It is never earlier than `newest`, the timestamp
+    /// of the last entry.
     ///
-    /// While no majority agrees, time continues from the last value. It never goes back and never
-    /// stops.
+    /// While no majority of clocks agrees, the time keeps advancing from its last value. It never
+    /// goes back and never stops.
     pub(super) fn now(&self, voters: &BTreeSet<NodeId>, newest: Timestamp) -> Timestamp {
         let uptime = self.uptime();
         let mut state = self.state();
@@ -116,7 +116,7 @@ impl Clocks {
         time.is_some_and(|time| apart(time, self.own()) <= TOLERANCE)
     }
 
-    /// Whether the clock of `node`, another node, agrees with a majority of the voters; `None` if
+    /// Whether the clock of another node agrees with a majority of the voters; `None` if that is
     /// unknown.
     pub(super) fn is_right(&self, voters: &BTreeSet<NodeId>, node: NodeId) -> Option<bool> {
         let state = self.state();
@@ -149,8 +149,9 @@ impl Clocks {
     }
 }
 
-/// Returns the time on which more than half of `voters` clocks agree, given the known `readings`.
-/// Prefers `own` if it is among them, so that the result does not jitter with message delays.
+/// Returns the time on which more than half of the voters' clocks agree. `voters` is the number of
+/// voters, and `readings` are the known clocks. Prefers this node's reading, `own`, if it is part
+/// of the majority, so that the result does not jitter with message delays.
 fn majority(own: Timestamp, mut readings: Vec<Timestamp>, voters: usize) -> Option<Timestamp> {
     let needed = voters / 2 + 1;
     let near = |&&reading: &&Timestamp| apart(own, reading) <= TOLERANCE;

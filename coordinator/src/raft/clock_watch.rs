@@ -72,8 +72,8 @@ fn log_change(before: Option<ClockSkew>, now: Option<ClockSkew>) {
 
 /// Transfers leadership to a voter with a correct clock, if there is one.
 ///
-/// This leader still timestamps entries correctly while it knows the other clocks. But after a
-/// restart of all nodes, it would have only its own.
+/// A leader with a wrong clock still timestamps entries correctly as long as it knows the other
+/// nodes' clocks. After a restart of all nodes, however, it would know only its own.
 async fn transfer_to_correct_clock(consensus: &Consensus) {
     let Consensus {
         raft, pace, clocks, ..

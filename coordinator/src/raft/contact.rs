@@ -58,8 +58,8 @@ impl Contact {
 }
 
 impl Handle {
-    /// Whether this node can make changes: a majority follows a leader, or did until a moment ago.
-    /// Stays true during an ordinary change of leader.
+    /// Whether this node can make changes, which requires that a majority of the voters follows a
+    /// leader, or did until a moment ago. Stays true during an ordinary change of leader.
     pub fn has_majority(&self) -> bool {
         if let Some(remote) = self.remote() {
             return remote.has_heard() && remote.silent_for() < LEADER_WITHIN;
@@ -87,7 +87,8 @@ impl Handle {
         if let Some(answered) = answered {
             return answered.elapsed();
         }
-        // When a whole cluster starts at once, its nodes need a moment to find each other.
+        // Allow a grace period after start-up, because the nodes of a cluster that starts all at
+        // once need a moment to find each other.
         if began.is_none_or(|began| began.elapsed() < STARTS_WITHIN) {
             return Duration::ZERO;
         }

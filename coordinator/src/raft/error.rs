@@ -72,7 +72,8 @@ pub enum OpenError {
         path.display()
     )]
     InUse { path: PathBuf },
-    /// Votes or entries may be lost, and continuing could undo decisions of the cluster.
+    /// The stored data is damaged. Votes or log entries may be missing, so running with it could
+    /// undo decisions of the cluster.
     #[error(
         "the catalogue in {} is damaged: {why}; this node must not go on with it: \
          move the folder away and let the node join the cluster again under a new id, \

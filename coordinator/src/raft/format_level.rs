@@ -37,8 +37,8 @@ const APPLIED_WITHIN: Duration = Duration::from_secs(2);
 /// How long to wait for a new cluster to raise its format level automatically.
 const NEW_WITHIN: Duration = Duration::from_secs(8);
 
-/// Whether the cluster has no videos, uploads or users yet. It then has no reason to roll back, and
-/// raises its format level without a delay.
+/// Whether the cluster has no videos, uploads or users yet. Such a cluster will not need a rollback
+/// to an older version, so it raises its format level immediately.
 pub fn is_unused(catalog: &Catalog) -> bool {
     catalog.videos().next().is_none()
         && catalog.trash().next().is_none()
@@ -87,8 +87,8 @@ impl Handle {
                 return lead(self, consensus, to).await;
             }
             self.ask_leader(consensus, Kind::RaiseLevel, &to).await?;
-            // Wait for the local replica, because the caller may read the format level from it to
-            // raise it again.
+            // Wait until the local replica shows the new format level, because the caller may read
+            // it from there to request the next one.
             self.linearize().await
         })
     }
@@ -102,7 +102,8 @@ impl Handle {
     /// rejected. Returns `false` if the cluster isn't new or doesn't reach it in time.
     pub(super) async fn wait_for_level(&self, needed: FormatLevel) -> bool {
         let is_new = self.read(|catalog| {
-            // The first node may propose its settings before it has announced itself.
+            // A cluster without members also counts as new, because the first node may propose its
+            // settings before it has announced itself.
             let is_unannounced = catalog.members().next().is_none();
             is_unused(catalog) && (is_unannounced || catalog.supports_since(needed).is_some())
         });
@@ -129,7 +130,8 @@ impl Handle {
             if needed <= self.level() {
                 continue;
             }
-            // The other node may have applied the raise before this one.
+            // The forwarding node may already have applied a new format level that this node has
+            // not, so wait briefly for it.
             let mut changes = self.changes();
             let raised = changes.wait_for(|_| self.level() >= needed);
             if !matches!(timeout(APPLIED_WITHIN, raised).await, Ok(Ok(_))) {
@@ -211,8 +213,8 @@ pub(super) async fn lead(
         .await
         .map_err(|why| refused(to, &format!("not possible on this node ({why})")))?;
     let mut nodes: BTreeSet<NodeId> = members.iter().map(|member| member.node).collect();
-    // Workers without a replica need no promise: they have nothing on disk that an older version
-    // could misread.
+    // Workers without a replica don't have to promise support, because they have nothing on disk
+    // that an older version could misread.
     handle.read(|catalog| {
         let apart = catalog.members().filter(|node| *node.no_replica);
         nodes.extend(apart.map(|node| node.id));

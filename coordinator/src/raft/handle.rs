@@ -65,7 +65,8 @@ enum Backend {
 struct Memory {
     clock: Clock,
     clocks: Clocks,
-    /// Index of the last entry; held while an entry is applied, so that entries stay in order.
+    /// Index of the last applied entry. The mutex is held while an entry is applied, so that
+    /// entries stay in order.
     last: Mutex<u64>,
 }
 
@@ -106,8 +107,8 @@ impl fmt::Debug for Consensus {
     }
 }
 
-/// The runtime that Raft runs on. A runtime must not be dropped inside another one, so an owned
-/// runtime is shut down in the background.
+/// The tokio runtime that Raft runs on. A runtime must not be dropped inside another one, so a
+/// dedicated runtime is shut down in the background.
 pub(super) enum Threads {
     /// The runtime of the caller that opened the catalogue.
     Here,
@@ -149,7 +150,7 @@ impl Handle {
         Self::in_memory_at(node, Arc::new(Timestamp::default))
     }
 
-    /// As [`Self::in_memory`], with a clock.
+    /// Like [`Self::in_memory`], but takes the catalogue's time from `clock`.
     pub fn in_memory_at(node: NodeId, clock: Clock) -> Self {
         Self {
             inner: Arc::new(Inner {
@@ -241,7 +242,8 @@ impl Handle {
 
     fn commit(&self, caller: Caller, command: Command) -> BoxFuture<'_, Result<Reply, Error>> {
         Box::pin(async move {
-            // The request id stays open until the reply arrives or the caller is dropped.
+            // Allocate a request id. It counts as pending until the reply arrives or the caller
+            // drops this future.
             let asking = match &self.inner.backend {
                 Backend::Memory(_) => None,
                 Backend::Raft(consensus) => Some(&consensus.asking),
@@ -288,7 +290,8 @@ impl Handle {
                     return Ok(replies.pop().expect("one command, one reply")?);
                 }
             };
-            // From here on the outcome is unknown if this node stops.
+            // Fail early if Raft has already stopped. If it stops after this check, the outcome is
+            // unknown.
             batcher::check_running(&consensus.raft)?;
             consensus
                 .proposals
@@ -314,8 +317,8 @@ impl Handle {
         Ok(replies.pop().expect("one command, one reply")?)
     }
 
-    /// The catalogue's time, by which leases, tokens and uploads expire. It stays ahead of
-    /// wall-clock time if the cluster once followed a clock that was ahead.
+    /// The catalogue's time, which decides when leases, tokens and uploads expire. It never goes
+    /// back, so it can be ahead of wall-clock time if the cluster once followed a fast clock.
     pub fn now(&self) -> Timestamp {
         let newest = self.read(Catalog::at);
         let (clocks, voters) = self.clocks();
@@ -365,7 +368,8 @@ impl Handle {
             let (told, hears) = oneshot::channel();
             let asked = consensus.reads.send(told).await;
             asked.map_err(|_| Error::Closed)?;
-            // Allow one commit timeout for the rounds ahead, and one for this read.
+            // Allow one commit timeout for the read rounds that are already running, and one for
+            // this read.
             match timeout(2 * COMMIT_WITHIN, hears).await {
                 Ok(Ok(done)) => done,
                 Ok(Err(_)) => Err(Error::Closed),
@@ -412,7 +416,7 @@ impl Handle {
                     self.ask_leader(consensus, Kind::Change, &change).await
                 };
                 match done {
-                    // The leader has changed, or is about to.
+                    // Retry, because the leader has changed or is about to.
                     Err(Error::NotLeader { .. }) if start.elapsed() < COMMIT_WITHIN => {
                         sleep(CHANGE_RETRY).await;
                     }
@@ -472,7 +476,8 @@ impl Handle {
         })
     }
 
-    /// Index of the last applied log entry; wakes on every change.
+    /// Returns a receiver for the index of the last applied log entry. It is notified of every
+    /// change.
     pub fn changes(&self) -> watch::Receiver<u64> {
         self.inner.replica.changes()
     }
@@ -495,7 +500,8 @@ impl Handle {
             let applied = consensus.raft.metrics().borrow_watched().last_applied;
             let written = async {
                 loop {
-                    // openraft ignores the trigger while it is writing an older snapshot.
+                    // Trigger the snapshot on every attempt, because openraft ignores the trigger
+                    // while it is still writing an older one.
                     consensus.raft.trigger().snapshot().await?;
                     let wait = consensus.raft.wait(Some(SNAPSHOT_RETRY));
                     let reached = wait.metrics(|m| m.snapshot >= applied, "snapshot").await;
@@ -527,7 +533,8 @@ impl Handle {
         self.consensus()?.threads.handle()
     }
 
-    /// Wakes when the cluster quarantines this node, which must then stop.
+    /// Returns a receiver that gets the reason when the cluster quarantines this node. The node
+    /// must then stop.
     pub(super) fn quarantined(&self) -> Option<watch::Receiver<Option<String>>> {
         self.consensus().map(|c| c.quarantined.subscribe())
     }
@@ -543,7 +550,8 @@ impl Handle {
                 error!(%error, "raft did not stop cleanly");
             }
             let log = consensus.log.clone();
-            // On a blocking thread, because it joins the writer thread.
+            // Close the log on a blocking thread, because closing waits for the writer thread to
+            // exit.
             let closed = blocking(move || {
                 log.close();
                 Ok(())

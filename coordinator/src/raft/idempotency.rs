@@ -42,14 +42,14 @@ pub async fn track_commits<T>(work: impl Future<Output = T>) -> (T, bool) {
 }
 
 pub(super) fn record_commit() {
-    // Outside of a request there is no flag to set.
+    // Ignore the error, which only means that this task is not running inside `track_commits`.
     HAS_COMMITTED
         .try_with(|flag| flag.set(true))
         .unwrap_or_default();
 }
 
-/// Bytes for a new id, which are the same on every retry of the request; `None` without an
-/// idempotency key.
+/// Returns deterministic bytes for a new id, so that every retry of the request generates the same
+/// id. Returns `None` if the request has no idempotency key.
 pub fn id_bytes() -> Option<[u8; 16]> {
     let found = KEY_SCOPE.try_with(|served| {
         let number = served.ids.replace(served.ids.get().saturating_add(1));

@@ -14,7 +14,7 @@ use tracing::warn;
 
 use super::Handle;
 
-/// A background task of the leader; see [`run`].
+/// A periodic background task that only the leader performs. [`run`] executes it.
 pub trait LeaderTask: Send + 'static {
     type Error: Display + Send;
     /// Identifies the task in the log.
@@ -32,7 +32,8 @@ pub trait LeaderTask: Send + 'static {
     /// Does one round of work. This node may lose leadership during the step.
     fn step(&mut self, catalog: &Handle) -> impl Future<Output = Result<(), Self::Error>> + Send;
 
-    /// Drops per-term state. Called instead of [`Self::step`] while this node isn't the leader.
+    /// Discards any state that is valid only for one leadership term. Called instead of
+    /// [`Self::step`] while this node isn't the leader.
     fn reset(&mut self) {}
 }
 
@@ -41,8 +42,8 @@ pub trait LeaderTask: Send + 'static {
 pub enum Next {
     /// After a fixed delay.
     After(Duration),
-    /// Sleeps for `pause`, then waits up to `within` for a catalogue change. Changes since the
-    /// start of the last step count.
+    /// Sleeps for `pause`, then waits up to `within` for a catalogue change. A change made since
+    /// the start of the last step ends the wait immediately.
     OnChange { pause: Duration, within: Duration },
     /// As soon as the catalogue meets the condition, or after the delay at the latest.
     When(fn(&Catalog) -> bool, Duration),

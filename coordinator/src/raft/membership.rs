@@ -77,7 +77,7 @@ pub struct Member {
     pub node: NodeId,
     pub address: String,
     pub voter: bool,
-    /// Number of missing entries; known only to the leader.
+    /// Number of log entries by which the member lags. Only the leader knows this.
     pub behind: Option<u64>,
     /// Whether it has responded recently; known only to the leader.
     pub answers: Option<bool>,
@@ -203,8 +203,8 @@ pub(super) async fn apply_change(
             }
             check_quorum_without(&members, *node)?;
             if *node == NodeId(*raft.node_id()) {
-                // A leader that removes itself would leave the cluster without one for a while, so
-                // the new leader makes the change.
+                // Transfer leadership first, and let the new leader make the change. A leader that
+                // removed itself would leave the cluster without a leader for a while.
                 let leader = transfer_leadership(raft, pace, clocks).await?;
                 return Err(Error::NotLeader {
                     leader: Some(leader),
@@ -255,8 +255,8 @@ async fn write(raft: &Raft, change: ChangeMembers<u64, BasicNode>) -> Result<(),
     check_running(raft)?;
     let written = timeout(COMMIT_WITHIN, raft.change_membership(change, true)).await;
     match written {
-        // The change may be committed: it was too slow, or was replicated before this node's disk
-        // failed.
+        // The outcome is unknown: the commit timed out, or the change may have been replicated
+        // before this node's disk failed.
         Err(_) | Ok(Err(RaftError::Fatal(_))) => Err(Error::Timeout),
         Ok(Ok(response)) => {
             // Wait until the new membership is visible, because the next change starts from it.

@@ -93,7 +93,8 @@ pub struct Options {
     pub node: NodeId,
     /// Address at which peers reach this node.
     pub address: String,
-    /// Stored at the first start; a different cluster is refused later.
+    /// The id of the cluster. It is stored at the first start, and later starts with a different id
+    /// are refused.
     pub cluster: Option<ClusterId>,
     /// Whether a node with an empty log forms a new single-node cluster, instead of waiting to be
     /// added to one.
@@ -101,7 +102,8 @@ pub struct Options {
     pub clock: Clock,
     /// Number of entries between snapshots.
     pub snapshot_every: u64,
-    /// Entries before the newest snapshot that stay in memory for followers that lag.
+    /// Number of log entries from before the newest snapshot that are kept in memory for lagging
+    /// followers.
     pub keep_entries: u64,
     pub durability: Durability,
     pub pace: RaftTiming,
@@ -118,8 +120,9 @@ pub struct Options {
 pub struct RaftTiming {
     /// Interval of the leader's heartbeats.
     pub heartbeat_ms: u64,
-    /// Voters can elect another leader after hearing nothing for `election_max_ms` plus a random
-    /// time between these two values. The random part prevents simultaneous candidates.
+    /// Lower bound of the random election delay; `election_max_ms` is the upper bound. A voter
+    /// starts an election after hearing nothing from the leader for `election_max_ms` plus this
+    /// delay. The randomness keeps voters from becoming candidates at the same time.
     pub election_min_ms: u64,
     pub election_max_ms: u64,
 }
@@ -177,13 +180,14 @@ impl Options {
             snapshot_policy: SnapshotPolicy::LogsSinceLast(self.snapshot_every),
             max_in_snapshot_log_to_keep: self.keep_entries,
             replication_lag_threshold: 100,
-            // A node that returns with a higher term must not depose a working leader.
+            // Pre-vote keeps a node that rejoins with a higher term from deposing a working leader.
             enable_pre_vote: Some(true),
-            // Must stay off: it lost acknowledged writes. After a power failure, the other voters
-            // may have committed entries of this leader that it had not synced itself. If it
-            // continued to lead in the same term, it would replace them with different entries.
+            // Leader restore must stay off, because it loses acknowledged writes. After a power
+            // failure, the other voters may have committed entries that this leader had not yet
+            // synced to its own disk. If it continued to lead in the same term, it would replace
+            // them with different entries.
             enable_leader_restore: Some(false),
-            // The lease plus the longest election.
+            // The interval covers the leader's lease plus the longest election timeout.
             quorum_loss_probe_interval: Some(2 * self.pace.election_max_ms),
             ..Config::default()
         }
@@ -249,7 +253,8 @@ pub fn open(
     open_with(options, Arc::new(network))
 }
 
-/// Not generic, so that this crate compiles the future.
+/// The body of [`open`]. It is not generic, so the future is compiled once in this crate rather
+/// than in each caller.
 fn open_with(
     options: Options,
     network: Arc<dyn Network>,
@@ -478,7 +483,8 @@ impl Service {
             let result = tokio::select! {
                 biased;
                 () = shutdown.cancelled() => {
-                    // Handing over saves the other voters from waiting for the election timeout.
+                    // Transfer leadership before stopping, so that the other voters don't have to
+                    // wait for the election timeout.
                     if let Err(error) = self.handle.transfer_leadership().await {
                         debug!(%error, "cannot transfer leadership");
                     }

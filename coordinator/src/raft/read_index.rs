@@ -106,7 +106,8 @@ impl ReadBatcher {
         let id = leader.node.0;
         let answer = ask(&*self.network, leader, Kind::ReadIndex, &(), COMMIT_WITHIN);
         let wait = self.raft.wait(None);
-        // A leader that has been replaced may never answer, but its successor will.
+        // Stop waiting if the leader changes. A replaced leader may never respond, and the retry
+        // goes to its successor.
         let replaced = wait.metrics(
             |metrics| metrics.current_leader.is_some_and(|leader| leader != id),
             "another leader",

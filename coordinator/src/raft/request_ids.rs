@@ -10,7 +10,7 @@ use protocol::id::NodeId;
 
 use catalog::request_dedup::{RequestId, SessionId};
 
-/// The request ids of one run of this node. Numbers are unique within the run.
+/// Allocates request ids for this process. The numbers are unique until the node restarts.
 #[derive(Debug)]
 pub(crate) struct RequestIds {
     session: SessionId,

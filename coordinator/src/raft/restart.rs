@@ -60,7 +60,8 @@ pub(super) async fn lead(
     consensus: &Consensus,
     node: NodeId,
 ) -> Result<(), Error> {
-    // A leader that was replaced without noticing must not restart a second node.
+    // Confirm that this node is still the leader. Otherwise an old and a new leader could each
+    // restart a node at the same time.
     handle.linearize().await?;
     let refused = |state: String| {
         Error::Rejected(Rejection::WrongState {

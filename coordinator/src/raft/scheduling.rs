@@ -37,7 +37,7 @@ const PAUSE: (Duration, Duration) = (Duration::from_millis(1), Duration::from_mi
 /// Maximum number of concurrent proposals. They are batched into shared log entries.
 const AT_ONCE: usize = 256;
 
-/// Dependencies of the driver.
+/// The inputs of the scheduler loop.
 pub struct Options {
     pub catalog: Handle,
     pub statuses: ReportWatch,
@@ -124,8 +124,8 @@ impl Service {
             .leading_since
             .get_or_insert_with(Instant::now)
             .elapsed();
-        // Computed from a duration, because the catalogue's time may jump once other clocks are
-        // known.
+        // Derive the start of this leadership from the elapsed time, because the catalogue's time
+        // may jump once the other nodes' clocks are known.
         view.leader_since = now - Span::from_millis(millis(leading));
         let decisions = stream::iter(scheduler::plan(&view, now));
         let mut proposed = decisions
@@ -138,8 +138,9 @@ impl Service {
     }
 }
 
-/// Converts the timestamps of `reports` from the local clock, which reads `own`, to the catalogue's
-/// time `now`. Deadlines use the catalogue's time, which can be far from wall-clock time.
+/// Converts the timestamps of `reports` from the local clock to the catalogue's time. `own` and
+/// `now` are the current time on each of the two. Deadlines use the catalogue's time, which can be
+/// far from wall-clock time.
 pub fn date(mut reports: Reports, own: Timestamp, now: Timestamp) -> Reports {
     for report in Arc::make_mut(&mut reports).values_mut() {
         report.at = now - own.since(report.at);

@@ -16,8 +16,8 @@ use super::blocking::blocking;
 use super::storage::snapshots::{Loaded, SnapshotFile, Snapshots};
 use super::types::{Batch, LogId, Replies, Snapshot, SnapshotMeta, StoredMembership, TypeConfig};
 
-/// Capacity of the effects channel. A receiver that falls further behind must read the state
-/// instead.
+/// Capacity of the effects channel. A receiver that falls further behind misses effects, and must
+/// read the catalogue to catch up.
 const EFFECTS: usize = 1024;
 
 /// The catalogue of this node, with the channels that announce its changes.

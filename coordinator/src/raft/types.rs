@@ -35,7 +35,8 @@ pub type Raft = openraft::Raft<TypeConfig, super::state_machine::Machine>;
 /// proposal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Batch {
-    /// Time by the leader's clock, never earlier than that of the previous entry.
+    /// The time of the proposal, as set by the leader. It is never earlier than that of the
+    /// previous entry.
     pub at: Timestamp,
     /// Each is a [`Request`](catalog::Request) encoded by [`protocol::codec`], and stays encoded
     /// until it is applied.
@@ -82,8 +83,8 @@ impl fmt::Display for Batch {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Replies(pub Vec<Result<Reply, Rejection>>);
 
-// openraft requires serde because it might transmit replies; they are only ever encoded by our
-// codec.
+// openraft requires replies to implement serde's traits, but Reelmesh only ever encodes them with
+// its own codec.
 impl Serialize for Replies {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let bytes =

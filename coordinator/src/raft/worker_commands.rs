@@ -1,4 +1,5 @@
-//! Restricts the requests accepted from workers, which can be machines such as laptops.
+//! Restricts the requests accepted from workers, which can be less trusted machines such as
+//! laptops.
 
 use std::collections::BTreeMap;
 
@@ -32,8 +33,9 @@ impl Handle {
         Err(format!("node {from} is a worker, which only renders"))
     }
 
-    /// Whether `node` could be a voter, regardless of its role in the catalogue. This node may have
-    /// missed the promotion, and can learn of it only from the other nodes.
+    /// Whether `node` could be a voter, even though the catalogue lists it as a worker. While this
+    /// node has no contact with a majority, it may have missed a promotion, so it must accept any
+    /// node's Raft requests to catch up.
     fn may_vote(&self, node: NodeId) -> bool {
         let is_voter = |consensus: &Consensus| membership::voters(&consensus.raft).contains(&node);
         !self.has_majority() || self.consensus().is_some_and(is_voter)

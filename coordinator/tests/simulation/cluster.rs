@@ -39,7 +39,7 @@ const REPORT_EVERY: Duration = Duration::from_secs(2);
 
 type Statuses = watch::Sender<Arc<BTreeMap<NodeId, StatusReport>>>;
 
-/// A machine: the state that survives its process.
+/// The state of a simulated machine, which survives restarts of its process.
 struct Machine {
     /// Address at which it listens from its next start on.
     address: String,
@@ -54,7 +54,8 @@ struct Machine {
     starts: u64,
     /// The newest format level that its binary supports.
     newest: FormatLevel,
-    /// The format level that it has promised to support. An older binary refuses its data folder.
+    /// The format level that the machine has promised to support. A binary that lacks this format
+    /// level refuses to open the data folder.
     promised: Arc<AtomicU8>,
     /// Set while the process is starting. No fault is injected into the machine during that time.
     starting: bool,
@@ -95,13 +96,13 @@ pub struct Cluster {
     pub origin: work::Origin,
     dir: Arc<TempDir>,
     start: Instant,
-    /// Whether the disks acknowledge unsynced writes; see [`SimDisk`].
+    /// Whether the disks acknowledge writes that they have not synced. Used for the control run.
     lies: bool,
     /// Whether the catalogue is too large for frequent comparisons and snapshots.
     is_large: bool,
 }
 
-/// A node that a client is connected to, with a signal for its failure.
+/// A client's connection to a node, with a token that is cancelled when the node fails.
 #[derive(Clone)]
 pub struct Contact {
     pub handle: Handle,
@@ -413,8 +414,8 @@ impl Cluster {
         counts.sum::<usize>() as u64
     }
 
-    /// Returns the violations among the workers at the end of a run. Each must have exactly the
-    /// records of its own work.
+    /// Checks at the end of a run that each worker has exactly the records of its own work. Returns
+    /// the violations.
     pub fn check_workers(&self) -> Vec<String> {
         let Some(leader) = self.leader() else {
             return vec!["there is no leader".to_owned()];
@@ -453,7 +454,8 @@ impl Cluster {
         }
     }
 
-    /// Runs the service. No node is asked to stop, so a service that ends has found an error.
+    /// Runs a node's service. The simulation never asks a node to shut down, so the service only
+    /// ends on an error.
     async fn serve(self, id: NodeId, service: Service, alive: Alive) {
         let ended = service.run(CancellationToken::new()).await;
         if alive.is() && !self.lies {
@@ -603,7 +605,8 @@ impl Cluster {
     /// Makes a membership change through any node, and retries while its conditions are not met.
     pub async fn change(&self, change: Change) {
         loop {
-            // Usually sent to the leader; the other nodes forward it.
+            // Send the change to the leader four times out of five, and otherwise to a random node,
+            // which forwards it.
             let running = self.running();
             if !running.is_empty() {
                 let node = self.shared.chance(|c| *c.one_of(&running));
@@ -614,8 +617,8 @@ impl Cluster {
                     let changed = contact.stop.run_until_cancelled(changed).await;
                     match changed {
                         Some(Ok(())) => break,
-                        // Conditions not met yet, or the answer was lost: repeating the change is
-                        // safe.
+                        // Retry if the change's conditions are not met yet or the response was
+                        // lost. Repeating a change is safe.
                         Some(Err(
                             Error::Membership(_)
                             | Error::NotLeader { .. }

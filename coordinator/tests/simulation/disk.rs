@@ -49,7 +49,7 @@ struct State {
     written: Vec<Change>,
     /// Contents as seen by reads.
     view: Content,
-    /// Number of times that the disk was opened; only the latest owner may use it.
+    /// Number of times that the disk was opened. Only the process that opened it last can use it.
     opened: u64,
     slow_until: Option<Instant>,
     /// For the control run: the disk acknowledges every commit, but syncs only some.

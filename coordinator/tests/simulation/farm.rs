@@ -26,8 +26,8 @@ const LONG_FRAMES: u64 = 450_001;
 struct Latencies {
     /// Time from marking a video as urgent until its first job starts.
     behind_the_queue: Duration,
-    /// Time from the loss of the leader until the first job starts of a video that is then marked
-    /// as urgent.
+    /// Time from the leader's failure until an urgent video's first job starts. The video is marked
+    /// as urgent as soon as there is a new leader.
     without_a_leader: Duration,
     /// The part of `without_a_leader` after the election.
     with_the_new_leader: Duration,

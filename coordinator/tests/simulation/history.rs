@@ -209,8 +209,8 @@ mod tests {
         let first = write(1, 2, 1, WriteOutcome::Done);
         let second = write(3, 4, 2, WriteOutcome::Done);
         for events in [
-            // Lost write, stale read, write applied twice, value that disappears and returns,
-            // refused write that was read.
+            // Histories that must be rejected: a lost write, a stale read, a write applied twice, a
+            // value that disappears and returns, and a read of a refused write.
             vec![first, read(5, 6, 0)],
             vec![first, second, read(5, 6, 1)],
             vec![

@@ -65,7 +65,7 @@ enum Scenario {
     /// All kinds of faults, on disks that acknowledge unsynced writes: the control run.
     DisksThatLie,
     LeaderLosesPower,
-    /// One clock after another is far off, either while its node is the leader or when it starts.
+    /// Each node in turn gets a badly wrong clock, either while it is the leader or when it starts.
     WrongClock,
     /// A node restarts at a new address, which only its own configuration knows.
     AnotherAddress,
@@ -103,8 +103,9 @@ struct Outcome {
     fingerprint: u64,
     events: u64,
     acknowledged: u64,
-    /// A scenario-specific count: changes that were rejected although the receiving node's replica
-    /// still permitted them, or units that workers rendered.
+    /// A count that depends on the scenario. For `LostPermissions`, it is the changes that were
+    /// rejected although the receiving node's replica still permitted them. For `OwnWork`, it is
+    /// the units that workers rendered.
     counted: u64,
     violations: Vec<String>,
 }
@@ -168,14 +169,14 @@ fn one_run_in_a_process_of_its_own() {
         .into_iter()
         .find(|known| format!("{known:?}") == scenario);
     let scenario = scenario.expect("a plot that there is");
-    // A new thread, so that all random numbers of tokio, openraft and hash maps derive from the
-    // seed.
+    // Run on a new thread, so that all random numbers in tokio, openraft and hash maps derive from
+    // the seed.
     let thread = std::thread::spawn(move || {
         system::seed_this_thread(seed);
         simulate(seed, scenario)
     });
     let outcome = thread.join().expect("no panic");
-    // The test runner has printed the start of a line.
+    // End the line that the test runner has started, so that each result is on its own line.
     println!();
     for violation in outcome.violations {
         println!("violation {violation}");
@@ -215,7 +216,7 @@ fn simulate(seed: u64, scenario: Scenario) -> Outcome {
 
 type History = Arc<Mutex<Vec<Event>>>;
 
-/// Executes a run. Returns the scenario-specific count; see [`Outcome`].
+/// Executes one run of `scenario`. Returns the value for the `counted` field of [`Outcome`].
 async fn play(shared: &Shared, scenario: Scenario, history: &History) -> u64 {
     let lies = scenario == Scenario::DisksThatLie;
     let cluster = Cluster::new(shared, lies);
@@ -364,8 +365,8 @@ async fn own_work(cluster: &Cluster, history: &History) -> u64 {
     cluster.rendered_by_workers()
 }
 
-/// Repeatedly cuts the power of the leader while its disk is behind those of the others, which have
-/// committed its entries meanwhile.
+/// Repeatedly cuts the leader's power at a moment when the followers have committed entries that
+/// the leader has not yet written to its own disk.
 async fn leader_loses_power(cluster: &Cluster, history: &History) {
     for value in 1..=8 {
         let leader = leader_of(cluster).await;
@@ -790,7 +791,7 @@ fn whatever_breaks_nothing_acknowledged_is_lost_and_all_work_ends() {
         "{bad:#?}\nrun one with SIMULATION_SEEDS=n..n+1 SIMULATION_ALOUD=1"
     );
     let acknowledged: u64 = outcomes.iter().map(|(_, o)| o.acknowledged).sum();
-    // A cluster that does nothing would pass every check.
+    // Check that the cluster did real work, because an idle cluster would pass every other check.
     assert!(
         acknowledged > 40 * outcomes.len() as u64,
         "{acknowledged} operations in all"
@@ -841,7 +842,8 @@ fn whatever_breaks_workers_know_their_own_work_and_finish_it() {
     assert!(rendered > outcomes.len() as u64, "{rendered} units");
 }
 
-/// Control run for upgrades.
+/// Control run for upgrades: raising the format level without collecting promises must stop nodes
+/// that run an older version.
 #[test]
 fn a_level_that_is_raised_unasked_stops_old_nodes() {
     let found = (0..40).find(|&seed| !run(seed, Scenario::RaiseUnasked).violations.is_empty());
@@ -860,7 +862,8 @@ fn a_seed_gives_the_same_run_every_time() {
     }
 }
 
-/// Control run: without it, a passing simulation would prove nothing.
+/// Control run: the simulation must detect disks that lose acknowledged writes. Otherwise its
+/// passing runs would mean nothing.
 #[test]
 fn a_disk_that_acknowledges_too_early_is_found_out() {
     let found = (0..40).find(|&seed| !run(seed, Scenario::DisksThatLie).violations.is_empty());
@@ -870,8 +873,8 @@ fn a_disk_that_acknowledges_too_early_is_found_out() {
     );
 }
 
-/// Regression: the leader returned in its old term without entries that the others had committed
-/// for it, and replaced them, which lost acknowledged writes.
+/// Regression: after a power cut, the leader resumed its old term without some entries that the
+/// followers had committed. It overwrote them, which lost acknowledged writes.
 #[test]
 fn a_leader_that_lost_power_does_not_lead_on_in_its_old_term() {
     for seed in 0..3 {

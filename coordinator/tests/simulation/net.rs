@@ -24,7 +24,7 @@ struct State {
     cut: BTreeSet<(NodeId, NodeId)>,
     /// Lost messages per thousand.
     loss_permille: u64,
-    /// Factor for the delay.
+    /// Multiplier for message delays.
     slowness: u64,
 }
 
@@ -124,8 +124,8 @@ impl Net {
         let target = self.state().nodes.get(&to).cloned();
         let target = target.filter(|(_, _, address)| *address == peer.address);
         let Some((target, alive, _)) = target else {
-            // A closed port refuses the connection; a machine without power does not respond at
-            // all.
+            // No node is listening. Half of the time, refuse the connection as a closed port would.
+            // Otherwise don't respond at all, like a machine without power.
             let told = self.shared.chance(|c| c.happens(500));
             return told.then(|| Err(CallError::Unreachable("nobody there".to_owned())));
         };

@@ -24,7 +24,8 @@ use super::{propose_with_retry, world};
 
 /// Number of the project's only video, above the numbers that the registers use.
 const VIDEO: u64 = 1000;
-/// Prefix of the names requested after a revocation. No catalogue must ever contain one.
+/// Prefix of the video names that users request after losing their permission. No catalogue must
+/// ever contain such a name.
 const TOO_LATE: &str = "too late";
 
 fn project() -> ProjectId {

@@ -1,4 +1,5 @@
-//! Simulated work of a node: workers that take time, an outbox, and the origin.
+//! Simulates a node's render work: jobs that take time, an outbox for their results, and the
+//! origin.
 
 use catalog::access::caller::Caller;
 use catalog::command::{FailJob, FinishJob, LoseUnit, PublishUnit, RenewLease};
@@ -32,7 +33,7 @@ impl Outbox {
     }
 }
 
-/// Published files in the origin: attempts by unit.
+/// The simulated origin. It records which attempts have published the files of each unit.
 #[derive(Clone, Default)]
 pub struct Origin(Arc<Mutex<Files>>);
 

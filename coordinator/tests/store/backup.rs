@@ -54,7 +54,8 @@ async fn a_new_node_starts_from_a_backup() {
 
     let backup = Backup::read(&file).expect("whole");
     backup.found(&options(new.path())).expect("empty");
-    // The second start loads the initial snapshot again.
+    // Start the node twice, because the second start must also load the snapshot that was created
+    // from the backup.
     for number in 4..=5 {
         let (handle, _service) = open(options(new.path()), NoPeers).await.expect("opens");
         assert!(handle.is_leader());

@@ -40,7 +40,7 @@ use super::types::{Snapshot, TypeConfig, Vote};
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Peer {
     pub node: NodeId,
-    /// Address from the membership.
+    /// The peer's address, as recorded in the Raft membership.
     pub address: String,
 }
 
@@ -121,14 +121,16 @@ pub(super) type Members = Arc<OnceLock<WatchReceiverOf<TypeConfig, RaftMetrics<T
 #[derive(Debug, Default)]
 struct Acked(Mutex<BTreeMap<u64, AckedEntry>>);
 
-/// An acknowledged entry. A peer that no longer has it has lost data that others rely on.
+/// The last log entry that a peer acknowledged. If the peer later lacks it, the peer has lost data
+/// that the cluster relies on.
 #[derive(Debug, Clone, Copy)]
 struct AckedEntry {
-    /// The leader's vote when `last` was acknowledged. Within that term, no other leader can remove
-    /// an entry.
+    /// The leader's Raft vote at the time `last` was acknowledged. As long as the vote is the same,
+    /// no other leader can have removed the entry.
     vote: record::Vote,
     last: u64,
-    /// Index of the last acknowledged entry that is committed, so that no leader can remove it.
+    /// Index of the last acknowledged entry that is also committed. No leader can ever remove such
+    /// an entry.
     committed: u64,
 }
 
@@ -149,8 +151,8 @@ impl Acked {
         }
     }
 
-    /// Checks a report from `peer` that it lacks entry `missing`. Returns the index that it had
-    /// acknowledged if that covers `missing`, which means that the peer has lost data.
+    /// Checks a report from `peer` that it lacks entry `missing`. If the peer had already
+    /// acknowledged that entry, it has lost data, and this returns the acknowledged index.
     fn lost_entry(&self, peer: u64, missing: u64, vote: record::Vote) -> Option<u64> {
         let acked = self.0.lock().expect("never poisoned");
         let known = acked.get(&peer)?;
@@ -225,7 +227,7 @@ impl Link {
     fn failed(&self, error: &CallError) -> RPCError<TypeConfig> {
         let text = format!("node {}: {error}", self.peer.node);
         match error {
-            // openraft pauses before it retries.
+            // For an `Unreachable` error, openraft backs off before it retries.
             CallError::Unreachable(_) => Unreachable::from_string(text).into(),
             CallError::Lost(_) => NetworkError::from_string(text).into(),
         }
@@ -326,7 +328,8 @@ impl RaftNetworkV2<TypeConfig> for Link {
         request: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
-        // Heartbeats are answered at once or not at all; entries wait for the follower's disk.
+        // Use a longer deadline for entries, because the follower writes them to disk first. A
+        // heartbeat is answered immediately or not at all.
         let deadline = if request.entries.is_empty() {
             option.soft_ttl()
         } else {

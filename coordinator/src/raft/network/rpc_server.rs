@@ -184,8 +184,8 @@ async fn propose(
     Ok(committed)
 }
 
-/// Refuses to vote for a node with a wrong clock if this node could lead instead. A leader that
-/// runs an older version would timestamp all entries with its own clock.
+/// Refuses to vote for a node with a wrong clock if this node could lead instead. If that node runs
+/// an older version, it would timestamp all entries with its wrong clock.
 async fn refuse_wrong_clock(
     consensus: &Consensus,
     candidate: NodeId,

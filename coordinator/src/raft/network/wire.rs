@@ -1,4 +1,6 @@
-//! Pure: our own encoding of the messages between nodes, so that openraft's types can change.
+//! Pure: encodes the Raft messages between nodes.
+//!
+//! The encoding is Reelmesh's own, so it stays the same when openraft's types change.
 
 #![deny(
     clippy::disallowed_methods,
@@ -30,7 +32,7 @@ pub(crate) struct Append {
 }
 
 impl Append {
-    /// Index of the newest entry that the follower has if it accepts.
+    /// Index of the follower's newest entry once it has accepted this message.
     pub(crate) fn last(&self) -> Option<u64> {
         let last = self.entries.last().map(Entry::id).or(self.prev)?;
         Some(last.index)

@@ -37,8 +37,9 @@ pub trait Disk: Send + 'static {
     /// Returns once all earlier writes are durable.
     fn commit(&mut self) -> io::Result<()>;
 
-    /// Does deferred work after a commit. Removes at most `most` of the entries up to and including
-    /// `purged`, which must never be read again. Returns whether more remain.
+    /// Does deferred clean-up after a commit: removes at most `most` of the entries up to and
+    /// including `purged`. The caller must never read those entries again. Returns whether more
+    /// remain to be removed.
     fn tidy(&mut self, purged: Option<u64>, most: usize) -> io::Result<bool>;
 
     /// Duration of the next commit on a simulated disk.
@@ -56,7 +57,8 @@ pub enum Durability {
     /// Power failure.
     #[default]
     Power,
-    /// Only a crash of the process. For tests, such as the control run of the power-cut test.
+    /// Only a crash of the process. Used in tests, such as the power-cut test's control run, which
+    /// is expected to lose data.
     Process,
 }
 
@@ -172,7 +174,7 @@ struct Sled {
     log: sled::Tree,
     meta: sled::Tree,
     durability: Durability,
-    // Dropped last, because it holds the lock of the folder.
+    // Declared last so that it is dropped last, because it holds the lock on the folder.
     db: sled::Db,
 }
 
@@ -221,8 +223,8 @@ impl Database {
     fn open(dir: &Path, sled: Sled) -> Result<Self, journal::Error> {
         let first = sled.meta.get(keys::JOURNAL).map_err(io::Error::from)?;
         let first = first.and_then(|number| keys::log_index(&number));
-        // Once sled refers to a journal, a missing one is an error and must not be replaced by an
-        // empty one.
+        // Create a journal only for a new database. If sled already refers to a journal, a missing
+        // file means lost commits, so it must be an error.
         if first.is_none() {
             Journal::create(dir, sled.durability == Durability::Power)?;
         }

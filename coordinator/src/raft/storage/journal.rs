@@ -1,12 +1,14 @@
 //! Write-ahead journal in front of sled for the most recent commits.
 //!
-//! sled hands each write to a thread of its own, and its file grows while it is written, so every
-//! commit also makes the file system write its own journal. This file has its full size from the
-//! start: a commit is one write to allocated space, and one sync. All changes of one turn of the
-//! writer form a frame. They are applied to sled only once the frame is on disk, so sled is never
-//! ahead of the journal. Before the journal restarts from its beginning, sled is synced and stores
-//! the number of the first frame that it may lack. On start, the frames from that number on are
-//! applied to sled.
+//! Committing directly to sled is slow. sled hands each write to a background thread, and its file
+//! grows as it is written, so every commit also makes the file system write its own journal. This
+//! journal file has its full size from the start, so a commit is one write to allocated space and
+//! one sync.
+//!
+//! All changes of one group commit form a frame. They are applied to sled only once the frame is on
+//! disk, so sled is never ahead of the journal. Before the journal restarts from its beginning,
+//! sled is synced and stores the number of the first frame that it may lack. At start-up, the
+//! frames from that number on are applied to sled.
 //!
 //! Each frame begins at a new block, so that no write touches a block with committed data:
 //!
@@ -80,7 +82,7 @@ fn path(dir: &Path) -> PathBuf {
 }
 
 impl Journal {
-    /// Creates the file at its full size if it does not exist; `durable` as for [`Self::commit`].
+    /// Creates the file at its full size if it does not exist, and syncs it if `durable` is true.
     pub(crate) fn create(dir: &Path, durable: bool) -> io::Result<()> {
         let path = path(dir);
         if path.exists() {
@@ -133,8 +135,8 @@ impl Journal {
             offset += blocks(HEADER + changes.len());
         }
         let next = wanted.start.max(first);
-        // Each frame is written only after the previous one was synced, so a later frame proves
-        // that the missing one existed.
+        // Check for a gap. Each frame is written only after the previous one was synced, so finding
+        // a later frame means that a committed frame was lost.
         let later = next..next + (SIZE / BLOCK) as u64;
         let mut rest = (offset..bytes.len()).step_by(BLOCK);
         if rest.any(|at| frame_at(&bytes, at, &later).is_some()) {
@@ -168,9 +170,10 @@ impl Journal {
         self.offset = 0;
     }
 
-    /// Writes the frame, and syncs it if `durable`; returns its changes for [`read`].
+    /// Writes the current frame, and syncs it if `durable` is true. Returns the frame's encoded
+    /// changes, which [`read`] decodes.
     pub(crate) fn commit(&mut self, durable: bool) -> io::Result<Vec<u8>> {
-        // An empty frame would look like the end of the journal.
+        // Don't write an empty frame, because it would look like the end of the journal.
         if self.frame.len() == HEADER {
             return Ok(Vec::new());
         }

@@ -11,14 +11,14 @@ pub(crate) const LOG: &str = "log";
 /// Tree of the log's metadata.
 pub(crate) const META: &str = "meta";
 
-/// The vote: if it is lost, this node could vote twice in a term.
+/// Key of this node's Raft vote. If the vote were lost, the node could vote twice in one term.
 pub(crate) const VOTE: &[u8] = b"vote";
 /// Id of the last entry that was replaced by a snapshot.
 pub(crate) const PURGED: &[u8] = b"purged";
 /// Id of the newest entry known to be committed; may lag behind.
 pub(crate) const COMMITTED: &[u8] = b"committed";
-/// Lowest index that the log must reach, used to detect a lost tail. It is written after new
-/// entries and before a truncation.
+/// Key of the index that the log is known to reach. A shorter log has lost entries at its end. The
+/// value is written after new entries are appended, and before a truncation.
 pub(crate) const REACHES: &[u8] = b"reaches";
 /// Owner of the log: format, node and cluster.
 pub(crate) const OWNER: &[u8] = b"owner";

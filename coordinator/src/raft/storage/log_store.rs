@@ -47,7 +47,8 @@ struct Window {
     entries: BTreeMap<u64, Entry>,
     vote: Option<Vote>,
     purged: Option<LogId>,
-    /// May lag behind `purged`: entries that the previous snapshot needs stay on disk.
+    /// The last entry that was purged from the disk. It can lag behind `purged`, because the
+    /// entries after the previous snapshot stay on disk.
     purged_on_disk: Option<LogId>,
     committed: Option<LogId>,
     committed_on_disk: Option<LogId>,
@@ -148,7 +149,8 @@ impl LogStore {
     }
 }
 
-/// Assigns a new log to `owner`; refuses a log of another owner.
+/// Records `owner` as the owner of a new log, or refuses an existing log that belongs to another
+/// owner.
 fn claim(disk: &mut dyn Disk, dir: &Path, owner: &Owner) -> Result<Owner, OpenError> {
     if let Some(found) = meta::<Owner>(disk, dir, keys::OWNER)? {
         if found.node != owner.node {
@@ -313,7 +315,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
-        // Stored together with the next entries.
+        // Only update memory here. The value is written to disk with the next entries.
         self.window_mut().committed = committed;
         Ok(())
     }

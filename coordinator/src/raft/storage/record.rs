@@ -1,6 +1,7 @@
-//! Pure: our own on-disk format for openraft's data, so that openraft's types can change.
+//! Pure: the on-disk format of openraft's data.
 //!
-//! A record is a little-endian CRC-32 checksum, followed by the versioned encoding of the value.
+//! The format is Reelmesh's own, so it stays the same when openraft's types change. A record is a
+//! little-endian CRC-32 checksum, followed by the versioned encoding of the value.
 
 #![deny(
     clippy::disallowed_methods,
@@ -18,7 +19,7 @@ use protocol::time::Timestamp;
 
 use crate::raft::types;
 
-/// Largest log record in bytes: larger ones would be stored outside sled's log, in files that it
+/// Maximum size of a log record in bytes. sled would store larger ones in separate files, which it
 /// never syncs.
 pub const ENTRY_MAX: usize = 64 << 10;
 

@@ -58,9 +58,9 @@ pub(crate) struct Loaded {
 #[derive(Debug)]
 pub struct Snapshots {
     dir: PathBuf,
-    /// Oldest first.
+    /// The snapshots on disk, oldest first.
     kept: Mutex<Vec<Kept>>,
-    /// Held while a chunk is written.
+    /// Lock that is held while a received chunk is written.
     receiving: Mutex<()>,
 }
 
@@ -144,7 +144,7 @@ impl Snapshots {
         let path = self.dir.join(name(meta));
         let beside = path.with_extension("tmp");
         let records = write(&File::create(&beside)?, meta, catalog)?;
-        // Verify the file before any log entries are purged in its favour.
+        // Verify the file now, because the log entries that it covers will be purged.
         verify(&beside)?;
         self.adopt(&beside, &path, meta)?;
         self.keep_newest(2);
@@ -191,8 +191,8 @@ impl Snapshots {
         Ok(held)
     }
 
-    /// Appends `bytes` if they follow the received data; returns the number of bytes received so
-    /// far. Blocks.
+    /// Appends `bytes` to an incoming snapshot if they start where the received data ends. Returns
+    /// the number of bytes received so far. Blocks.
     pub(crate) fn write_incoming(
         &self,
         hash: &BlobHash,

@@ -45,9 +45,11 @@ pub(crate) enum Op {
     Break,
 }
 
-/// Maximum bytes written in one turn, so that the first callback is not delayed too long.
+/// Maximum bytes written in one group commit, so that its first operation doesn't wait too long for
+/// its callback.
 const TURN_MAX_BYTES: usize = 4 << 20;
-/// Records removed per turn. Removing 5,000 takes 19 ms, which would delay a vote too long.
+/// Maximum number of records purged in one group commit. Purging 5,000 takes 19 ms, which would
+/// delay a queued vote too long.
 const PURGE_PER_TURN: usize = 256;
 /// Capacity of the queue. Raft has few writes in flight, and waits if the queue is full.
 const QUEUE: usize = 1024;
@@ -73,7 +75,7 @@ impl Queue {
     }
 }
 
-/// Location and end of the log.
+/// The folder of the log and the position at which the writer starts.
 #[derive(Debug, Clone)]
 pub(crate) struct Position {
     pub(crate) dir: PathBuf,
@@ -168,7 +170,7 @@ struct State {
     failed: Option<String>,
 }
 
-/// The operations of one turn.
+/// The operations of one turn, which are committed together.
 #[derive(Default)]
 struct Turn {
     done: Vec<Done>,
@@ -331,7 +333,8 @@ impl State {
             }
             Op::Purge { upto, record } => {
                 disk.set_meta(keys::PURGED, record)?;
-                // A snapshot from the leader may be ahead of this log.
+                // If a snapshot from the leader is ahead of this log, the log continues after the
+                // snapshot.
                 if self.next.is_none_or(|next| next <= *upto) {
                     disk.set_meta(keys::REACHES, &keys::log(*upto))?;
                     self.next = Some(upto + 1);

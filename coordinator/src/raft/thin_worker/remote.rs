@@ -200,8 +200,8 @@ impl Remote {
         Ok(news.records)
     }
 
-    /// The nodes to poll. The leader is the last resort: if it fails, only the other voters can
-    /// name its successor.
+    /// Returns the nodes to poll. Followers are preferred, because if the leader fails, only they
+    /// can tell this worker who the new leader is.
     fn peers(&self, replica: &Replica) -> Vec<Peer> {
         let voters = voters_of(replica);
         if voters.is_empty() {

@@ -19,8 +19,7 @@ async fn the_last_of_three_nodes_recovers_everything_acknowledged() {
         followers.next().expect("two"),
         followers.next().expect("two"),
     );
-    // Without the first follower, the majority consists of the leader and the node that will
-    // remain.
+    // Kill the first follower, so that every later commit needs the follower that will survive.
     cluster.kill(first).await;
     let acknowledged: BTreeSet<u64> = (100..150).collect();
     for &id in &acknowledged {

@@ -72,7 +72,8 @@ async fn a_worker_hands_in_results_and_nothing_else() {
         .propose(Caller::Node, announced(1, Role::Worker))
         .await;
     assert!(other.is_err(), "another node");
-    // The same holds when an allowed and a forbidden command are forwarded in one batch.
+    // If an allowed and a forbidden command are forwarded in one batch, only the forbidden one is
+    // rejected.
     for _ in 0..20 {
         let own = worker.propose(Caller::Node, announced(2, Role::Worker));
         let (own, other) = tokio::join!(own, worker.propose(Caller::Node, administrator(2)));
