@@ -87,7 +87,8 @@ pub enum Command {
     } = 14,
 
     RenameVideo(RenameVideo) = 15,
-    /// Deletes a video permanently. Its generations are retired, and then swept from the origin.
+    /// Deletes a video permanently. Its generations are retired, and their files are later deleted
+    /// from the origin.
     DeleteVideo {
         video: VideoId,
     } = 16,
@@ -98,9 +99,10 @@ pub enum Command {
 
     /// Creates a subclip.
     CreateClip(CreateClip) = 18,
-    /// Fields that are `None` stay unchanged. A new range or mode invalidates a rendered file.
+    /// Changes a subclip. Fields that are `None` stay unchanged. A new range or mode invalidates
+    /// its rendered file.
     ChangeClip(ChangeClip) = 19,
-    /// Deletes a subclip; its file is swept from the origin.
+    /// Deletes a subclip. Its file is later deleted from the origin.
     DeleteClip {
         clip: ClipId,
     } = 20,
@@ -233,7 +235,8 @@ pub struct CreateClip {
     pub mode: Mode,
 }
 
-/// Fields that are `None` stay unchanged. A new range or mode invalidates a rendered file.
+/// Changes a subclip. Fields that are `None` stay unchanged. A new range or mode invalidates its
+/// rendered file.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct ChangeClip {
     pub clip: ClipId,
@@ -256,6 +259,6 @@ pub enum JobResult {
 pub struct UnitTotals {
     pub objects: u32,
     pub size_bytes: u64,
-    /// Frames of each rendition, or of a subclip; zero for audio and stills.
+    /// Number of frames in each rendition, or in a subclip's file; zero for audio and stills.
     pub frames: u64,
 }

@@ -35,7 +35,8 @@ impl Context {
         self.by.map_or(ProjectId::LIBRARY, |by| by.project)
     }
 
-    /// Adds an effect, without duplicates.
+    /// Records a change notification for the components that watch the catalogue. Duplicates are
+    /// ignored.
     pub(super) fn wake(&mut self, effect: Effect) {
         if !self.effects.contains(&effect) {
             self.effects.push(effect);

@@ -19,7 +19,7 @@ const KEPT: Span = Span::from_secs(24 * 3600);
 /// Maximum number of commands per request.
 const COMMANDS_MAX: usize = 16;
 
-/// The idempotency key and position of a command.
+/// The idempotency key of a client request, and the position of one command within that request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct IdempotencyKey {
     /// Hash of the key and the client's token.
@@ -58,7 +58,8 @@ impl Catalog {
         })
     }
 
-    /// Refusals are not stored, since a retry may succeed.
+    /// Stores the reply to a command under its idempotency key. Refusals are not stored, because a
+    /// retry may succeed.
     pub(super) fn store_keyed_reply(
         &mut self,
         once: &IdempotencyKey,

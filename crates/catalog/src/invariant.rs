@@ -410,7 +410,8 @@ fn units_and_jobs_agree(catalog: &Catalog, generation: &Generation, found: &mut 
     for (unit, state) in &generation.units {
         let subject = || format!("{unit} of {}", generation.id);
         let Some(job) = jobs.remove(unit) else {
-            // The finished jobs of published generations are eventually pruned.
+            // A job can be missing only if the generation is published, because its finished jobs
+            // are eventually pruned.
             let is_over = generation.stage == Stage::Published;
             found.require(is_over, "a unit has one job", subject());
             continue;

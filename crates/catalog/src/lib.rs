@@ -88,7 +88,7 @@ pub struct Catalog {
     /// The format level, which selects the layout of records and the rules of `apply`.
     level: FormatLevel,
     settings: Settings,
-    /// Time of the newest entry; `apply` clamps it, so it never decreases.
+    /// Time of the newest entry. It never decreases, because `apply` ignores an earlier timestamp.
     at: Timestamp,
     // Tables that can hold millions of records are persistent maps, so clones share their
     // structure.
@@ -100,12 +100,12 @@ pub struct Catalog {
     nodes: BTreeMap<NodeId, Arc<Node>>,
     /// Edit proxies, presets and LUTs.
     proxy_tables: ProxyTables,
-    /// Few entries, so there is no index.
+    /// Join tokens. There are few, so they have no index.
     tokens: BTreeMap<BlobHash, Token>,
-    /// At most a thousand entries, so there is no index.
+    /// Bins. There are at most a thousand, so they have no index.
     bins: BTreeMap<BinId, Bin>,
     searches: BTreeMap<SearchId, SavedSearch>,
-    /// At most 500 entries, so there is no index.
+    /// Proxy rules. There are at most 500, so they have no index.
     rules: BTreeMap<RuleId, Rule>,
     cards: OrdMap<CardId, Arc<Card>>,
     /// Folders on external storage.
@@ -114,7 +114,7 @@ pub struct Catalog {
     looks: ColourTransformTable,
     markers: OrdMap<MarkerId, Arc<Marker>>,
     comments: OrdMap<CommentId, Arc<Comment>>,
-    /// Oldest first. The last key is used for signing.
+    /// Keys for private playback, oldest first. The last key is used for signing.
     signing_keys: Vec<SigningKey>,
     /// Pieces that viewers are waiting for, oldest first.
     piece_requests: Vec<PieceRequest>,
@@ -133,17 +133,18 @@ pub struct Catalog {
     notify: NotifyTables,
     trash: OrdMap<VideoId, Arc<Bundle>>,
     trashed_threads: OrdMap<(VideoId, MarkerId), Arc<TrashedThread>>,
-    /// Only has entries for moved videos that left a deletion lock or a bin behind.
+    /// The deletion lock and bins that a moved video had in its previous projects. Videos that had
+    /// neither have no entry.
     moved: OrdMap<VideoId, Moved>,
     /// The audit log, keyed by entry number.
     history: BTreeMap<u64, Arc<Entry>>,
-    /// Derived from the records; only `tables` changes it.
+    /// Secondary indexes, derived from the records. Only the `tables` module changes them.
     index: SharedIndex,
 }
 
 impl Catalog {
-    /// A copy without indexes, for writing a snapshot. No command can be applied during a copy, and
-    /// the indexes would account for three quarters of that time.
+    /// Returns a copy without indexes, for writing a snapshot. Copying blocks `apply`, and the
+    /// indexes would account for three quarters of the time.
     #[must_use]
     pub fn without_indexes(&self) -> Self {
         Self {

@@ -29,15 +29,15 @@ const REMARKS_MAX: usize = 16;
 const REMARK_MAX_BYTES: usize = 300;
 /// Maximum length of a slate note.
 const NOTE_MAX_BYTES: usize = 200;
-/// Maximum number of possible segment starts to report. The whole probe result must fit into one
-/// command.
+/// Maximum number of entry points (frames at which a segment can start) in a probe result. The
+/// whole result must fit into one command.
 const ENTRIES_MAX: usize = 10_000;
 /// Maximum number of subtitle tracks that are reported.
 const SUBTITLES_MAX: usize = 32;
 /// Maximum length of short names, such as codec names.
 const WORD_MAX_BYTES: usize = 64;
 
-/// Converts a length for [`at_most`].
+/// Converts a length to the `u64` that [`at_most`] takes.
 pub(super) fn count(length: usize) -> u64 {
     u64::try_from(length).unwrap_or(u64::MAX)
 }
@@ -145,7 +145,8 @@ pub fn fit_into_command(probe: &mut Probe, level: FormatLevel) {
             cut(text, WORD_MAX_BYTES);
         }
     }
-    // Binaries at format level 1 cannot seek in other containers or in variable frame rate video.
+    // Binaries at format level 1 can seek only in MP4, MOV and MXF files with a constant frame
+    // rate, so mark other files as not seekable.
     let is_found = matches!(probe.container.as_str(), "mp4" | "mov" | "mxf")
         && !probe.video.variable_frame_rate;
     if level < FormatLevel::new(2) && !is_found {

@@ -23,7 +23,7 @@ pub struct Stamp {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outcome {
     pub reply: Result<Reply, Rejection>,
-    /// Wake-ups for other components. Losing one costs latency, never correctness.
+    /// Change notifications for other components. A lost notification only delays their work.
     pub effects: Vec<Effect>,
 }
 
@@ -87,7 +87,8 @@ pub enum Rejection {
         given: u64,
         limit: u64,
     } = 4,
-    /// The proposer has already confirmed the reply to this request.
+    /// The request is a late duplicate. Its proposer has already confirmed receiving the reply, so
+    /// the reply is no longer stored.
     #[error("this request was answered before")]
     Answered = 5,
     #[error("this Idempotency-Key was used for another request; take a new key for each")]
@@ -97,7 +98,7 @@ pub enum Rejection {
     Denied(Only<2, String>) = 7,
 }
 
-/// Suffix of the `what` of a `Limit` rejection that marks it as an exceeded quota.
+/// A `Limit` rejection whose `what` field ends with this text is an exceeded quota.
 const QUOTA: &str = "keeps in bytes";
 
 impl Rejection {

@@ -40,8 +40,8 @@ pub enum DeliveryCommand {
 /// Adds a signing key and drops the oldest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct AddKey {
-    /// The newest key id that the proposer knew, or zero. If two nodes add a key at the same time,
-    /// only one succeeds.
+    /// The id of the newest key that the proposer knew of, or zero if there was none. This ensures
+    /// that only one node succeeds if two add a key at the same time.
     pub after: u32,
     pub secret: Secret,
 }

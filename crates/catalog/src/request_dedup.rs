@@ -16,8 +16,8 @@ use super::outcome::{Outcome, Rejection, Reply, Stamp};
 use super::{Catalog, Command};
 use crate::access::caller::Actor;
 
-/// Maximum number of stored replies per session, more than a node has in flight at once. Above it
-/// the oldest count as confirmed.
+/// Maximum number of stored replies per session, which is more than a node has in flight at once.
+/// Above the limit, the oldest are dropped as if the proposer had confirmed them.
 const REPLIES_MAX: usize = 16 * 1024;
 /// Maximum number of sessions; each start of a node opens one.
 const SESSIONS_MAX: usize = 4 * 1024;
@@ -42,11 +42,12 @@ pub struct RequestId {
     pub session: SessionId,
     /// Incremented with each request of the session.
     pub number: u64,
-    /// Replies to all lower numbers have arrived or are no longer needed.
+    /// The proposer has received, or no longer needs, the replies to all requests with a number
+    /// below this one.
     pub answered_below: u64,
 }
 
-/// One run of one node.
+/// Identifies a session, which lasts from the start of a node's process until it exits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 pub struct SessionId {
     pub node: NodeId,

@@ -65,21 +65,21 @@ pub enum Record {
     Session(Session) = 14,
     Strikes(Strikes) = 15,
     ApiToken(ApiToken) = 16,
-    /// Follows the record of its token.
+    /// A video's charge against a token's quota. It must come after the record of that token.
     Charge(Charge) = 17,
     StoredReplies(StoredReplies) = 18,
     Card(Card) = 19,
     /// The cluster's format level. Absent at format level 1.
     FormatLevel(Only<2, FormatLevel>) = 20,
     People(Only<2, UserRecord>) = 21,
-    /// Follows the records of cards, bins and API tokens.
+    /// A record of the trash. It must come after the records of cards, bins and API tokens.
     Trash(Only<2, TrashRecord>) = 22,
     History(Only<2, Entry>) = 23,
     Search(Only<2, SavedSearch>) = 24,
     Review(Only<2, ReviewRecord>) = 25,
     Notify(Only<2, NotifyRecord>) = 26,
     Rule(Only<2, Rule>) = 27,
-    /// Follows the records of videos.
+    /// A record of in-place media. It must come after the records of videos.
     InPlace(Only<2, InPlaceRecord>) = 28,
     SyncedSound(Only<2, AudioSyncRecord>) = 29,
     Look(Only<2, (TransformScope, Look)>) = 30,
@@ -200,7 +200,8 @@ impl Catalog {
                 self.strikes.insert(key, strikes);
             }
             Record::ApiToken(token) => {
-                // Recomputed from the charges that follow.
+                // Reset the token's used bytes, because they are added up again from the charge
+                // records that follow.
                 let token = ApiToken {
                     used_bytes: 0,
                     ..token

@@ -1,4 +1,6 @@
-//! Pure: inserts and removes records; the only code that updates indexes and adds effects.
+//! Pure: inserts and removes records.
+//!
+//! This is the only code that updates the indexes and emits change notifications (effects).
 
 use std::sync::Arc;
 

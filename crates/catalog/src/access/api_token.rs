@@ -102,9 +102,9 @@ pub struct ApiToken {
     pub used_bytes: u64,
     pub created_at: Timestamp,
     pub previous: Since<2, Option<PreviousSecret>>,
-    /// The user who owns this account; `None` for an ordinary API token.
+    /// The user, if this record is a user's account; `None` for an ordinary API token.
     pub person: Since<2, Option<PersonId>>,
-    /// `None` allows everything except administration.
+    /// The token's permissions and expiry. `None` allows everything except administration.
     pub scope: Since<2, Option<Scope>>,
 }
 
@@ -407,7 +407,8 @@ impl Catalog {
         if let Some(user) = *token.person {
             return Some(AuthorId::Person(user));
         }
-        // Include the creation time, because a revoked token's name can be reused.
+        // Derive the author id from the creation time as well as the name, because a revoked
+        // token's name can be reused.
         let id = format!("{} {}", token.created_at.as_millis(), token.name);
         let writer = AuthorId::Token(Only(BlobHash::of(id.as_bytes())));
         (self.level >= protocol::cluster::format_level::FormatLevel::THIRD).then_some(writer)

@@ -14,7 +14,8 @@ pub enum Audience {
     /// sealed.
     Managers,
     Admins,
-    /// Managers if the webhook or rule belongs to a project, otherwise administrators.
+    /// The project's managers if the entry is about a webhook or rule of a project; otherwise
+    /// administrators.
     Owners,
 }
 
@@ -182,7 +183,8 @@ impl Catalog {
         let is_of_project = match audience {
             Audience::Managers => true,
             Audience::Admins => false,
-            // Cluster-wide entries also have the library as their project, so check the flag.
+            // Cluster-wide entries are stored with the default project's id, so only the flag tells
+            // them from that project's own entries.
             Audience::Owners => entry.project != ProjectId::LIBRARY || *entry.is_of_project,
         };
         if !is_of_project {

@@ -40,7 +40,8 @@ pub struct Entry {
     pub video: Option<VideoId>,
     /// Hash of this entry and the previous entry's seal.
     pub seal: BlobHash,
-    /// Distinguishes a webhook or rule of the library project from a cluster-wide one.
+    /// Whether the entry's webhook or rule belongs to a project. This is needed because
+    /// cluster-wide entries are stored with the default project's id.
     pub is_of_project: Since<3, bool>,
 }
 
@@ -178,8 +179,8 @@ impl Catalog {
         context.wake(Effect::HistoryChanged);
     }
 
-    /// Applies an audit log command. Most variants change nothing here, because their entry is
-    /// written like that of any other command.
+    /// Applies an audit log command. Most variants have nothing to do here: they exist only for
+    /// their audit log entry, which is written as for any other command.
     pub(crate) fn apply_audit_command(&mut self, note: AuditCommand) -> Result<Reply, Rejection> {
         match note {
             AuditCommand::Original { video } => drop(self.video_or_refuse(video)?),

@@ -48,8 +48,8 @@ impl Caller {
     }
 }
 
-/// The client that issued a command, and the project for the items that it creates. Commands that
-/// nodes issue themselves have none.
+/// The client that issued a command, and the project for the items that the command creates.
+/// Commands that nodes issue themselves have no actor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Actor {
     pub who: Principal,

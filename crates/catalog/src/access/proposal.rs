@@ -1,7 +1,8 @@
 //! Pure: turns a caller's command into the commands that enter the log.
 //!
-//! Below format level 3, `apply` has to keep the released rules, which can lose data. The proposing
-//! node then checks the newer rules itself, and gets their effect from older commands where it can.
+//! Below format level 3, `apply` has to behave like the earlier releases, whose rules can lose
+//! data. In that case the proposing node checks the newer, safer rules itself. Where possible, it
+//! also replaces the command with a sequence of older commands that has the safer effect.
 
 use protocol::cluster::format_level::{FormatLevel, Only, Since};
 
@@ -16,11 +17,12 @@ use crate::review::ReviewCommand;
 use crate::review::comment::{ChangeMarker, WITHDRAWN_TEXT};
 
 impl Catalog {
-    /// The commands to propose, in order, for `command`. At format level 3 that is the command itself,
-    /// unless it is a list of additions that needs several log entries.
+    /// Returns the commands to propose for `command`, in order. At format level 3 that is the
+    /// command itself, unless it is a list of additions that needs several log entries.
     ///
     /// # Errors
-    /// This replica can already tell that the command must be refused.
+    ///
+    /// The local replica already shows that the command must be refused.
     pub fn proposals(&self, caller: Caller, command: Command) -> Result<Vec<Command>, Rejection> {
         let is_current = self.level >= FormatLevel::THIRD;
         if let Command::Add(Only(additions)) = command {

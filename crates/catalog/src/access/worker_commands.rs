@@ -1,7 +1,7 @@
 //! Pure: restricts a worker node to proposing its own results once the cluster has users.
 //!
-//! A worker can be a laptop that its owner takes home. Controlling it must not be enough to act on
-//! behalf of others.
+//! A worker can be a laptop that its owner takes home. Access to that machine must not allow anyone
+//! to act on behalf of users or other nodes.
 
 use protocol::cluster::format_level::Only;
 use protocol::id::{GenerationId, NodeId};
@@ -36,7 +36,8 @@ impl Catalog {
                     State::Running { node, .. } => Some(node),
                     _ => None,
                 });
-                // The worker may know of a change before the leader does.
+                // Refuse only if the job is running on another node. If it isn't running at all,
+                // this replica may not have applied the assignment yet.
                 node.is_none_or(|node| node == worker)
             }
             Command::PublishUnit(publish) => {
@@ -51,7 +52,8 @@ impl Catalog {
         }
     }
 
-    /// Whether no other node has rendered the unit.
+    /// Whether `worker` can report on a unit, which it can unless another node has rendered that
+    /// unit.
     fn is_unit_of(&self, worker: NodeId, generation: GenerationId, unit: Unit) -> bool {
         let generation = self.generation(generation);
         let state = generation.and_then(|generation| generation.units.get(&unit));

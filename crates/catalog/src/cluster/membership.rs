@@ -101,7 +101,8 @@ pub struct Token {
     pub used_by: Option<TokenUse>,
 }
 
-/// The machine that used a token. It can repeat its request if the reply was lost.
+/// Records which machine used a join token, so that the same machine can repeat its request if the
+/// reply was lost.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct TokenUse {
     pub node: NodeId,

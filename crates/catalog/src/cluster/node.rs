@@ -19,7 +19,8 @@ const SANDBOX_MAX_BYTES: usize = 512;
 /// Maximum length of an address in bytes.
 const ADDRESS_MAX_BYTES: usize = 255;
 
-/// A node. Load and free disk space are not replicated; see `vitals`.
+/// A node of the cluster. Its load and free disk space are not replicated; the node sends them in
+/// its status reports.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Node {
     pub id: NodeId,
@@ -37,7 +38,7 @@ pub struct Node {
     pub sandbox: String,
     /// Address for connections from other nodes; empty if not announced.
     pub address: String,
-    /// Receives no new work.
+    /// Whether the node is being drained, so that it receives no new work.
     pub draining: bool,
     /// Time of the last announcement, set by `apply`.
     pub announced_at: Timestamp,

@@ -65,7 +65,8 @@ impl Catalog {
 }
 
 impl Record {
-    /// The record without references to old nodes; `None` if it describes only a node.
+    /// Returns the record without its references to the old nodes, or `None` if the whole record
+    /// must be dropped.
     fn without_nodes(self) -> Option<Self> {
         Some(match self {
             Self::Node(_)

@@ -31,7 +31,8 @@ pub struct Settings {
     pub ladder: Ladder,
     /// Failed attempts after which a job is given up.
     pub max_attempts: u32,
-    /// Lost attempts after which a job is given up, counted separately.
+    /// Number of lost attempts, such as expired leases, after which a job is given up. These are
+    /// counted separately from failed attempts.
     pub max_lost_attempts: u32,
     /// Duration of a lease without renewal.
     pub lease: Span,
@@ -47,7 +48,7 @@ pub struct Settings {
     pub copies: u32,
     /// Prefix of all playback paths; empty for paths relative to the node.
     pub delivery_base_url: String,
-    /// Whether playback requires a signed grant.
+    /// Whether playback requires a grant, which is a signed permission to play a video.
     pub delivery_private: bool,
     /// How long deleted videos can be restored; `None` is the default of 30 days.
     pub trash_kept_for: Since<2, Option<Span>>,

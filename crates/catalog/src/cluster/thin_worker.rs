@@ -27,7 +27,8 @@ use crate::render::job::{Job, Kind};
 use crate::render::units::Units;
 use crate::snapshot::Record;
 
-/// The records that one node needs. Comparing two values is fast if little has changed.
+/// The records that one node needs for its own work. Two such sets can be compared quickly if
+/// little has changed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct OwnWork {
     settings: Settings,
@@ -44,8 +45,8 @@ pub struct OwnWork {
     folders: BTreeMap<String, Folder>,
 }
 
-/// A generation with only the units that this node is rendering or holds. Other nodes' units change
-/// constantly, and a long video has thousands.
+/// A generation with only the units that this node is rendering or holds. Other nodes' units are
+/// left out, because they change constantly and a long video has thousands.
 #[derive(Debug, Clone)]
 struct OwnPart {
     generation: Arc<Generation>,
@@ -61,7 +62,8 @@ impl OwnPart {
 }
 
 impl PartialEq for OwnPart {
-    /// The plan of a generation never changes.
+    /// Compares only the id, stage and units, because the other fields of a generation never
+    /// change.
     fn eq(&self, other: &Self) -> bool {
         let (one, two) = (&self.generation, &other.generation);
         one.id == two.id && one.stage == two.stage && self.units == other.units
@@ -129,7 +131,7 @@ impl OwnWork {
             self.sounds.insert((pair.video, pair.recording), *pair);
             self.take_video(catalog, pair.recording);
         }
-        // Camera raw may be rendered from the proxy that the camera recorded with it.
+        // Also add the video's camera proxy, because camera raw may be rendered from it.
         self.take_video(catalog, catalog.footage(video).id);
     }
 

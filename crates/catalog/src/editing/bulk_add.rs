@@ -46,7 +46,8 @@ impl Addition {
         match self {
             Self::Clip(clip) => (Command::CreateClip(clip), Vec::new()),
             Self::Marker(create, mut drawings) => {
-                // The permission to comment covers drawings on this comment only.
+                // Attach every drawing to the new comment, because the permission check covers
+                // drawings on this comment only.
                 for drawing in &mut drawings {
                     drawing.marker = create.marker;
                 }
@@ -164,7 +165,8 @@ impl Catalog {
         }
     }
 
-    /// Copies a video with everything that counts against its limits.
+    /// Copies a video into the scratch catalogue `into`, with all records that count against the
+    /// video's limits.
     fn copy_video(&self, id: VideoId, into: &mut Self) -> Result<(), Rejection> {
         into.load_video(self.video_or_refuse(id)?);
         for clip in self.clips_of_video(id) {

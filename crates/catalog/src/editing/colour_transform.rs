@@ -154,8 +154,9 @@ fn supports_colour_transform(video: &Video) -> bool {
     probe.is_none_or(|probe| !probe.video.hdr && !probe.is_audio())
 }
 
-/// Emits an effect for a single video only. A camera or project can have many videos, so the web UI
-/// reloads the ones it is showing.
+/// Reports the video as changed if the setting is for a single video. A camera or project setting
+/// can affect many videos, so nothing is reported for it, and the web UI reloads the videos that it
+/// is showing.
 fn look_changed(context: &mut Context, of: &TransformScope) {
     if let TransformScope::Video(video) = of {
         context.wake(Effect::VideoChanged(*video));

@@ -19,7 +19,7 @@ use crate::outcome::{Rejection, Reply};
 /// Size of the largest LUT, in points per axis, that always fits into one command and one record.
 pub const WHOLE_SIZE_MAX: u8 = 19;
 
-/// How long the parts of an unfinished LUT are kept after the newest one.
+/// How long an incomplete LUT is kept after its most recent part arrived.
 const UNFINISHED_KEPT: Span = Span::from_secs(600);
 
 /// All LUTs by hash.

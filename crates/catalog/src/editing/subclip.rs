@@ -166,7 +166,7 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         if clip.frames != old.frames || clip.mode != old.mode {
-            // The rendered file no longer matches the record.
+            // Discard the rendered file, because it has the old range or mode.
             let files = [clip.rendering.take(), clip.rendered.take()];
             for generation in files.into_iter().flatten() {
                 self.retire_generation(context, generation);

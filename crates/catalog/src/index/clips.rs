@@ -12,7 +12,8 @@ use crate::editing::subclip::Clip;
 /// Subclips by video and by generation.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct ClipIndex {
-    /// In the order that a user chose; subclips without a position follow, sorted by in point.
+    /// The subclips of each video in the order that a user chose. Subclips without a position
+    /// follow, sorted by in point.
     pub(crate) by_video: BTreeMap<VideoId, BTreeSet<ClipSortKey>>,
     pub(crate) by_generation: BTreeMap<GenerationId, ClipId>,
 }

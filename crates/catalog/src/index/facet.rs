@@ -12,7 +12,7 @@ use crate::library::video::Video;
 /// A property that many videos share, used as a list filter.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Facet {
-    /// A tag in folded form.
+    /// A tag, normalised so that case doesn't matter.
     Tag(Arc<str>),
     Bin(BinId),
     Card(CardId),
@@ -31,7 +31,7 @@ pub(crate) enum Facet {
     Hdr(bool),
     /// Bit depth.
     Bits(u8),
-    /// This revision of the rule was applied.
+    /// A proxy rule that was applied to the video, and the rule's revision at that time.
     Rule(RuleId, u32),
 }
 

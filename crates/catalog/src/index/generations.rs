@@ -11,7 +11,8 @@ use crate::render::generation::{Generation, Stage, UnitState};
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct GenerationIndex {
     pub(crate) by_stage: BTreeMap<Stage, BTreeSet<GenerationId>>,
-    /// Includes deleted videos until their generations are swept.
+    /// The generations of each video. A deleted video stays here until its generations have been
+    /// deleted from the origin.
     by_video: BTreeSet<(VideoId, GenerationId)>,
     rendered_on: BTreeSet<(NodeId, GenerationId)>,
 }

@@ -54,7 +54,8 @@ impl InPlaceIndex {
         if let (Some((folder, path)), Some(old)) = (before, old)
             && let Some(files) = self.0.get_mut(folder)
         {
-            // Another video may have taken the path first.
+            // Remove the entry only if it still belongs to this video. Another video may have taken
+            // over the path.
             if files.get(path) == Some(&old.id) {
                 files.remove(path);
             }

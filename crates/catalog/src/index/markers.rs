@@ -12,7 +12,7 @@ use crate::review::comment::{Comment, Marker};
 /// Comments (`Marker`) by video, and replies (`Comment`) by comment.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct MarkerIndex {
-    /// Sorted by frame.
+    /// The comments of each video, sorted by frame.
     pub(crate) by_video: BTreeMap<VideoId, BTreeSet<(FrameRange, MarkerId)>>,
     /// Unresolved comments.
     pub(crate) open: BTreeMap<VideoId, BTreeSet<MarkerId>>,

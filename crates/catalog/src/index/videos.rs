@@ -17,18 +17,20 @@ use crate::upload::card::Slot;
 pub(crate) struct VideoIndex {
     /// The videos that refer to a blob.
     pub(crate) by_hash: BTreeSet<(BlobHash, VideoId)>,
-    /// Originals by size: a client only hashes a file if an original of the same size exists.
+    /// Originals by size. This lets a client skip hashing a file for deduplication when no original
+    /// has the same size.
     pub(crate) by_size: BTreeSet<(u64, VideoId)>,
     /// Size of the originals in each project.
     pub(crate) bytes: BTreeMap<ProjectId, u64>,
-    /// Includes completed uploads, whose records are deleted.
+    /// The video that each upload created. Completed uploads stay here after their own records are
+    /// deleted.
     pub(crate) by_upload: BTreeMap<UploadId, VideoId>,
     /// Files of cards, grouped by card and sorted by path.
     pub(crate) by_slot: BTreeMap<Slot, VideoId>,
     /// Audio-only files.
     pub(crate) recordings: BTreeSet<VideoId>,
     pub(crate) tags: TagIndex,
-    /// Lists and substring search.
+    /// The index for video lists and for substring search in names.
     pub(crate) by_text: NameIndex,
 }
 
@@ -114,7 +116,8 @@ impl VideoIndex {
             && old.created_at == new.created_at
             && length_ms(old) == length_ms(new)
         {
-            // Most changes keep the name; only the status may differ.
+            // The name and sort keys are unchanged, as in most updates, so only the status needs to
+            // be reindexed.
             if old.status != new.status {
                 let named = named(new, folded(&new.filename));
                 self.by_text.move_to(&named, old.status, new.status);

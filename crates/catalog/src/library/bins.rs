@@ -1,7 +1,8 @@
 //! Pure: bins, which group the videos of a project and can be nested.
 //!
-//! `apply` compares lower-case names, as all released versions do. Queries also apply Unicode
-//! normalisation, so proposers check [`Catalog::bin_by_name`] first.
+//! `apply` detects duplicate names by comparing them in lower case, as all released versions do.
+//! Queries also ignore Unicode normalisation. Before proposing a name, a node therefore checks for
+//! such duplicates with [`Catalog::bin_by_name`].
 
 use std::collections::BTreeMap;
 
@@ -230,8 +231,8 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Checks that a tree of bins that is `height` deep, including its root, can be placed in
-    /// `parent`.
+    /// Checks that a bin can be placed in `parent`. `height` is the number of levels that the bin
+    /// and its nested bins have.
     fn check_bin_parent(
         &self,
         project: ProjectId,
@@ -276,8 +277,8 @@ impl Catalog {
                 };
                 let mut video = (**video).clone();
                 video.labels.bins.remove(&id);
-                // No effect per video: there may be thousands, and clients reload after
-                // `BinsChanged`.
+                // Don't report each video as changed. There may be thousands, and clients reload
+                // after `BinsChanged` anyway.
                 self.load_video(video);
             }
             self.bins.remove(&id);

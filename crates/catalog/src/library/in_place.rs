@@ -477,8 +477,8 @@ impl Catalog {
         true
     }
 
-    /// Ignores the file of a deleted video. The file stays on the storage, and the next scan must
-    /// not import it again.
+    /// Makes scans ignore the file of a deleted video. The file stays on external storage, and the
+    /// next scan must not import it again.
     pub(crate) fn ignore_file(&mut self, video: &Video) {
         if let (Some(state), Some(place)) = (video.state_in_place(), video.in_place.as_deref()) {
             let files = self.in_place.left_out.entry(place.folder.clone());

@@ -2,8 +2,9 @@
 //!
 //! Tags are case-insensitive. The first spelling used in a project applies to the whole project.
 //!
-//! At format level 1, `apply` only compares lower-case text, as the released binaries do. Queries
-//! also ignore Unicode normalisation, so proposers call [`Catalog::spellings`] first.
+//! At format level 1, `apply` only compares tags in lower case, as the released binaries do.
+//! Queries also ignore Unicode normalisation. Before proposing a tag, a node therefore looks up its
+//! existing spellings with [`Catalog::spellings`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -127,7 +128,8 @@ impl Catalog {
         let listed = videos.iter().filter_map(|id| self.videos.get(id));
         let mut projects: BTreeSet<ProjectId> = listed.map(|video| *video.project).collect();
         if projects.is_empty() {
-            // Validate the tags even if none of the videos exists.
+            // Fall back to the default project, so that the tags are validated even if none of the
+            // videos exists.
             projects.insert(ProjectId::LIBRARY);
         }
         let add_tags = self.checked_tags(&add_tags, &projects)?;
@@ -209,7 +211,7 @@ impl Catalog {
             let tag = tag.trim();
             limits::check_line("the tag", tag, TAG_MAX_CHARS)?;
             if tag.contains(',') {
-                // Tag lists are separated by commas.
+                // A tag can't contain a comma, because commas separate the tags in a list.
                 return Err(Rejection::WrongState {
                     what: "the tag".to_owned(),
                     state: "written with a comma".to_owned(),

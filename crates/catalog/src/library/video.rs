@@ -35,7 +35,7 @@ pub struct Video {
     /// it.
     pub copies: Vec<NodeId>,
     pub probe: Option<Box<Probe>>,
-    /// The published generation, which is played.
+    /// The published generation, which is the set of rendered files that players use.
     pub published: Option<GenerationId>,
     /// The generation being rendered.
     pub building: Option<GenerationId>,
@@ -45,9 +45,10 @@ pub struct Video {
     pub status: Status,
     /// Its tags, and the bins it is in.
     pub labels: Labels,
-    /// Its paths on cards.
+    /// The video's paths on camera cards.
     pub slots: BTreeSet<Slot>,
-    /// A sidecar file of a card: stored but not processed, and in no list of videos.
+    /// Whether this is a sidecar file of a camera card. Such a file is stored, but is neither
+    /// processed nor shown in video lists.
     pub is_kept: bool,
     /// Whether the client has terminated the finished upload, so that its upload URL no longer
     /// works.

@@ -16,7 +16,7 @@ const TEXT_MAX_BYTES: usize = 500;
 /// Maximum length of a name in an event, in bytes.
 const NAME_MAX_BYTES: usize = 300;
 
-/// An event. Its names are copied at the time it happens.
+/// An event for webhooks. It holds copies of the names as they were when the event happened.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Event {
     pub at: Timestamp,
@@ -115,7 +115,8 @@ impl Catalog {
         let Some(video) = self.video(id) else {
             return;
         };
-        // A video restored from the trash has no previous status.
+        // Send nothing if the status is unchanged, or if there is no previous status because the
+        // video was restored from the trash.
         if old.is_none_or(|old| old == video.status) {
             return;
         }

@@ -156,8 +156,8 @@ impl Catalog {
         self.notify.mail.notices.remove(&user);
     }
 
-    /// Drops all queued notifications after a restore. The original cluster has sent them or still
-    /// will.
+    /// Drops all queued notifications after a restore from a backup. Sending them is up to the
+    /// cluster that the backup came from.
     pub(crate) fn drop_notices(&mut self) {
         self.notify.mail.notices.clear();
     }

@@ -65,7 +65,7 @@ pub enum NotifyCommand {
 #[repr(u8)]
 pub enum NotifyRecord {
     Webhook(Box<Webhook>) = 0,
-    /// Stored in sending order.
+    /// A message to a webhook. A snapshot stores these in sending order.
     Delivery(Box<Delivery>) = 1,
     /// Whether the cluster can send email, and the key that signs unsubscribe links.
     Mail {

@@ -28,7 +28,7 @@ const WAITING_MAX: usize = 500;
 const DONE_MAX: usize = 50;
 const URL_MAX_CHARS: usize = 2_000;
 const ERROR_MAX_BYTES: usize = 200;
-/// How long messages are signed with the old secret too.
+/// How long messages are also signed with the old secret after a rotation.
 const SECRET_OVERLAP: Span = Span::from_secs(24 * 3600);
 /// A webhook that keeps failing for this long is disabled.
 const DISABLE_AFTER: Span = Span::from_secs(3 * 24 * 3600);
@@ -110,7 +110,7 @@ pub struct Delivery {
     pub answer: Option<(Timestamp, Answer)>,
 }
 
-/// Append only.
+/// The state of a message to a webhook. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum DeliveryState {
@@ -373,7 +373,8 @@ impl Catalog {
         let Some(queue) = self.notify.deliveries.get_mut(&id) else {
             return Reply::Already;
         };
-        // A previous leader may already have delivered this message.
+        // Ignore the response unless the message is still queued. A previous leader may already
+        // have delivered it.
         let is_it = |one: &&mut Arc<Delivery>| {
             one.message == message && one.state == DeliveryState::Waiting
         };

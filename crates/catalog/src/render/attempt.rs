@@ -144,13 +144,14 @@ impl Catalog {
         let stopped = |video: &Arc<Video>| video.failure.is_some();
         let alone = self.is_independent(&job);
         if !alone && self.videos.get(&job.video).is_some_and(stopped) {
-            // Another job of the video has failed in the meantime. Retrying that job also revives
-            // this one.
+            // Cancel the job instead of requeuing it, because another job of the video has failed
+            // in the meantime. Retrying that job also requeues this one.
             self.end_job(context, job, State::Cancelled);
             return;
         }
-        // The job didn't cause its node to be lost, so the first lease losses are retried
-        // immediately. Files can be lost again, so those retries always back off.
+        // The number of losses that are retried without a backoff. A lost lease is rarely the job's
+        // fault, so the first two are retried immediately. Lost files are likely to be lost again,
+        // so those retries always back off.
         let free = match loss {
             Loss::Files => 0,
             Loss::Lease => 2,

@@ -77,7 +77,8 @@ impl Catalog {
         true
     }
 
-    /// Handles a newly uploaded file: if it is a camera proxy, starts rendering its clips from it.
+    /// If the newly uploaded file is a camera proxy, starts rendering the raw clips that it belongs
+    /// to from that proxy.
     pub(crate) fn proxy_arrived(&mut self, context: &mut Context, proxy: VideoId) {
         if self.level() < FormatLevel::new(2) {
             return;

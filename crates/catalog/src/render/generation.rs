@@ -1,4 +1,5 @@
-//! Pure: generations: immutable sets of published files of a video, a subclip or an edit proxy.
+//! Pure: generations. A generation is one immutable set of rendered files for a video, a subclip or
+//! an edit proxy.
 
 use crate::command::{LoseUnit, PublishUnit};
 
@@ -18,22 +19,24 @@ use crate::command::UnitTotals;
 use crate::context::Context;
 use crate::outcome::{Effect, Rejection, Reply};
 
-/// A generation and the progress of each of its units.
+/// A generation and the progress of its units. A unit is the part that one job renders, such as a
+/// piece of video.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Generation {
     pub id: GenerationId,
     pub video: VideoId,
     pub created_at: Timestamp,
-    /// Highest first; empty for the file of a subclip or an edit proxy.
+    /// The renditions, highest resolution first. Empty for the file of a subclip or an edit proxy.
     pub renditions: Vec<Rendition>,
     /// Frames between forced IDR frames.
     pub gop_frames: u32,
     /// Frames of a full segment, a multiple of the GOP.
     pub segment_frames: u32,
-    /// First frames of all segments if the top rendition is a copy of the source; empty if
-    /// everything is encoded and segments have a fixed length.
+    /// The first frame of each segment, if the top rendition is a copy of the source. Empty if all
+    /// renditions are encoded, because segments then have a fixed length.
     pub cuts: Vec<u64>,
-    /// Why the top rendition is encoded although a copy might be expected, as a subordinate clause.
+    /// Why the top rendition is encoded rather than copied from the source, worded to follow
+    /// "because". Empty if it is copied, or if no copy would be expected.
     pub encoded_because: String,
     pub audio_kbps: u32,
     /// Frame range of each audio piece, in order and without gaps; empty without audio. A piece
@@ -51,7 +54,8 @@ pub struct Generation {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub enum UnitState {
     Pending,
-    /// Its files are in the outbox of `node`; only the result of this epoch counts.
+    /// The unit's files are in the outbox of `node`. Only the result of the attempt with this epoch
+    /// can be published.
     Rendered {
         node: NodeId,
         epoch: u32,
@@ -68,7 +72,8 @@ pub enum UnitState {
 pub enum Stage {
     Building = 0,
     Published = 1,
-    /// No longer referenced by a video: its objects are swept from the origin, then it is deleted.
+    /// No video refers to the generation any more. Its files are deleted from the origin, and then
+    /// its record is removed.
     Retired = 2,
 }
 
@@ -162,7 +167,8 @@ impl Catalog {
                 generation
                     .units
                     .insert(unit, UnitState::Published { totals });
-                // The job finishes only when its unit is published.
+                // Report the job as changed, because it only counts as finished once its unit is
+                // published.
                 if let Some(job) = self.job_of_unit(&generation, unit) {
                     context.wake(Effect::JobChanged(job.id));
                 }
@@ -259,8 +265,8 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Retires a generation that is no longer referenced, so that its objects are swept from the
-    /// origin. Its jobs are deleted, because their results are not needed.
+    /// Retires a generation that is no longer referenced, so that its files are deleted from the
+    /// origin. Its jobs are deleted too, because their results are not needed.
     pub(crate) fn retire_generation(&mut self, context: &mut Context, id: GenerationId) {
         let Some(generation) = self.generations.get(&id) else {
             return;
@@ -319,8 +325,8 @@ impl Catalog {
             .map(|job| (**job).clone())
     }
 
-    /// Builds the rejection for a stale result. A rendered unit has the epoch of its job, even if
-    /// the job runs again.
+    /// Builds the rejection for a stale result. It reports the current epoch of the unit's job,
+    /// which is also the epoch of any valid rendered result.
     fn stale_unit(&self, generation: &Generation, unit: Unit, epoch: u32) -> Rejection {
         let job = self.job_of_unit(generation, unit);
         Rejection::Stale {

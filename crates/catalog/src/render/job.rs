@@ -197,7 +197,7 @@ impl Job {
 
     pub(crate) fn wrong_state(&self) -> Rejection {
         let state = match self.state.phase() {
-            // Completes the phrase "is ...".
+            // The message reads "is finished", which is clearer than "is done".
             Phase::Done => "finished",
             phase => phase.as_str(),
         };
@@ -346,8 +346,8 @@ impl Catalog {
             State::Done => return Err(job.wrong_state()),
             State::Failed | State::Cancelled => {}
         }
-        // One failure stops all jobs of a video, so one retry revives them all. The job of a
-        // subclip or an edit proxy is independent.
+        // Retry the video's other jobs too, because one failure stopped them all. The job of a
+        // subclip or an edit proxy is retried alone.
         let alone = self.is_independent(&job);
         let belongs = |sibling: &Job| {
             if alone {
@@ -413,7 +413,7 @@ impl Catalog {
     }
 }
 
-/// The node and epoch that a report claims.
+/// The node and the attempt epoch that a job report says it comes from.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Lease {
     pub(crate) epoch: u32,

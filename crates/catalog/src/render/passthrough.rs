@@ -6,14 +6,16 @@
 use protocol::media::probe::Probe;
 use protocol::media::{KeepTop, Ladder, Rendition, SHORTEST_SEGMENT_MS};
 
-/// Maximum bit rate of a copy, as a multiple of the rung's bit rate: players with a slower
-/// connection use the lower renditions.
+/// The source is copied only if its bit rate is at most this multiple of the ladder rung's. Players
+/// with a slower connection use the lower renditions.
 const KBPS_MULTIPLE: u32 = 4;
 
-/// The first frames of all segments, if the top rendition is a copy of the source.
+/// Returns the first frame of each segment if the top rendition can be a copy of the source.
 ///
 /// # Errors
-/// Why it must be encoded, as a subordinate clause; empty if no copy would be expected.
+///
+/// The reason why it must be encoded, worded to follow "because". The text is empty if no copy
+/// would be expected.
 pub(crate) fn cuts(
     ladder: &Ladder,
     probe: &Probe,
@@ -83,9 +85,10 @@ fn segments(ladder: &Ladder, probe: &Probe) -> Result<Vec<u64>, String> {
     Ok(cuts)
 }
 
-/// The frames from the first of `cuts` up to `end` at which every rendition has a keyframe. These
-/// are the cuts, plus the source's own `entries` between them that are at least `apart` frames from
-/// each other. No other keyframes are allowed, so that keyframes line up across renditions.
+/// Returns the frames, from the first of `cuts` up to `end`, at which every rendition has a
+/// keyframe. These are the cuts, plus those of the source's entry points (`entries`) that are at
+/// least `apart` frames from each other. No other keyframes are allowed, so that keyframes line up
+/// across renditions.
 pub(crate) fn keys(entries: &[u32], cuts: &[u64], end: u64, apart: u64) -> Vec<u64> {
     let mut keys = Vec::new();
     let ends = cuts.iter().skip(1).copied().chain([end]);

@@ -22,7 +22,8 @@ pub struct Strikes {
     pub node: NodeId,
     pub work: Work,
     pub in_a_row: u32,
-    /// Number of different videos among them, counted when the video changes.
+    /// Number of videos that these failures involve. It increases whenever a failure is for a
+    /// different video than the previous one.
     pub videos: u32,
     pub last_video: VideoId,
     /// Message of the last failure.
@@ -120,7 +121,8 @@ mod tests {
         assert_eq!(barred_until(&catalog), None, "the file may be at fault");
         fail(&mut catalog, 10, 2, FailureClass::Crashed);
         assert_eq!(barred_until(&catalog), Some(610));
-        // Jobs that were already running when the node was barred.
+        // A failure of a job that was already running when the node was barred doesn't extend the
+        // bar.
         fail(&mut catalog, 20, 3, FailureClass::Crashed);
         assert_eq!(barred_until(&catalog), Some(610));
         fail(&mut catalog, 700, 3, FailureClass::Crashed);

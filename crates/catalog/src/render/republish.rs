@@ -49,7 +49,8 @@ impl Catalog {
             self.put_job(context, Job::new(job, video, kind, context.at));
         }
         self.put_generation(context, generation);
-        // A newer generation that is already being rendered replaces the lost one.
+        // If a newer generation is already being rendered, use it instead of rendering the lost one
+        // again.
         let newer = if let Some(clip) = self.clip_of_generation(id) {
             let mut clip = (**clip).clone();
             clip.rendered = None;

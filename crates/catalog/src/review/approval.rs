@@ -29,7 +29,7 @@ const APPROVALS_PER_VIDEO_MAX: usize = 200;
 pub enum Reviewer {
     Person(PersonId) = 0,
     Guest(GuestId) = 1,
-    /// A reviewer without a user account, identified by their folded name.
+    /// A reviewer without a user account, identified by their name in normalised form.
     Named(String) = 2,
 }
 

@@ -82,7 +82,8 @@ impl Catalog {
         self.markers_of_video(video).any(|note| {
             let origin = |id: &MarkerId| Some(self.marker(*id)?.carried.as_ref()?.from);
             let first = note.carried.map(|carried| carried.from);
-            // Bound the walk: version stacks have no cycles, but comments outlive a stack's order.
+            // Limit the length of the chain. Versions can be reordered after comments were carried
+            // over, so the chain of copies could contain a cycle.
             let mut origins = std::iter::successors(first, origin).take(MARKERS_PER_VIDEO_MAX);
             origins.any(|from| from == marker)
         })
@@ -195,8 +196,8 @@ impl Catalog {
         let next: Vec<VideoId> = (next.filter(|carry| carry.from == video))
             .map(|carry| carry.to)
             .collect();
-        // Handle later versions first, because their comments may originate in an even older
-        // version.
+        // Undo the carry-overs to later versions first, because their comments may be copies of
+        // comments from a version before `video`.
         for to in next {
             self.undo_carry(context, to);
             let place = together.iter().position(|id| *id == video);

@@ -259,7 +259,8 @@ impl Catalog {
         if let Some(is_shared) = is_shared {
             marker.is_shared = Since(is_shared);
         }
-        // A user who moves or edits a carried comment has checked its frame.
+        // Mark a carried-over comment's position as confirmed, because a user who moves or edits it
+        // has seen its frame.
         if is_looked_at && let Some(carried) = &mut marker.carried.0 {
             carried.is_sure = true;
         }
@@ -532,8 +533,8 @@ impl Catalog {
     }
 }
 
-/// The part of `limit` that the caller can use. Guests get half, so that anyone with a review link
-/// cannot use up the team's allowance.
+/// Returns the part of `limit` that the caller can use. Guests get half, so that they cannot use up
+/// the whole limit and block the project's users.
 fn room(context: &Context, limit: u64) -> u64 {
     match Catalog::calling_guest(context) {
         Some(_) => limit / 2,

@@ -146,7 +146,8 @@ impl Catalog {
         };
         let mut awaited: Vec<Awaited> = expected.iter().filter_map(named).collect();
         for share in self.shares_that_ask(video, &versions) {
-            // Also match by title, because a visit is recorded some time after the decision.
+            // Whether an approval came through this link. Match the link's title as well as its
+            // recorded guests, because a guest's visit is recorded some time after their decision.
             let is_by_link = |approval: &Verdict| match approval.reviewer {
                 Reviewer::Guest(guest) => {
                     approval.link.as_ref() == Some(&share.title)
@@ -227,8 +228,9 @@ impl Catalog {
         })
     }
 
-    /// The review links that list `video` individually and ask guests for approval. Videos in a
-    /// shared bin do not count, because a bin can hold all of a day's takes.
+    /// The review links that list `video` individually and ask guests for approval. A link to a bin
+    /// does not count, because a bin can hold all of a day's takes, and they would all be waiting
+    /// for approval.
     fn shares_that_ask<'a>(
         &'a self,
         video: VideoId,

@@ -180,7 +180,7 @@ pub(crate) struct ShareTables {
     pub(super) shares: BTreeMap<ShareId, Share>,
     pub(super) visits: BTreeMap<(ShareId, GuestId), Visit>,
     pub(super) leading: BTreeMap<ShareId, Leading>,
-    /// Derived: for each video, the links that list it directly or as `NewestOf`.
+    /// An index of the links that list each video, either directly or as `NewestOf`.
     pub(super) by_video: BTreeMap<VideoId, BTreeSet<ShareId>>,
 }
 
@@ -460,7 +460,8 @@ impl Catalog {
         tables.visits.retain(|(share, _), _| *share != id);
     }
 
-    /// Makes the links to the newest version of a video follow its stack when the video is purged.
+    /// Before `video` is permanently deleted, points the links that show its newest version
+    /// (`NewestOf`) at another version in the same stack, so that they keep working.
     pub(crate) fn hand_over_links(&mut self, video: VideoId) {
         let mut others = self.versions_with_trashed(video).into_iter();
         let Some(heir) = others.rfind(|other| *other != video) else {
@@ -598,8 +599,8 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Refuses a guest's action unless the link currently allows it. Everything that a guest can
-    /// change belongs to a video.
+    /// Refuses a guest's action on a video unless the review link currently allows it. Guests can
+    /// only change things that belong to a video, so this covers all of their actions.
     pub(crate) fn check_guest(
         &self,
         context_at: Timestamp,

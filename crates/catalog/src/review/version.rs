@@ -76,8 +76,8 @@ impl StackTables {
 }
 
 impl Catalog {
-    /// The versions in a video's stack, oldest first. A video without a stack is its own only
-    /// version.
+    /// The versions in a video's stack, oldest first. For a video that is not in a stack, returns
+    /// only that video.
     pub fn versions(&self, video: VideoId) -> Vec<VideoId> {
         let Some(stack) = self.reviews.stacks.of(video) else {
             return vec![video];
@@ -243,7 +243,8 @@ impl Catalog {
     pub(crate) fn forget_version(&mut self, video: VideoId) {
         let others = self.versions(video);
         self.reviews.stacks.remove(video);
-        // The library lists only the newest version, which may be another one now.
+        // Update the remaining versions, because the library lists only the newest one, and that
+        // may have changed.
         for other in others.into_iter().filter(|other| *other != video) {
             self.index_versions(other);
         }

@@ -213,8 +213,8 @@ impl Catalog {
             video.slots.insert(slot.clone());
             self.update_is_kept(context, video);
             self.make_audio_sidecars(context, &slot);
-            // If the cluster already had the content, no upload will complete, so check for a
-            // camera proxy now.
+            // Check now whether the file is a camera proxy. This normally happens when its upload
+            // completes, but there is no upload if the cluster already has the content.
             if let Some(id) = id {
                 self.proxy_arrived(context, id);
             }
@@ -253,7 +253,7 @@ impl Catalog {
             .map(|(slot, id)| (slot.path.as_str(), *id))
     }
 
-    /// Turns audio that arrived before its clip into a sidecar file.
+    /// Turns audio files that belong to `clip`, but were uploaded before it, into sidecar files.
     fn make_audio_sidecars(&mut self, context: &mut Context, clip: &Slot) {
         if !card::is_video(&clip.path) {
             return;
@@ -330,8 +330,9 @@ impl Catalog {
             };
             self.trash_card_file(context, id, &card);
         } else if is_orphan {
-            // This is the released behaviour, kept for replaying old logs. Proposers now move such
-            // files to the trash first.
+            // Delete the file immediately, as earlier releases did, so that old logs replay with
+            // the same result. Current nodes move such a file to the trash before they propose this
+            // command.
             if let Some(upload) = video.upload {
                 self.remove_upload(context, upload);
             }

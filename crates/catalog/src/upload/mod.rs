@@ -36,7 +36,8 @@ pub struct Upload {
     pub key: Option<FileKey>,
     /// Another node that also stores the chunks.
     pub mirror: Option<Mirror>,
-    /// The previous node, if it still has chunks that this one lacks.
+    /// The donor: the node that received the upload before it moved, if it still has chunks that
+    /// the current node lacks.
     pub donor: Option<NodeId>,
 }
 
@@ -97,7 +98,8 @@ impl Catalog {
                 what: format!("upload {upload}"),
             });
         }
-        // Videos in the trash count too, because they can be restored.
+        // The video id must be unused. That includes videos in the trash, because they can be
+        // restored.
         if self.original(video).is_some() {
             return Err(Rejection::Exists {
                 what: format!("video {video}"),

@@ -28,7 +28,7 @@ pub enum IngestCommand {
     Mirror(MirrorUpload) = 2,
     /// Creates a video from an original that the cluster already has.
     Adopt(AdoptOriginal) = 3,
-    /// The upload no longer needs its donor.
+    /// The upload's node has fetched all chunks from its previous node, the donor.
     Gathered(Gathered) = 4,
     /// The client has terminated a finished upload. The video stays, but the upload URL stops
     /// working.
@@ -184,7 +184,8 @@ impl Catalog {
 
     fn gathered(&mut self, context: &mut Context, command: Gathered) -> Result<Reply, Rejection> {
         let mut open = self.upload_or_refuse(command.upload)?;
-        // The upload may have moved again, in which case it has a different donor.
+        // Ignore an outdated report. The upload may have moved again, in which case it has a
+        // different donor.
         if open.node != command.node || open.donor.is_none() {
             return Ok(Reply::Already);
         }
@@ -230,7 +231,8 @@ impl Catalog {
             blob,
         } = command;
         limits::check_filename(&filename, &self.settings)?;
-        // After a restore, it is possible that no node has a copy. The file must then be uploaded.
+        // Consider only originals of which a node has a copy. After a restore from a backup there
+        // may be none, and the file must then be uploaded.
         let known = || {
             let videos = self.originals_of_blob(&blob);
             videos.filter(|video| !video.copies.is_empty())

@@ -154,7 +154,8 @@ fn a_recording_is_compared_once_with_each_video_of_its_day() {
     library.record(2);
     library.shoot(3);
     library.record(4);
-    // Video 5 is not rendered yet. Later videos are compared now, and again once it is ready.
+    // Video 5 is not rendered yet. The videos after it are compared now, and again once video 5 is
+    // ready.
     library.add(5, video());
     library.shoot(6);
     let searches = library.searches();

@@ -67,8 +67,8 @@ fn the_choice_for_one_clip_counts_before_those_for_its_camera_and_project() {
     let all = [logc3.clone(), logc3.clone(), logc3.clone(), None];
     assert_eq!(looks(&library), all);
 
-    // Videos without a log curve in their metadata get a different camera setting than videos with
-    // one.
+    // A camera setting is per log curve, so videos without a curve in their metadata have a
+    // separate setting.
     let video = library.0.catalog.video(video_id(2)).expect("there");
     let camera = TransformScope::camera(video).expect("named");
     library

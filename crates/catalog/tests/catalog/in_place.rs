@@ -168,7 +168,7 @@ fn the_file_of_a_deleted_video_is_left_out_until_it_changes() {
         .apply(trash(TrashCommand::Put { video }))
         .expect("known");
     assert_eq!(studio.find(2, "a.mov", 8), Ok(Reply::Done));
-    // Its file has been replaced in the meantime.
+    // Another file took the video's path while it was in the trash, so it is restored as replaced.
     studio
         .apply(trash(TrashCommand::Restore { video }))
         .expect("in the trash");
@@ -292,7 +292,7 @@ fn any_order_of_changes_leaves_consistent_records() {
         let pick = |shift: u32, below: u64| (seed >> shift) % below;
         let video = video_id(pick(20, 5));
         let path = ["a.mov", "b.mov", "A001/a.mov"][usize::try_from(pick(30, 3)).expect("small")];
-        // Refusals are fine.
+        // Ignore refusals, because only the consistency of the records is checked.
         drop(match pick(40, 8) {
             0 => studio.lose(pick(20, 5)),
             1 => studio.apply(Command::Trash(Only(TrashCommand::Put { video }))),

@@ -27,7 +27,8 @@ fn any_probe_result_fits_into_a_command() {
     // A keyframe every second for more than four hours.
     facts.web.entries = (0..16_384).map(|second| (1 << 23) + second * 25).collect();
     facts.found.key_pictures = Keyframes::of(facts.web.entries.clone(), 1 << 24);
-    // A field that format level 1 lacks would cause the whole command to be refused.
+    // Add a field that format level 1 lacks. It must be dropped, or the whole command would be
+    // refused.
     facts.found.recording = Since(Recording {
         at: Some("2026-12-20".to_owned()),
         ..Recording::default()

@@ -184,7 +184,7 @@ fn has_word(world: &World, video: &Video, word: &str) -> bool {
         || word.chars().count() > 1 && others.any(|text| fold_for_search(text).contains(word))
 }
 
-/// The filters other than status and name.
+/// Whether `video` passes the query's filters, apart from those for status and name.
 fn fits(video: &Video, query: &VideoQuery) -> bool {
     let rate = video.probe.as_ref().map(|probe| probe.video.frame_rate);
     let has =
@@ -241,7 +241,7 @@ fn queries() -> impl Strategy<Value = VideoQuery> {
         "bin 1",
     ]));
     let order = proptest::sample::select(VideoOrder::ALL.to_vec());
-    // Half of them with additional filters.
+    // Half of the generated queries have additional filters.
     let filters = proptest::option::of(filters());
     (status, text, order, 1_usize..7, filters).prop_map(|(status, text, order, limit, filters)| {
         VideoQuery {
@@ -289,7 +289,8 @@ proptest! {
         let before = expected(&world, &query);
         let mut number = 1000;
         let seen = walk(&mut world, &query, |world| {
-            // Limited, because in creation order each new video would add another page.
+            // Stop adding videos after twenty. In creation order, each new video could add another
+            // page, so paging would never end.
             if number == 1020 {
                 return;
             }
@@ -394,7 +395,8 @@ fn composed_and_decomposed_tags_and_bins_are_found_as_one() {
             parent: Since(None),
         })
     };
-    // Released binaries compare them byte by byte, so `apply` does too.
+    // Released binaries treat different Unicode normalisations of a name as different names, so
+    // `apply` does too.
     review(label(0, &["Caf\u{e9}"], &[])).expect("valid");
     review(label(1, &["cafe\u{301}", "CAFE\u{301}"], &[])).expect("valid");
     review(label(2, &["CAFE\u{301}"], &["CAF\u{c9}"])).expect("valid");
@@ -544,7 +546,7 @@ fn words_are_found_wherever_they_were_written() {
         }),
         0
     );
-    // Only probed videos match.
+    // The HDR filter matches only videos that have been probed.
     let hdr = Some(false);
     assert_eq!(
         by(VideoQuery {

@@ -1,4 +1,4 @@
-//! Tests which edit proxies rules create, re-render or leave alone.
+//! Tests when proxy rules create an edit proxy, re-render it, or leave it unchanged.
 
 use std::collections::BTreeMap;
 

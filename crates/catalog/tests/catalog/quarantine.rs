@@ -126,7 +126,7 @@ impl Cluster {
             }));
         }
         let result = match job.kind {
-            // A length that is cut into pieces of two segments.
+            // With 1501 frames, the video is cut into pieces of two segments each.
             Kind::Probe => JobResult::Probe(Box::new(probe(1920, 1080, 1501, false))),
             Kind::Unit { .. } => result_of(&self.world.catalog, job),
         };
@@ -142,7 +142,8 @@ impl Cluster {
                 unit,
                 epoch,
             }));
-            // Refused until the last unit is published.
+            // Try to publish after every unit. The command is refused until the last unit is
+            // published.
             self.world
                 .apply(self.now, Command::PublishGeneration { generation });
         }
@@ -175,7 +176,8 @@ fn undisturbed(nodes: u64, videos: u64) -> u64 {
     cluster.seconds_until_ready(videos)
 }
 
-/// Regression: the only node rendered nothing for twenty minutes, later for two hours.
+/// Regression: two broken videos got the only node barred, first for twenty minutes and then for
+/// two hours.
 #[test]
 fn two_broken_videos_do_not_stop_the_only_node() {
     let mut cluster = Cluster::new(1);
@@ -198,7 +200,8 @@ fn broken_videos_do_not_stop_any_node() {
     assert_eq!(cluster.barred(), 0);
 }
 
-/// Every attempt on the broken node uses up one of a job's three.
+/// A job has three attempts, and each run on the broken node uses up one, so the scheduler must
+/// avoid that node.
 #[test]
 fn a_broken_node_does_not_use_up_the_attempts_of_jobs() {
     let mut cluster = Cluster::new(3);
@@ -212,7 +215,7 @@ fn a_broken_node_does_not_use_up_the_attempts_of_jobs() {
         "{failures} in {took} s"
     );
     assert!(cluster.barred() > 0);
-    // Repaired without a restart: the next trial job detects it.
+    // Repair the node without restarting it. Its next trial job succeeds and lifts the bar.
     cluster.broken_nodes.clear();
     cluster.upload(40..60, false);
     cluster.seconds_until_ready(60);

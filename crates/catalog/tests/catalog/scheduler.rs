@@ -195,7 +195,8 @@ fn views() -> impl Strategy<Value = View> {
                 epoch: 1,
                 lease_until: at_ms(lease * 1000),
             };
-            // Add only jobs that fit, because earlier plans would have assigned no others.
+            // Add a running job only if it fits into the node's slots, because the scheduler would
+            // not have assigned it otherwise.
             if let Some(node) = view.nodes.get_mut(&node) {
                 let mut load = node.load;
                 count(&mut load, class, 1);
@@ -630,7 +631,8 @@ fn whatever_nodes_do_all_videos_become_ready() {
                     epoch,
                 });
                 world.apply(now, publish).reply.expect("rendered");
-                // Refused until the last unit is published.
+                // Try to publish after every unit. The command is refused until the last unit is
+                // published.
                 world.apply(now, Command::PublishGeneration { generation });
             }
         }
@@ -709,7 +711,8 @@ fn a_job_goes_to_a_copy_of_the_original_unless_a_transfer_pays() {
         holder.load.bulk = busy;
         assigned(&view(vec![far, holder], vec![job.clone()]), at_ms(0))
     };
-    // 10 s of encoding, or 15 s on a half-busy node; 10 s for the transfer over the default link.
+    // Encoding takes 10 s, or 15 s on a half-busy node. Transferring the original over the default
+    // link takes another 10 s.
     assert_eq!(near(&job, 100 << 20, 100, 0), [(1, 2)]);
     assert_eq!(near(&job, 100 << 20, 100, 1), [(1, 2)]);
     assert_eq!(near(&job, 1 << 30, 100, 1), [(1, 1)], "a fast link");
@@ -826,8 +829,8 @@ fn an_urgent_video_is_not_hidden_by_many_others() {
     assert_eq!(first, Some(last));
 }
 
-/// Regression: the scheduler assigned jobs to any node with 512 MiB free, but the node refused them
-/// below its disk reserve, until they had failed three times.
+/// Regression: the scheduler assigned jobs to any node with 512 MiB free. A node with a larger disk
+/// reserve refused each job until it had failed three times.
 #[test]
 fn no_job_goes_to_a_node_that_would_refuse_it_for_its_disk() {
     let mut job = waiting(1, 1, Class::Bulk);

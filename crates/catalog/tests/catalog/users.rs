@@ -342,7 +342,8 @@ fn bins_belong_to_a_project() {
         }))
     };
     assert_eq!(world.by(3, bin(1, "Day 1")), Ok(Reply::Done));
-    // The same name in another project is not a conflict, because the error would reveal that bin.
+    // A bin in another project can have the same name. Refusing it would reveal that the first bin
+    // exists.
     assert_eq!(world.apply(None, bin(2, "Day 1")), Ok(Reply::Done));
     let add = |bin| {
         Command::Review(ReviewCommand::Label(SetLabels {

@@ -174,7 +174,7 @@ impl Catalog {
         }
     }
 
-    /// Extra audit log entries for the sealed projects whose access is affected by an
+    /// Returns an extra audit log entry for each sealed project whose access is affected by an
     /// administrator's change.
     fn sealed_with(
         &self,

@@ -51,11 +51,11 @@ pub(crate) struct Authorization {
 
 #[derive(Debug)]
 enum Requirement {
-    /// No permission. Nodes propose such commands while serving a request, and check permissions
-    /// themselves.
+    /// No permission is checked here. A node proposes such a command while serving a request, and
+    /// checks the permissions itself.
     Nothing,
-    /// Only nodes can propose the command. This is enforced from format level 3; below that, it was
-    /// up to the nodes.
+    /// Only nodes can propose the command. `apply` enforces this from format level 3. Below that,
+    /// it relies on the proposing node to check.
     Node,
     /// Each part of the command is authorised separately.
     Parts,
@@ -66,7 +66,7 @@ enum Requirement {
     InEach([Permission; 2], ProjectId),
     /// The caller must be the author of the comment or reply, or have permission to moderate.
     Author(ProjectId, Option<AuthorId>),
-    /// The caller must be a manager of the project, which can be closed.
+    /// The caller must be a manager of the project. This works even if the project is closed.
     ManagerOf(ProjectId),
     Admin,
 }
@@ -120,8 +120,8 @@ impl Authorization {
 }
 
 impl Catalog {
-    /// Rejects a command that `by` has no permission for under the rules of format level `rules`.
-    /// Returns the command's audit log entry, unless the caller is the node.
+    /// Checks that `by` has permission for a command under the rules of format level `rules`.
+    /// Returns the command's audit log entry; commands that a node issues itself have none.
     pub(crate) fn authorize(
         &self,
         by: Option<Actor>,
@@ -174,7 +174,8 @@ impl Catalog {
                 self.can_edit_comment(&rights, *project, *author)
             }
             Requirement::ManagerOf(project) => {
-                // Below format level 3, closing a sealed project gave administrators access to it.
+                // Below format level 3, administrators can manage any closed project, even a sealed
+                // one. Old logs must still replay that way.
                 let is_closed = self.project(*project).is_some_and(|found| found.is_closed);
                 self.manages(&rights, *project)
                     || (rules < FormatLevel::THIRD && is_closed && rights.is_admin)
@@ -266,7 +267,7 @@ impl Catalog {
             Command::DeleteVideo { video } => {
                 let authorization = self.on_video(*video, Permission::Edit, Action::VideoDelete);
                 let is_stored = self.video(*video).is_some_and(|video| video.blob.is_some());
-                // `purge` writes the entry.
+                // Write no audit log entry here, because `purge` writes it.
                 if is_stored && self.level >= FormatLevel::THIRD {
                     authorization.silent()
                 } else {
@@ -333,8 +334,8 @@ impl Catalog {
         self.video(video).map_or("", |video| &video.filename)
     }
 
-    /// Describes a command on a video. If the video doesn't exist, no permission is needed, because
-    /// the command fails anyway.
+    /// Returns the permission and the audit log entry for a command on a video. If the video
+    /// doesn't exist, no permission is needed, because the command fails anyway.
     fn on_video(&self, id: VideoId, act: Permission, action: Action) -> Authorization {
         self.video(id).map_or_else(Authorization::nothing, |video| {
             Authorization::on(video, act, action)
@@ -361,8 +362,8 @@ impl Catalog {
         }
     }
 
-    /// All viewers of the video will hear the recording, so the caller also needs permission in the
-    /// recording's project.
+    /// Returns the permissions for a decision about an audio match. All viewers of the video will
+    /// hear the recording, so the caller also needs permission in the recording's project.
     fn on_audio_sync_choice(&self, settle: &DecideAudioMatch) -> Authorization {
         let action = match settle.choice {
             Choice::Use => Action::SoundUse,
@@ -419,7 +420,7 @@ impl Catalog {
             TrashCommand::Restore { video } => {
                 of_trashed(video, Permission::Edit, Action::VideoRestore)
             }
-            // `purge` writes the entries.
+            // Permanent deletions get no audit log entry here, because `purge` writes it.
             TrashCommand::Delete { video } => {
                 of_trashed(video, Permission::Manage, Action::VideoPurge).silent()
             }
@@ -449,8 +450,9 @@ impl Catalog {
         }
     }
 
-    /// The safeguard checks handle the permission. A file that is still uploading gets no entry
-    /// here, because its upload has one.
+    /// Returns the audit log entry for adding a file to a card. The permission is checked in the
+    /// `safeguard` module. A file that is still uploading gets no entry, because its upload already
+    /// has one.
     fn on_card_file(&self, by: &Actor, file: &AddFile) -> Authorization {
         let video = file.video.and_then(|id| self.video(id));
         let replaced = self
@@ -730,7 +732,7 @@ impl Catalog {
                 .map_or_else(Authorization::nothing, |known| {
                     of(&[known.project], Action::RuleDelete, &known.name)
                 }),
-            // Only the leader proposes it.
+            // Only the leader proposes this command.
             RuleCommand::Apply(_) => Authorization::needing(Requirement::Admin),
         }
     }

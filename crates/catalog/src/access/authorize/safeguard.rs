@@ -1,7 +1,8 @@
 //! Pure: the extra authorisation checks of format level 3.
 //!
-//! Old logs are replayed, so `apply` runs these checks only from format level 3 on. Below that, the
-//! proposing node runs them against its own replica; see [`Catalog::proposals`].
+//! `apply` runs these checks only from format level 3 on, because old logs must replay with the
+//! same result. Below that, the proposing node runs them against its own replica, in
+//! [`Catalog::proposals`].
 
 use protocol::cluster::format_level::Only;
 use protocol::id::{BinId, ProjectId, VideoId};
@@ -28,14 +29,16 @@ impl Catalog {
         match command {
             Command::Card(CardCommand::File(file)) => self.check_card_file(by, file),
             Command::Card(CardCommand::Delete { card }) => {
-                // A card with only empty files belongs to the library.
+                // A card with only empty files has no project of its own, so check the permission
+                // in the default project.
                 let is_empty =
                     self.card(*card).is_some() && self.files_of_card(*card).next().is_none();
                 let library = is_empty.then_some(ProjectId::LIBRARY);
                 self.require(&rights(), Permission::Edit, library)
             }
             Command::People(Only(UserCommand::RemoveProject { project })) => {
-                // Card files count too: without their project they would lose its lock and its seal.
+                // Sidecar files of cards also keep a project from being removed. Without it, they
+                // would no longer be protected by its deletion lock or by its being sealed.
                 if self.videos().any(|file| *file.project == *project) {
                     return Err(Rejection::WrongState {
                         what: "the project".to_owned(),
@@ -60,8 +63,8 @@ impl Catalog {
         }
     }
 
-    /// The project permissions of a caller. A guest has none, because their review link decides
-    /// instead.
+    /// Returns the project permissions of a caller. A guest has none, because a guest's access
+    /// depends only on the review link.
     pub(crate) fn rights_of(&self, by: Option<Actor>) -> Permissions {
         match by.map(|by| by.who) {
             None | Some(Principal::Machine(_)) => Permissions::ALL,
@@ -92,7 +95,8 @@ impl Catalog {
         let replaced = self.file_at(&Slot::of(&file.place));
         let projects = own.into_iter().chain(replaced.and_then(project_of));
         self.require(&rights, Permission::Edit, projects)?;
-        // Clients choose card ids, so this id may belong to a card in another project.
+        // Refuse if the caller can see none of the card's existing files. Clients choose card ids,
+        // so this id may belong to a card in another project.
         let mut others = self.files_of_card(file.place.card).peekable();
         if others.peek().is_some() && !others.any(|(_, other)| rights.sees(*other.project)) {
             return Err(denied("you don't have permission to change this card"));
@@ -131,7 +135,8 @@ impl Catalog {
         }
     }
 
-    /// A comment carries its author's name, so only the author can change its text.
+    /// Checks that the caller is the author. A comment shows its author's name, so no other user
+    /// can change its text.
     fn check_author(&self, by: Option<Actor>, author: Option<AuthorId>) -> Result<(), Rejection> {
         let is_human = matches!(author, Some(AuthorId::Person(_) | AuthorId::Guest(_)));
         if is_human && author != self.writer_of(by) {
@@ -155,8 +160,8 @@ impl Catalog {
         }
     }
 
-    /// A link that offers originals can be disabled without the permission to download them, but not
-    /// changed.
+    /// Checks a change to a review link that offers originals. The caller needs permission to
+    /// download originals, unless the change only disables the link.
     fn check_share_change(
         &self,
         rights: &Permissions,
@@ -181,7 +186,8 @@ impl Catalog {
         self.require(rights, Permission::DownloadOriginal, project)
     }
 
-    /// An administrator can't give a token more access to a sealed project without being a member.
+    /// Checks that the caller manages every project in which a token's role is raised. This keeps
+    /// an administrator from using a token to gain access to a sealed project.
     fn check_grant(
         &self,
         rights: &Permissions,

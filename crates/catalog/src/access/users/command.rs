@@ -109,7 +109,8 @@ pub struct SignIn {
     pub valid_until: Timestamp,
     /// Whether the session comes from single sign-on, so that the identity provider can revoke it.
     pub is_by_directory: bool,
-    /// Hash of the identity provider's session id, by which a logout token can name it.
+    /// Hash of the identity provider's session id. The provider's logout token uses this id to say
+    /// which session to revoke.
     pub sso_session: Since<3, Option<BlobHash>>,
 }
 
@@ -130,12 +131,12 @@ pub struct ChangeProject {
     pub is_sealed: Option<bool>,
     pub is_closed: Option<bool>,
     pub locked_until: Option<Timestamp>,
-    /// Zero means no limit.
+    /// The new storage quota. Zero removes the limit.
     pub quota_bytes: Option<u64>,
-    /// Zero means the value of `cluster.copies`.
+    /// The new number of copies of each original. Zero resets it to the value of `cluster.copies`.
     pub copies: Option<u32>,
     pub share: Option<u32>,
-    /// An empty name clears the preset.
+    /// The new default preset for edit proxies. An empty name clears it.
     pub preset: Option<String>,
 }
 

@@ -36,7 +36,7 @@ pub(crate) struct UserTables {
     people: BTreeMap<PersonId, Person>,
     groups: BTreeMap<GroupId, Group>,
     projects: BTreeMap<ProjectId, Project>,
-    /// Keyed by the hash of their secret.
+    /// Sessions and personal tokens, keyed by the hash of their secret.
     credentials: BTreeMap<BlobHash, Credential>,
     /// Derived: each user's highest role in each project, whether direct or through a group.
     levels: BTreeMap<PersonId, BTreeMap<ProjectId, AccessLevel>>,

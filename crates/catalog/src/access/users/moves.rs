@@ -23,9 +23,9 @@ pub const MOVED_MAX: usize = 200;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Moved {
     pub video: VideoId,
-    /// The longest deletion lock of those projects.
+    /// The latest end of a deletion lock in the video's previous projects.
     pub locked_until: Option<Timestamp>,
-    /// Its bins in those projects, which it rejoins if it moves back.
+    /// The bins that the video was in before it moved. It rejoins them if it moves back.
     pub bins: BTreeSet<BinId>,
 }
 
@@ -34,7 +34,8 @@ pub struct Moved {
 pub struct MovePlan {
     /// The requested videos and their other versions, except those already in the target project.
     pub videos: BTreeSet<VideoId>,
-    /// The longest deletion lock that a video keeps because the target project's lock is shorter.
+    /// The latest end of a deletion lock that a moved video keeps from its old project. Only locks
+    /// that outlast the target project's lock count.
     pub locked_until: Option<Timestamp>,
 }
 
@@ -124,8 +125,9 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// The named videos that are not in `to`, with their versions. Those in the trash are included, or
-    /// restoring one would give a stack that spans two projects.
+    /// Returns the videos in `named` that are not yet in project `to`, with their other versions.
+    /// Versions in the trash are included, because restoring one would otherwise give a version
+    /// stack that spans two projects.
     fn with_versions(&self, named: &[VideoId], to: ProjectId) -> BTreeSet<VideoId> {
         let named = named.iter().filter_map(|id| self.video(*id));
         let stacks = named

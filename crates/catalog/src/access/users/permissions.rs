@@ -1,4 +1,4 @@
-//! Pure: the single check of an account's permissions in a project.
+//! Pure: decides what an account can do in a project. All permission checks go through this module.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -211,8 +211,8 @@ impl Catalog {
             || (rights.is_admin && (own.is_some() || !closed.is_sealed))
     }
 
-    /// The project to use when a request names none. This is the library if the account can edit
-    /// it, and otherwise the first project that it can edit.
+    /// The project to use when a request names none. This is the default project if the account can
+    /// edit it, and otherwise the first project that it can edit.
     pub fn home(&self, rights: &Permissions) -> Option<ProjectId> {
         let may = |id: &ProjectId| self.permits(rights, Permission::Edit, *id);
         if may(&ProjectId::LIBRARY) {

@@ -62,7 +62,7 @@ impl Catalog {
             .find(|user| user.identities.contains(identity))
     }
 
-    /// The identity at `issuer` that has signed in with a session of the identity provider.
+    /// Finds the identity that signed in with the given session at the identity provider `issuer`.
     pub fn identity_in_session(&self, issuer: &str, session: BlobHash) -> Option<&Identity> {
         let mut credentials = self.people.credentials.values();
         let credential = credentials.find(|one| *one.sso_session == Some(session))?;

@@ -92,13 +92,16 @@ pub struct Credential {
     pub valid_until: Timestamp,
     /// Whether the session comes from single sign-on, so that the identity provider can revoke it.
     pub is_by_directory: bool,
-    /// Hash of the identity provider's session id, by which a logout token can name it.
+    /// Hash of the identity provider's session id. The provider's logout token uses this id to say
+    /// which session to revoke.
     pub sso_session: Since<3, Option<BlobHash>>,
 }
 
-/// The account key of a user. Uploads are charged to it, as they are to an API token.
+/// Returns the hash that identifies a user's account. Uploads are charged to the account, as they
+/// are to an API token.
 ///
-/// It cannot equal the hash of a secret, because secrets are 32 bytes long and this input is not.
+/// The result never equals the hash of a secret, because secrets are 32 bytes long and the input
+/// hashed here has a different length.
 pub fn account_of(user: PersonId) -> BlobHash {
     BlobHash::of(format!("account of person {user}").as_bytes())
 }
@@ -397,7 +400,8 @@ impl Catalog {
         limits::at_most(
             "the group's number of people",
             count(group.members.len()),
-            // Single sign-on may already have grown the group beyond the limit.
+            // Allow the group to keep its current size, because single sign-on may already have
+            // grown it beyond the limit.
             count(GROUP_MEMBERS_MAX.max(before.unwrap_or(0))),
         )?;
         let groups = self.people.groups.len() + usize::from(before.is_none());

@@ -316,7 +316,7 @@ impl Catalog {
         before: Option<SyncedSound>,
     ) {
         self.synced_sound.put(pair);
-        // The video's playback URL changes.
+        // Report both files as changed, because the match can change the video's playback URL.
         context.wake(Effect::VideoChanged(pair.video));
         context.wake(Effect::VideoChanged(pair.recording));
         let place = |pair: &SyncedSound| (pair.recording, pair.start_ns);

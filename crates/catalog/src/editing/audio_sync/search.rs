@@ -12,7 +12,8 @@ use crate::library::video::{Status, Video};
 const ARRIVED_APART: Span = Span::from_secs(3 * 86_400);
 /// Maximum time between adding the two, even if their recording dates match.
 const ARRIVED_APART_MAX: Span = Span::from_secs(30 * 86_400);
-/// A video that stays unfinished for longer than this no longer holds back the search cursor.
+/// How long the search keeps returning to a video that is not rendered yet. After that, the search
+/// cursor moves past it.
 const UNFINISHED_MAX: Span = Span::from_secs(86_400);
 
 /// A recording, and the videos that it may belong to.
@@ -25,15 +26,15 @@ pub struct Search {
 }
 
 impl Catalog {
-    /// The recordings that still have videos to be compared with, newest first. For each recording,
-    /// `seen` holds the video id up to which nothing is left to compare.
+    /// Returns the recordings that still have to be compared with some videos, newest first. For
+    /// each recording, `seen` holds the id of the last video that needs no further comparison.
     pub fn audio_searches(
         &self,
         seen: &BTreeMap<VideoId, VideoId>,
     ) -> impl Iterator<Item = Search> {
         let recordings = self.index.videos.recordings.iter().rev();
         let recordings = recordings.filter_map(|id| self.video(*id));
-        // Older recordings cannot match any newly added video.
+        // Stop at recordings that are too old to match any newly added video.
         let recordings = recordings
             .take_while(|recording| self.at.since(recording.created_at) <= ARRIVED_APART_MAX);
         let recordings = recordings.filter(|recording| recording.published.is_some());
@@ -88,7 +89,8 @@ fn is_candidate(recording: &Video, video: &Video) -> bool {
     let days = day(&audio.found.recording.at).zip(day(&footage.found.recording.at));
     let apart = apart(recording.created_at, video.created_at);
     match days {
-        // Clocks may be in different time zones.
+        // Allow the dates to differ by one day, because the two devices may be set to different
+        // time zones.
         Some((one, other)) => one.abs_diff(other) <= 1 && apart <= ARRIVED_APART_MAX,
         None => apart <= ARRIVED_APART,
     }

@@ -44,11 +44,12 @@ fn camera_clock(probe: &Probe) -> Option<i128> {
     let whole = i128::from((hours * 60 + minutes) * 60 + seconds) * SECOND_NS;
     let clock = whole
         + i128::from(frames) * SECOND_NS / i128::from(timecode.counting().per_second().max(1));
-    // Cameras and NLEs without time-of-day timecode start at 00:00:00:00 or 01:00:00:00.
+    // Ignore a start of exactly 00:00:00:00 or 01:00:00:00. Cameras and NLEs use these when they
+    // have no time-of-day timecode.
     (clock != 0 && clock != HOUR_NS).then_some(clock)
 }
 
-/// Duration of a second of timecode in seconds, as a fraction.
+/// The real duration of one second of timecode, in seconds, as numerator and denominator.
 fn real_second(probe: &Probe) -> Option<(i128, i128)> {
     let rate = probe.video.frame_rate;
     let drop_frame = probe

@@ -58,7 +58,7 @@ pub enum Status {
 pub enum ProxyCommand {
     /// Makes an edit proxy of a video.
     Create(CreateProxy) = 0,
-    /// Deletes an edit proxy; its file is swept from the origin.
+    /// Deletes an edit proxy. Its file is later deleted from the origin.
     Delete {
         proxy: ProxyId,
     } = 1,
@@ -107,7 +107,7 @@ pub(crate) struct ProxyTables {
     /// Saved presets by name.
     presets: BTreeMap<String, Preset>,
     pub(crate) luts: Luts,
-    /// Oldest first.
+    /// The edit proxies of each video, oldest first.
     by_video: BTreeMap<VideoId, BTreeSet<(Timestamp, ProxyId)>>,
     by_generation: BTreeMap<GenerationId, ProxyId>,
 }
@@ -375,7 +375,8 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// A preset that uses the LUT: a saved one, or that of a proxy which is not rendered yet.
+    /// Finds a preset that uses the LUT. This is either a saved preset, or the copy held by an edit
+    /// proxy that is not rendered yet.
     pub(crate) fn preset_with_lut(&self, hash: BlobHash) -> Option<&Preset> {
         let unmade = |proxy: &&Arc<Proxy>| proxy.rendered.is_none();
         let waiting = self.proxies().filter(unmade);
@@ -400,7 +401,8 @@ impl Catalog {
         self.clip_of_job(job).is_some() || self.proxy_of_job(job).is_some()
     }
 
-    /// Stores or clears the failure on the subclip or edit proxy of `job`; false if there is none.
+    /// Stores or clears the failure on the subclip or edit proxy that `job` renders. Returns false
+    /// if the job renders neither.
     pub(crate) fn record_failure(
         &mut self,
         context: &mut Context,

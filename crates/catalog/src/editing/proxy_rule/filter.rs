@@ -38,7 +38,7 @@ impl<'a> From<&'a Rule> for RuleSelector<'a> {
     }
 }
 
-/// Why a filter cannot match anything, now or ever. Each message is a full sentence.
+/// Why a rule's filter is invalid. Each message is a full sentence.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum FilterError {
     #[error("Rules have no filter {0:?}; they have {all}.", all = FILTERS.join(", "))]

@@ -51,8 +51,8 @@ impl Catalog {
 /// Estimated size of an edit proxy; `None` if the preset does not suit the source.
 pub fn size_bytes(preset: &Preset, probe: &Probe) -> Option<u64> {
     let size = preset.size(&probe.video).ok()?;
-    // Hundredths of a bit per pixel, the median of seven videos. H.264 varies most with the
-    // content.
+    // Bits per pixel for each codec, in hundredths. Each value is the median of seven test videos;
+    // that of H.264 depends most on the content.
     let pixel = match preset.codec {
         EditCodec::ProresProxy => 110,
         EditCodec::ProresLt => 265,

@@ -68,7 +68,7 @@ pub enum RuleCommand {
     Delete {
         rule: RuleId,
     } = 1,
-    /// Proposed by the leader.
+    /// Creates a rule's edit proxies for some videos. Only the leader proposes this.
     Apply(ApplyRule) = 2,
 }
 
@@ -134,8 +134,8 @@ impl Catalog {
         made
     }
 
-    /// The rule applications that are due, oldest videos first, limited to the free space in the
-    /// job queue.
+    /// Returns the commands that apply rules to matching videos that have not been handled yet,
+    /// oldest videos first. Returns only as many as fit into the job queue.
     pub fn due_rule_applications(&self) -> Vec<ApplyRule> {
         let waiting = self.count_of_jobs(Phase::Waiting);
         let mut free = usize::try_from(WAITING_MAX.saturating_sub(waiting)).unwrap_or_default();
@@ -260,7 +260,7 @@ impl Catalog {
         let preset = self.preset_or_refuse(&rule.preset)?;
         let mut reply = Reply::Already;
         for id in command.videos {
-            // It may have been deleted meanwhile.
+            // Skip a video that was deleted after the command was proposed.
             let Ok(mut video) = self.video_or_refuse(id) else {
                 continue;
             };

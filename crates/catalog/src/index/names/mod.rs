@@ -48,7 +48,7 @@ const LOOKUPS_MAX: usize = if cfg!(test) { 5 } else { 8192 };
 /// Index of names and facets.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct NameIndex {
-    /// By slot; `None` for a free slot.
+    /// The indexed fields of the video in each slot; `None` for a free slot.
     named: Vec<Option<NameEntry>>,
     free: Vec<Slot>,
     by_created: Order,
@@ -57,7 +57,8 @@ pub(crate) struct NameIndex {
     all: RoaringBitmap,
     by_status: BTreeMap<Status, RoaringBitmap>,
     by_byte: BTreeMap<u8, RoaringBitmap>,
-    /// Slots by positional bigram; see [`place`].
+    /// For each bigram and offset, the slots of the names that have the bigram at that offset.
+    /// [`place`] builds the key.
     by_bigram: BTreeMap<u64, RoaringBitmap>,
     by_facet: BTreeMap<Facet, RoaringBitmap>,
     /// Videos that have a newer version.
@@ -68,7 +69,7 @@ pub(crate) struct NameIndex {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct NameEntry {
     pub(crate) created_at: Timestamp,
-    /// The file name in folded form.
+    /// The file name, normalised for sorting and searching.
     pub(crate) name: Arc<str>,
     pub(crate) id: VideoId,
     /// Duration; zero until it is known.
@@ -357,7 +358,8 @@ impl NameIndex {
 
     /// Finds names that contain `text`, which begins with the pair `first`.
     fn find_pairs(&self, first: [u8; 2], text: &[u8]) -> RoaringBitmap {
-        // Every second pair, plus the last one for an odd length, covers the whole text.
+        // Look up only every second bigram, plus the last one if the length is odd. Together they
+        // cover the whole text.
         let last = text.len() - 2;
         let rest: Vec<(u64, [u8; 2])> = (0_u64..)
             .zip(text.windows(2))
@@ -606,7 +608,7 @@ mod tests {
             let count = videos.len().max(1);
             match step {
                 Step::Add(name, twist) => {
-                    // Not in id order, and with equal times.
+                    // Choose creation times that are not in id order, and that are sometimes equal.
                     let created_at = Timestamp::from_millis(i64::from(twist / 8));
                     let named = NameEntry {
                         created_at,
@@ -658,7 +660,7 @@ mod tests {
             prop_assert_eq!(found.len(), expected.len() as u64);
             let all = index.first_of(&found, sort, is_descending, None, usize::MAX);
             prop_assert_eq!(all, expected.iter().collect::<Vec<_>>());
-            // With every video as the cursor, also those that do not match.
+            // Try every video as the cursor, including those that do not match the search.
             for (after, _) in &videos {
                 let after = after.key(sort);
                 let rest: Vec<_> = (expected.iter())

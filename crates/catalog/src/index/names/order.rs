@@ -8,7 +8,7 @@ const BLOCK: usize = if cfg!(test) { 4 } else { 1024 };
 
 #[derive(Debug, Clone, Default)]
 pub(super) struct Order {
-    /// No block is empty.
+    /// The slots in sorted order, split into blocks. No block is empty.
     blocks: Vec<Vec<Slot>>,
 }
 

@@ -44,7 +44,8 @@ impl Catalog {
         let Some(set) = set else {
             return Page::empty();
         };
-        // The jobs of one video are few, so the phase is checked for each.
+        // When listing one video's jobs, filter by phase job by job. There are too few of them to
+        // need the phase index.
         let phase = query.video.and(query.phase);
         let projects = query.projects.as_ref();
         let sees = |job: &Job| {

@@ -177,7 +177,7 @@ impl Catalog {
             Sort::Length => (after.key.parse().ok()).map(|length| Key::Length(length, after.id)),
             Sort::Name => Some(Key::Name(&after.key, after.id)),
         });
-        // One extra item shows whether there is another page.
+        // Fetch one extra item to find out whether there is another page.
         let most = query.limit.clamp(1, PAGE_MAX) + 1;
         let most = most.saturating_add(query.offset);
         let first = index.first_of(&found, sort, query.order.is_descending(), after, most);
@@ -349,7 +349,7 @@ impl Catalog {
         })
     }
 
-    /// The number of videos that are HDR, and of those that are not.
+    /// Returns the number of HDR videos and the number of SDR videos.
     pub fn dynamic_ranges(&self, scope: &Scope) -> [u64; 2] {
         let index = &self.index.videos.by_text;
         [true, false].map(|hdr| {

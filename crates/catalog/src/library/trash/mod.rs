@@ -2,7 +2,7 @@
 //!
 //! A video is moved to the trash with all of its related records, and restored with them. In
 //! between, the rest of the catalogue treats it as nonexistent. Only its original and its
-//! generations stay referenced, so that sweeps do not remove them.
+//! generations stay referenced, so that garbage collection does not delete their files.
 
 mod purge;
 mod thread;
@@ -85,14 +85,15 @@ pub struct TrashRecord(Stored);
 #[repr(u8)]
 enum Stored {
     Video(Box<Trashed>) = 0,
-    /// Follows the record of its video.
+    /// A record that belongs to a video in the trash. In a snapshot, it comes after the video's own
+    /// record.
     Part {
         video: VideoId,
         part: Box<Part>,
     } = 1,
 }
 
-/// A video in the trash with its parts.
+/// A video in the trash with all of its related records.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Bundle {
     trashed: Trashed,
@@ -204,7 +205,8 @@ impl Catalog {
         }
         for generation in self.generation_ids_of_video(id) {
             let found = self.generation(generation);
-            // Retired generations are already being swept.
+            // Skip retired generations, because their files are already being deleted from the
+            // origin.
             let Some(kept) = found.filter(|found| found.stage != Stage::Retired) else {
                 continue;
             };
@@ -242,14 +244,16 @@ impl Catalog {
         for card in cards {
             self.cards.entry(card.id).or_insert_with(|| Arc::new(card));
         }
-        // The card may have been deleted, or uploaded again, meanwhile.
+        // Keep only the card paths that are still free. The card may have been deleted or uploaded
+        // again while the video was in the trash.
         video.slots.retain(|slot| {
             self.card(slot.card)
                 .is_some_and(|card| !card.empty.contains(&slot.path))
                 && !self.index.videos.by_slot.contains_key(slot)
         });
         video.labels.bins.retain(|bin| self.bins.contains_key(bin));
-        // The upload may have been restarted since, in which case it belongs to the newer video.
+        // Drop the upload id if it now belongs to a newer video, because the same upload was
+        // started again.
         video.upload = (video.upload).filter(|upload| self.video_of_upload(*upload).is_none());
         self.settle_in_place(&mut video);
         video.labels.tags = self.spelled(*video.project, &video.labels.tags);
@@ -258,7 +262,7 @@ impl Catalog {
                 self.put_generation(context, generation.clone());
             }
         }
-        // A sidecar file without its card is shown like any other file.
+        // A sidecar file whose card is gone becomes an ordinary library item.
         let is_alone = video.is_kept && video.slots.is_empty();
         video.is_kept &= !is_alone;
         self.put_video(context, video);
@@ -353,7 +357,8 @@ impl Catalog {
 }
 
 impl Part {
-    /// Order in which parts are restored. Replies and drawings need their comment to exist.
+    /// The order in which a video's related records are restored. A comment must be restored before
+    /// its replies and drawings.
     const fn rank(&self) -> u8 {
         match self {
             Self::Generation(_) => 0,

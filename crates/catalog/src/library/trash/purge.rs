@@ -26,7 +26,8 @@ pub(super) enum Item {
 }
 
 impl Catalog {
-    /// Deletes `item` permanently for `by`, which is `None` for expiry and for a full disk.
+    /// Deletes `item` permanently on behalf of `by`. `by` is `None` if the cluster deletes the item
+    /// because it has expired or a disk is full.
     pub(super) fn purge(
         &mut self,
         context: &mut Context,
@@ -79,8 +80,9 @@ impl Catalog {
         id: VideoId,
     ) -> Result<Reply, Rejection> {
         let video = self.video_or_refuse(id)?;
-        // An unfinished upload has no original yet. Format level 1 has neither a trash nor locks,
-        // and its delete command kept that meaning at format level 2.
+        // Skip the checks of `purge` in two cases. An unfinished upload has no original to protect.
+        // Below format level 3, this command must behave as it did at format level 1, which has
+        // neither a trash nor deletion locks.
         if video.blob.is_none() || self.level() < FormatLevel::THIRD {
             self.erase_video(context, id);
             return Ok(Reply::Done);

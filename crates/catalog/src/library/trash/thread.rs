@@ -16,8 +16,9 @@ use crate::outcome::{Effect, Rejection, Reply};
 use crate::review::comment::{Comment, Marker, TEXTS_PER_VIDEO_MAX_BYTES, WITHDRAWN_TEXT};
 use crate::review::drawing::Stroke;
 
-/// Size of the threads in the trash of one video, above which the oldest are purged. Threads that
-/// guests deleted are counted separately, so that a guest can't push out the team's.
+/// Maximum total size of one video's threads in the trash. Above it, the oldest are purged. Threads
+/// that guests deleted are counted separately, so that a guest can't cause the users' threads to be
+/// purged.
 const PER_VIDEO_MAX_BYTES: u64 = 2 * TEXTS_PER_VIDEO_MAX_BYTES;
 /// Overhead counted for each comment, reply or drawing, in addition to its text or points.
 const RECORD_BYTES: usize = 256;
@@ -38,9 +39,10 @@ pub struct TrashedThread {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum ThreadRecord {
-    /// Without its replies, which together may exceed the size of a record.
+    /// A thread without its replies. They have separate records, because together they may exceed
+    /// the size limit of one.
     Thread(Box<TrashedThread>) = 0,
-    /// Follows the record of its thread.
+    /// A reply. In a snapshot, it comes after the record of its thread.
     Reply(Comment) = 1,
 }
 
@@ -92,7 +94,8 @@ impl Catalog {
         Ok(())
     }
 
-    /// Moves the text and the drawings of a comment's author to the trash, and keeps the thread.
+    /// Moves a comment's text and its author's drawings to the trash. The thread stays, with a
+    /// placeholder text and the other users' replies and drawings.
     pub(crate) fn withdraw(
         &mut self,
         context: &mut Context,
@@ -109,7 +112,8 @@ impl Catalog {
         }
         WITHDRAWN_TEXT.clone_into(&mut marker.text);
         marker.edited_at = Some(context.at);
-        // Otherwise guests could tell that it has internal replies.
+        // Hide the comment from guests unless it has shared replies. Otherwise the placeholder
+        // would reveal that it has internal replies.
         *marker.is_shared &= self.has_shared_replies(marker.id);
         self.put_marker(context, marker);
         Ok(())
@@ -141,7 +145,8 @@ impl Catalog {
             deleted_by: context.by.map(|by| by.who),
             kept_until: context.at + self.settings.trash_kept_for.unwrap_or(KEPT_FOR),
         };
-        // The same lock covers all of these threads, so only the first purge can be refused.
+        // These threads all have the same deletion lock, so only the first purge can be refused. A
+        // refusal therefore leaves everything unchanged.
         for oldest in self.pushed_out_by(&thread) {
             self.purge(context, None, Item::Thread(video, oldest))?;
         }

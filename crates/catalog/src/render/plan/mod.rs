@@ -49,7 +49,8 @@ fn generation(
         segment_frames = shared_segment(track.frames, gop_frames, segment_frames, nodes);
         shared_piece(track.frames.div_ceil(segment_frames.into()), nodes)
     } else {
-        // Without seekable keyframes, each piece would have to decode everything before it.
+        // Use a single piece. Without seekable keyframes, each piece would have to decode
+        // everything before it.
         u64::MAX
     };
     let shortest = track.frame_rate.frames_in_ms(SHORTEST_SEGMENT_MS);
@@ -74,7 +75,8 @@ fn generation(
         Vec::new()
     } else if cuts.is_empty() {
         let segments = if per_piece == u64::MAX && level < FormatLevel::new(2) {
-            // At format level 1, a single-piece video only plays once it is fully rendered.
+            // At format level 1, a single-piece video only plays once it is fully rendered, so its
+            // audio is not split either.
             1
         } else {
             track.frames / u64::from(segment_frames.max(1))

@@ -15,14 +15,17 @@ const PIECES_PER_NODE: u64 = 4;
 /// Maximum number of pieces per video; longer videos get longer pieces.
 const PIECES_MAX: u64 = 1024;
 /// Growth factor of audio pieces. The first piece ends with the first segment, and each later one
-/// ends this many times further into the video. Every piece is encoded from the first frame to
-/// avoid audible seams, yet little more than a tenth of the audio is encoded twice. Audio is
-/// available early and stays ahead of the video.
+/// ends this many times further into the video. Audio is therefore available early and stays ahead
+/// of the video.
+///
+/// Every piece is encoded from the first frame of the video to avoid audible seams. With this
+/// factor, little more than a tenth of the audio is encoded twice.
 const AUDIO_PIECE_GROWTH: u64 = 8;
 
 /// The lengths of a GOP and of a segment, in frames. A segment is a whole number of GOPs.
 pub(super) fn gop_and_segment(ladder: &Ladder, rate: FrameRate) -> (u32, u32) {
-    /// Above any realistic frame rate; keeps the product below within 32 bits.
+    /// This limit is far above any realistic GOP length. It keeps the segment length, a multiple of
+    /// the GOP, within 32 bits.
     const GOP_FRAMES_MAX: u64 = 1 << 20;
     const GOPS_MAX: u64 = 1 << 10;
 
@@ -32,8 +35,8 @@ pub(super) fn gop_and_segment(ladder: &Ladder, rate: FrameRate) -> (u32, u32) {
     (narrow(gop), narrow(gop * gops))
 }
 
-/// Segment length in frames for a video shared by `nodes`. Short videos get shorter segments, since
-/// a piece cannot be smaller than a segment.
+/// Returns the segment length in frames for a video that `nodes` nodes render together. Short
+/// videos get shorter segments, because a piece cannot be smaller than a segment.
 pub(super) fn shared_segment(frames: u64, gop: u32, segment: u32, nodes: u64) -> u32 {
     if nodes < 2 {
         return segment;
@@ -44,7 +47,8 @@ pub(super) fn shared_segment(frames: u64, gop: u32, segment: u32, nodes: u64) ->
     narrow(wanted.saturating_mul(gop.into())).clamp(gop, segment.max(gop))
 }
 
-/// Segments per piece for a video of `segments` shared by `nodes`.
+/// Returns the number of segments per piece for a video with `segments` segments that `nodes` nodes
+/// render together.
 pub(super) fn shared_piece(segments: u64, nodes: u64) -> u64 {
     if nodes < 2 {
         return SEGMENTS_PER_PIECE;
@@ -126,7 +130,8 @@ pub(super) fn pieces_between(
     segments_per_piece: u64,
 ) -> Vec<FrameRange> {
     let segments = cuts.len() as u64;
-    // Count segments as frames, so that the same rules apply.
+    // Reuse `pieces` by treating each segment as one frame, and then convert the result back to
+    // real frames.
     pieces(segments, 1, segments_per_piece, 0)
         .into_iter()
         .map(|run| {
@@ -147,7 +152,8 @@ pub(super) fn pieces_between(
 pub(super) fn sound(segments: u64, start: impl Fn(u64) -> u64, frames: u64) -> Vec<FrameRange> {
     let mut pieces = Vec::new();
     let (mut from, mut to) = (0, 1);
-    // Avoid a short last piece, which would be encoded from the first frame on for little gain.
+    // Avoid a short last piece, because it would need all the earlier audio to be encoded again for
+    // little gain.
     while to * AUDIO_PIECE_GROWTH / 2 < segments {
         pieces.push(FrameRange {
             start: start(from),

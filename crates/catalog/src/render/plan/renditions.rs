@@ -13,7 +13,8 @@ const VIDEO_KBPS_MIN: u32 = 100;
 /// counts as 1080p. It keeps its own size, since nothing is upscaled.
 const REACHES_RUNG_PERCENT: u64 = 90;
 
-/// The rungs that the source reaches, in its aspect ratio; if it reaches none, only its own size.
+/// Returns a rendition for each ladder rung that the source is large enough for, in the source's
+/// aspect ratio. A source that is smaller than every rung gets one rendition at its own size.
 pub(super) fn renditions(ladder: &Ladder, source: Resolution, rate: FrameRate) -> Vec<Rendition> {
     let reached: Vec<Rendition> = ladder
         .rungs
@@ -111,8 +112,9 @@ pub(super) fn add_av1(renditions: &mut Vec<Rendition>) {
         .collect();
 }
 
-/// Lowers the bit rates below a copied top rendition of `kbps`. Each must be clearly lower than the
-/// one above it, or players would never select the larger rendition.
+/// Lowers the bit rates of the other renditions when the top one is a copy of the source at `kbps`.
+/// Each must be clearly lower than the one above it, or players would never select the larger
+/// rendition.
 pub(super) fn below(kbps: u32, renditions: &mut [Rendition]) {
     let mut most = kbps;
     for (index, rendition) in renditions.iter_mut().enumerate() {
@@ -124,8 +126,8 @@ pub(super) fn below(kbps: u32, renditions: &mut [Rendition]) {
     }
 }
 
-/// The 16:9 box of a rung in the orientation of the source, so that the height of a rung applies to
-/// the short side of a portrait video.
+/// Returns the 16:9 bounding box of a rung, rotated to the orientation of the source. For a
+/// portrait video, the rung's height therefore limits the width.
 fn box_of(source: Resolution, height: u32) -> Resolution {
     let long = narrow((u64::from(height) * 16 + 4) / 9);
     if source.width >= source.height {
@@ -157,7 +159,8 @@ fn fit(source: Resolution, height: u32) -> Resolution {
     if width <= box_width && height <= box_height {
         return source.even();
     }
-    // The dimension that exceeds the box most is limited; the other is rounded to an even number.
+    // Fit the side that exceeds the box most to the box. Scale the other side in proportion, and
+    // round it to an even number.
     let follow = |side: u64, own: u64, limit: u64| nearest_even(side * limit, own).min(side);
     let fitted = if width * box_height >= height * box_width {
         Resolution {

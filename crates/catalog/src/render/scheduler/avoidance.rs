@@ -1,9 +1,10 @@
 //! Pure: decides which nodes to avoid for a kind of work, based on their failures.
 //!
-//! The catalogue bars a node after several consecutive failures ([`crate::quarantine`]), but those
-//! alone cannot distinguish a bad file from a broken node. The job history can: the file is to
-//! blame if its job failed on two nodes, and is not to blame if another node finished the job. A
-//! bar applies only if enough videos remain as evidence against the node.
+//! The catalogue bars a node after several consecutive failures ([`crate::render::quarantine`]),
+//! but those failures alone cannot distinguish a bad file from a broken node. The job history can.
+//! The file is the cause if its job failed on two nodes, and is not the cause if another node
+//! finished the job. The scheduler enforces a bar only if the node failed on enough videos whose
+//! files were not the cause.
 
 use std::collections::BTreeSet;
 
@@ -15,13 +16,13 @@ use crate::Catalog;
 use crate::render::job::{Job, Phase, Work};
 use crate::render::quarantine::{BAR_MAX, VIDEOS};
 
-/// Interval at which a barred node gets one trial job, if no other node has a free slot: a success
-/// lifts the bar, and a broken node costs few attempts.
+/// Interval at which a barred node gets one trial job, if no other node has a free slot. A success
+/// lifts the bar. The interval keeps a node that is still broken from using up many attempts.
 const TRY_EVERY: Span = Span::from_secs(60);
 /// Maximum number of failed jobs to examine, newest first.
 const JOBS_MAX: usize = 1000;
 
-/// A kind of work for which other nodes are preferred.
+/// A bar on one node for one kind of work. The scheduler prefers other nodes for that work.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Bar {
     pub until: Timestamp,
@@ -39,7 +40,7 @@ pub fn standing(
     catalog.strikes().filter_map(move |strikes| {
         let (node, work) = (strikes.node, strikes.work);
         let until = strikes.barred_until.filter(|&until| until > now)?;
-        // If no other node can do the work, a bar would only stop it.
+        // Ignore the bar if no other node can render, because the work would then stop altogether.
         let others = catalog
             .members()
             .any(|other| other.id != node && other.renders());
@@ -52,7 +53,7 @@ pub fn standing(
             until,
             why: strikes.why.clone(),
             try_at: if running.any(|job| job.kind.work() == work) {
-                // A trial is running: no second one before its result is known.
+                // A trial job is already running, so don't start another until its result is known.
                 until
             } else {
                 failures.last + TRY_EVERY
@@ -65,7 +66,8 @@ pub fn standing(
 /// Failures that the node may have caused.
 struct Failures {
     videos: usize,
-    /// Latest possible time of the last failure: the start of the job's last attempt, on any node.
+    /// An upper bound for the time of the last failure. It is the start of that job's last attempt,
+    /// on any node.
     last: Timestamp,
 }
 
@@ -95,19 +97,21 @@ fn failures(catalog: &Catalog, node: NodeId, work: Work, now: Timestamp) -> Fail
     }
 }
 
-/// Whether the job failed more than once, on another node in between if there is one, and was never
-/// finished.
+/// Whether the input file, rather than a node, made the job fail. This is the case for an input
+/// error, or if the job failed more than once and never finished. A retry runs on another node if
+/// there is one.
 fn is_caused_by_file(job: &Job) -> bool {
     let class = job.failure.as_ref().map(|failure| failure.class);
     match class {
         Some(FailureClass::Input) => true,
-        // A full disk is no evidence against the file.
+        // A resource failure, such as a full disk, is not caused by the file.
         Some(FailureClass::Resource) | None => false,
         Some(_) => job.failed_attempts > 1 && job.state.phase() != Phase::Done,
     }
 }
 
-/// Only the node of the last attempt is recorded, and that node may be the one that succeeded.
+/// Whether `job` may have failed on `node`. Only the node of the last attempt is recorded. If that
+/// attempt is running or has succeeded, the failure was presumably on another node.
 fn may_have_failed_on(job: &Job, node: NodeId) -> bool {
     let was_last = job.last_node == Some(node);
     match job.state.phase() {

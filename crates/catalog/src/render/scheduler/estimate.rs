@@ -36,15 +36,15 @@ pub fn result_bytes(catalog: &Catalog, job: &Job) -> u64 {
             (kbps, rate.frame_to_ns(frames_of(generation, unit)))
         }
         Unit::Audio(_) => {
-            // Each track separately, and a mix.
+            // There is one rendition for each audio track, and one for the mix of all tracks.
             let renditions = probe.audio.len() as u64 + 1;
             let kbps = u64::from(generation.audio_kbps) * renditions;
             let rate = probe.video.frame_rate;
             (kbps, rate.frame_to_ns(frames_of(generation, unit)))
         }
         Unit::Clip => {
-            // Its share of the original, the frames decoded before the in point, and temporary
-            // encoder output before it is joined.
+            // Allow four times the subclip's share of the original. This covers the frames decoded
+            // before the in point, and the temporary encoder output before it is joined.
             let frames = u128::from(frames_of(generation, unit));
             let share = u128::from(catalog.footage(video).size_bytes) * frames;
             let share = share / u128::from(probe.video.frames.max(1));
@@ -92,7 +92,8 @@ fn proxy_bytes(catalog: &Catalog, generation: &Generation, probe: &Probe) -> u64
     clamp((video_bytes + audio.sum::<u128>()) * 2).saturating_add(64 << 20)
 }
 
-/// Frames to encode in megapixels, or the equivalent for other work.
+/// The encoding work of a job: the megapixels in all of its frames, or an equivalent cost for other
+/// kinds of work.
 pub(super) fn megapixels(catalog: &Catalog, job: &Job) -> u64 {
     let Some((generation, unit)) = unit_of(catalog, job) else {
         return SMALL_MEGAPIXELS;

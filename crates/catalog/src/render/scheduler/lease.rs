@@ -8,8 +8,9 @@ use super::view::{RenderedUnit, RunningJob, View};
 /// Interval between lease renewals. A lease is revoked only this long after its end, so that a
 /// renewal in transit can still arrive.
 pub const HEARTBEAT: Span = Span::from_secs(3);
-/// A running node aborts its own idle uploads, because only it knows when the last chunk arrived.
-/// The scheduler steps in only after this multiple of the expiry time.
+/// The scheduler aborts an idle upload on a running node only after this multiple of the expiry
+/// time. Normally the node aborts it first, because only the node knows when the last chunk
+/// arrived.
 const EXPIRIES_OF_A_LIVE_NODE: u64 = 4;
 
 /// A node that has not reported for this long is presumed lost, along with any data that only it

@@ -32,8 +32,8 @@ pub const DISK_RESERVE_MIN_BYTES: u64 = 512 << 20;
 /// for it.
 const RETURNS_WITHIN: Span = Span::from_secs(120);
 
-/// If transferring the original takes longer than this, only a few nodes should do it. Each would
-/// fetch the whole original to render a few seconds of video.
+/// If transferring the original takes longer than this, only a few nodes fetch it. Otherwise many
+/// nodes would each fetch the whole original to render a few seconds of video.
 const LONG_TRANSFER_MS: u64 = 60_000;
 /// Largest original that is fetched in full for an audio or poster job, if a node that already has
 /// it could run the job.
@@ -113,8 +113,9 @@ pub(super) fn assign<'a>(
             let position = next.0.1;
             let now_due = turn(&running, position);
             if now_due < next {
-                // The heap key is stale: other jobs of its video or project have been assigned
-                // since. Keys only get worse, so the first job whose key is still current is next.
+                // The job's sort key is outdated, because other jobs of its video or project have
+                // been assigned since. Requeue it with the new key. An update only ever moves a job
+                // back, so the first job with a current key is the right one to assign.
                 queue.push(now_due);
                 continue;
             }
@@ -294,7 +295,8 @@ pub(super) fn obstacle(
     now: Timestamp,
 ) -> Option<Obstacle> {
     let failed_on = |id| matches!(&job.failed, Some((Some(node), _)) if *node == id);
-    // If all nodes are barred, prefer any over the one that has just failed.
+    // Whether another node could take the job. `or_barred` includes barred nodes, because even a
+    // barred node is better than the one on which the job has just failed.
     let elsewhere = |or_barred: bool| {
         let mut others = view.nodes.values().filter(|other| other.id != node.id);
         others.any(|other| {
@@ -318,7 +320,7 @@ pub(super) fn obstacle(
         .or_else(|| busy_obstacle(node, load, job.class))
 }
 
-/// An obstacle that remains when the node has finished its current jobs.
+/// Returns a reason why `node` could not take `job` even after finishing its current jobs.
 fn lasting_obstacle(node: &NodeView, job: &WaitingJob, now: Timestamp) -> Option<Obstacle> {
     if let Some(obstacle) = standing_obstacle(node, now) {
         return Some(obstacle);
@@ -336,7 +338,7 @@ fn returns_soon(view: &View, node: &NodeView, now: Timestamp) -> bool {
     is_able && !node.is_fresh(now) && heard + RETURNS_WITHIN > now
 }
 
-/// An obstacle to any work on the node.
+/// Returns a reason why `node` cannot take any job at all.
 fn standing_obstacle(node: &NodeView, now: Timestamp) -> Option<Obstacle> {
     if node.draining {
         return Some(Obstacle::Draining);
@@ -355,7 +357,8 @@ fn standing_obstacle(node: &NodeView, now: Timestamp) -> Option<Obstacle> {
     node.rest.map(Obstacle::Paused)
 }
 
-/// The node refuses jobs that would use its disk reserve, so the same check applies here.
+/// Returns an obstacle if the job would use up the node's disk reserve. The node makes the same
+/// check, and would refuse the job.
 fn disk_obstacle(node: &NodeView, promised_bytes: u64, job: &WaitingJob) -> Option<Obstacle> {
     let free_bytes = node.disk_free_bytes?;
     let original_bytes = if job.copies.is_empty() || job.copies.contains(&node.id) {
@@ -377,7 +380,8 @@ fn disk_obstacle(node: &NodeView, promised_bytes: u64, job: &WaitingJob) -> Opti
 
 fn busy_obstacle(node: &NodeView, load: Load, class: Class) -> Option<Obstacle> {
     let slots = u32::from(node.slots);
-    // Columns: jobs that count against a limit, the limit, and whether the new job counts too.
+    // Each tuple holds the number of running jobs that count against a limit, the limit, and
+    // whether that limit applies to the new job.
     let limits = [
         (load.bulk, slots, class >= Class::Bulk),
         (load.sound, slots.div_ceil(2), class == Class::Sound),

@@ -31,8 +31,8 @@ impl Forecast {
     }
 }
 
-/// One sentence per reason; empty if the job is not waiting. `forecast` is that of the same view
-/// and time.
+/// Returns one sentence for each reason why a job is still queued; empty if it is not. `forecast`
+/// must come from the same view and time.
 pub fn waiting_because(
     view: &View,
     forecast: &Forecast,

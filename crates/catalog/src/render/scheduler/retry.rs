@@ -73,7 +73,8 @@ mod tests {
         assert_eq!(after(999), again(3600));
     }
 
-    /// Regression: lost files caused up to a hundred immediate renders.
+    /// Regression: a job whose result files kept being lost was rendered up to a hundred times
+    /// without a pause.
     #[test]
     fn repeated_losses_back_off_exponentially() {
         let after = |lost, free| after_loss(lost, free, 100, Span::from_secs(5));

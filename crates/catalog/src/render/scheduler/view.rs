@@ -35,7 +35,7 @@ pub struct View {
     pub uploads: Vec<UploadView>,
     /// Finished units that exist only on the node that rendered them.
     pub rendered: Vec<RenderedUnit>,
-    /// When this leader took over; it has no reports from before.
+    /// When this leader took over. It has no status reports from before that time.
     pub leader_since: Timestamp,
     /// Duration of a new lease.
     pub lease: Span,
@@ -282,7 +282,8 @@ impl View {
         let waiting = [Class::Interactive, Class::Sound, Class::Bulk]
             .into_iter()
             .flat_map(|class| catalog.waiting_jobs(class, WAITING_MAX))
-            // Requested pieces may be beyond the limit above.
+            // Always include the pieces that viewers have requested, even if they are beyond the
+            // `WAITING_MAX` limit.
             .chain(catalog.wanted_jobs(now))
             .map(|job| (job.id, WaitingJob::of(catalog, job, &suspects, now)))
             .collect();
@@ -379,7 +380,7 @@ fn suspects(catalog: &Catalog, now: Timestamp) -> BTreeSet<VideoId> {
     let recent = failed.take_while(|job| job.started_at.unwrap_or_default() + SUSPECT_FOR > now);
     let suspects = recent.filter(|job| {
         let class = job.failure.as_ref().map(|failure| failure.class);
-        // A full disk is no evidence against the file.
+        // A resource failure, such as a full disk, is not caused by the file.
         class != Some(FailureClass::Resource)
             && matches!(job.state.phase(), Phase::Waiting | Phase::Running)
     });

@@ -1,4 +1,5 @@
-//! Checks the stored bytes of every command and record at every format level. See [`Golden`].
+//! Checks the encoding of every command and record at every format level against golden files,
+//! using [`Golden`].
 
 use catalog::command::{
     AssignJob, ChangeClip, CompleteUpload, CreateClip, FailJob, FinishJob, LoseUnit, PublishUnit,

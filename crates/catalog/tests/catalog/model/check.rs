@@ -90,7 +90,8 @@ impl Step<'_> {
             Broken::OriginalsOfferedWithoutPermission,
         );
         let entries = self.entries();
-        // The audit log entry of an unfinished upload also covers its card file.
+        // Adding an unfinished upload to a card needs no audit log entry, because the upload
+        // already has one.
         let is_upload = matches!(self.command, Command::Card(catalog::upload::card::CardCommand::File(file)) if file.video.and_then(|id| self.before.video(id)).is_some_and(|video| video.blob.is_none()));
         let is_client = self.by.is_some() && !is_upload;
         for id in self.projects().filter(|id| self.changes(*id)) {
@@ -226,8 +227,8 @@ impl Step<'_> {
         !is_move
             || self.before.videos().all(|video| {
                 let versions = self.before.versions(video.id);
-                // At format level 2, a version that was restored after a move is already in another
-                // project.
+                // Below format level 3, a stack can already span projects, because a version in the
+                // trash is not moved with the others. A move can then split the stack.
                 let is_apart = |id: &VideoId| {
                     self.before
                         .video(*id)
@@ -333,8 +334,8 @@ impl Step<'_> {
             } else {
                 is_admin || role(entry.project) == Some(AccessLevel::Manager)
             };
-            // The managers of a project can see the names of its contents, even of an item that
-            // this step moved out.
+            // Collect the names that the entry must not reveal. A project's managers already know
+            // the names of its contents, including an item that this step moved out.
             let hidden = catalog.projects().filter(|one| role(one.id).is_none());
             let known = if role(entry.project).is_some() {
                 names_in(self.before, entry.project)

@@ -642,7 +642,8 @@ impl Generator<'_> {
             NotifyCommand::SendAgain { message, .. } => {
                 NotifyCommand::SendAgain { webhook, message }
             }
-            // Nodes propose these; a user's choice of email is a preference, not an audited change.
+            // Don't generate these. Nodes propose them, and a user's email setting is a preference
+            // that the audit log doesn't record.
             NotifyCommand::Answered(_)
             | NotifyCommand::SetMail { .. }
             | NotifyCommand::ChooseMail { .. }

@@ -398,7 +398,8 @@ fn level_2_lacks_only_what_needs_new_records() {
     assert!(found.is_empty(), "{found:#?}");
 }
 
-/// `apply` keeps the rules of `f5b1a520` for old logs, so the model can be run against them.
+/// Control run: the model must find the known bugs of release `f5b1a520`. `apply` still has that
+/// release's rules for replaying old logs.
 #[test]
 fn the_model_finds_the_bugs_of_the_released_rules() {
     let (found, _) = run(FormatLevel::SECOND, Proposer::Released);

@@ -187,7 +187,7 @@ fn guests_write_where_their_link_allows_it_and_change_only_their_own() {
     assert!(is_denied(&world.guest(9, 1, pin(2, 1, "no such link"))));
     assert!(is_denied(&world.guest(1, 2, reword(1, "by another guest"))));
     assert_eq!(world.guest(1, 1, reword(1, "too dark")), Ok(Reply::Done));
-    // A guest's comment is always visible to guests, even if the request says otherwise.
+    // A guest's comment is always visible to guests, even if the command marks it as internal.
     let marker = world.catalog.marker(marker_id(1)).expect("the marker");
     assert!(*marker.is_shared);
     // Guests have no other permissions.
