@@ -23,8 +23,8 @@ pub(crate) const BLOCK: usize = 1024;
 pub(crate) const BINS: usize = BLOCK + 1;
 /// Frames in half a second.
 pub(crate) const HALF: usize = 20;
-/// Radius in frames of the moving average that is subtracted from an envelope. Slow changes come
-/// from the surroundings, not from the audio content.
+/// Radius in frames of the moving average that is subtracted from an envelope. This removes slow
+/// changes, which come from the environment rather than from the audio content.
 const TREND_RADIUS: usize = 40;
 /// Radius in frames of the local variance that normalises an envelope, so that loud passages do not
 /// dominate.
@@ -35,7 +35,7 @@ const VARIANCE_RADIUS: usize = 200;
 pub struct Bands {
     samples: u64,
     frames: usize,
-    /// Activity in each half second.
+    /// How much the envelopes change in each half second.
     activity: Vec<f32>,
     /// For each block, the spectrum of each band's envelope.
     blocks: Vec<Vec<Complex<f32>>>,
@@ -134,8 +134,8 @@ fn normalize(changes: &mut [f32]) {
     let squares: Vec<f32> = changes.iter().map(|change| change * change).collect();
     let whole = squares.iter().sum::<f32>() / squares.len().max(1) as f32;
     for (change, local) in changes.iter_mut().zip(average(&squares, VARIANCE_RADIUS)) {
-        // Put a floor under the variance: a nearly flat envelope is noise, and that of silence is
-        // zero.
+        // Set a lower limit on the variance. Otherwise a nearly flat envelope would be amplified
+        // into noise, and silence would cause a division by zero.
         let deviation = local.max(whole * 0.01).max(1e-12).sqrt();
         // Clip outliers, because a single bang says little about the offset.
         *change = (*change / deviation).clamp(-3.0, 3.0);

@@ -20,7 +20,7 @@ const CANDIDATES_MAX: usize = 3;
 const PROMINENCE_MIN: u32 = 50;
 /// Minimum overlap of the two signals in frames: three seconds.
 const OVERLAP_MIN: usize = 120;
-/// Number of rival offsets that a candidate is compared with.
+/// Number of rivals, or next-best offsets, that a candidate is compared with.
 const RIVALS: usize = 2;
 /// Radius of a peak in frames.
 const PEAK_RADIUS: usize = 12;
@@ -57,7 +57,8 @@ pub fn places(recording: &Bands, video: &Bands) -> Vec<Candidate> {
         .collect()
 }
 
-/// The best offsets other than `candidate`. They score equally well if a song repeats its bars.
+/// Returns the best offsets other than `candidate`. In a song with repeated bars, these can score
+/// as well as the correct one.
 pub(crate) fn rivals(recording: &Bands, video: &Bands, candidate: &Candidate) -> Vec<Candidate> {
     let mut scores = Scores::new(recording, video);
     scores.suppress(candidate.start);
@@ -94,8 +95,9 @@ impl Scores {
         Self {
             places: scores,
             first,
-            // Estimate the standard deviation from the mean absolute value, so that the many peaks
-            // of a repetitive song do not inflate it and hide themselves.
+            // Estimate the standard deviation from the mean absolute value, which is less sensitive
+            // to peaks. Otherwise the many peaks of a repetitive song would inflate it until none
+            // of them stood out.
             deviation: (1.25 * sum / f64::from(count.max(1))).max(1e-9) as f32,
             middle: video.samples() / 2,
         }

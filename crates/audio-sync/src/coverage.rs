@@ -14,9 +14,10 @@ use crate::bands::{Bands, HALF};
 
 /// Maximum clock drift between camera and recorder: 150 ppm.
 const DRIFT_MAX: f64 = 150e-6;
-/// The quantile of activity from which a half second counts as clearly audible.
+/// A half second counts as clearly audible if its activity reaches this quantile.
 const AUDIBLE_QUANTILE: f64 = 0.9;
-/// Length of a stretch that is correlated as a whole, in clearly audible half seconds.
+/// Length of each stretch of audio that is correlated separately, counted in clearly audible half
+/// seconds.
 const STRETCH: f32 = 8.0;
 /// Minimum overlap, as a fraction of the shorter signal.
 const OVERLAP_MIN: f64 = 0.25;
@@ -31,8 +32,8 @@ pub(crate) fn min_correlation(recording: &Bands, video: &Bands, start: i64) -> f
     let from = start.max(0);
     let to = (start + video.frames() as i64).min(recording.frames() as i64);
     let halves = (to - from).max(0) as usize / HALF;
-    // An edited video can end with the start of the recording, and would then match throughout its
-    // short overlap.
+    // Reject a short overlap. An edited video can end with the start of the recording, and would
+    // otherwise count as matching throughout.
     if ((halves * HALF) as f64) < recording.frames().min(video.frames()) as f64 * OVERLAP_MIN {
         return 0.0;
     }
@@ -112,7 +113,8 @@ fn products(recording: &[Vec<f32>], video: &[Vec<f32>], reach: usize) -> Vec<Pro
             sums.own[0] += product(&recording[half.clone()], &recording[half.clone()]);
             sums.own[1] += product(video, video);
             for (moved, sum) in sums.moved.iter_mut().enumerate() {
-                // A few frames are missing at the edges.
+                // At the edges of the overlap, the shifted range is clamped, so it can be off by a
+                // few frames.
                 let from = (half.start + moved).saturating_sub(reach);
                 *sum += product(&recording[from.min(frames)..], video);
             }

@@ -25,23 +25,26 @@ const PEAKS: usize = 5;
 const SCORE_KNEE: f32 = 20.0;
 /// Baseline score of an excerpt at an unrelated offset.
 const BASELINE: f32 = 3.5;
-/// Total scores required for a plausible match and for a confident one. Both rise by `CHANCE` per
-/// excerpt, because each excerpt adds lines to try and so raises the best score reached by chance.
+/// Minimum total scores for a plausible match and for a confident one. Both rise by `CHANCE` per
+/// excerpt, because more excerpts give more offset and drift combinations to try, which raises the
+/// best score reached by chance.
 const PLAUSIBLE_MIN: f32 = 12.0;
 const CONFIDENT_MIN: f32 = 30.0;
 const CHANCE: f32 = 1.6;
-/// Minimum number of supporting excerpts for a confident match. A single noise can resemble many
-/// others.
+/// Minimum number of supporting excerpts for a confident match. One is not enough, because a single
+/// sound can resemble many others.
 const SUPPORT_MIN: usize = 4;
 /// Minimum correlation at which an excerpt supports an offset.
 const SUPPORT: f32 = 8.0;
-/// Margin by which a confident offset must beat a rival offset that also correlates: the log ratio
-/// per excerpt, the number of excerpts that must reach it, and the sum over all excerpts. The bars
-/// of a song repeat, and only the other audio tells them apart.
+/// The margin by which a confident offset must beat a rival offset that also correlates. For each
+/// excerpt, the two correlations are compared as a log ratio. At least `CLEAR_PARTS` ratios must
+/// reach `CLEAR`, and their sum must reach `CLEAR_SUM`. This matters for songs: their bars repeat,
+/// and only the other sounds in the take tell the offsets apart.
 const CLEAR: f32 = 0.5;
 const CLEAR_PARTS: usize = 2;
 const CLEAR_SUM: f32 = 1.5;
-/// If the log ratio of any excerpt is this low, both offsets may be wrong.
+/// If any excerpt's log ratio is this low, that excerpt favours the rival offset. Both offsets may
+/// then be wrong, so the match is not confident.
 const LOG_RATIO_MIN: f32 = -0.3;
 /// Minimum envelope correlation in every stretch that has audible content, in percent. Nearly all
 /// uncut takes reach 19. Edited videos reach at most 16, unless the material from other takes is

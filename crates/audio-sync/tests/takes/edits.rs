@@ -36,7 +36,7 @@ pub(crate) struct EditedVideo {
 }
 
 impl EditedVideo {
-    /// `made` is the folder of the takes.
+    /// Generates edited video `number` from the takes in the folder `made`.
     pub(crate) fn new(number: usize, seed: u64, made: &Path) -> Self {
         let random = &mut Random::new(seed * 7000 + number as u64);
         let kind = KINDS[number % KINDS.len()];

@@ -99,7 +99,8 @@ fn measure(set: &str, seed: u64) {
             } else {
                 same_song(truth, &truths[other])
             };
-            // The offset is exact at the middle of the video.
+            // Add the clock drift up to the middle of the video, because that is where the reported
+            // offset applies.
             let right = right.map(|start| start + truth.drift * video.seconds() * 8000.0);
             for place in find(recording, video, &mut times) {
                 let off = right.map_or(f64::INFINITY, |right| float(place.start) - right);
@@ -178,7 +179,8 @@ fn outcome(is_right: bool, is_sure: bool) -> &'static str {
     }
 }
 
-/// The offset of a video in the recording of another take in which the same song was played back.
+/// If the same song was played back in both takes, returns the offset at which it lines up between
+/// the video and the recording.
 fn same_song(video: &Truth, recording: &Truth) -> Option<f64> {
     let (one, other) = (video.song?, recording.song?);
     (one.0 == other.0).then_some(other.1 - (one.1 - video.start))
@@ -205,8 +207,8 @@ fn find(recording: &Audio, video: &Audio, times: &mut Times) -> Vec<Alignment> {
     places
 }
 
-/// Times the search for one minute in ten. Takes the fastest of several runs, because other
-/// processes add noise.
+/// Times the search for a one-minute video in a ten-minute recording. Takes the fastest of several
+/// runs, because other processes add noise.
 fn minute_in_ten(videos: &[Audio], recordings: &[Audio]) -> Duration {
     let first = |audio_tracks: &[Audio], seconds: usize| {
         let mut audio_tracks = audio_tracks

@@ -257,8 +257,8 @@ fn convolve(samples: &[f32], room: &[f32]) -> Vec<f32> {
     sum
 }
 
-/// A radix-2 FFT. The library's generic FFT would be compiled again for the tests, which takes half
-/// a minute.
+/// A radix-2 FFT. The tests don't use the FFT library, because compiling its generic code again
+/// takes half a minute.
 fn transform(values: &mut [Complex<f32>]) {
     let bits = values.len().trailing_zeros();
     for index in 0..values.len() {

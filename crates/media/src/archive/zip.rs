@@ -3,8 +3,8 @@
 //! No existing crate reports an archive's length before writing it, and a browser needs the length
 //! to show progress and to detect a broken download.
 //!
-//! Each checksum follows its file, because it is only known then. Section numbers refer to APPNOTE
-//! 6.3.10.
+//! Each file's checksum is written after its content, because it is not known until the content has
+//! been streamed. Section numbers refer to the ZIP specification, APPNOTE 6.3.10.
 
 use protocol::time::Timestamp;
 
@@ -27,7 +27,7 @@ const ATTRIBUTES: u32 = 0o100_644 << 16;
 /// A file in an archive.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
-    /// At most 65535 bytes.
+    /// The file's path in the archive, at most 65535 bytes long.
     pub path: String,
     pub size_bytes: u64,
     pub modified_at: Timestamp,

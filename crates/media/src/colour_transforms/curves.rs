@@ -150,7 +150,8 @@ impl Curve {
     }
 }
 
-/// Sony, "S-Log2 Technical Paper" V1.0. In that paper, 1 is a white of 90 % reflectance.
+/// Decodes S-Log2. Source: Sony, "S-Log2 Technical Paper" V1.0, in which 1 is a white of 90 %
+/// reflectance.
 fn s_log2(value: f64) -> f64 {
     const CUT: f64 = 0.030001222851889303;
     0.9 * if value >= CUT {
@@ -160,7 +161,8 @@ fn s_log2(value: f64) -> f64 {
     }
 }
 
-/// Sony, the technical summary cited for the gamuts, "S-Log3 to Scene Linear Reflection".
+/// Decodes S-Log3. Source: Sony, "Technical Summary for S-Gamut3.Cine/S-Log3 and S-Gamut3/S-Log3",
+/// section "S-Log3 to Scene Linear Reflection".
 fn s_log3(value: f64) -> f64 {
     const CUT: f64 = 171.2102946929;
     let code = value * 1023.0;
@@ -208,8 +210,8 @@ fn apple_log(value: f64) -> f64 {
     }
 }
 
-/// Canon, the input transform cited for Cinema Gamut. The curve is mirrored below black. Canon's 1
-/// is a reflectance of 0.9.
+/// Decodes the Canon Log curves, which are mirrored below black. Source: Canon, "Input Transform
+/// Version 202007 for EOS C300 Mark II", in which 1 is a reflectance of 0.9.
 fn canon(value: f64, black: f64, slope: f64, gain: f64) -> f64 {
     let light = (ten((value - black).abs() / slope) - 1.0) / gain;
     0.9 * if value < black { -light } else { light }
@@ -355,7 +357,7 @@ mod tests {
 
     #[test]
     fn curves_decode_what_the_makers_publish() {
-        // The tables are rounded to whole codes.
+        // Allow a tolerance, because the manufacturers' tables are rounded to whole code values.
         let check = |name: &str, level: f64, light: f64, step: f64| {
             let curve = find(name).unwrap();
             let (below, above) = (curve.light(level - step), curve.light(level + step));

@@ -74,7 +74,8 @@ fn tone_map(light: f64) -> f64 {
     (KNEE + (1.0 - KNEE) * level).min(1.0)
 }
 
-/// Compresses saturation to below 1, because more would need negative channel values.
+/// Compresses saturation so that it stays below 1. A higher saturation would need negative channel
+/// values.
 fn compress_saturation(purity: f64) -> f64 {
     if purity <= PURITY_KEPT {
         return purity;

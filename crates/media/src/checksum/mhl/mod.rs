@@ -27,7 +27,7 @@ const NAMES: [(&str, Algorithm, Notation); 11] = [
     ("xxh128", Algorithm::Xxh128, Notation::Usual),
     ("xxh3", Algorithm::Xxh3, Notation::Usual),
     ("xxh64", Algorithm::Xxh64, Notation::Usual),
-    // Version 1: `be` is the big-endian number, which is the usual notation today.
+    // In MHL version 1, the suffix `be` means big-endian, which is the usual notation today.
     ("xxhash64be", Algorithm::Xxh64, Notation::Usual),
     ("xxhash64", Algorithm::Xxh64, Notation::Reversed),
     ("blake3", Algorithm::Blake3, Notation::Usual),
@@ -56,7 +56,7 @@ pub struct MhlEntry {
     /// Relative to the folder that the checksum file covers, separated by `/`.
     pub path: String,
     pub size_bytes: Option<u64>,
-    /// In the notation of [`super::Hasher::text`].
+    /// The file's hashes, each in the notation that [`super::Hasher::text`] returns.
     pub hashes: Vec<(Algorithm, String)>,
     /// Element names of the hashes that cannot be verified, such as `null`.
     pub unsupported: Vec<String>,

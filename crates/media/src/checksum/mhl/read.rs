@@ -192,12 +192,14 @@ impl Parser {
             }
             return Ok(());
         }
-        // Metadata may contain anything.
+        // Ignore elements that are not direct children of `hash`, because metadata can contain
+        // elements with any name.
         if self.open.last().is_none_or(|parent| parent != "hash") {
             return Ok(());
         }
         match name.as_str() {
-            // `path` in version 2, `file` in version 1.
+            // The file's path is in the `path` element in MHL version 2, and in `file` in version
+            // 1.
             "path" | "file" => {
                 let path = text.replace('\\', "/");
                 path.trim_start_matches("./").clone_into(&mut file.path);

@@ -28,8 +28,8 @@ pub struct NewMhlEntry {
     /// Relative to the folder that the checksum file covers, separated by `/`.
     pub path: String,
     pub size_bytes: u64,
-    /// If earlier checksum files use other algorithms, include one of those too. A hash from a new
-    /// algorithm cannot show whether the file has changed.
+    /// The file's hashes. If earlier checksum files use other algorithms, include a hash with one
+    /// of those too, because a new algorithm alone cannot show whether the file has changed.
     pub hashes: Vec<(Algorithm, String)>,
 }
 
@@ -224,7 +224,7 @@ mod tests {
         check(&[], &[(XXH, "aa")], &["original"]);
         check(&[(XXH, "aa")], &[(XXH, "aa")], &["verified"]);
         check(&[(XXH, "bb")], &[(XXH, "aa")], &["failed"]);
-        // The oldest hash is the reference.
+        // The new hash is compared with the oldest known one, not the most recent.
         check(&[(XXH, "bb"), (XXH, "aa")], &[(XXH, "aa")], &["failed"]);
         check(
             &[(MD5, "cc")],
