@@ -14,7 +14,7 @@ use catalog::{Catalog, Command};
 use coordinator::raft::{self};
 use node_base::authority;
 use node_core::auth::grant::{self, Key};
-pub use node_core::auth::rotation::{Announced, Options};
+pub use node_core::auth::key_derivation::{Announced, Options};
 use protocol::http::playback::{Grant, SigningKey, Want};
 use protocol::http::problem::Problem;
 use protocol::id::{GenerationId, VideoId};

@@ -13,7 +13,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use super::grant::{self, Key, Scheme};
-use super::rotation::{Announced, Options};
+use super::key_derivation::{Announced, Options};
 
 /// Time between two checks; a check also follows soon after the keys or the address change.
 const CHECK_INTERVAL: Duration = Duration::from_mins(10);

@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use super::grant::Scheme;
-use super::rotation::{Options, Seed};
+use super::key_derivation::{Options, Seed};
 
 /// Time between two checks of the state if nothing wakes the loop earlier.
 const TICK: Duration = Duration::from_mins(1);

@@ -1,7 +1,7 @@
 //! Starts publishing to the origin and to delivery folders, and the services that look after the CDN.
 
 use node_base::runtime::now;
-use node_core::auth::rotation::{self, Seed};
+use node_core::auth::key_derivation::{self, Seed};
 use node_core::auth::{cdn_check, key_rotation};
 use node_publish::sweep::{self, Sweeper};
 use node_publish::{audit_archive, cdn_purge};
@@ -18,7 +18,7 @@ pub(crate) struct Publish {
     /// Nodes that appear to publish to a different origin.
     pub(crate) strangers: watch::Receiver<Vec<NodeId>>,
     pub(crate) sweeper: Sweeper,
-    pub(crate) signing: rotation::Options,
+    pub(crate) signing: key_derivation::Options,
     pub(crate) warnings: Vec<Warnings>,
 }
 

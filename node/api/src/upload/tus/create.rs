@@ -9,9 +9,9 @@ use node_ingest::upload::{Begin, Handle};
 use protocol::id::{ProjectId, UploadId};
 
 use super::handlers;
+use super::head_and_patch::{self, DataHeaders};
 use super::headers::{self, Creation, Metadata};
 use super::problem::Error;
-use super::transfer::{self, DataHeaders};
 use crate::access::permissions::Access;
 
 /// The file name to use if the client sends none.
@@ -99,11 +99,11 @@ async fn create_in(
     let opened = handle.begin(caller, begin).await?;
     let mut response = StatusCode::CREATED.into_response();
     if let Some(piece) = piece {
-        transfer::receive(handle, &opened, piece, request, response.headers_mut()).await?;
+        head_and_patch::receive(handle, &opened, piece, request, response.headers_mut()).await?;
     }
     let answer = response.headers_mut();
     locate(path, opened.live.upload(), answer)?;
-    transfer::add_upload_headers(handle, &opened, answer);
+    head_and_patch::add_upload_headers(handle, &opened, answer);
     Ok(response)
 }
 
@@ -121,7 +121,7 @@ async fn join(
     let mut response = StatusCode::CREATED.into_response();
     let answer = response.headers_mut();
     locate(path, live.upload(), answer)?;
-    transfer::video(&live, answer);
+    head_and_patch::video(&live, answer);
     Ok(response)
 }
 

@@ -12,7 +12,7 @@ use super::headers::{
     self, TUS_CHECKSUM_ALGORITHM, TUS_EXTENSION, TUS_MAX_SIZE, TUS_RESUMABLE, TUS_VERSION,
 };
 use super::problem::Error;
-use super::{create, terminated, transfer, unfinished};
+use super::{create, head_and_patch, terminated, unfinished};
 use crate::access::authenticate::Owner;
 use crate::route;
 
@@ -116,8 +116,8 @@ pub(super) async fn one(
     let method = headers::effective_method(request.method(), request.headers());
     let upload = visible_upload(&handle, upload, owner(&request)).await?;
     match method {
-        Method::HEAD => transfer::head(&handle, base(path.as_str()), upload).await,
-        Method::PATCH => transfer::patch(&handle, upload, request).await,
+        Method::HEAD => head_and_patch::head(&handle, base(path.as_str()), upload).await,
+        Method::PATCH => head_and_patch::patch(&handle, upload, request).await,
         Method::DELETE => {
             let is_finished = terminated::terminate_finished(handle.catalogue(), upload)
                 .await
@@ -141,7 +141,7 @@ pub(super) async fn chunk(
 ) -> Result<Response, Error> {
     let upload = visible_upload(&handle, upload, owner(&request)).await?;
     match *request.method() {
-        Method::PUT => transfer::put_chunk(&handle, upload, chunk, request).await,
+        Method::PUT => head_and_patch::put_chunk(&handle, upload, chunk, request).await,
         _ => Err(Error::Method),
     }
 }

@@ -8,9 +8,9 @@ pub mod headers;
 mod handlers;
 
 mod create;
+mod head_and_patch;
 mod terminated;
 pub mod ticket;
-mod transfer;
 mod unfinished;
 
 mod problem;
