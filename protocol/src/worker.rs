@@ -100,7 +100,7 @@ pub const PCM_SAMPLE_RATE: u32 = 16_000;
 
 /// File name suffix of a track's progress file, which is appended to the track's name.
 ///
-/// The file lists the segments written so far, as a [`crate::manifest::Track`] in JSON. It allows
+/// The file lists the segments written so far, as a [`crate::media::manifest::Track`] in JSON. It allows
 /// playback before the job is done, for the audio of an input that is still uploading and for a
 /// video that is rendered in one piece.
 pub const PROGRESS_FILE_SUFFIX: &str = ".so-far.json";
@@ -354,7 +354,7 @@ pub enum Event {
 pub enum Output {
     Probe(Box<Probe>) = 0,
     /// The output folder contains the results, and their manifest as
-    /// [`crate::manifest::Manifest::FILE_NAME`].
+    /// [`crate::media::manifest::Manifest::FILE_NAME`].
     Manifest = 1,
     /// The encoders that passed the test, best first.
     Hardware {

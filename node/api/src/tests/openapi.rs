@@ -107,6 +107,6 @@ fn the_pages_description_of_the_api_is_fresh() {
     let known = std::fs::read_to_string(path).unwrap_or_default();
     assert!(
         known == now,
-        "web/openapi.json is stale: REELMESH_BLESS=1 cargo test -p reelmesh --lib the_pages_description, then npm run types in web"
+        "web/openapi.json is stale: run REELMESH_BLESS=1 make test ONLY=node-api, then npm run types in web"
     );
 }

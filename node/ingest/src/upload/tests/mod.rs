@@ -788,7 +788,7 @@ async fn chunks_with_a_wrong_hash_are_refused_and_the_upload_continues() {
 
 /// Benchmark, not a test: prints the upload speed on this machine.
 ///
-/// Run it with `cargo test --release -p reelmesh --lib -- --ignored --nocapture loopback_speed`.
+/// Run it with `cargo test --release -p node-ingest -- --ignored --nocapture loopback_speed`.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "a measurement"]
 async fn loopback_speed() {
