@@ -43,6 +43,10 @@ check_lint() {
   step "Clippy"
   cargo clippy --locked --workspace --all-targets "${features[@]}" -- -D warnings
 
+  # Tests enable extra features and dependencies, which can hide that the real build lacks one.
+  step "Server build without test features"
+  cargo check --locked --package reelmesh "${features[@]}"
+
   step "Client-only build"
   local crates
   crates=$(cargo tree --locked --package reelmesh --no-default-features --edges normal,build --prefix none)

@@ -170,7 +170,7 @@ impl Client {
             self.flow.leave(permit, began.elapsed());
         }
         let answer = answer.ok_or_else(|| Stalled::error(self.stall_timeout))?;
-        let answer: axum::http::Response<reqwest::Body> = answer.map_err(classify_error)?.into();
+        let answer: hyper::http::Response<reqwest::Body> = answer.map_err(classify_error)?.into();
         Ok(answer.map(|body| {
             HttpResponseBody::new(TimedBody {
                 body,
