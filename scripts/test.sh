@@ -73,15 +73,17 @@ case ${1:-all} in
     ;;
   runner | web | lint) "check_$1" ;;
   rust) check_rust --workspace "${features[@]}" ;;
-  reelmesh) check_rust --package reelmesh "${features[@]}" ;;
   *)
-    crates=$(cargo metadata --no-deps --format-version 1 |
-      node -p 'JSON.parse(fs.readFileSync(0)).packages.map(({ name }) => name).sort().join(" ")')
-    if [[ " $crates " != *" $1 "* ]]; then
-      echo "There is no check or crate \"$1\". Valid names: lint web runner rust $crates" >&2
+    # Prints each crate's name, followed by `--lib` if the library has all of its tests.
+    crates=$(cargo metadata --no-deps --format-version 1 | node -p '
+      JSON.parse(fs.readFileSync(0)).packages.map(({ name, targets }) =>
+        name + (targets.some(({ kind }) => ["test", "bin"].includes(kind[0])) ? "" : " --lib")).sort().join("\n")')
+    if ! read -r _ targets < <(grep -E -- "^$1( |$)" <<<"$crates"); then
+      echo "There is no check or crate \"$1\". Valid names: lint web runner rust $(cut -d' ' -f1 <<<"$crates" | xargs)" >&2
       exit 2
     fi
-    check_rust --package "$1"
+    # With `--package`, cargo would select other features and compile the dependencies again.
+    check_rust --workspace "${features[@]}" ${targets:+"$targets"} --filterset "package(=$1)"
     ;;
 esac
 step "Passed"
