@@ -43,7 +43,6 @@ struct Cli<N: Subcommand> {
 }
 
 #[derive(Debug, Subcommand)]
-#[expect(clippy::large_enum_variant, reason = "there is one value per process")]
 enum AnyCommand<N: Subcommand> {
     #[command(flatten)]
     Client(Box<Command>),

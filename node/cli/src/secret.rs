@@ -21,7 +21,6 @@ pub type OptionalArg<T> = Option<T>;
 pub struct Parser<T>(PhantomData<fn() -> T>);
 
 impl<T> Parser<T> {
-    #[expect(clippy::new_without_default, reason = "only clap attributes call it")]
     pub const fn new() -> Self {
         Self(PhantomData)
     }
