@@ -73,7 +73,7 @@ for i in 0 1 2; do await "$i" readyz; done
 
 echo
 for i in 0 1 2; do echo "  ${names[$i]} (${sites[$i]}) runs at http://$(http "$i")"; done
-printf '  Data lies in %s. Ctrl-C stops all three.\n\n' "$data"
+printf '  Data is stored in %s. Press Ctrl-C to stop all three nodes.\n\n' "$data"
 # The other nodes keep running if one ends or is killed for a test.
 left=(0 1 2)
 while [ "${#left[@]}" -gt 0 ]; do
@@ -83,7 +83,7 @@ while [ "${#left[@]}" -gt 0 ]; do
     if kill -0 "${pids[$i]}" 2>/dev/null; then
       running+=("$i")
     else
-      echo "${names[$i]} has ended; its log is $data/${names[$i]}.log"
+      echo "${names[$i]} has stopped; its log is $data/${names[$i]}.log"
     fi
   done
   left=("${running[@]}")

@@ -20,7 +20,7 @@ trap 'stop 0' INT TERM
 trap 'stop $?' EXIT
 
 # Use a separate session, so that only this script receives Ctrl-C and can stop the node in order.
-setsid "$program" serve --data-dir "$data" &
+REELMESH_LOG=${REELMESH_LOG:-warn,openraft=error,openraft::raft::raft_inner=off} setsid "$program" serve --data-dir "$data" &
 node_pid=$!
 
 for _ in $(seq 150); do
@@ -30,9 +30,9 @@ for _ in $(seq 150); do
 done
 
 if [ "$("$program" --json ls --limit 1 | wc -l)" -eq 0 ]; then
-  echo "The library is empty: making a short reel and uploading it."
+  echo "The library is empty. Generating a sample video, which takes about 15 seconds..."
   reel=$(mktemp -d)
-  "$program" __reel "$reel/reelmesh-reel.mp4" --seconds 12
+  "$program" __reel "$reel/reelmesh-reel.mp4" --seconds 5
   "$program" upload --wait "$reel/reelmesh-reel.mp4"
   rm -r "$reel"
 fi
