@@ -5,7 +5,7 @@
 const crypto = require("crypto");
 
 // CHANGE: the line that `reelmesh delivery keys --for cloudfront` prints. A key that is not here opens
-// nothing, and the cluster takes a new one every month: docs/delivery.md says how to renew this line.
+// nothing, and the cluster takes a new one every month: docs/reference/delivery.md says how to renew this line.
 const SECRETS = { 1: "SECRET" };
 
 function opens(path, nowSeconds) {

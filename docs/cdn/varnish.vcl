@@ -16,7 +16,7 @@ backend node {
 acl purgers { "127.0.0.1"; }  # CHANGE: who may take things out
 
 sub vcl_recv {
-  # delivery.purge_command = ["curl", "-fsS", "-X", "BAN", "-H", ...]: see docs/delivery.md.
+  # delivery.purge_command = ["curl", "-fsS", "-X", "BAN", "-H", ...]: see docs/reference/delivery.md.
   if (req.method == "BAN") {
     if (client.ip !~ purgers) { return (synth(405)); }
     if (req.http.X-Tag !~ "^[vr]-[0-9a-f-]+$") { return (synth(400)); }

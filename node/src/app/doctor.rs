@@ -126,7 +126,7 @@ async fn directory(provider: &oidc::Provider, page: Option<String>) -> CheckResu
         )),
         Err(error) => failed(
             error.to_string(),
-            "correct [oidc] in cluster.toml; docs/single-sign-on.md describes each key",
+            "correct [oidc] in cluster.toml; docs/reference/single-sign-on.md describes each key",
         ),
     }
 }
@@ -143,7 +143,7 @@ async fn mail(server: &str, mailer: Option<node_notify::Mailer>) -> CheckResult 
         Ok(()) => ok(format!("{server} takes mail")),
         Err(error) => failed(
             format!("cannot send mail through {server}: {error:#}"),
-            "correct [mail] in cluster.toml; docs/notifications.md describes each key",
+            "correct [mail] in cluster.toml; docs/reference/notifications.md describes each key",
         ),
     }
 }
@@ -456,7 +456,7 @@ async fn worker(config: &Config, node: &config::Node) -> CheckResult {
                 if !reads_raw(&launcher, scratch.path(), format).await {
                     return failed(
                         format!("no element of GStreamer reads camera raw of the format {format}"),
-                        "install it on this machine as docs/rendering.md describes, or remove the format from render.raw",
+                        "install it on this machine as docs/reference/rendering.md describes, or remove the format from render.raw",
                     );
                 }
                 seen = format!("{seen}; reads camera raw: {format}");

@@ -3603,7 +3603,7 @@ export interface components {
     /** @description Why a job failed. */
     Failure: {
       class: components["schemas"]["FailureClass"];
-      /** @description Stable identifier in lower case, such as `not_a_video`; `docs/errors.md` explains each. */
+      /** @description Stable identifier in lower case, such as `not_a_video`; `docs/reference/errors.md` explains each. */
       code: string;
       /** @description Technical details for the log, at most 2048 bytes; may be empty. */
       detail: string;

@@ -1,6 +1,6 @@
 //! Pure: reasons to refuse a file before anything is decoded, and what a user can do about them.
 //!
-//! Every code is stable and has a row in `docs/errors.md`:
+//! Every code is stable and has a row in `docs/reference/errors.md`:
 //!
 //! | code | the file |
 //! | --- | --- |

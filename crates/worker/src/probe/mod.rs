@@ -472,7 +472,7 @@ mod tests {
 
     #[test]
     fn every_refusal_has_a_row_in_the_manual() {
-        let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/errors.md");
+        let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/errors.md");
         let page = std::fs::read_to_string(page).expect("the manual has a page on errors");
         for code in CODES {
             let row = format!("| `{code}` |");

@@ -135,7 +135,7 @@ pub(super) fn refuse_secrets(file: &toml::Table) -> Result<(), Error> {
         Some((section, key, variables)) => Err(Error::invalid(
             format!("{section}.{key}"),
             format!(
-                "the file must not contain credentials, because every machine and its backups have a copy; remove it, create a new one, and pass it to the node in its environment as {variables} (docs/origin.md)"
+                "the file must not contain credentials, because every machine and its backups have a copy; remove it, create a new one, and pass it to the node in its environment as {variables} (docs/reference/origin.md)"
             ),
         )),
     }

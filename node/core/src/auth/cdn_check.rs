@@ -36,7 +36,7 @@ const NO_VIDEO: &str = "00000000-0000-0000-0000-000000000000";
 /// its keys by script has had most of that lifetime to do so.
 const WARN_DIVISOR: u64 = 4;
 
-const HOW: &str = "`reelmesh delivery keys` prints them, and docs/delivery.md describes how to update a CDN automatically";
+const HOW: &str = "`reelmesh delivery keys` prints them, and docs/reference/delivery.md describes how to update a CDN automatically";
 
 /// How the CDN responded to a grant.
 #[derive(Debug, Clone, PartialEq, Eq)]

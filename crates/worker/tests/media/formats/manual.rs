@@ -7,7 +7,7 @@ use super::facts::option;
 use super::sample::TestVideo;
 use super::table;
 
-const PAGE: &str = "../../docs/rendering.md";
+const PAGE: &str = "../../docs/reference/rendering.md";
 const BEGIN: &str = "<!-- formats: written by the tests of the worker, REELMESH_BLESS=1 -->\n";
 const END: &str = "<!-- end of formats -->\n";
 

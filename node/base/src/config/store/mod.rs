@@ -107,7 +107,7 @@ impl Origin {
         if rest.contains('@') {
             return invalid(
                 "origin.url",
-                "the file must not contain a user name or password, because every machine has a copy; pass credentials to the node in its environment (docs/origin.md)".to_owned(),
+                "the file must not contain a user name or password, because every machine has a copy; pass credentials to the node in its environment (docs/reference/origin.md)".to_owned(),
             );
         }
         if scheme == "file" {

@@ -155,7 +155,7 @@ impl Check {
                     "scripts may read responses, but not the headers {}",
                     hidden.join(", ")
                 ),
-                "add them to the exposed headers of the bucket's CORS rule (docs/origin.md)",
+                "add them to the exposed headers of the bucket's CORS rule (docs/reference/origin.md)",
             )
         })
     }
@@ -201,7 +201,7 @@ impl Check {
     }
 }
 
-const CORS: &str = "only matters if players read the store directly: give the bucket a CORS rule with GET, HEAD, the header Range and your pages as origins (docs/origin.md)";
+const CORS: &str = "only matters if players read the store directly: give the bucket a CORS rule with GET, HEAD, the header Range and your pages as origins (docs/reference/origin.md)";
 
 struct Answer {
     headers: HeaderMap,

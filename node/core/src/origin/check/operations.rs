@@ -296,7 +296,7 @@ impl Check {
             Err(why) => Finding::skipped(format!("the store does not list versions: {why}")),
             Ok(list) if list.contains("<Version>") => Finding::warning(
                 "the bucket keeps deleted and replaced objects as hidden versions, which cost money",
-                "give the bucket a lifecycle rule that removes older versions after a day (docs/origin.md)",
+                "give the bucket a lifecycle rule that removes older versions after a day (docs/reference/origin.md)",
             ),
             Ok(_) => Finding::ok("the bucket keeps no versions of deleted objects"),
         })
