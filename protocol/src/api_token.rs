@@ -41,7 +41,9 @@ impl fmt::Display for Secret {
 
 /// The text is not an API token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("this is not an API token; copy the whole line that `reelmesh token create --api` printed")]
+#[error(
+    "this is not an API token; copy the whole line that `reelmesh tokens create --api` printed"
+)]
 pub struct ParseSecretError;
 
 impl FromStr for Secret {

@@ -20,13 +20,15 @@ pub enum Error {
     Empty,
     /// A newer version of Reelmesh wrote the record.
     #[error(
-        "the record is of level {found}, and this program supports levels up to {}; install the version that wrote it, or a newer one",
+        "the record uses format level {found}, but this version of Reelmesh supports format levels up to {}; install the version that wrote it, or a newer one",
         FormatLevel::NEWEST
     )]
     Newer { found: FormatLevel },
-    #[error("this needs level {needed}, which the cluster reaches when all nodes support it")]
+    #[error(
+        "this requires format level {needed}, which the cluster reaches when all nodes support it"
+    )]
     NeedsLevel { needed: FormatLevel },
-    #[error("the record has {size} bytes, but at most {max} are allowed")]
+    #[error("the record is {size} bytes, but the limit is {max}")]
     TooLarge { size: usize, max: usize },
     #[error("the record is damaged: {0}")]
     Decode(#[from] DecodeError),
@@ -124,7 +126,7 @@ pub fn decode_up_to<const MAX: usize, T: Decode<()>>(bytes: &[u8]) -> Result<T, 
         return Err(Error::Newer { found: level });
     }
     if level < FormatLevel::FIRST {
-        return Err(DecodeError::Other("no record has level 0").into());
+        return Err(DecodeError::Other("format level 0 is not valid").into());
     }
     let scope = Scope {
         level,

@@ -49,7 +49,7 @@ codes! {
         "Send the chunk again.";
     /// The received file differs from the announced one.
     FileMismatch = 4, "file_mismatch", false,
-        "The file changed while it was sent; start the upload again.";
+        "The file changed during the upload; upload it again.";
     /// There isn't enough free space for the whole file.
     NoSpace = 5, "no_space", false,
         "Free some space on the node's disk, or upload to another node.";
@@ -58,16 +58,16 @@ codes! {
         "Raise the limit in the node's configuration.";
     /// The file is empty.
     EmptyFile = 7, "empty_file", false,
-        "Check that the file was written to the end.";
+        "Check that the file has finished copying or exporting.";
     /// The file name contains no printable characters.
     InvalidName = 8, "invalid_name", false,
-        "Give the file another name.";
+        "Rename the file.";
     /// A newer connection has taken over this upload.
     Superseded = 9, "superseded", false,
         "Nothing to do: the upload continues over the newer connection.";
     /// Chunks are missing.
     Incomplete = 10, "incomplete", true,
-        "Open the upload again and send the missing chunks.";
+        "Resume the upload and send the missing chunks.";
     /// The node has reached its limit of concurrent uploads.
     Busy = 11, "busy", true,
         "Try again in a moment.";
@@ -96,19 +96,19 @@ codes! {
         "Send the same bytes again; none of them were kept.";
     /// The listed partial uploads cannot be combined into a file.
     PartUnusable = 31, "part_unusable", false,
-        "Finish every part first, and name each of them once.";
+        "Finish every part first, and list each part only once.";
     /// The maximum number of uploads in the cluster is reached.
     Overloaded = 32, "overloaded", true,
-        "Try again once other uploads have ended.";
+        "Try again when other uploads have finished.";
     /// The node requires an API token.
     Unauthorized = 33, "unauthorized", false,
-        "Give an API token with --api-token or in REELMESH_TOKEN; `reelmesh token create --api` makes one.";
+        "Run `reelmesh login`, or pass an API token with --api-token or REELMESH_TOKEN.";
     /// The file exceeds the quota of the API token.
     QuotaExceeded = 34, "quota_exceeded", false,
-        "Delete what is no longer needed, or have the quota raised.";
+        "Delete videos that you no longer need, or ask an administrator to raise the quota.";
     /// The file does not match the checksum file (MHL) that came with it.
     HashListMismatch = 35, "hash_list_mismatch", false,
-        "Copy the file from the card again; it changed on the way here.";
+        "Copy the file from the card again; it has changed since its checksum was recorded.";
 }
 
 impl ErrorCode {

@@ -16,9 +16,9 @@ pub const BODY_MAX: usize = codec::RECORD_MAX;
 
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    #[error("the frame has {size} bytes, {max} are allowed here")]
+    #[error("the message is {size} bytes, but the limit is {max}")]
     TooLarge { size: usize, max: usize },
-    #[error("the frame is empty")]
+    #[error("the message is empty")]
     Empty,
     #[error(transparent)]
     Record(#[from] codec::Error),

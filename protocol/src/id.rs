@@ -116,7 +116,7 @@ uuid_id!(
 uuid_id!(
     /// A subclip: an in and out point on a video.
     ClipId,
-    "clip id"
+    "subclip id"
 );
 uuid_id!(
     /// An edit proxy: a file for editing software, rendered from a video with a preset.
@@ -146,7 +146,7 @@ uuid_id!(
 uuid_id!(
     /// A comment on a video. The API calls comments markers.
     MarkerId,
-    "marker id"
+    "comment id"
 );
 uuid_id!(
     /// A reply to a comment. The API calls replies comments.
@@ -161,12 +161,12 @@ uuid_id!(
 uuid_id!(
     /// A version stack: all versions of one video.
     StackId,
-    "stack id"
+    "version stack id"
 );
 uuid_id!(
     /// A review link, which gives access to guests without an account.
     ShareId,
-    "link id"
+    "review link id"
 );
 uuid_id!(
     /// A guest who uses a review link.
@@ -186,7 +186,7 @@ uuid_id!(
 uuid_id!(
     /// A user.
     PersonId,
-    "person id"
+    "user id"
 );
 uuid_id!(
     /// A group of users.

@@ -71,7 +71,7 @@ pub enum Concern {
 
 /// The string is not the name of a role.
 #[derive(Debug, thiserror::Error)]
-#[error("the levels are viewer, reviewer, editor and manager")]
+#[error("the role must be viewer, reviewer, editor or manager")]
 pub struct UnknownRole;
 
 impl FromStr for AccessLevel {

@@ -61,22 +61,22 @@ impl std::fmt::Display for Mode {
 /// The reason why they can't, as a clause to embed in a sentence.
 pub fn check_smart_render(video: &VideoTrack) -> Result<(), &'static str> {
     if video.codec != "h264" {
-        return Err("only H.264 can be copied in part");
+        return Err("smart rendering requires H.264");
     }
     if (video.bit_depth, video.chroma.as_str()) != (8, "4:2:0") {
-        return Err("only 8-bit 4:2:0 H.264 can be copied in part");
+        return Err("smart rendering requires 8-bit 4:2:0 H.264");
     }
     if video.variable_frame_rate {
-        return Err("a variable frame rate is converted to a constant one");
+        return Err("smart rendering requires a constant frame rate");
     }
     if video.field_order != "progressive" {
-        return Err("interlaced video cannot be copied in part");
+        return Err("smart rendering does not support interlaced video");
     }
     if video.rotation != 0 || video.coded != video.display {
-        return Err("rotated or anamorphic video cannot be copied in part");
+        return Err("smart rendering does not support rotated or anamorphic video");
     }
     if video.coded != video.coded.even() {
-        return Err("video with odd dimensions cannot be copied in part");
+        return Err("smart rendering requires an even width and height");
     }
     Ok(())
 }
@@ -85,7 +85,7 @@ impl Mode {
     /// Returns a sentence that describes how this mode renders a subclip of `video`.
     pub fn told(self, video: &VideoTrack) -> String {
         if video.codec == VideoTrack::PLACEHOLDER_CODEC {
-            return "The sound is written to a WAV file, sample by sample.".to_owned();
+            return "The audio is saved as a sample-accurate WAV file.".to_owned();
         }
         match (self, check_smart_render(video)) {
             (Self::Instant, _) => {
@@ -93,7 +93,7 @@ impl Mode {
             }
             (Self::Encode, _) => "The whole video is re-encoded.".to_owned(),
             (Self::Smart, Ok(())) => {
-                "The video is copied from the first keyframe on; the frames before it are re-encoded."
+                "The video is copied from the first keyframe onwards; the frames before it are re-encoded."
                     .to_owned()
             }
             (Self::Smart, Err(why)) => {
@@ -117,7 +117,7 @@ pub struct Clock {
 pub enum PointError {
     #[error(transparent)]
     Timecode(#[from] timecode::Error),
-    #[error("the source counts without drop-frame, so its timecodes are written HH:MM:SS:FF")]
+    #[error("the source uses non-drop-frame timecode; use the form HH:MM:SS:FF")]
     NotDropFrame,
 }
 

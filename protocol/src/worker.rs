@@ -378,9 +378,9 @@ pub struct Signatures {
 /// Why a frame could not be read or written.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    #[error("the pipe broke: {0}")]
+    #[error("the pipe to the other process failed: {0}")]
     Io(#[from] io::Error),
-    #[error("the frame has {size} bytes, more than the allowed {max}")]
+    #[error("the message is {size} bytes, but the limit is {max}")]
     TooLarge { size: usize, max: usize },
     #[error(transparent)]
     Record(#[from] codec::Error),

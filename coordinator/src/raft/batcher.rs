@@ -385,7 +385,7 @@ impl Batcher {
         let answer = tokio::select! {
             biased;
             answer = answer => answer,
-            _ = replaced => Err(CallError::Lost("another node leads".to_owned())),
+            _ = replaced => Err(CallError::Lost("the leader changed".to_owned())),
         };
         outcome(answer, commands.len())
     }

@@ -60,10 +60,10 @@ impl Handle {
 fn log_change(before: Option<ClockSkew>, now: Option<ClockSkew>) {
     match (before, now) {
         (None, Some(off)) if off.is_outvoted => warn!(
-            "this machine's clock is {off} the clocks of most voters, which the cluster goes by; correct it, preferably with NTP"
+            "this machine's clock is {off} the clocks of most voters, which set the cluster's time; correct it, preferably with NTP"
         ),
         (None, Some(off)) => warn!(
-            "this machine's clock is {off} that of another voter, and no majority says which is right; correct both, preferably with NTP"
+            "this machine's clock is {off} another voter's clock, and there is no majority to decide which is correct; correct both, preferably with NTP"
         ),
         (Some(_), None) => info!("this machine's clock agrees with the others again"),
         _ => {}
@@ -84,7 +84,7 @@ async fn transfer_to_correct_clock(consensus: &Consensus) {
         return;
     }
     match membership::transfer_leadership(raft, *pace, clocks).await {
-        Ok(leader) => info!(%leader, "transferred leadership to a node with a right clock"),
+        Ok(leader) => info!(%leader, "transferred leadership to a node with an accurate clock"),
         Err(error) => debug!(%error, "cannot transfer leadership although the clock is wrong"),
     }
 }

@@ -30,7 +30,7 @@ pub enum Error {
     Membership(#[from] Refusal),
     /// The cluster has detected that this node lost entries that it had acknowledged.
     #[error(
-        "{0}; move the data folder away and let this machine join as a new node, with a new token"
+        "{0}; move the data folder aside and join this machine as a new node, with a new join token"
     )]
     Quarantined(String),
 }
@@ -52,8 +52,8 @@ impl Error {
 
 fn not_leader(leader: Option<NodeId>) -> String {
     match leader {
-        Some(leader) => format!("this node is not the leader, node {leader} is"),
-        None => "nothing can be changed, since the cluster has no leader: most of its voters must run and reach each other. If they are gone for good, `reelmesh cluster recover` on a node that is left says what to do".to_owned(),
+        Some(leader) => format!("this node is not the leader; the leader is node {leader}"),
+        None => "changes are not possible because the cluster has no leader: a majority of its voters must be running and able to reach each other. If they are permanently lost, run `reelmesh cluster recover` on a remaining node for instructions".to_owned(),
     }
 }
 
@@ -67,7 +67,7 @@ pub enum OpenError {
         source: io::Error,
     },
     #[error(
-        "{} is in use by another process: stop the node that runs there, or give this one \
+        "{} is in use by another process: stop the node that is using it, or give this node \
          another data folder",
         path.display()
     )]
@@ -75,15 +75,15 @@ pub enum OpenError {
     /// The stored data is damaged. Votes or log entries may be missing, so running with it could
     /// undo decisions of the cluster.
     #[error(
-        "the catalogue in {} is damaged: {why}; this node must not go on with it: \
-         move the folder away and let the node join the cluster again under a new id, \
+        "the catalogue in {} is damaged: {why}; this node cannot use it: \
+         move the folder aside and join the cluster again as a new node, \
          or, if it is the only node, restore a backup",
         path.display()
     )]
     Damaged { path: PathBuf, why: String },
     /// A newer version wrote the data. Nothing was changed.
     #[error(
-        "a newer version of the program wrote {}: {why}; start that version, or a newer one",
+        "a newer version of Reelmesh wrote {}: {why}; run that version or a later one",
         path.display()
     )]
     Newer { path: PathBuf, why: String },
@@ -99,7 +99,7 @@ pub enum OpenError {
         found: ClusterId,
         expected: ClusterId,
     },
-    #[error("raft does not start: {0}")]
+    #[error("cannot start Raft: {0}")]
     Raft(String),
 }
 

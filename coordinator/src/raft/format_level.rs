@@ -226,7 +226,9 @@ pub(super) async fn lead(
 pub(super) async fn promise(consensus: &Consensus, to: FormatLevel) -> Result<(), String> {
     let FormatLevels { oldest, newest } = consensus.levels;
     if !consensus.levels.contains(to) {
-        return Err(format!("it supports levels {oldest} to {newest}"));
+        return Err(format!(
+            "it supports only format levels {oldest} to {newest}"
+        ));
     }
     let promise = Arc::clone(&consensus.promise);
     blocking(move || promise(to))

@@ -49,12 +49,14 @@ pub enum Change {
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, thiserror::Error)]
 #[repr(u8)]
 pub enum Refusal {
-    #[error("node {node} is not a member of the cluster; let it join first")]
+    #[error("node {node} is not a member of the cluster; run `reelmesh join` on it first")]
     NotAMember { node: NodeId } = 0,
-    #[error("node {node} is {behind} entries behind; it can become a voter once it has caught up")]
+    #[error(
+        "node {node} is {behind} log entries behind; it can become a voter once it has caught up"
+    )]
     NotCaughtUp { node: NodeId, behind: u64 } = 1,
     #[error(
-        "without node {node} the voters that answer would be {alive}, where {needed} are needed; bring the missing voters back, or add others, first"
+        "without node {node}, too few voters would be reachable ({alive} of the {needed} required); bring the offline voters back or add new ones first"
     )]
     LosesQuorum {
         node: NodeId,
@@ -63,9 +65,9 @@ pub enum Refusal {
     } = 2,
     #[error("the last voter cannot be removed; make another node a voter first")]
     LastVoter = 3,
-    #[error("node {node} is a voter; make it a learner before it is removed")]
+    #[error("node {node} is a voter; make it a learner before you remove it")]
     StillVoter { node: NodeId } = 4,
-    #[error("another change of the members is not finished yet; try again in a moment")]
+    #[error("another membership change is in progress; try again in a moment")]
     InProgress = 5,
     #[error("the leader refused the change: {0}")]
     Other(String) = 6,
@@ -138,7 +140,7 @@ pub(super) fn unhealthy_members(catalog: &Catalog, members: &[Member]) -> Vec<(N
         let why = if !is_member(member.node) {
             format!("{name} is being added or removed")
         } else if member.answers == Some(false) {
-            format!("{name} does not answer")
+            format!("{name} is not responding")
         } else if member.behind.is_some_and(|behind| behind > BEHIND_MAX) {
             format!("{name} has not caught up")
         } else {

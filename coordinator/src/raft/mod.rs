@@ -236,7 +236,7 @@ fn load_storage(
         return Err(OpenError::damaged(
             &options.dir,
             &format!(
-                "the log begins after entry {}, and no whole snapshot reaches that far",
+                "the log starts after entry {}, and no intact snapshot covers the earlier entries",
                 purged.index
             ),
         ));

@@ -44,7 +44,7 @@ impl LeaderTask for Scanner {
     async fn step(&mut self, catalog: &Handle) -> Result<(), Infallible> {
         let began = Instant::now();
         if let Err(error) = apply(catalog).await {
-            debug!(%error, "cannot apply the rules for edit proxies now");
+            debug!(%error, "cannot apply the proxy rules at the moment");
         }
         self.pause = (began.elapsed() * 20).clamp(PAUSE.0, PAUSE.1);
         Ok(())
@@ -61,7 +61,7 @@ async fn apply(catalog: &Handle) -> Result<(), Error> {
         match catalog.propose(Caller::Node, command).await {
             Ok(_) => {}
             // The rule changed in the meantime; the next scan picks that up.
-            Err(Error::Rejected(rejection)) => warn!(%rejection, "a rule was not applied"),
+            Err(Error::Rejected(rejection)) => warn!(%rejection, "a proxy rule was not applied"),
             Err(error) => return Err(error),
         }
     }

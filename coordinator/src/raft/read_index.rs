@@ -115,7 +115,7 @@ impl ReadBatcher {
         let read: Result<Result<u64, Failed>, CallError> = tokio::select! {
             biased;
             answer = answer => answer,
-            _ = replaced => Err(CallError::Lost("another node leads".to_owned())),
+            _ = replaced => Err(CallError::Lost("the leader changed".to_owned())),
         };
         let read = read.map_err(|_| Error::NotLeader { leader: None })?;
         read.map_err(Error::from)

@@ -30,7 +30,7 @@ impl Handle {
         if is_allowed || !self.is_worker(from) {
             return Ok(());
         }
-        Err(format!("node {from} is a worker, which only renders"))
+        Err(format!("node {from} is a worker and can only render"))
     }
 
     /// Whether `node` could be a voter, even though the catalogue lists it as a worker. While this

@@ -52,7 +52,7 @@ fn indexes_match_the_records(catalog: &Catalog, found: &mut Violations) {
     let rebuilt = Catalog::from_records(catalog.records());
     found.require(
         rebuilt == *catalog,
-        "a catalogue rebuilt from its records is the same",
+        "the indexes match the records",
         "catalogue",
     );
 }
@@ -61,7 +61,7 @@ fn charges_are_consistent(catalog: &Catalog, found: &mut Violations) {
     for charge in catalog.charges() {
         found.require(
             catalog.video(charge.video).is_some(),
-            "what counts against a token is there",
+            "every video charged to a token exists",
             charge.video,
         );
     }
@@ -73,7 +73,7 @@ fn charges_are_consistent(catalog: &Catalog, found: &mut Violations) {
             .sum();
         found.require(
             sum == token.used_bytes,
-            "a token uses what its videos add up to",
+            "a token's usage is the total size of its videos",
             &token.name,
         );
     }
@@ -103,7 +103,7 @@ fn videos_are_consistent(catalog: &Catalog, found: &mut Violations) {
         let id = video.id;
         found.require(
             video.status == video.status_now(),
-            "a status follows from the fields",
+            "a video's status matches its other fields",
             id,
         );
         found.require(
@@ -166,7 +166,11 @@ fn generations_are_consistent(catalog: &Catalog, found: &mut Violations) {
                 video.is_none_or(|video| video.building != Some(id) && video.published != Some(id))
             }
         };
-        found.require(pointed_to, "a video points to what is not retired", id);
+        found.require(
+            pointed_to,
+            "a video refers to exactly those of its generations that are not retired",
+            id,
+        );
         found.require(
             has_valid_layout(generation),
             "pieces follow each other in whole segments, and each has its unit",
@@ -188,7 +192,11 @@ fn clip_file_is_consistent(catalog: &Catalog, generation: &Generation, found: &m
         }
         Stage::Retired => clip.is_none(),
     };
-    found.require(pointed_to, "a subclip points to what is not retired", id);
+    found.require(
+        pointed_to,
+        "a subclip refers to exactly those of its generations that are not retired",
+        id,
+    );
     let wanted = clip.map(|clip| clip.frames);
     found.require(
         generation.units.len() == 1
@@ -208,7 +216,7 @@ fn clips_are_consistent(catalog: &Catalog, found: &mut Violations) {
         let probe = video.and_then(|video| video.probe.as_deref());
         found.require(
             probe.is_some_and(|probe| clip.frames.is_within(probe.video.frames)),
-            "a subclip has frames that its video has",
+            "a subclip is within its video",
             clip.id,
         );
         found.require(
@@ -234,7 +242,7 @@ fn clips_are_consistent(catalog: &Catalog, found: &mut Violations) {
             job.is_some_and(|job| matches!(job.state, State::Waiting | State::Running { .. }));
         found.require(
             busy == (pending && clip.failure.is_none()),
-            "a subclip that is to become a file has work, and a failed one has none",
+            "a pending subclip has an active job, and a failed one has none",
             clip.id,
         );
     }
@@ -252,7 +260,7 @@ fn proxy_file_is_consistent(catalog: &Catalog, generation: &Generation, found: &
     };
     found.require(
         pointed_to,
-        "an edit proxy points to what is not retired",
+        "an edit proxy refers to exactly those of its generations that are not retired",
         id,
     );
     found.require(
@@ -270,12 +278,12 @@ fn proxies_are_consistent(catalog: &Catalog, found: &mut Violations) {
         let video = catalog.video(proxy.video);
         found.require(
             video.is_some_and(|video| video.probe.is_some()),
-            "an edit proxy has a video that was looked into",
+            "an edit proxy's video has been probed",
             proxy.id,
         );
         found.require(
             proxy.rendering.is_some() || proxy.rendered.is_some(),
-            "an edit proxy has a file or is to have one",
+            "an edit proxy is rendered or being rendered",
             proxy.id,
         );
         let pending = proxy.rendering.and_then(|id| catalog.generation(id));
@@ -287,7 +295,7 @@ fn proxies_are_consistent(catalog: &Catalog, found: &mut Violations) {
             job.is_some_and(|job| matches!(job.state, State::Waiting | State::Running { .. }));
         found.require(
             busy == (pending && proxy.failure.is_none()),
-            "an edit proxy that is to become a file has work, and a failed one has none",
+            "a pending edit proxy has an active job, and a failed one has none",
             proxy.id,
         );
     }
@@ -299,7 +307,7 @@ fn labels_and_markers_are_consistent(catalog: &Catalog, found: &mut Violations) 
     for video in catalog.videos() {
         found.require(
             (video.labels.bins.iter()).all(|bin| catalog.bin(*bin).is_some()),
-            "a video is in bins that are there",
+            "a video's bins exist",
             video.id,
         );
         for tag in &video.labels.tags {
@@ -313,14 +321,14 @@ fn labels_and_markers_are_consistent(catalog: &Catalog, found: &mut Violations) 
         let probe = video.and_then(|video| video.probe.as_deref());
         found.require(
             probe.is_some_and(|probe| marker.frames.is_within(probe.video.frames)),
-            "a marker is on pictures that its video has",
+            "a comment is within its video",
             marker.id,
         );
     }
     for comment in catalog.comments() {
         found.require(
             (catalog.marker(comment.marker)).is_some_and(|marker| marker.video == comment.video),
-            "a comment is under a marker of its video",
+            "a reply belongs to a comment on the same video",
             comment.id,
         );
     }
@@ -330,12 +338,12 @@ fn cards_are_consistent(catalog: &Catalog, found: &mut Violations) {
     for video in catalog.videos() {
         found.require(
             (video.slots.iter()).all(|slot| catalog.card(slot.card).is_some()),
-            "a file is on cards that are there",
+            "a file's cards exist",
             video.id,
         );
         found.require(
             !video.is_kept || (video.probe.is_none() && !video.slots.is_empty()),
-            "what is kept is kept for a card, and is no video",
+            "a stored file belongs to a card and has no probe",
             video.id,
         );
     }
@@ -423,9 +431,13 @@ fn units_and_jobs_agree(catalog: &Catalog, generation: &Generation, found: &mut 
             }
             UnitState::Published { .. } => job.state == State::Done,
         };
-        found.require(agrees, "a unit is where its job is", subject());
+        found.require(agrees, "a unit's state matches its job's state", subject());
     }
-    found.require(jobs.is_empty(), "a job makes a unit", generation.id);
+    found.require(
+        jobs.is_empty(),
+        "every job of a generation has a unit",
+        generation.id,
+    );
 }
 
 fn jobs_are_consistent(catalog: &Catalog, found: &mut Violations) {
@@ -435,7 +447,7 @@ fn jobs_are_consistent(catalog: &Catalog, found: &mut Violations) {
         if let Kind::Unit { generation, .. } = job.kind {
             found.require(
                 (catalog.generation(generation)).is_some_and(|g| g.stage != Stage::Retired),
-                "a job works for a generation that is wanted",
+                "a job's generation is not retired",
                 job.id,
             );
         }
@@ -452,7 +464,7 @@ fn jobs_are_consistent(catalog: &Catalog, found: &mut Violations) {
         );
         found.require(
             ended == job.finished_at.is_some(),
-            "a job has an end exactly when it ended",
+            "a job has an end time if and only if it has ended",
             job.id,
         );
     }
@@ -487,7 +499,7 @@ fn unfinished_videos_have_work(catalog: &Catalog, found: &mut Violations) {
         };
         found.require(
             holds,
-            "a video on its way has work, and a failed one has none",
+            "a video in progress has an active job, and a failed one has none",
             video.id,
         );
     }

@@ -1,7 +1,7 @@
 //! Pure: the replicated catalogue and its scheduler.
 //!
 //! Strings that `apply` puts into records and replies are replicated state. Rewording one would
-//! make nodes of different versions hold different catalogues.
+//! make nodes of different versions hold different catalogues. [`wording`] rewords them for display.
 
 #![deny(
     clippy::disallowed_methods,
@@ -12,6 +12,7 @@
 
 pub mod command;
 pub mod outcome;
+pub mod wording;
 
 pub mod notify;
 pub mod playback;

@@ -1,5 +1,7 @@
 //! Pure: the result of `apply`: reply or rejection, and effects.
 
+use std::fmt;
+
 use bincode::{Decode, Encode};
 use protocol::cluster::format_level::Only;
 use protocol::id::{
@@ -69,19 +71,28 @@ pub enum Reply {
 }
 
 /// Why a command was refused. A refused command changes nothing.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, thiserror::Error)]
+///
+/// The strings in the fields are replicated state and must never change. To improve a message, edit
+/// the table in [`crate::wording`], which `Display` uses. `apply` must never store the displayed
+/// text.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum Rejection {
-    #[error("there is no {what}")]
-    NotFound { what: String } = 0,
-    #[error("{what} exists already")]
-    Exists { what: String } = 1,
+    NotFound {
+        what: String,
+    } = 0,
+    Exists {
+        what: String,
+    } = 1,
     /// The job has a newer epoch: it was reassigned or is finished.
-    #[error("stale result: the job is at epoch {current}, but the result is from epoch {given}")]
-    Stale { given: u32, current: u32 } = 2,
-    #[error("{what} is {state}, so this cannot be done")]
-    WrongState { what: String, state: String } = 3,
-    #[error("{what} is {given}, but the limit is {limit}")]
+    Stale {
+        given: u32,
+        current: u32,
+    } = 2,
+    WrongState {
+        what: String,
+        state: String,
+    } = 3,
     Limit {
         what: String,
         given: u64,
@@ -89,14 +100,20 @@ pub enum Rejection {
     } = 4,
     /// The request is a late duplicate. Its proposer has already confirmed receiving the reply, so
     /// the reply is no longer stored.
-    #[error("this request was answered before")]
     Answered = 5,
-    #[error("this Idempotency-Key was used for another request; take a new key for each")]
+    /// The idempotency key was already used for a different request.
     KeyReused = 6,
     /// The caller does not have permission.
-    #[error("{}", .0.0)]
     Denied(Only<2, String>) = 7,
 }
+
+impl fmt::Display for Rejection {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&crate::wording::describe(self))
+    }
+}
+
+impl std::error::Error for Rejection {}
 
 /// A `Limit` rejection whose `what` field ends with this text is an exceeded quota.
 const QUOTA: &str = "keeps in bytes";

@@ -148,7 +148,7 @@ fn socket(address: SocketAddr) -> std::io::Result<std::net::UdpSocket> {
         socket.set_send_buffer_size(SOCKET_BUFFER_BYTES),
     ] {
         if let Err(error) = result {
-            debug!(%error, "the kernel refuses larger socket buffers");
+            debug!(%error, "cannot increase the socket buffer size");
         }
     }
     socket.set_nonblocking(true)?;

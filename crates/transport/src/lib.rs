@@ -23,6 +23,6 @@ pub enum Error {
         address: std::net::SocketAddr,
         source: std::io::Error,
     },
-    #[error("the TLS configuration does not allow QUIC: {0}")]
+    #[error("the TLS configuration does not support QUIC: {0}")]
     Tls(#[from] quinn::crypto::rustls::NoInitialCipherSuite),
 }

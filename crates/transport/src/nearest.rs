@@ -39,9 +39,9 @@ impl Candidate {
     /// Returns the reason why the node cannot accept a file of `size_bytes`, if there is one.
     fn obstacle(&self, size_bytes: u64) -> Option<&'static str> {
         if self.is_closed {
-            Some("does not accept uploads at the moment")
+            Some("is not accepting uploads at the moment")
         } else if self.free_bytes < size_bytes {
-            Some("has not enough free space")
+            Some("does not have enough free space")
         } else {
             None
         }
@@ -151,12 +151,12 @@ mod tests {
         assert_eq!(name(&seen), Some("far"));
         assert_eq!(
             why(0, 100, &seen),
-            "80 ms away; idle has not enough free space; near does not accept uploads at the moment"
+            "80 ms away; idle does not have enough free space; near is not accepting uploads at the moment"
         );
         assert_eq!(name(&seen[1..]), None);
         assert_eq!(
             why_none(100, &seen[1..]),
-            "idle has not enough free space; near does not accept uploads at the moment"
+            "idle does not have enough free space; near is not accepting uploads at the moment"
         );
     }
 }

@@ -32,11 +32,11 @@ pub enum DialError {
     #[error("cannot resolve {address}; check the host name and port")]
     NoHost { address: String },
     #[error(
-        "nothing answers at {address}; is the node running there, and does the network let UDP through to that port?"
+        "no response from {address}; check that the node is running and that the firewall allows UDP traffic to that port"
     )]
     Silent { address: String },
     #[error(
-        "what answers at {address} is not the expected node, or belongs to another cluster ({why})"
+        "the server at {address} is not the expected node, or belongs to another cluster ({why})"
     )]
     Foreign { address: String, why: String },
     /// The peer refused this node, for the given reason.

@@ -13,13 +13,13 @@ use tokio::time::timeout;
 pub enum Error {
     #[error("the peer did not respond in time")]
     Deadline,
-    #[error("the peer closed the stream within a frame")]
+    #[error("the peer closed the stream in the middle of a message")]
     Ended,
     #[error(transparent)]
     Frame(#[from] frame::Error),
-    #[error("the stream broke: {0}")]
+    #[error("the stream was interrupted: {0}")]
     Read(#[from] quinn::ReadError),
-    #[error("the stream broke: {0}")]
+    #[error("the stream was interrupted: {0}")]
     Write(#[from] WriteError),
 }
 

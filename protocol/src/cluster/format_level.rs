@@ -184,7 +184,7 @@ fn needs(level: FormatLevel) -> EncodeError {
         needed: scope.needed.max(Some(level)),
         ..scope
     });
-    EncodeError::Other("the value needs a newer level")
+    EncodeError::Other("the value needs a newer format level")
 }
 
 /// A field that was added at format level `LEVEL`. Below that level it isn't stored, and decodes as

@@ -57,7 +57,7 @@ impl fmt::Display for Token {
 
 /// The text is not a join token.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("this is not a join token; copy the whole line that `reelmesh token create` printed")]
+#[error("this is not a join token; copy the whole line that `reelmesh tokens create` printed")]
 pub struct ParseTokenError;
 
 impl FromStr for Token {

@@ -51,10 +51,10 @@ pub enum WebhookOff {
 impl WebhookOff {
     pub const fn as_str(self) -> &'static str {
         match self {
-            Self::ByHand => "turned off",
-            Self::Gone => "the receiver wants no more messages (410)",
-            Self::Failing => "failed for three days",
-            Self::Restored => "restored from a backup",
+            Self::ByHand => "disabled",
+            Self::Gone => "disabled: the receiver returned 410 Gone",
+            Self::Failing => "disabled: deliveries failed for three days",
+            Self::Restored => "disabled: restored from a backup",
         }
     }
 }

@@ -27,13 +27,15 @@ pub struct Timecode {
 /// Why a text is not a valid timecode.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    #[error("a timecode is written HH:MM:SS:FF, or HH:MM:SS;FF with drop-frame counting")]
+    #[error("a timecode must have the form HH:MM:SS:FF, or HH:MM:SS;FF for drop-frame")]
     Shape,
-    #[error("hours end at 23, minutes and seconds at 59, frames below the frame rate")]
+    #[error(
+        "hours must be at most 23, minutes and seconds at most 59, and frames less than the frame rate"
+    )]
     Range,
-    #[error("this frame number does not exist in drop-frame counting")]
+    #[error("this frame number is skipped in drop-frame timecode")]
     Dropped,
-    #[error("drop-frame counting requires about 30 frames per second, or a multiple")]
+    #[error("drop-frame timecode requires 29.97 fps or a multiple of it")]
     NotDroppable,
 }
 

@@ -62,7 +62,7 @@ pub struct Place {
 pub enum PathError {
     #[error("the path on the card is {bytes} bytes long; at most {PATH_BYTES_MAX} are allowed")]
     TooLong { bytes: usize },
-    #[error("the path on the card does not name a file within the card's folder")]
+    #[error("the path on the card must point to a file inside the card's folder")]
     Outside,
     #[error("the path on the card contains an unprintable character or a backslash")]
     Characters,

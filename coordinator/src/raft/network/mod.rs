@@ -77,7 +77,7 @@ impl Network for NoPeers {
         _request: Request,
         _deadline: Duration,
     ) -> BoxFuture<'static, Result<Answer, CallError>> {
-        let why = "this node has no network to its peers".to_owned();
+        let why = "this node has no network connection to its peers".to_owned();
         Box::pin(std::future::ready(Err(CallError::Unreachable(why))))
     }
 }
@@ -251,7 +251,7 @@ impl Link {
         };
         let node = self.peer.node;
         let why = format!(
-            "node {node} acknowledged entry {acked} and no longer has entry {}: its data folder is an older copy",
+            "node {node} acknowledged entry {acked} but no longer has entry {}: its data folder is an older copy",
             missing.index
         );
         error!(%node, "{why}; the node is quarantined");

@@ -147,7 +147,7 @@ async fn respond(
         Kind::OwnWork => write(&handle.serve_own_work(from, read(&body)?).await?),
         Kind::Quarantine => {
             let why: String = read(&body)?;
-            error!(%from, "{why}: this node stops");
+            error!(%from, "{why}; stopping this node");
             consensus.quarantined.send_replace(Some(why));
             write(&())
         }

@@ -78,7 +78,7 @@ const LOCK_RETRY: Duration = Duration::from_millis(20);
 pub(crate) fn open_database(dir: &Path, durability: Durability) -> Result<Database, OpenError> {
     let at = |doing: &'static str| OpenError::io(doing, dir);
     files::create_dir(dir).map_err(at("create"))?;
-    remove_unfinished(dir).map_err(at("tidy"))?;
+    remove_unfinished(dir).map_err(at("clean up"))?;
     let mut left = Some(LOCKED_FOR);
     let opened = loop {
         match try_open(dir) {
@@ -321,7 +321,7 @@ fn index_of(key: &[u8]) -> io::Result<u64> {
     keys::log_index(key).ok_or_else(|| {
         io::Error::new(
             io::ErrorKind::InvalidData,
-            format!("{key:?} is no log index"),
+            format!("{key:?} is not a log index"),
         )
     })
 }

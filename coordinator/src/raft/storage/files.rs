@@ -50,10 +50,10 @@ pub(crate) fn write_error(dir: &Path, error: &io::Error) -> io::Error {
     );
     let why = if is_full {
         format!(
-            "{dir} cannot be written, since there is no room left on its disk ({error}); make room there and start this node again: what was acknowledged is kept"
+            "{dir} cannot be written because its disk is full ({error}); free up space and restart this node. No acknowledged changes were lost"
         )
     } else {
-        format!("{dir} cannot be written ({error}); check its disk and start this node again")
+        format!("{dir} cannot be written ({error}); check its disk and restart this node")
     };
     io::Error::new(error.kind(), why)
 }
@@ -67,6 +67,6 @@ mod tests {
         let full = io::Error::from(io::ErrorKind::StorageFull);
         let told = write_error(Path::new("/srv/reels/raft"), &full).to_string();
         assert!(told.starts_with("/srv/reels/raft cannot"), "{told}");
-        assert!(told.contains("make room"), "{told}");
+        assert!(told.contains("free up space"), "{told}");
     }
 }

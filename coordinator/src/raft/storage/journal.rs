@@ -55,13 +55,13 @@ pub(crate) enum Change<'a> {
 /// Why the journal cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Error {
-    #[error("the journal is gone")]
+    #[error("the journal is missing")]
     Gone,
-    #[error("the journal lacks its frame {0}")]
+    #[error("frame {0} of the journal is missing")]
     Hole(u64),
-    #[error("frame {0} of the journal holds what this program does not know")]
+    #[error("frame {0} of the journal has content that this version of Reelmesh cannot read")]
     Unknown(u64),
-    #[error("the journal: {0}")]
+    #[error("cannot access the journal: {0}")]
     Io(#[from] io::Error),
 }
 
@@ -178,7 +178,7 @@ impl Journal {
             return Ok(Vec::new());
         }
         if !self.has_room() {
-            return Err(io::Error::other("too much for the journal at once"));
+            return Err(io::Error::other("the write is too large for the journal"));
         }
         let length = u32::try_from(self.frame.len() - HEADER).expect("smaller than the file");
         self.frame[4..8].copy_from_slice(&length.to_le_bytes());

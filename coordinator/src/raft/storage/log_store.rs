@@ -85,7 +85,8 @@ impl LogStore {
             next,
             purging,
         };
-        let writer = write(disk, position).map_err(OpenError::io("start the writer of", dir))?;
+        let writer =
+            write(disk, position).map_err(OpenError::io("start the log writer for", dir))?;
         Ok(Self {
             inner: Arc::new(Inner {
                 writer,
@@ -220,7 +221,7 @@ fn load(disk: &dyn Disk, dir: &Path) -> Result<Window, OpenError> {
             .map_err(|error| unreadable(dir, &format!("entry {index}"), &error))?;
         if entry.log_id.index != index {
             return Err(damaged(format!(
-                "entry {index} says it is entry {}",
+                "entry {index} contains the index {}",
                 entry.log_id.index
             )));
         }
@@ -231,11 +232,12 @@ fn load(disk: &dyn Disk, dir: &Path) -> Result<Window, OpenError> {
         .get_meta(keys::REACHES)
         .map_err(|error| damaged(error.to_string()))?;
     if let Some(reaches) = reaches {
-        let reaches = keys::log_index(&reaches)
-            .ok_or_else(|| damaged("the mark of the last entry is unreadable".to_owned()))?;
+        let reaches = keys::log_index(&reaches).ok_or_else(|| {
+            damaged("the stored index of the last entry is unreadable".to_owned())
+        })?;
         if reaches >= next {
             return Err(damaged(format!(
-                "entries {next} to {reaches} were written but are gone"
+                "entries {next} to {reaches} were written but are missing"
             )));
         }
     }
@@ -336,7 +338,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             let record = record::seal(&record::Entry::from(&entry)).map_err(io::Error::other)?;
             if record.len() > ENTRY_MAX {
                 return Err(io::Error::other(format!(
-                    "entry {index} has {} bytes, the limit is {ENTRY_MAX}",
+                    "entry {index} is {} bytes, but the limit is {ENTRY_MAX}",
                     record.len()
                 )));
             }

@@ -347,7 +347,7 @@ fn load_in_parallel(mut reader: Reader) -> io::Result<Catalog> {
 
 /// A newer version of Reelmesh wrote the snapshot.
 #[derive(Debug, thiserror::Error)]
-#[error("the snapshot has format {found}, and this program reads format {FORMAT}")]
+#[error("the snapshot has format {found}, but this version of Reelmesh reads format {FORMAT}")]
 struct NewerFormat {
     found: u32,
 }

@@ -305,7 +305,7 @@ impl State {
                 for (index, record) in records {
                     if self.next.is_some_and(|next| next != *index) {
                         return Err(io::Error::other(format!(
-                            "entry {index} does not follow the log, which goes on at {:?}",
+                            "entry {index} is out of sequence; the next log index is {:?}",
                             self.next
                         )));
                     }
@@ -350,7 +350,7 @@ impl State {
 
     fn fail(&mut self, error: &io::Error) {
         let error = files::write_error(&self.dir, error);
-        error!(%error, "the log cannot be written; this node stops");
+        error!(%error, "the log cannot be written; stopping this node");
         self.failed.get_or_insert_with(|| error.to_string());
     }
 }

@@ -76,7 +76,7 @@ impl Handle {
         let mut records = Encoded::new();
         loop {
             if !self.has_majority() {
-                return Err("this node does not reach a majority of the voters".to_owned());
+                return Err("this node cannot reach a majority of the voters".to_owned());
             }
             let index = *changes.borrow_and_update();
             if seen != Some(index) {

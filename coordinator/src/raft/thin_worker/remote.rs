@@ -165,7 +165,7 @@ impl Remote {
                 },
                 Err(error) => error.to_string(),
             };
-            debug!(peer = %peer.node, why, "a node does not tell what concerns this one, asking another");
+            debug!(peer = %peer.node, why, "cannot get this worker's updates from a node; trying another");
             turn += 1;
             sleep(RETRY).await;
         }
@@ -311,7 +311,7 @@ impl Remote {
         tokio::select! {
             biased;
             answer = answer => answer,
-            _ = replaced => Err(CallError::Lost("another node leads".to_owned())),
+            _ = replaced => Err(CallError::Lost("the leader changed".to_owned())),
         }
     }
 

@@ -547,7 +547,7 @@ mod tests {
         assert_eq!(world.at(2, admit(1, 1, "b")), admitted);
         assert_eq!(world.at(3, admit(1, 1, "b")), admitted, "it asks again");
         assert!(text(world.at(4, admit(1, 2, "c"))).contains("used"));
-        assert!(text(world.at(5, admit(9, 2, "c"))).contains("token create"));
+        assert!(text(world.at(5, admit(9, 2, "c"))).contains("tokens create"));
         world.at(6, create(2, Role::Worker)).expect("made");
         assert!(text(world.at(7, admit(2, 2, "b"))).contains("taken by node 2"));
         assert!(text(world.at(2000, admit(2, 2, "c"))).contains("expired"));

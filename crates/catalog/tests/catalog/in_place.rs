@@ -254,7 +254,7 @@ fn only_nodes_at_the_storage_work_on_files_that_are_unread() {
         waiting_because(&view, &Forecast::of(&view, now), job, now).join(" ")
     };
     assert!(
-        because(&studio).contains("starts on node a"),
+        because(&studio).contains("start on node a"),
         "{}",
         because(&studio)
     );
@@ -266,7 +266,7 @@ fn only_nodes_at_the_storage_work_on_files_that_are_unread() {
     );
     studio.mount(2, true).expect("a member");
     assert!(
-        because(&studio).contains("starts on node b"),
+        because(&studio).contains("start on node b"),
         "{}",
         because(&studio)
     );

@@ -325,7 +325,7 @@ fn a_busy_node_still_takes_a_probe() {
     let because = waiting_because(&view, JobId::derived(at_ms(0), 1, 0), at_ms(0));
     assert_eq!(
         because,
-        ["It waits for a free slot on node n1: 1 of 1 busy."]
+        ["Waiting for a free slot on node n1 (1 of 1 in use)."]
     );
 }
 
@@ -424,8 +424,8 @@ fn a_failed_job_goes_to_another_node_if_there_is_one() {
     assert_eq!(
         waiting_because(&waits, job.id, at_ms(0)),
         [
-            "It failed on node n1, so it waits for another node.",
-            "It waits for a free slot on node n2: 1 of 1 busy."
+            "The job failed on node n1 and is waiting for another node.",
+            "Waiting for a free slot on node n2 (1 of 1 in use)."
         ]
     );
 }
@@ -493,7 +493,7 @@ fn a_job_waits_for_a_node_that_has_the_original() {
     let reasons = waiting_because(&view, job.id, at_ms(60_000));
     assert_eq!(
         reasons,
-        ["Its original lies on node n2, which is offline; it starts when that is back."]
+        ["Waiting for a node that has the original to come back online: n2."]
     );
     assert_eq!(assigned(&view, at_ms(10)).len(), 1);
 }
@@ -518,13 +518,13 @@ fn a_waiting_job_says_what_it_waits_for() {
     let say = |nodes: Vec<NodeView>, job: &WaitingJob| {
         waiting_because(&view(nodes, vec![job.clone()]), id, at_ms(0)).join(" ")
     };
-    assert_eq!(say(vec![], &job), "No node has announced itself yet.");
+    assert_eq!(
+        say(vec![], &job),
+        "No node has registered with the cluster yet."
+    );
     let mut blind = node_view(1, 1);
     blind.can_encode = false;
-    assert_eq!(
-        say(vec![blind], &job),
-        "No node can encode: none of them has a working encoder."
-    );
+    assert_eq!(say(vec![blind], &job), "No node has a working encoder.");
     let mut silent = node_view(1, 1);
     silent.seen_at = Some(at_ms(-60_000));
     let mut full = node_view(2, 1);
@@ -533,19 +533,19 @@ fn a_waiting_job_says_what_it_waits_for() {
     draining.draining = true;
     assert_eq!(
         say(vec![silent, full, draining], &job),
-        "Node n1 is offline; it last reported at 19:59:00 UTC. \
-         Node n2 has only 100 MiB of disk left and needs 1024 MiB. \
-         Node n3 is draining and gets no new work."
+        "Node n1 is offline; it was last seen at 19:59:00 UTC. \
+         Node n2 has only 100 MiB of free disk space and needs 1024 MiB. \
+         Node n3 is draining and is not accepting new jobs."
     );
     assert_eq!(
         say(vec![node_view(1, 1)], &job),
-        "It starts on node n1 in a moment."
+        "About to start on node n1."
     );
     job.due = at_ms(845_000);
     job.failed = Some((Some(NodeId(1)), failure(FailureClass::Crashed)));
     assert_eq!(
         say(vec![node_view(1, 1)], &job),
-        "It tries again at 20:14:05 UTC after failing: It did not work."
+        "Will retry at 20:14:05 UTC. Last error: It did not work."
     );
 }
 
@@ -684,7 +684,7 @@ fn a_flood_of_renders_does_not_hide_a_probe() {
     let view = view.with_job(&world.catalog, last);
     assert_eq!(
         waiting_because(&view, last.id, at_ms(0)),
-        ["It waits for a free slot on node a: 3 of 3 busy."]
+        ["Waiting for a free slot on node a (3 of 3 in use)."]
     );
 }
 
@@ -891,10 +891,10 @@ fn resting_and_barred_nodes_are_explained() {
     assert_eq!(
         reasons,
         [
-            "Node n1 is outside its working hours, which `work` in its section of cluster.toml sets.",
-            "Node n2 is in use by a person; it takes work again when idle.",
-            "Node n3 failed at pieces several times in a row, so other nodes come first until 20:10:00 UTC; the last time: The worker crashed.",
-            "It waits for a free slot on node n4: 1 of 1 busy.",
+            "Node n1 is outside its working hours (the `work` setting in cluster.toml).",
+            "Node n2 is being used for other work; it will accept jobs again when it is idle.",
+            "Node n3 failed several jobs of this type in a row, so other nodes are preferred until 20:10:00 UTC. Last error: The worker crashed.",
+            "Waiting for a free slot on node n4 (1 of 1 in use).",
         ]
     );
     view.nodes.remove(&NodeId(4));

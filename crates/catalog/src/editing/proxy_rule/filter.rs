@@ -41,9 +41,9 @@ impl<'a> From<&'a Rule> for RuleSelector<'a> {
 /// Why a rule's filter is invalid. Each message is a full sentence.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum FilterError {
-    #[error("Rules have no filter {0:?}; they have {all}.", all = FILTERS.join(", "))]
+    #[error("Proxy rules have no filter called {0:?}. The available filters are {all}.", all = FILTERS.join(", "))]
     Unknown(String),
-    #[error("{value:?} cannot be the filter {name}: {expected}.")]
+    #[error("{value:?} is not a valid value for the {name} filter: {expected}.")]
     Value {
         name: &'static str,
         value: String,
@@ -151,19 +151,20 @@ impl Catalog {
                 _ => None,
             }),
             "rate" => {
-                let rate = FrameRate::parse(value)
-                    .ok_or_else(|| refused("rate", "write it as 25, 29.97 or 30000/1001"))?;
+                let rate = FrameRate::parse(value).ok_or_else(|| {
+                    refused("rate", "use a frame rate such as 25, 29.97 or 30000/1001")
+                })?;
                 with(&Facet::Rate(rate.num(), rate.den()))
             }
             "hdr" => {
                 let hdr = value.parse();
                 with(&Facet::Hdr(
-                    hdr.map_err(|_| refused("hdr", "write true or false"))?,
+                    hdr.map_err(|_| refused("hdr", "use true or false"))?,
                 ))
             }
             "bits" => {
                 let bits = value.parse();
-                let bits = bits.map_err(|_| refused("bits", "write a number, such as 10"))?;
+                let bits = bits.map_err(|_| refused("bits", "use a bit depth such as 10"))?;
                 with(&Facet::Bits(bits))
             }
             unknown => return Err(FilterError::Unknown(unknown.to_owned())),

@@ -9,6 +9,7 @@ use protocol::time::Timestamp;
 use super::placement::{self, Obstacle};
 use super::view::{Load, View, WaitingJob};
 use super::{Planned, dry_run};
+use crate::wording::reword;
 
 /// Maximum number of nodes listed by name; the rest are counted.
 const NODES_NAMED_MAX: usize = 8;
@@ -46,45 +47,46 @@ pub fn waiting_because(
         return vec![retry_sentence(job)];
     }
     if view.nodes.is_empty() {
-        return vec!["No node has announced itself yet.".to_owned()];
+        return vec!["No node has registered with the cluster yet.".to_owned()];
     }
     if view.nodes.values().all(|node| !node.can_encode) {
-        return vec!["No node can encode: none of them has a working encoder.".to_owned()];
+        return vec!["No node has a working encoder.".to_owned()];
     }
     if !placement::has_source(view, job, now) {
         if let Some(folder) = &job.folder {
             return vec![format!(
-                "No running node can read its original in the folder {folder}; it starts when one can."
+                "Waiting for a node that can read the original in the folder {folder}."
             )];
         }
         let name = |id: &NodeId| view.nodes.get(id).map(|node| node.name.as_str());
         let names: Vec<&str> = job.copies.iter().filter_map(name).collect();
         let names = names.join(", ");
         return vec![format!(
-            "Its original lies on node {names}, which is offline; it starts when that is back."
+            "Waiting for a node that has the original to come back online: {names}."
         )];
     }
     if let Some(node) = forecast.assigned.get(&job.id) {
         let name = view.nodes.get(node).map_or("", |node| &node.name);
-        return vec![format!("It starts on node {name} in a moment.")];
+        return vec![format!("About to start on node {name}.")];
     }
     let mut sentences: Vec<String> = (view.nodes.values())
         .take(NODES_NAMED_MAX)
         .filter_map(|node| {
             let load = placement::load_of(&forecast.loads, node);
             let obstacle = placement::obstacle(view, node, load, job, now)?;
-            Some(obstacle_sentence(&node.name, job, &obstacle))
+            Some(obstacle_sentence(&node.name, &obstacle))
         })
         .collect();
     if view.nodes.len() > NODES_NAMED_MAX {
         let more = view.nodes.len() - NODES_NAMED_MAX;
-        sentences.push(format!("{more} more nodes cannot take it either."));
+        let nodes = if more == 1 { "node is" } else { "nodes are" };
+        sentences.push(format!("{more} more {nodes} not listed."));
     }
     if sentences.is_empty() {
         let turn = if job.suspect {
-            "It waits for its turn: work on this video has failed, so that on others comes first."
+            "Queued behind other videos, because a job for this video failed recently."
         } else {
-            "It waits for its turn: older work comes first."
+            "Queued behind other jobs."
         };
         sentences.push(turn.to_owned());
     }
@@ -94,31 +96,32 @@ pub fn waiting_because(
 fn retry_sentence(job: &WaitingJob) -> String {
     let time = time_of_day(job.due);
     match &job.failed {
-        None => format!("It starts at {time} UTC at the earliest."),
+        None => format!("Scheduled to start at {time} UTC or later."),
         Some((_, failure)) => {
-            let message = failure.message.trim_end_matches('.');
-            format!("It tries again at {time} UTC after failing: {message}.")
+            let message = reword(&failure.message);
+            let message = message.trim_end_matches('.');
+            format!("Will retry at {time} UTC. Last error: {message}.")
         }
     }
 }
 
-fn obstacle_sentence(name: &str, job: &WaitingJob, obstacle: &Obstacle) -> String {
+fn obstacle_sentence(name: &str, obstacle: &Obstacle) -> String {
     match obstacle {
         Obstacle::Offline { seen_at: None } => {
-            format!("Node {name} has not reported yet.")
+            format!("Node {name} has not reported its status yet.")
         }
         Obstacle::Offline {
             seen_at: Some(seen_at),
         } => {
             let time = time_of_day(*seen_at);
-            format!("Node {name} is offline; it last reported at {time} UTC.")
+            format!("Node {name} is offline; it was last seen at {time} UTC.")
         }
         Obstacle::CannotEncode => format!("Node {name} has no working encoder."),
         Obstacle::Barred { until, why } => {
-            let (what, time) = (job.work.plural(), time_of_day(*until));
+            let time = time_of_day(*until);
             let why = why.trim_end_matches('.');
             format!(
-                "Node {name} failed at {what} several times in a row, so other nodes come first until {time} UTC; the last time: {why}."
+                "Node {name} failed several jobs of this type in a row, so other nodes are preferred until {time} UTC. Last error: {why}."
             )
         }
         Obstacle::DiskFull {
@@ -126,26 +129,28 @@ fn obstacle_sentence(name: &str, job: &WaitingJob, obstacle: &Obstacle) -> Strin
             needed_bytes,
         } => {
             let (free, least) = (free_bytes >> 20, needed_bytes >> 20);
-            format!("Node {name} has only {free} MiB of disk left and needs {least} MiB.")
+            format!("Node {name} has only {free} MiB of free disk space and needs {least} MiB.")
         }
         Obstacle::FailedThere => {
-            format!("It failed on node {name}, so it waits for another node.")
+            format!("The job failed on node {name} and is waiting for another node.")
         }
         Obstacle::NotAtStorage => {
-            format!("Node {name} cannot read the folder in which its original lies.")
+            format!("Node {name} cannot read the folder that contains the original.")
         }
         Obstacle::Paused(PauseReason::OffHours) => {
             format!(
-                "Node {name} is outside its working hours, which `work` in its section of cluster.toml sets."
+                "Node {name} is outside its working hours (the `work` setting in cluster.toml)."
             )
         }
         Obstacle::Paused(PauseReason::InUse) => {
-            format!("Node {name} is in use by a person; it takes work again when idle.")
+            format!(
+                "Node {name} is being used for other work; it will accept jobs again when it is idle."
+            )
         }
-        Obstacle::Draining => format!("Node {name} is draining and gets no new work."),
-        Obstacle::NoSlots => format!("Node {name} has no slots."),
+        Obstacle::Draining => format!("Node {name} is draining and is not accepting new jobs."),
+        Obstacle::NoSlots => format!("Node {name} has no render slots."),
         Obstacle::SlotsBusy { busy, slots } => {
-            format!("It waits for a free slot on node {name}: {busy} of {slots} busy.")
+            format!("Waiting for a free slot on node {name} ({busy} of {slots} in use).")
         }
     }
 }
