@@ -42,13 +42,13 @@ pub const LEGACY_ENCODINGS: [&Encoding; 8] = [
 pub enum Error {
     #[error("line {0} is not UTF-8 text; save the file as UTF-8")]
     NotUtf8(usize),
-    #[error("it is damaged {0} text; save the file as UTF-8")]
+    #[error("it contains invalid {0} text; save the file as UTF-8")]
     Damaged(&'static str),
-    #[error("it is UTF-32 text; save the file as UTF-8")]
+    #[error("UTF-32 is not supported; save the file as UTF-8")]
     Utf32,
-    #[error("it says that it is encoded as {0:?}, which is not known; save the file as UTF-8")]
+    #[error("it declares the unsupported encoding {0:?}; save the file as UTF-8")]
     Unknown(String),
-    #[error("it is not text")]
+    #[error("it is not a text file")]
     Binary,
 }
 

@@ -25,7 +25,7 @@ const SCENES: [(&str, &str); 4] = [
     ),
     (
         "pattern=spokes horizontal-speed=8",
-        "Rendered in a confined worker",
+        "Rendered in a sandboxed worker",
     ),
     (
         "pattern=ball motion=sweep animation-mode=frames flip=true",

@@ -32,7 +32,7 @@ pub enum Error {
     Preset(String),
     #[error("{reason}")]
     Mode { reason: &'static str },
-    #[error("a ladder without renditions")]
+    #[error("no renditions were requested")]
     NoRenditions,
 }
 

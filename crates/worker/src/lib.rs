@@ -85,7 +85,7 @@ pub fn main() -> ExitCode {
     };
     let failed = matches!(last, Event::Failed(_));
     if let Err(error) = worker::write_frame(&mut events, &last) {
-        log(&format!("the parent is gone: {error}"));
+        log(&format!("the parent process has exited: {error}"));
         return ExitCode::FAILURE;
     }
     if failed {
@@ -147,7 +147,7 @@ fn init_gstreamer() -> Result<(), Failure> {
         Failure::new(
             FailureClass::Resource,
             "gstreamer_missing",
-            "GStreamer cannot be started on this node; install the packages named in the documentation.",
+            "GStreamer failed to start on this node. Run `reelmesh doctor` on the node to see what is missing.",
             error.to_string(),
         )
     })

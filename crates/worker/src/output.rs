@@ -366,7 +366,7 @@ fn disk_error(path: &Path, error: &io::Error) -> Failure {
     Failure::new(
         FailureClass::Resource,
         "output_not_written",
-        "The node could not write the rendered files; check its disk.",
+        "The node could not write the rendered files. Check its disk.",
         format!("{}: {error}", path.display()),
     )
 }
@@ -379,7 +379,7 @@ fn internal(detail: &str) -> Failure {
     Failure::new(
         FailureClass::Internal,
         "track_not_written",
-        "The rendered media could not be packaged; this is a bug in Reelmesh.",
+        "The rendered media could not be packaged. This is a bug in Reelmesh.",
         detail,
     )
 }

@@ -157,13 +157,13 @@ impl Running {
                 (
                     FailureClass::Resource,
                     "missing_plugin",
-                    "This node lacks a GStreamer plugin that the video needs; install the packages named in the documentation.",
+                    "A GStreamer plugin that this video needs is not installed on the node. Install the packages listed in the documentation.",
                 )
             } else {
                 (
                     FailureClass::Internal,
                     "pipeline_invalid",
-                    "The video could not be processed; this is a bug in Reelmesh.",
+                    "The video could not be processed. This is a bug in Reelmesh.",
                 )
             };
             Failure::new(class, code, message, error.to_string())
@@ -267,7 +267,7 @@ impl Running {
         if let Some(pad) = demux.static_pad("src") {
             // A parser for a single-track file has a static source pad, unlike a demuxer.
             let entry = linker.entries.first();
-            let entry = entry.ok_or_else(|| internal("a pipeline without an entry"))?;
+            let entry = entry.ok_or_else(|| internal("the pipeline has no entry element"))?;
             pad.link(entry)
                 .map_err(|error| internal(&error.to_string()))?;
             return Ok(running);
@@ -598,7 +598,7 @@ fn classify(error: &gst::glib::Error, debug: Option<&str>) -> Failure {
         return Failure::new(
             FailureClass::Resource,
             "missing_plugin",
-            "This node lacks a GStreamer plugin that the video needs; install the packages named in the documentation.",
+            "A GStreamer plugin that this video needs is not installed on the node. Install the packages listed in the documentation.",
             detail,
         );
     }
@@ -606,7 +606,7 @@ fn classify(error: &gst::glib::Error, debug: Option<&str>) -> Failure {
         return Failure::new(
             FailureClass::Resource,
             "encoder_failed",
-            "The encoder stopped; the node may be out of memory.",
+            "The encoder failed. The node may be out of memory.",
             detail,
         );
     }
@@ -617,7 +617,7 @@ fn classify(error: &gst::glib::Error, debug: Option<&str>) -> Failure {
         return Failure::new(
             FailureClass::Resource,
             "input_not_read",
-            "The node could not read the original; it will try again.",
+            "The node could not read the original. The job will be retried.",
             detail,
         );
     }
@@ -628,7 +628,7 @@ fn undecodable(detail: &str) -> Failure {
     Failure::new(
         FailureClass::Input,
         "not_decodable",
-        "The file cannot be decoded; it may be damaged or use a variant of its format that is not supported. Export it again and upload the new file.",
+        "The file could not be decoded. It may be damaged or use an unsupported variant of its format. Export it again and upload the new file.",
         detail,
     )
 }
@@ -637,7 +637,7 @@ pub(super) fn internal(detail: &str) -> Failure {
     Failure::new(
         FailureClass::Internal,
         "worker_failed",
-        "The video could not be processed; this is a bug in Reelmesh.",
+        "The video could not be processed. This is a bug in Reelmesh.",
         detail,
     )
 }

@@ -108,7 +108,7 @@ impl LeaderTask for Service {
                 }
                 Err(error) => {
                     let pause = (TICK * (1 << tries.min(8))).min(RETRY_MAX);
-                    warn!(%video, error = %format!("{error:#}"), "notes of the last version are not carried yet");
+                    warn!(%video, error = %format!("{error:#}"), "cannot carry over comments from the previous version yet");
                     self.failed
                         .insert(video, (tries + 1, Instant::now() + pause));
                 }
@@ -188,7 +188,7 @@ impl Service {
         self.catalog
             .propose(Caller::Node, Command::Review(command))
             .await?;
-        info!(%from, %to, notes = count, gone, "notes carried to the next version");
+        info!(%from, %to, notes = count, gone, "comments carried over to the next version");
         Ok(())
     }
 
@@ -206,7 +206,7 @@ impl Service {
             let unit = Unit::Piece(u32::try_from(number)?);
             let text = object(&names::unit_manifest(unit), manifest::BYTES_MAX).await?;
             let manifest = manifest::parse(unit, &text)?;
-            let track = lowest(&manifest).context("a piece without pictures")?;
+            let track = lowest(&manifest).context("a piece has no video track")?;
             for segment in &track.segments {
                 let frames = u64::from(segment.frames);
                 let is_other = part.frames > 0 && part.init != track.init.name;
@@ -239,7 +239,7 @@ impl Service {
         };
         blocking(write)
             .await
-            .context("cannot write a part of a film")?;
+            .context("cannot write a video segment")?;
         let request = Request {
             input: process::path_text(&file)?,
             filename: String::new(),
@@ -253,7 +253,7 @@ impl Service {
         match end {
             End::Done(Output::Signatures(read)) => Ok(parsed(&read)),
             End::Failed(failure) => bail!("{} {}", failure.message, failure.detail),
-            End::Done(_) | End::Stopped => bail!("the worker gave another answer"),
+            End::Done(_) | End::Stopped => bail!("the worker returned an unexpected result"),
         }
     }
 }

@@ -101,9 +101,9 @@ pub enum Error {
     Connection(#[from] quinn::ConnectionError),
     #[error(transparent)]
     Stream(#[from] stream::Error),
-    #[error("it has no address")]
+    #[error("the node's address is unknown")]
     Unknown,
-    #[error("it does not answer")]
+    #[error("the node is not responding")]
     Silent,
 }
 
@@ -172,7 +172,7 @@ impl Server {
                 Ok::<_, stream::Error>(())
             };
             if let Err(error) = exchange.await {
-                debug!(%node, %error, "log not told");
+                debug!(%node, %error, "cannot send the job log");
             }
         }
     }

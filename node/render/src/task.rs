@@ -138,12 +138,15 @@ fn task(
     unit: Unit,
     resources: &Resources,
 ) -> Result<Task, Failure> {
-    let probe = video.probe.as_deref().ok_or_else(|| missing("its probe"))?;
+    let probe = video
+        .probe
+        .as_deref()
+        .ok_or_else(|| missing("its probe result"))?;
     match unit {
         Unit::Piece(number) => ladder(probe, generation, number, resources).map(Task::Ladder),
         Unit::Audio(number) => audio(probe, generation, number).map(Task::Audio),
         Unit::Clip => Err(missing("its subclip")),
-        Unit::Proxy => Err(missing("its edit proxy")),
+        Unit::Proxy => Err(missing("its proxy")),
         Unit::Subtitles => Ok(Task::Subtitles(SubtitlesTask {
             probe: probe.clone(),
         })),
@@ -160,7 +163,10 @@ fn clip(
     generation: GenerationId,
     resources: &Resources,
 ) -> Result<Task, Failure> {
-    let probe = video.probe.as_deref().ok_or_else(|| missing("its probe"))?;
+    let probe = video
+        .probe
+        .as_deref()
+        .ok_or_else(|| missing("its probe result"))?;
     let clip = catalog
         .clip_of_generation(generation)
         .ok_or_else(|| missing("its subclip"))?;
@@ -186,18 +192,16 @@ fn proxy(
     generation: GenerationId,
     resources: &Resources,
 ) -> Result<Task, Failure> {
-    let probe = video.probe.as_deref().ok_or_else(|| missing("its probe"))?;
+    let probe = video
+        .probe
+        .as_deref()
+        .ok_or_else(|| missing("its probe result"))?;
     let proxy = catalog
         .proxy_of_generation(generation)
-        .ok_or_else(|| missing("its edit proxy"))?;
+        .ok_or_else(|| missing("its proxy"))?;
     let mut preset = proxy.preset.clone();
     let lut = match preset.lut {
-        Some(lut) => Some(
-            catalog
-                .lut(lut)
-                .ok_or_else(|| missing("its look"))?
-                .as_ref(),
-        ),
+        Some(lut) => Some(catalog.lut(lut).ok_or_else(|| missing("its LUT"))?.as_ref()),
         None if *preset.look => colour_transform::of_video(catalog, video),
         None => None,
     };
@@ -277,7 +281,7 @@ pub(super) fn audio(
     let range = usize::try_from(number)
         .ok()
         .and_then(|number| generation.sound.get(number))
-        .ok_or_else(|| missing("its piece of the sound"))?;
+        .ok_or_else(|| missing("its audio piece"))?;
     let outputs = worker::audio::pipeline::outputs(probe)?;
     let rate = probe.video.frame_rate;
     let cuts: Vec<u64> = (generation.cuts.iter())
@@ -316,7 +320,7 @@ fn missing(what: &str) -> Failure {
     Failure::new(
         FailureClass::Internal,
         "job_incomplete",
-        format!("The job cannot be carried out: {what} is not in the catalogue."),
+        format!("The job cannot run because {what} is missing from the catalogue."),
         "",
     )
 }
@@ -325,7 +329,7 @@ fn no_encoder() -> Failure {
     Failure::new(
         FailureClass::Resource,
         "no_encoder",
-        "This node has no encoder that works; `reelmesh doctor` on the node says why.",
+        "This node has no working encoder. Run `reelmesh doctor` on the node for details.",
         "",
     )
 }

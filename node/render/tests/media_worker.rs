@@ -305,7 +305,7 @@ async fn crashes() {
         ("signal KILL", "memory ran out (SIGKILL)"),
         ("abort", "(SIGABRT)"),
         ("exit 3", "exit status 3"),
-        ("exit 0", "left early"),
+        ("exit 0", "stopped early"),
         ("closes its pipe", "closed its pipe"),
     ] {
         let failure = place.failure(what, SHORT).await;

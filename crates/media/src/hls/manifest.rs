@@ -29,7 +29,7 @@ const SIDE_MAX: u32 = 65_500;
 /// Why a manifest cannot be published.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    #[error("the manifest is not valid JSON of the known shape: {0}")]
+    #[error("the manifest cannot be parsed: {0}")]
     Json(String),
     #[error("the manifest lists {name:?}, which is not a valid name in this unit")]
     Name { name: String },
@@ -67,20 +67,20 @@ fn check(unit: Unit, manifest: &Manifest) -> Result<(), Error> {
         }
         Unit::Piece(_) | Unit::Audio(_) if !manifest.stills.is_empty() => return content("stills"),
         Unit::Stills if !manifest.tracks.is_empty() => return content("tracks"),
-        Unit::Stills if manifest.stills.is_empty() => return content("no still"),
+        Unit::Stills if manifest.stills.is_empty() => return content("no poster image"),
         Unit::Clip if !manifest.tracks.is_empty() || !manifest.stills.is_empty() => {
-            return content("more than a file");
+            return content("more than the output file");
         }
         Unit::Clip if manifest.clip.is_none() => return content("no file"),
         Unit::Piece(_) | Unit::Audio(_) | Unit::Stills if manifest.clip.is_some() => {
-            return content("the file of a subclip");
+            return content("a subclip file");
         }
         Unit::Proxy
             if !manifest.tracks.is_empty()
                 || !manifest.stills.is_empty()
                 || manifest.clip.is_some() =>
         {
-            return content("more than a file");
+            return content("more than the output file");
         }
         Unit::Proxy if manifest.proxy.is_none() => return content("no file"),
         Unit::Piece(_) | Unit::Audio(_) | Unit::Stills | Unit::Clip if manifest.proxy.is_some() => {
@@ -92,7 +92,7 @@ fn check(unit: Unit, manifest: &Manifest) -> Result<(), Error> {
                 || manifest.clip.is_some()
                 || manifest.proxy.is_some() =>
         {
-            return content("more than subtitles");
+            return content("files other than subtitles");
         }
         Unit::Subtitles if manifest.subtitles.is_empty() => return content("no subtitles"),
         _ if unit != Unit::Subtitles && !manifest.subtitles.is_empty() => {
@@ -108,7 +108,7 @@ fn check(unit: Unit, manifest: &Manifest) -> Result<(), Error> {
     for track in &manifest.tracks {
         let audio = matches!(track.kind, TrackKind::Audio { .. });
         if audio != matches!(unit, Unit::Audio(_)) {
-            return content("a track of the wrong kind");
+            return content("a track of the wrong type");
         }
         check_track(track)?;
     }

@@ -41,17 +41,17 @@ pub(super) fn write(
     }
     remark_loose_markers(
         sources,
-        "in comments of the list, with source timecode",
+        "as EDL comment lines with source timecode",
         remarks,
     );
     remark_left_out(
         sources,
-        "An EDL has no place for sound that was recorded apart",
+        "An EDL cannot include separately recorded audio",
         remarks,
     );
     if let Some(named) = (sources.iter()).find(|named| named.channels() > CHANNELS_MAX) {
         remarks.push(format!(
-            "An EDL names at most {CHANNELS_MAX} sound channels of a clip, and {:?} has {}.",
+            "An EDL supports at most {CHANNELS_MAX} audio channels per clip, but {:?} has {}.",
             named.filename,
             named.channels()
         ));

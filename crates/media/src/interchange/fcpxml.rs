@@ -75,7 +75,7 @@ pub(super) fn write(
     remark_mixed(sources, remarks);
     remark_loose_markers(
         sources,
-        "on clips of whole videos, beside the subclips",
+        "on full-length source clips next to the subclips",
         remarks,
     );
     xml.finish()

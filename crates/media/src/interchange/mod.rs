@@ -150,19 +150,21 @@ pub struct Document {
 /// Why the subclips cannot be written in a format.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    #[error("there are no subclips and no markers")]
+    #[error("there are no subclips or comments to export")]
     Empty,
     #[error(
-        "{first:?} and {other:?} differ in frame rate or timecode counting; an EDL supports only one"
+        "{first:?} and {other:?} have different frame rates or drop-frame settings, which an EDL cannot mix; export them separately"
     )]
     Mixed { first: String, other: String },
-    #[error("an EDL holds at most 9999 events, but there are {0}")]
+    #[error("an EDL supports at most 9999 events, but this export has {0}")]
     TooMany(usize),
     #[error(
-        "{filename:?} counts {per_second} frames a second, but the timecodes of an EDL have two digits for frames and edit software reads up to 60"
+        "{filename:?} has {per_second} fps timecode, but NLEs only read EDLs up to 60 fps; choose another format"
     )]
     TooFast { filename: String, per_second: u32 },
-    #[error("a list of markers is for the timeline of one video, but there are {0}")]
+    #[error(
+        "a marker list can only cover one video, but this export has {0}; export them one at a time"
+    )]
     SeveralVideos(usize),
 }
 
@@ -400,10 +402,10 @@ fn mixed<'a>(sources: &'a [Named<'a>]) -> Option<(&'a Named<'a>, &'a Named<'a>)>
 fn remark_mixed(sources: &[Named<'_>], remarks: &mut Vec<String>) {
     if let Some((first, other)) = mixed(sources) {
         remarks.push(format!(
-            "There is no timeline, only single clips, because {:?} and {:?} differ in frame rate or timecode counting.",
+            "The clips were exported without a timeline, because {:?} and {:?} have different frame rates or drop-frame settings.",
             first.filename, other.filename
         ));
-        let why = "Sound that was recorded apart needs a timeline";
+        let why = "Separately recorded audio can only be exported on a timeline";
         recording::remark_left_out(sources, why, remarks);
     }
 }
@@ -417,10 +419,10 @@ fn remark_loose_markers(sources: &[Named<'_>], place: &str, remarks: &mut Vec<St
     match count {
         0 => {}
         1 => remarks.push(format!(
-            "One marker is outside all subclips: it is {place}."
+            "1 comment is outside the subclips and was exported {place}."
         )),
         _ => remarks.push(format!(
-            "{count} markers are outside all subclips: they are {place}."
+            "{count} comments are outside the subclips and were exported {place}."
         )),
     }
 }

@@ -63,7 +63,7 @@ pub(super) fn write(title: &str, sources: &[Named<'_>], remarks: &mut Vec<String
     } else {
         json!({ "reelmesh": { "markers_outside_subclips": loose } })
     };
-    remark_loose_markers(sources, "in the metadata of the timeline", remarks);
+    remark_loose_markers(sources, "in the timeline's metadata", remarks);
     let clock = sources[0].clock();
     let timeline = json!({
         "OTIO_SCHEMA": "Timeline.1",

@@ -82,7 +82,7 @@ pub(super) fn remark_left_out(sources: &[Named<'_>], why: &str, remarks: &mut Ve
     });
     let names: Vec<String> = recordings.collect();
     if !names.is_empty() {
-        remarks.push(format!("{why}, so it is left out: {}.", names.join(", ")));
+        remarks.push(format!("{why}, so it was left out: {}.", names.join(", ")));
     }
 }
 

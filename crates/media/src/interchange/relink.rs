@@ -29,12 +29,12 @@ const NLES: [Nle; 4] = [
     Nle {
         name: "Premiere Pro",
         requires: &["audio", "pictures"],
-        how: "Select the clip, Proxy > Attach Proxies, and choose this file.",
+        how: "Right-click the clip, choose Proxy > Attach Proxies, and select this file.",
     },
     Nle {
         name: "DaVinci Resolve",
         requires: &["timecode", "frame_rate", "duration", "audio", "pictures"],
-        how: "Put it into a folder called Proxy beside the original, or select the clip and choose Link Proxy Media.",
+        how: "Put this file in a folder named Proxy next to the original, or right-click the clip and choose Link Proxy Media.",
     },
     Nle {
         name: "Avid Media Composer",
@@ -44,7 +44,7 @@ const NLES: [Nle; 4] = [
     Nle {
         name: "Final Cut Pro",
         requires: &["name", "frame_rate", "duration", "audio", "pictures"],
-        how: "Select the clip, File > Relink Files > Proxy Media, and choose this file.",
+        how: "Select the clip, choose File > Relink Files > Proxy Media, and select this file.",
     },
 ];
 
@@ -62,7 +62,7 @@ pub fn rules(pair: &Pair<'_>) -> Vec<Rule> {
             "field_order",
             &original.video.field_order,
             &proxy.video.field_order,
-            "Fields are shown in the wrong order, so that what moves flickers.",
+            "The field order differs, so motion will judder.",
         ),
         size(original, proxy),
         pixel_aspect(original, proxy),
@@ -121,7 +121,7 @@ fn name(pair: &Pair<'_>) -> Rule {
         stem(pair.original_name) == stem(pair.proxy_name),
         pair.original_name.to_owned(),
         pair.proxy_name.to_owned(),
-        "It is not found by its name; choose it by hand.",
+        "The file names differ, so you need to locate the proxy manually.",
     )
 }
 
@@ -129,7 +129,7 @@ fn name(pair: &Pair<'_>) -> Rule {
 fn timecode(original: &Probe, proxy: &Probe) -> Rule {
     let describe = |probe: &Probe| match (&probe.timecode, Clock::of(probe)) {
         (Some(_), Some(clock)) => clock.start().to_string(),
-        (None, Some(clock)) => format!("none, counted from {}", clock.start()),
+        (None, Some(clock)) => format!("none (starts at {})", clock.start()),
         (_, None) => "none".to_owned(),
     };
     let start = |probe: &Probe| Clock::of(probe).map(|clock| clock.start());
@@ -138,7 +138,7 @@ fn timecode(original: &Probe, proxy: &Probe) -> Rule {
         start(original) == start(proxy),
         describe(original),
         describe(proxy),
-        "Cuts made on the proxy land on other pictures of the original.",
+        "Edits made with the proxy will conform to the wrong frames of the original.",
     )
 }
 
@@ -150,7 +150,7 @@ fn duration(original: &Probe, proxy: &Probe) -> Rule {
         frames(original) == frames(proxy),
         describe(original),
         describe(proxy),
-        "The proxy is longer or shorter than the original, so its end cannot be trusted.",
+        "The proxy is longer or shorter than the original, so edits near the end may not conform.",
     )
 }
 
@@ -166,9 +166,9 @@ fn frame_rate(original: &Probe, proxy: &Probe) -> Rule {
     let holds = original.video.frame_rate == proxy.video.frame_rate
         && original.video.variable_frame_rate == proxy.video.variable_frame_rate;
     let note = if original.video.variable_frame_rate {
-        "The original's rate varies and the proxy's does not: edit software makes the original even by itself, and may be a picture off here and there."
+        "The original has a variable frame rate and the proxy has a constant one. NLEs convert the original in their own way, so some edits may be off by one frame."
     } else {
-        "Cuts made on the proxy drift away from the original."
+        "The frame rates differ, so edits made with the proxy will drift out of sync with the original."
     };
     rule(
         "frame_rate",
@@ -202,7 +202,7 @@ fn audio(original: &[AudioTrack], proxy: &[AudioTrack]) -> Rule {
         channels(original) == channels(proxy),
         describe(original),
         describe(proxy),
-        "Tracks or channels differ, so sound cannot be matched.",
+        "The audio tracks or channels differ, so the audio cannot be relinked.",
     )
 }
 
@@ -213,7 +213,7 @@ fn reel(original: &Probe, proxy: &Probe) -> Rule {
         original.reel == proxy.reel,
         describe(&original.reel),
         describe(&proxy.reel),
-        "It is not found by its reel.",
+        "The reel names differ, so the proxy cannot be relinked by reel.",
     )
 }
 
@@ -229,14 +229,17 @@ fn size(original: &Probe, proxy: &Probe) -> Rule {
         holds,
         whole.to_string(),
         part.to_string(),
-        "No whole number divides the original's size into this one; effects with positions may be a fraction of a pixel off.",
+        "The proxy is not an exact fraction (such as 1/2 or 1/4) of the original's frame size, so positioned effects may shift by less than a pixel.",
     )
 }
 
 fn pixel_aspect(original: &Probe, proxy: &Probe) -> Rule {
     let describe = |probe: &Probe| {
         let (num, den) = probe.video.pixel_aspect;
-        format!("{num}:{den}")
+        match probe.video.rotation {
+            0 => format!("{num}:{den}"),
+            degrees => format!("{num}:{den}, rotated {degrees}°"),
+        }
     };
     let (a, b) = original.video.pixel_aspect;
     let (c, d) = proxy.video.pixel_aspect;
@@ -245,13 +248,9 @@ fn pixel_aspect(original: &Probe, proxy: &Probe) -> Rule {
     rule(
         "pixel_aspect",
         same && turned,
-        format!(
-            "{}, turned by {}",
-            describe(original),
-            original.video.rotation
-        ),
-        format!("{}, turned by {}", describe(proxy), proxy.video.rotation),
-        "The picture has another shape or lies on another side.",
+        describe(original),
+        describe(proxy),
+        "The pixel aspect ratio or rotation differs, so the image will look stretched or rotated.",
     )
 }
 
@@ -274,7 +273,7 @@ fn colour(original: &Probe, proxy: &Probe) -> Rule {
             && fits(one.matrix, other.matrix),
         describe(one),
         describe(other),
-        "Colours look different from the original's.",
+        "The colour space differs, so colours will not match the original.",
     )
 }
 
@@ -283,8 +282,8 @@ fn pictures(proxy: &Proxy) -> Rule {
         "pictures",
         proxy.alike == proxy.decoded && proxy.decoded > 0,
         format!("{} decoded", proxy.decoded),
-        format!("{} alike", proxy.alike),
-        "Pictures of the proxy cannot be decoded, or show something else.",
+        format!("{} matching", proxy.alike),
+        "Some proxy frames cannot be decoded or do not match the original.",
     )
 }
 

@@ -284,7 +284,10 @@ fn sources_that_a_format_cannot_combine_are_refused_or_separated() {
     for format in [Format::Fcpxml, Format::Fcp7xml] {
         let document = write(format, "t", &sources).unwrap();
         assert!(!document.text.contains("<sequence"), "clips alone");
-        assert!(document.remarks[0].contains("no timeline"), "{format:?}");
+        assert!(
+            document.remarks[0].contains("without a timeline"),
+            "{format:?}"
+        );
         assert!(text(format, &sources[..1]).contains("<sequence"));
     }
     let mut nothing = source(25, 1, false);
@@ -381,7 +384,7 @@ fn every_marker_is_in_every_document_once() {
         );
         let is_named = remarks
             .iter()
-            .any(|remark| remark.contains("outside all subclips"));
+            .any(|remark| remark.contains("outside the subclips"));
         let has_place = matches!(
             format,
             Format::AvidMarkers | Format::Csv | Format::PremiereMarkers | Format::ResolveMarkers

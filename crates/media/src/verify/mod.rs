@@ -97,13 +97,13 @@ impl From<Error> for Failure {
             Error::Io { .. } => Self::new(
                 FailureClass::Resource,
                 "result_unreadable",
-                "The node could not read its own result back; check its disk.",
+                "The node could not read the rendered files to verify them. Check its disk.",
                 error.to_string(),
             ),
             error => Self::new(
                 FailureClass::Verification,
                 "result_mismatch",
-                format!("The result does not match the source: {error}."),
+                format!("The rendered output failed verification: {error}."),
                 "",
             ),
         }
@@ -270,7 +270,7 @@ fn stills(folder: &Path, manifest: &Manifest, task: &StillsTask) -> Result<(), E
         let stills = manifest.stills.iter();
         let stills = stills.filter(|still| still.object.name.ends_with(ending));
         let found = classes(&mut stills.map(|still| still.width_class));
-        let what = format!("the list of widths of posters in {ending}");
+        let what = format!("the list of {ending} poster widths");
         Error::unless_equal(what, &wanted, &found)?;
     }
     let (wanted, found) = (task.widths.len() * 2, manifest.stills.len());
@@ -320,7 +320,7 @@ fn wave(folder: &Path, found: &Object) -> Result<(), Error> {
     let head = read_at(&file, &path, 0, HEAD)?;
     let is_wave = matches!(&head[..4], b"RIFF" | b"RF64") && head.ends_with(b"WAVE");
     let kind = if is_wave { "WAVE" } else { "unknown" };
-    Error::unless_equal("the kind of file", &"WAVE", &kind)
+    Error::unless_equal("the file type", &"WAVE", &kind)
 }
 
 /// Verifies an edit proxy. The worker has already decoded the whole file, so this only checks that

@@ -39,7 +39,7 @@ pub fn check(probe: &Probe) -> Result<(), String> {
         (has_size(video.display), "display size"),
         (
             video.pixel_aspect.0 > 0 && video.pixel_aspect.1 > 0,
-            "pixel aspect",
+            "pixel aspect ratio",
         ),
         (matches!(video.rotation, 0 | 90 | 180 | 270), "rotation"),
         (video.frames > 0, "frame count"),
@@ -48,7 +48,7 @@ pub fn check(probe: &Probe) -> Result<(), String> {
             "duration",
         ),
         ((1..=16).contains(&video.bit_depth), "bit depth"),
-        (words.iter().all(|word| is_word(word)), "name of a format"),
+        (words.iter().all(|word| is_word(word)), "format name"),
         (
             video.colorimetry.is_empty() || is_word(&video.colorimetry),
             "colorimetry",
@@ -75,7 +75,7 @@ pub fn check(probe: &Probe) -> Result<(), String> {
             ]
             .into_iter()
             .all(|text| text.as_deref().is_none_or(is_line)),
-            "recording",
+            "recording metadata",
         ),
         (is_note(probe.found.recording.note.as_deref()), "note"),
         (
@@ -83,7 +83,7 @@ pub fn check(probe: &Probe) -> Result<(), String> {
                 && probe.web.entries.is_sorted_by(|a, b| a < b)
                 && (probe.web.entries.last()).is_none_or(|last| u64::from(*last) < video.frames)
                 && (probe.web.refused.as_ref()).is_none_or(|text| text.len() <= 200),
-            "place to cut at",
+            "keyframe index",
         ),
         (probe.audio.len() <= TRACKS_MAX, "number of audio tracks"),
         (
@@ -97,7 +97,7 @@ pub fn check(probe: &Probe) -> Result<(), String> {
                     && track.sample_bits <= 64
                     && track.duration_ns <= 7 * DAY_NS
             }),
-            "sound track",
+            "audio track",
         ),
         (
             probe
@@ -112,7 +112,7 @@ pub fn check(probe: &Probe) -> Result<(), String> {
                     .remarks
                     .iter()
                     .all(|r| r.len() <= 512 && !r.contains(char::is_control)),
-            "remark",
+            "warning text",
         ),
     ];
     match rules.into_iter().find(|(holds, _)| !holds) {

@@ -30,8 +30,8 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, task: &SubtitlesTask) ->
         for segment in &track.segments {
             let bytes = read_bounded(&folder.join(&segment.object.name), FILE_MAX)?;
             if !bytes.starts_with(b"WEBVTT\n") || std::str::from_utf8(&bytes).is_err() {
-                let what = format!("the head of {}", segment.object.name);
-                return Err(Error::mismatch(what, "that of WebVTT", "another"));
+                let what = format!("the header of {}", segment.object.name);
+                return Err(Error::mismatch(what, "a WebVTT header", "another"));
             }
         }
     }

@@ -401,7 +401,7 @@ fn mismatches_are_retryable_and_unreadable_results_blame_the_node() {
     assert_eq!(mismatch.class, FailureClass::Verification);
     assert_eq!(
         mismatch.message,
-        "The result does not match the source: the length should be 8, but is 6."
+        "The rendered output failed verification: the length should be 8, but is 6."
     );
     let folder = tempfile::tempdir().expect("a folder");
     let missing = unit(folder.path(), &ladder_task()).expect_err("nothing there");
@@ -586,7 +586,7 @@ fn posters_have_the_size_that_is_listed() {
     };
     assert_eq!(check(320, 320, &jpeg, "webp"), "passed");
     assert!(check(320, 321, &jpeg, "webp").contains("should be 321x180, but is 320x180"));
-    assert!(check(640, 320, &jpeg, "webp").contains("widths of posters"));
-    assert!(check(320, 320, &jpeg, "png").contains("posters in .webp"));
+    assert!(check(640, 320, &jpeg, "webp").contains("poster widths"));
+    assert!(check(320, 320, &jpeg, "png").contains(".webp poster widths"));
     assert!(check(320, 320, &jpeg[..jpeg.len() - 1], "webp").contains("not a complete image"));
 }

@@ -91,10 +91,10 @@ fn frame_map(map: Option<&[u32]>, task: &LadderTask) -> Result<(), Error> {
     if map.is_sorted() && map.last().is_none_or(there) {
         return Ok(());
     }
-    let what = "the source frames in the frame map";
+    let what = "the frame map";
     Err(Error::mismatch(
         what,
-        "those of the source in order",
+        "a list of source frames in order",
         "others",
     ))
 }
@@ -128,12 +128,12 @@ fn video(
         } => format!("{resolution} at {frame_rate} fps"),
         TrackKind::Audio { .. } => "sound".to_owned(),
     };
-    Error::unless_equal(format!("the picture of {name}"), &wanted, &found)?;
+    Error::unless_equal(format!("the video format of {name}"), &wanted, &found)?;
     let init = init(folder, track, *b"vide")?;
     let sides = (rendition.resolution.width, rendition.resolution.height);
     if (init.width, init.height) != sides {
         let found = format!("{}x{}", init.width, init.height);
-        let what = format!("the size in {}", track.init.name);
+        let what = format!("the frame size in {}", track.init.name);
         return Err(Error::mismatch(what, rendition.resolution, found));
     }
     let (times, keys) = read(folder, track, &init)?;
@@ -266,7 +266,7 @@ fn init(folder: &Path, track: &Track, handler: [u8; 4]) -> Result<Init, Error> {
     let what = format!("the timescale in {name}");
     Error::unless_equal(what, &track.timescale, &init.timescale)?;
     let text = |kind: [u8; 4]| String::from_utf8_lossy(&kind).into_owned();
-    let what = format!("the kind of track in {name}");
+    let what = format!("the track type in {name}");
     Error::unless_equal(what, &text(handler), &text(init.handler))?;
     Ok(init)
 }
@@ -338,7 +338,7 @@ fn read_segment(
                 }
                 let body_bytes = head.size_bytes - head.head_bytes;
                 if body_bytes > HEADER_MAX {
-                    let what = format!("the largest fragment head of {name} in bytes");
+                    let what = format!("the largest fragment header of {name} in bytes");
                     return Err(Error::mismatch(
                         what,
                         format!("at most {HEADER_MAX}"),
@@ -411,10 +411,10 @@ fn presented(name: &str, shown: &mut [i128], start: u64, end: u64) -> Result<(),
     if distinct && inside {
         Ok(())
     } else {
-        let what = format!("the presentation times in {name}");
+        let what = format!("each presentation time in {name}");
         Err(Error::mismatch(
             what,
-            "distinct and inside the segment",
+            "unique and inside the segment",
             "not",
         ))
     }

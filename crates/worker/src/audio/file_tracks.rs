@@ -61,7 +61,8 @@ impl ExportAudio {
         scratch: &Output,
     ) -> Result<(), Failure> {
         let facts = input.probe.audio.get(usize::from(track.position));
-        let facts = facts.ok_or_else(|| internal("an audio track that the probe did not find"))?;
+        let facts =
+            facts.ok_or_else(|| internal("an audio track is missing from the probe result"))?;
         let (begin, end) = part.samples(track.sample_rate);
         let begins_ns = part.begins_ns().saturating_sub(start_ns);
         let folder = scratch.subfolder(&format!("sound{}", self.tracks.len()))?;

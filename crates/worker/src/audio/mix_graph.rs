@@ -114,7 +114,7 @@ impl MixGraph {
             .tracks
             .iter_mut()
             .find(|track| track.position == position);
-        let track = track.ok_or_else(|| internal("samples of an unknown track"))?;
+        let track = track.ok_or_else(|| internal("received samples for an unknown track"))?;
         let downmix = track.downmix(caps)?;
         let stereo = downmix.apply(samples);
         let is_mono = downmix.channels() == 1;
@@ -199,7 +199,7 @@ impl Track {
             self.downmix = Some((caps.to_owned(), Downmix::new(&speakers)));
         }
         let made = self.downmix.as_ref().map(|(_, downmix)| downmix);
-        made.ok_or_else(|| internal("a track without channels"))
+        made.ok_or_else(|| internal("a track has no channels"))
     }
 }
 

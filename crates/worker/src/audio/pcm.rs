@@ -43,7 +43,7 @@ pub(crate) fn decode(
     }));
     let (decode, clocks) = input.open_audio(&task.pipeline, &[task.position])?;
     let clock = clocks.into_iter().next();
-    let clock = clock.ok_or_else(|| internal("an audio track without a clock"))?;
+    let clock = clock.ok_or_else(|| internal("an audio track has no clock"))?;
     let clock = clock.from(begins_ns);
     let (rate, failure_slot) = (task.sample_rate, decode.failure_slot());
     let sink = Arc::clone(&writer);

@@ -24,7 +24,7 @@ const SILENCE: [u8; 9] = [0x21, 0x00, 0x49, 0x90, 0x02, 0x19, 0x00, 0x23, 0x80];
 pub enum Error {
     #[error("a segment of the recording is damaged: {0}")]
     Read(#[from] fragment::Error),
-    #[error("a segment of the recording lacks frames")]
+    #[error("a segment of the recording is missing frames")]
     Short,
     #[error(transparent)]
     Write(#[from] cmaf::Error),

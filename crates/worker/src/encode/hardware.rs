@@ -63,7 +63,7 @@ fn test_element(trial: &Trial, element: &str) -> Option<Device> {
         whole: false,
     };
     if !works(&trial.encode, &device) {
-        crate::log(&format!("{element} failed its trial"));
+        crate::log(&format!("{element} failed its test encode"));
         return None;
     }
     if !trial.encoder.is_software() {

@@ -55,7 +55,7 @@ pub(crate) const MAX_INDEX_BYTES: u64 = 256 * 1024 * 1024;
 
 /// All error codes, for the test that checks that the manual documents each one.
 #[cfg(test)]
-pub(crate) const CODES: [&str; 22] = [
+pub(crate) const CODES: [&str; 21] = [
     "damaged",
     "empty_file",
     "encrypted",
@@ -77,7 +77,6 @@ pub(crate) const CODES: [&str; 22] = [
     "unsupported_codec",
     "unsupported_container",
     "unsupported_edit",
-    "unsupported_codec",
 ];
 
 /// A reason to refuse a file.
@@ -155,55 +154,55 @@ impl Refusal {
         }
     }
 
-    /// A one-sentence message that states the problem and the remedy.
+    /// A message that states the problem and the remedy.
     fn message(&self) -> String {
         match self {
-            Self::Damaged => "The index of this file is damaged; copy it again from the camera or card, or export it again.".into(),
-            Self::Empty => "This file is empty; check the original and upload it again.".into(),
-            Self::Encrypted => "This file is encrypted and cannot be read; upload an unprotected copy.".into(),
+            Self::Damaged => "This file's index is damaged. Copy the file from the camera or card again, or re-export it.".into(),
+            Self::Empty => "This file is empty. Check the original and upload it again.".into(),
+            Self::Encrypted => "This file is encrypted and cannot be read. Upload an unprotected copy.".into(),
             Self::FrameRateTooHigh(rate) => format!(
-                "This video has {} frames per second, and the maximum is {MAX_FRAME_RATE}; export it at a lower frame rate.",
+                "This video's frame rate is {} fps, but the maximum is {MAX_FRAME_RATE} fps. Export it at a lower frame rate.",
                 rate.num().div_ceil(rate.den())
             ),
             Self::FramesLost { at_ms } => format!(
-                "The data of frames around {} is lost, as after an interrupted copy or on a failing card; copy this file again from its source and compare the two.",
+                "Frame data is missing around {}, possibly because of an interrupted copy or a failing card. Copy the file from its source again and compare the two copies.",
                 time(*at_ms)
             ),
-            Self::IncompleteRecording => "This recording was never finalised: its index is missing, as when a camera loses power; repair it with the camera maker's tool and upload the result.".into(),
-            Self::NoFrames => "The video track of this file has no frames; check the original and export it again.".into(),
-            Self::NoAudioSamples => "This file has an audio track without samples; check the original and export it again.".into(),
-            Self::NoVideoTrack => "This file has neither video nor audio that can be played; upload a file with either.".into(),
-            Self::NotMedia => "This is not a video file, whatever its name says; check that you picked the right file.".into(),
+            Self::IncompleteRecording => "This recording was never finalised and has no index, which can happen when a camera loses power. Repair it with the manufacturer's recovery tool and upload the repaired file.".into(),
+            Self::NoFrames => "This file's video track has no frames. Check the original and export it again.".into(),
+            Self::NoAudioSamples => "This file's audio track is empty. Check the original and export it again.".into(),
+            Self::NoVideoTrack => "This file has no playable video or audio track. Check the original and export it again.".into(),
+            Self::NotMedia => "Unsupported file type. Check that you selected a video or audio file.".into(),
             Self::FrameTooLarge { width, height } => format!(
-                "The frames of this video have {width} x {height} pixels, and the maximum is {MAX_SIDE} on each side and 67 million in total; export it at a smaller size."
+                "This video's resolution is {width} x {height}, but the maximum is {MAX_SIDE} pixels per side and 67 megapixels in total. Export it at a lower resolution."
             ),
-            Self::Playlist => "This is a playlist that only points to media elsewhere; upload the media file itself.".into(),
-            Self::StillImage => "This is an image, not a video; upload the video itself.".into(),
-            Self::TooLong => format!("This video is longer than {MAX_HOURS} hours; split it and upload the parts."),
+            Self::Playlist => "This file is a playlist and contains no media. Upload the media file itself.".into(),
+            Self::StillImage => "Still images are not supported. Upload a video or audio file.".into(),
+            Self::TooLong => format!("This video is longer than the maximum of {MAX_HOURS} hours. Split it and upload the parts."),
             Self::TooManyTracks { video: true } => format!(
-                "This file has more than {MAX_VIDEO_TRACKS} video tracks; export it with only the one you need."
+                "This file has more than {MAX_VIDEO_TRACKS} video tracks. Export it with only the track you need."
             ),
             Self::TooManyTracks { video: false } => format!(
-                "This file has more than {MAX_TRACKS} tracks; export it with only those you need."
+                "This file has more than {MAX_TRACKS} tracks. Export it with only the tracks you need."
             ),
             Self::Truncated { missing_bytes } => format!(
-                "This file is incomplete: at least {} are missing at its end; copy it again and upload the whole file.",
+                "This file is incomplete: at least {} are missing from the end. Copy it again and upload the complete file.",
                 bytes(*missing_bytes)
             ),
             Self::Undecodable { codec } => format!(
-                "No frame of this {codec} video could be decoded, so it is damaged or a variant that is not supported; export it again, for instance as H.264."
+                "This {codec} video could not be decoded. It is either damaged or uses an unsupported variant of the codec. Export it again, for example as H.264."
             ),
-            Self::Unreadable => "The uploaded file could not be read from this node's disk; it will be tried again.".into(),
+            Self::Unreadable => "The uploaded file could not be read from the node's disk. The job will be retried.".into(),
             Self::UnsupportedCodec { name } => format!(
-                "This video is encoded as {name}, which cannot be decoded here; export it as H.264, HEVC, ProRes or AV1."
+                "Unsupported video codec: {name}. Export the video as H.264, HEVC, ProRes or AV1."
             ),
             Self::UnsupportedContainer { name } => format!(
-                "This is a file of type {name}, which is not supported; rewrap it as MP4, MOV or MKV."
+                "Unsupported container format: {name}. Rewrap the file as MP4, MOV or MKV."
             ),
             Self::UnsupportedAudioCodec { name } => format!(
-                "This sound is encoded as {name}, which cannot be decoded here; export it as WAV, FLAC or AAC."
+                "Unsupported audio codec: {name}. Export the audio as WAV, FLAC or AAC."
             ),
-            Self::UnsupportedEdit => "The edit list of this file plays parts of it faster or slower, which is not supported; export it without speed changes.".into(),
+            Self::UnsupportedEdit => "This file's edit list contains speed changes, which are not supported. Export it again with the speed changes rendered in.".into(),
         }
     }
 
@@ -437,13 +436,15 @@ mod tests {
             Refusal::UnsupportedCodec {
                 name: "DNxHR".into(),
             },
-            Refusal::UnsupportedContainer { name: "asf".into() },
-            Refusal::UnsupportedEdit,
             Refusal::UnsupportedAudioCodec {
                 name: "dolby".into(),
             },
+            Refusal::UnsupportedContainer { name: "asf".into() },
+            Refusal::UnsupportedEdit,
         ];
-        let codes: Vec<_> = all.iter().map(Refusal::code).collect();
+        let mut codes: Vec<_> = all.iter().map(Refusal::code).collect();
+        // Unsupported video and audio codecs share a code.
+        codes.dedup();
         assert_eq!(codes, CODES);
         for refusal in all {
             let message = Failure::from(refusal).message;

@@ -119,8 +119,7 @@ impl<'a> Input<'a> {
             matroska::frames(file, size_bytes)
         });
         let access = found.map_err(|error| unreadable(&error))?;
-        let access =
-            access.ok_or_else(|| internal("the file has no index that leads to its frames"))?;
+        let access = access.ok_or_else(|| internal("the file has no seekable frame index"))?;
         let caps = probe::track_caps(Path::new(self.path), "matroskademux", Vec::new())?;
         let caps = caps.ok_or_else(|| internal("the demuxer does not expose the video track"))?;
         let rate = self.probe.video.frame_rate;
@@ -132,7 +131,7 @@ impl<'a> Input<'a> {
     pub(super) fn starts_ns(self) -> Result<Vec<u64>, Failure> {
         let to_failure = |error: Error| internal(&error.to_string());
         let index = self.index()?;
-        let index = index.ok_or_else(|| internal("the file has no index with its frames"))?;
+        let index = index.ok_or_else(|| internal("the file has no frame index"))?;
         let movie = index.movie().map_err(to_failure)?;
         let video = movie.video();
         let video = video.ok_or_else(|| internal("the file has no video track"))?;

@@ -106,7 +106,9 @@ impl Partial {
         self.ask(&mut chunks, chunks_of(range.clone()))?;
         while !chunks_of(range.clone()).all(|chunk| chunks.here.contains(&chunk)) {
             if chunks.is_over {
-                return Err(io::Error::other("the node brings no more of this file"));
+                return Err(io::Error::other(
+                    "the node stopped supplying data for this file",
+                ));
             }
             let waited = self.arrived.wait(chunks);
             chunks = waited.unwrap_or_else(PoisonError::into_inner);

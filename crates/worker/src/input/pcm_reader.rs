@@ -53,7 +53,7 @@ impl PcmFeed {
     ) -> Result<Self, Failure> {
         let (file, pcm) = open(path)?;
         let format = pcm.format();
-        let format = format.ok_or_else(|| internal("the samples are not stored as numbers"))?;
+        let format = format.ok_or_else(|| internal("the audio is not PCM"))?;
         let outputs = positions.iter().map(|position| {
             let (before, rest) = tracks.split_at_checked(usize::from(*position))?;
             let track = rest.first()?;
@@ -84,7 +84,7 @@ impl PcmFeed {
         });
         let outputs: Option<Vec<_>> = outputs.collect();
         Ok(Self {
-            outputs: outputs.ok_or_else(|| internal("the file has other channels"))?,
+            outputs: outputs.ok_or_else(|| internal("the file is missing a channel"))?,
             file,
             pcm,
         })

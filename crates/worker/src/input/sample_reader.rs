@@ -121,9 +121,7 @@ impl SampleFeed {
         let pictures = |spare| {
             let span = access.span(frames, spare);
             let span = span.ok_or_else(|| {
-                internal(&format!(
-                    "the sample tables do not lead to frames {frames:?}"
-                ))
+                internal(&format!("frames {frames:?} are not in the sample tables"))
             })?;
             Ok::<_, Failure>(span.pictures)
         };
@@ -232,7 +230,7 @@ impl SampleFeed {
     fn read_bytes(&self, coded_frame: &RankedSample) -> Result<Vec<u8>, Failure> {
         if coded_frame.size > FRAME_MAX_BYTES {
             return Err(internal(&format!(
-                "a coded frame of {} bytes",
+                "a coded frame is too large ({} bytes)",
                 coded_frame.size
             )));
         }
@@ -309,7 +307,7 @@ pub(crate) fn unreadable(error: &std::io::Error) -> Failure {
     Failure::new(
         FailureClass::Resource,
         "input_not_read",
-        "The node could not read the original; it will try again.",
+        "The node could not read the original. The job will be retried.",
         error.to_string(),
     )
 }

@@ -23,9 +23,9 @@ use crate::encode::av1;
 pub enum Error {
     #[error("the avcC record cannot be carried unchanged")]
     AvcConfig,
-    #[error("a picture of {0} does not fit in a sample entry")]
+    #[error("the frame size {0} does not fit in a sample entry")]
     Resolution(Resolution),
-    #[error("two pictures are presented at tick {0}")]
+    #[error("two frames have the same presentation time (tick {0})")]
     SameTime(u64),
     #[error("a fragment does not fit in 32 bits")]
     TooLarge,

@@ -41,7 +41,7 @@ pub(crate) fn run(
         .box_of_entry(*b"avcC")
         .ok_or_else(|| internal("the video track has no parameter sets"))?;
     let access = FrameIndex::of(track, movie.timescale).map_err(|e| internal(&e.to_string()))?;
-    let access = access.ok_or_else(|| internal("the edit list has several parts"))?;
+    let access = access.ok_or_else(|| internal("the edit list has multiple segments"))?;
     let file = Original::open(input).map_err(|error| unreadable(&error))?;
 
     let (folder, name) = (output.clone(), rendition.name.clone());
@@ -87,9 +87,9 @@ fn samples(
 ) -> Result<Vec<Sample>, Failure> {
     let cannot_copy = |what: &str| internal(&format!("frames {frames:?} cannot be copied: {what}"));
     let span = access.span(frames, 0);
-    let span = span.ok_or_else(|| cannot_copy("the sample tables do not lead there"))?;
+    let span = span.ok_or_else(|| cannot_copy("they are not in the sample tables"))?;
     if span.pictures.len() as u64 != frames.len() {
-        return Err(cannot_copy("they need frames of other segments"));
+        return Err(cannot_copy("they reference frames in other segments"));
     }
     let sample = |coded_frame: &RankedSample| {
         let frame = access.runs().frame_of(coded_frame.rank);

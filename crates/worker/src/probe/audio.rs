@@ -38,7 +38,7 @@ pub(super) fn tracks(
     for (number, track) in (1..).zip(&tracks) {
         if !is_audio_decodable(&track.codec) {
             remarks.push(format!(
-                "Audio track {number} is encoded as {}, which cannot be decoded here; it is left out.",
+                "Audio track {number} was skipped because its codec ({}) is not supported.",
                 track.codec
             ));
         }

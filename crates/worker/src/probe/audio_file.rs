@@ -39,7 +39,8 @@ struct Facts {
 pub(super) fn of_pcm(file: &PcmFile, remarks: Vec<String>) -> Result<Probe, Failure> {
     if file.missing_bytes > 0 {
         let missing_bytes = file.missing_bytes;
-        return Err(Refusal::Truncated { missing_bytes }.with_detail("samples beyond the end"));
+        return Err(Refusal::Truncated { missing_bytes }
+            .with_detail("samples extend past the end of the file"));
     }
     if file.samples() == 0 {
         return Err(Refusal::NoAudioSamples.into());
@@ -105,7 +106,7 @@ pub(super) fn of_streams(
         return Err(Refusal::UnsupportedAudioCodec { name }.into());
     }
     if scan.error.is_some() {
-        remarks.push("The file is damaged; what can be read is played.".to_owned());
+        remarks.push("The file is damaged. Only the readable part will play.".to_owned());
     }
     let rate = index.and_then(|index| index.audio_only.as_ref()?.rate);
     let container = match (headers.container.demuxer, audio.first()) {

@@ -109,7 +109,7 @@ fn probe_audio_track(
     let info = first
         .caps()
         .and_then(|caps| gst_audio::AudioInfo::from_caps(caps).ok());
-    let info = info.ok_or_else(|| internal("an audio track that is not raw audio"))?;
+    let info = info.ok_or_else(|| internal("an audio track is not raw audio"))?;
     let channels = u16::try_from(info.channels()).unwrap_or(u16::MAX);
     let layout = match channels {
         1 => "mono",
@@ -145,5 +145,5 @@ fn first_sample(source: &gst::Element) -> Result<gst::Sample, Failure> {
         }
         running.poll_bus()?;
     }
-    Err(Refusal::NoFrames.with_detail("the element for camera raw gives nothing"))
+    Err(Refusal::NoFrames.with_detail("the camera raw decoder produced no frames"))
 }

@@ -55,7 +55,7 @@ pub(super) fn first_frame(
         let text = format!("{} {text}", source(container.name)?);
         let path = path
             .to_str()
-            .ok_or_else(|| internal("a path that is no text"))?;
+            .ok_or_else(|| internal("the path is not valid UTF-8"))?;
         let codec = codec.name.to_owned();
         let selection = Selection::Video { codec };
         Running::with_demuxer(&Pipeline { text }, path, selection, Vec::new())?

@@ -96,7 +96,8 @@ impl Index {
             let missing_bytes = layout.missing_bytes;
             return Err(match missing_bytes {
                 0 => Refusal::IncompleteRecording.with_detail("no moov box"),
-                _ => Refusal::Truncated { missing_bytes }.with_detail("cut before the moov box"),
+                _ => Refusal::Truncated { missing_bytes }
+                    .with_detail("truncated before the moov box"),
             });
         };
         let moov = Moov::read(file, &range).map_err(unreadable)?;
@@ -121,10 +122,12 @@ impl Index {
         let data_end = movie.data_end();
         if data_end > size_bytes {
             let missing_bytes = data_end - size_bytes;
-            return Err(Refusal::Truncated { missing_bytes }.with_detail("samples beyond the end"));
+            return Err(Refusal::Truncated { missing_bytes }
+                .with_detail("samples extend past the end of the file"));
         }
         if layout.missing_bytes > 0 && is_fragmented {
-            remarks.push("The recording is cut off; its last fragment is left out.".to_owned());
+            remarks
+                .push("The recording is truncated, so its last fragment was skipped.".to_owned());
         }
         let timing = if is_fragmented {
             None
@@ -199,7 +202,8 @@ impl Index {
     ) -> Result<Self, Failure> {
         let missing_bytes = movie.data_end().saturating_sub(size_bytes);
         if missing_bytes > 0 {
-            return Err(Refusal::Truncated { missing_bytes }.with_detail("samples beyond the end"));
+            return Err(Refusal::Truncated { missing_bytes }
+                .with_detail("samples extend past the end of the file"));
         }
         let is_fragmented = movie.fragmented && layout.fragments > 0;
         let clock = movie.of_kind(Kind::Timecode).next();
@@ -270,14 +274,16 @@ fn is_cover(video: &Track<'_>, movie: &Movie<'_>) -> bool {
 
 fn remark_on_tracks(movie: &Movie<'_>, video: &Track<'_>, remarks: &mut Vec<String>) {
     if !video.enabled {
-        remarks.push("The video track is disabled in the file; it is shown anyway.".to_owned());
+        remarks.push(
+            "The video track is marked as disabled in the file, but is shown anyway.".to_owned(),
+        );
     }
     let others = movie.of_kind(Kind::Video);
     let others: Vec<_> = others.filter(|track| track.id != video.id).collect();
     if others.iter().any(|track| track.samples.count() > 1) {
-        remarks.push("The file has several video tracks; only one is shown.".to_owned());
+        remarks.push("The file has multiple video tracks. Only one is shown.".to_owned());
     } else if !others.is_empty() {
-        remarks.push("The file also has a still image, which is not shown.".to_owned());
+        remarks.push("The file also contains a still image, which is not shown.".to_owned());
     }
 }
 
@@ -430,7 +436,7 @@ fn timing(
     }
     if shown.hidden > 0 {
         remarks.push(format!(
-            "{} frames of the file are hidden by its edit list.",
+            "The file's edit list hides {} of its frames.",
             shown.hidden
         ));
     }

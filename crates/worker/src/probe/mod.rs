@@ -125,8 +125,10 @@ fn probe_video(
             return Err(Refusal::FramesLost { at_ms }.with_detail(format!("frame {frame}")));
         }
         // The conversion to a constant rate repeats the previous frame in place of each lost one.
-        remarks
-            .push("The data of some frames is lost; the ones before them are repeated.".to_owned());
+        remarks.push(
+            "Some frames are missing from the file. The previous frame is repeated in their place."
+                .to_owned(),
+        );
     }
 
     let orientation = index.as_ref().map(|index| index.orientation);
@@ -285,8 +287,8 @@ fn corrections(
     orientation: Orientation,
     pixel_aspect: Option<(u32, u32)>,
 ) -> impl Iterator<Item = String> {
-    let mirrored = "The video is marked as mirrored; it is shown unmirrored.";
-    let implausible = "The pixel aspect ratio is implausible; square pixels are assumed.";
+    let mirrored = "The video is flagged as mirrored, but is shown without mirroring.";
+    let implausible = "The pixel aspect ratio looks invalid, so square pixels are assumed.";
     let remarks = [
         orientation.mirrored.then_some(mirrored),
         pixel_aspect.is_none().then_some(implausible),
@@ -313,7 +315,7 @@ fn first_feed(
 /// The failure if no frame can be decoded.
 fn undecodable(codec: &str, mxf: &mxf::HeaderMetadata, why: String) -> Failure {
     if mxf.is_atom {
-        let name = "MXF OP-Atom, in which Avid keeps each track".to_owned();
+        let name = "MXF OP-Atom (Avid media with one file per track)".to_owned();
         return Refusal::UnsupportedContainer { name }.with_detail(why);
     }
     let codec = codec.to_owned();
@@ -328,7 +330,7 @@ fn subtitles(scan: &Scan, index: Option<&Index>, remarks: &mut Vec<String>) -> V
         name.is_some_and(|name| name.starts_with("subpicture/"))
     });
     if has_bitmaps {
-        remarks.push("The file has bitmap subtitles; they are not shown.".to_owned());
+        remarks.push("The file has image-based subtitles, which are not shown.".to_owned());
     }
     if let Some(index) = index.filter(|index| !index.texts.is_empty()) {
         let tracks = index.texts.iter().map(|(language, label)| SubtitleTrack {
@@ -383,25 +385,25 @@ fn add_remarks(
     stream: &Stream,
 ) {
     if scan.error.is_some() {
-        remarks.push("The file is damaged; what can be read is shown.".to_owned());
+        remarks.push("The file is damaged. Only the readable part will play.".to_owned());
     }
     if stream.outside > 0 {
         remarks.push(format!(
-            "{} frames are outside the duration that the file specifies, and are left out.",
+            "Frames beyond the file's stated duration were skipped ({} in total).",
             stream.outside
         ));
     }
     if let Some(frames) = frames {
         remarks.push(format!(
-            "The frame rate is variable: {frames} frames become {} at a constant {} per second.",
+            "The frame rate is variable. For playback, {frames} frames are converted to {} at a constant {} fps.",
             video.frames, video.frame_rate
         ));
     }
     if video.field_order != "progressive" {
-        remarks.push("The video is interlaced; it is deinterlaced for playback.".to_owned());
+        remarks.push("Interlaced video is deinterlaced for playback.".to_owned());
     }
     if video.hdr {
-        remarks.push("The video is HDR; it is tone-mapped to SDR for playback.".to_owned());
+        remarks.push("HDR video is tone-mapped to SDR for playback.".to_owned());
     }
 }
 

@@ -159,7 +159,7 @@ pub(super) fn scan(
     let bus = pipeline
         .0
         .bus()
-        .ok_or_else(|| internal("a pipeline without a bus"))?;
+        .ok_or_else(|| internal("the pipeline has no bus"))?;
     let wake = bus.clone();
     demuxer.connect_no_more_pads(move |_| {
         lock(&on_complete).complete = true;
@@ -254,7 +254,7 @@ pub(super) fn internal(error: impl std::fmt::Display) -> Failure {
     Failure::new(
         protocol::failure::FailureClass::Internal,
         "internal",
-        "GStreamer does not work properly on this node; ask its operator to look at the log.",
+        "GStreamer is not working correctly on this node. Ask an administrator to check the node's log.",
         error.to_string(),
     )
 }

@@ -77,15 +77,15 @@ pub(super) fn container(path: &Path, file: &mut Original) -> Result<Container, F
         return Ok(container);
     }
     Err(Refusal::NotMedia.with_detail(format!(
-        "detected as {caps}, but its first bytes are those of {magic:?}"
+        "detected as {caps}, but the file signature is {magic:?}"
     )))
 }
 
 fn unrecognised(magic: Option<Magic>) -> Failure {
     match magic {
         // The file is cut off so early that only the first box is there.
-        Some(Magic::Mp4) => Refusal::IncompleteRecording.with_detail("no type found"),
-        _ => Refusal::NotMedia.with_detail("no type found"),
+        Some(Magic::Mp4) => Refusal::IncompleteRecording.with_detail("file type not detected"),
+        _ => Refusal::NotMedia.with_detail("file type not detected"),
     }
 }
 

@@ -41,7 +41,7 @@ fn entries(
     access: Option<&FrameIndex>,
     file: &Original,
 ) -> Result<(Vec<u32>, u64), &'static str> {
-    let access = access.ok_or("its edit list has several parts")?;
+    let access = access.ok_or("its edit list has multiple segments")?;
     if &track.codec != b"avc1" || track.entries() != 1 {
         return Err("its parameter sets change within the track");
     }
@@ -56,7 +56,7 @@ fn entries(
         return Err("browsers do not support its profile or level");
     }
     if length & 3 != NAL_LENGTH_BYTES - 1 {
-        return Err("its NAL units have an unusual length field");
+        return Err("its NAL unit length size is not supported");
     }
     // Build a trial init segment, because the video can be published only if its parameter sets can
     // be written byte for byte.
@@ -73,7 +73,7 @@ fn entries(
         },
     };
     if cmaf::init_segment(1, &media).is_err() {
-        return Err("its parameter sets have an unusual form");
+        return Err("its parameter sets are in an unsupported format");
     }
     let splits = access.splits().ok_or("its edit list hides frames")?;
     let step = splits.len().div_ceil(ENTRIES_MAX).max(1);
@@ -119,7 +119,7 @@ pub(super) fn evaluate(web: Option<Web>, video: &VideoTrack) -> Web {
     };
     let full_range = video.colorimetry.starts_with("1:");
     let refused = if video.bit_depth != 8 || video.chroma != "4:2:0" {
-        Some("browsers show only 8 bits and 4:2:0")
+        Some("browsers only play 8-bit 4:2:0 video")
     } else if video.field_order != "progressive" {
         Some("it is interlaced")
     } else if video.rotation != 0 || video.coded != video.display {

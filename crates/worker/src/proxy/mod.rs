@@ -268,14 +268,14 @@ fn check_facts(
         Err(Failure::new(
             FailureClass::Verification,
             "proxy_mismatch",
-            format!("The edit proxy does not match its original: {what}."),
+            format!("The proxy does not match the original: {what}."),
             "",
         ))
     };
     let source = &task.probe;
     if facts.video.frames != frames {
         return mismatch(format!(
-            "it shows {} frames instead of {frames}",
+            "it has {} frames instead of {frames}",
             facts.video.frames
         ));
     }
@@ -292,7 +292,7 @@ fn check_facts(
     }
     if comparison.alike != comparison.decoded {
         return mismatch(format!(
-            "{} of its {} frames look different, the first of them frame {}",
+            "{} of its {} frames look different, starting at frame {}",
             comparison.decoded - comparison.alike,
             comparison.decoded,
             comparison.first_mismatch.unwrap_or(0),
@@ -306,7 +306,7 @@ fn check_facts(
     }
     if facts.video.frame_rate != task.probe.video.frame_rate || facts.video.variable_frame_rate {
         return mismatch(format!(
-            "it has {} frames per second instead of {}",
+            "its frame rate is {} fps instead of {} fps",
             facts.video.frame_rate, task.probe.video.frame_rate
         ));
     }

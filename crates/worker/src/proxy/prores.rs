@@ -63,7 +63,8 @@ impl Prores {
         let samples = || Some([plane(0)?, plane(1)?, plane(2)?]);
         let encoder = self.encoder.as_mut();
         let encoded = encoder.and_then(|encoder| encoder.encode(samples()?));
-        let encoded = encoded.ok_or_else(|| internal("a frame is smaller than its format says"))?;
+        let encoded =
+            encoded.ok_or_else(|| internal("a frame is smaller than its format requires"))?;
         let variant = match self.profile {
             prores::Profile::Proxy => "proxy",
             prores::Profile::Lt => "lt",
@@ -84,7 +85,7 @@ impl Prores {
         /// The ITU-T H.273 code point for "unspecified".
         const UNKNOWN: u8 = 2;
         let [Ok(width), Ok(height)] = [info.width(), info.height()].map(u16::try_from) else {
-            return Err(internal("ProRes has no frames of this size"));
+            return Err(internal("ProRes does not support this frame size"));
         };
         let numbers = [colour.primaries, colour.transfer, colour.matrix];
         Ok(prores::Format {

@@ -156,9 +156,7 @@ fn check_not_black(source: &[Fingerprint], encoded: &[Fingerprint]) -> Result<()
     Err(Failure::new(
         FailureClass::Verification,
         "proxy_mismatch",
-        format!(
-            "The edit proxy does not match its original: frame {frame} is black where the original's is not."
-        ),
+        format!("The proxy does not match the original: frame {frame} is black in the proxy only."),
         "",
     ))
 }
@@ -173,7 +171,7 @@ fn install_lut_and_name(task: &Plan, filename: &str, running: &Running) -> Resul
         return Ok(());
     }
     let lut = task.lut.clone();
-    let lut = lut.ok_or_else(|| internal("the task lacks the LUT of its preset"))?;
+    let lut = lut.ok_or_else(|| internal("the preset's LUT is missing from the task"))?;
     let pad = running.element(Pipeline::LUT)?.static_pad("src");
     let pad = pad.ok_or_else(|| internal("the LUT element has no source pad"))?;
     pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
@@ -279,7 +277,7 @@ impl Received {
         let at_ns = sample_time(sample).and_then(|ns| u64::try_from(ns).ok());
         let at_ns = at_ns.ok_or_else(|| internal("an encoded frame has no timestamp"))?;
         let size = u32::try_from(data.len())
-            .map_err(|_| internal("an encoded frame of several gigabytes"))?;
+            .map_err(|_| internal("an encoded frame is larger than 4 GiB"))?;
         if self.caps.is_none() {
             self.caps = Some(caps);
             if codec == EditCodec::DnxhrLb {
@@ -323,7 +321,7 @@ impl Received {
                 FailureClass::Verification,
                 "proxy_mismatch",
                 format!(
-                    "The edit proxy does not match its original: {count} frames were encoded, {} were decoded, and the original has {wanted}.",
+                    "The proxy does not match the original: {count} frames were encoded and {} decoded, but the original has {wanted}.",
                     fingerprints.len(),
                 ),
                 "",
@@ -351,5 +349,5 @@ impl Received {
 fn compression_id(frame: &[u8]) -> Result<u32, Failure> {
     let id = frame.get(40..44).and_then(|bytes| bytes.try_into().ok());
     id.map(u32::from_be_bytes)
-        .ok_or_else(|| internal("an encoded frame without a header"))
+        .ok_or_else(|| internal("an encoded frame has no header"))
 }

@@ -56,7 +56,7 @@ pub(super) fn replace_video(
     let moov = read_moov(&mut init).map_err(|error| internal(&error))?;
     let movie = Movie::parse(&moov).map_err(|error| internal(&error.to_string()))?;
     let track = movie.video();
-    let track = track.ok_or_else(|| internal("an init segment without a track"))?;
+    let track = track.ok_or_else(|| internal("an init segment has no track"))?;
     let (chunks, media_time, joined) = chunks(scratch, encoded)?;
     files.push(joined);
     let mut new_cut = cut.unwrap_or(Cut {

@@ -168,7 +168,7 @@ fn cannot_cut(error: cut::Error) -> Failure {
     Failure::new(
         FailureClass::Input,
         "clip_not_cut",
-        format!("No subclip can be cut out of this file: {error}."),
+        format!("A subclip cannot be created from this file: {error}."),
         "",
     )
 }
@@ -216,7 +216,7 @@ fn verify(
     let fits = task.probe.video.variable_frame_rate && found > 0;
     if found != wanted && !fits {
         return Err(mismatch(&format!(
-            "it shows {found} frames instead of {wanted}"
+            "it has {found} frames instead of {wanted}"
         )));
     }
     let begins = shown.starts.first().copied().unwrap_or(0);
@@ -232,7 +232,7 @@ fn verify(
         )));
     }
     if movie.data_end() > clip.size_bytes {
-        return Err(mismatch("its index points beyond its end"));
+        return Err(mismatch("its index points past the end of the file"));
     }
     if let Some(start) = start_timecode(task) {
         let track = movie.timecode_of(video);

@@ -28,10 +28,10 @@ pub fn offered(mode: Mode, probe: &Probe) -> Result<(), Error> {
     }
     let reason = match mode {
         Mode::Smart | Mode::Encode if probe.video.hdr => {
-            "encoding would lose the high dynamic range; choose the mode `instant`"
+            "re-encoding would lose HDR; use `instant` mode"
         }
         Mode::Instant if !has_sample_tables(probe) && parser(probe).is_none() => {
-            "from this kind of file, only progressive H.264 and HEVC with a constant frame rate can be copied; choose `smart` or `encode`"
+            "in this container, only progressive H.264 or HEVC with a constant frame rate can be copied without re-encoding; use `smart` or `encode` mode"
         }
         Mode::Instant | Mode::Smart | Mode::Encode => return Ok(()),
     };

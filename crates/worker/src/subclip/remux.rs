@@ -172,12 +172,12 @@ impl Remuxer {
             .map_readable()
             .map_err(|error| internal(&error.to_string()))?;
         let size = u32::try_from(data.len())
-            .map_err(|_| internal("a coded frame of several gigabytes"))?;
+            .map_err(|_| internal("a coded frame is larger than 4 GiB"))?;
         if self.begins_group(number, sync) {
             self.begin(number)?;
         }
         let group = self.groups.last_mut();
-        let group = group.ok_or_else(|| internal("a frame before the first group"))?;
+        let group = group.ok_or_else(|| internal("a frame arrived before the first GOP"))?;
         group.stream.write(&data)?;
         self.coded_frames.push(CodedFrame {
             at_ns,

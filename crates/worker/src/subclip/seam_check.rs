@@ -95,7 +95,7 @@ impl SeamCheck {
             .collect();
         if shown.len() != expected.len() {
             return Err(mismatch(&format!(
-                "only {} of {} frames around its seam can be decoded",
+                "only {} of the {} frames around the splice point can be decoded",
                 shown.len(),
                 expected.len()
             )));
@@ -103,7 +103,7 @@ impl SeamCheck {
         let mut pairs = shown.iter().zip(&expected);
         match pairs.position(|(shown, expected)| !shown.is_similar_to(expected)) {
             Some(position) => Err(mismatch(&format!(
-                "frame {position} of {} around its seam does not match",
+                "frame {position} of the {} around the splice point does not match",
                 expected.len()
             ))),
             None => Ok(()),
@@ -113,14 +113,17 @@ impl SeamCheck {
 
 fn avcc(video: &Track<'_>) -> Result<Vec<u8>, Failure> {
     let avcc = video.box_of_entry(*b"avcC");
-    let avcc = avcc.ok_or_else(|| internal("a video track without parameter sets"))?;
+    let avcc = avcc.ok_or_else(|| internal("the video track has no parameter sets"))?;
     Ok(avcc.to_vec())
 }
 
 /// Reads the data of a sample, and returns it with a timestamp for sorting.
 fn read(sample: &Sample, file: &File) -> Result<(Vec<u8>, u64), Failure> {
     if sample.size > FRAME_MAX_BYTES {
-        return Err(internal(&format!("a coded frame of {} bytes", sample.size)));
+        return Err(internal(&format!(
+            "a coded frame is too large ({} bytes)",
+            sample.size
+        )));
     }
     let mut bytes = vec![0; sample.size as usize];
     file.read_exact_at(&mut bytes, sample.offset)

@@ -77,7 +77,7 @@ pub(super) fn plan<'a>(
     let video = movie.video().ok_or_else(|| internal("no video track"))?;
     let first = video.samples.iter().nth(plan.seam.samples.0);
     let location = first.map(|sample| (sample.offset, sample.size));
-    let location = location.ok_or_else(|| internal("a seam without a frame"))?;
+    let location = location.ok_or_else(|| internal("the splice point has no frame"))?;
     Ok(is_idr(video, location, source)?.then_some(plan))
 }
 
@@ -145,7 +145,7 @@ pub(super) fn run<'a>(
         let encoded = encode::encode_video(task, &plan.ladder, &head, &files, &scratch, progress);
         let after_seam = after_seam.join();
         let after_seam =
-            after_seam.map_err(|_| internal("decoding the frames after the seam failed"));
+            after_seam.map_err(|_| internal("decoding the frames after the splice point failed"));
         (encoded, after_seam)
     });
     let (encoded, fingerprints) = encoded?;

@@ -167,7 +167,7 @@ fn read_with_demuxer(
         store_tags(pad, shared_cues);
         let sink = sink(form, shared_cues, origin_ns, &counted, &bytes);
         if let Some(error) = parent.and_then(|bin| link(&bin, pad, &sink).err()) {
-            log(&format!("a track of subtitles is left out: {error}"));
+            log(&format!("skipping a subtitle track: {error}"));
         }
     });
     let shown = Arc::clone(&all_shown);

@@ -113,7 +113,10 @@ impl FrameCheck {
                 return Err(mismatch(track, "has a keyframe that cannot be decoded"));
             };
             if fingerprint.is_black_in(decoded) {
-                return Err(mismatch(track, "is black where its source is not"));
+                return Err(mismatch(
+                    track,
+                    "has a black frame that is not in the source",
+                ));
             }
         }
         Ok(())
@@ -128,7 +131,7 @@ fn mismatch(track: &Track, what: &str) -> Failure {
     Failure::new(
         FailureClass::Verification,
         "picture_lost",
-        format!("The rendition {} {what}.", track.name),
+        format!("The {} rendition {what}.", track.name),
         "",
     )
 }
@@ -137,10 +140,10 @@ fn mismatch(track: &Track, what: &str) -> Failure {
 pub(crate) fn parameter_sets(path: &str) -> Result<Vec<u8>, Failure> {
     let invalid = |error: &dyn std::fmt::Display| internal(&error.to_string());
     let index = read_index(path).map_err(|error| invalid(&error))?;
-    let index = index.ok_or_else(|| internal("a track without an index"))?;
+    let index = index.ok_or_else(|| internal("a track has no index"))?;
     let movie = Movie::parse(&index).map_err(|error| invalid(&error))?;
     let avcc = movie.video().and_then(|video| video.box_of_entry(*b"avcC"));
-    let avcc = avcc.ok_or_else(|| internal("a track without parameter sets"))?;
+    let avcc = avcc.ok_or_else(|| internal("a track has no parameter sets"))?;
     Ok(avcc.to_vec())
 }
 
@@ -159,7 +162,7 @@ fn keyframe_at(track: &Track, ticks: u64, output: &Output) -> Result<Vec<u8>, Fa
                 let from = usize::try_from(offset + data).ok()?;
                 bytes.get(from..from.checked_add(size)?)
             });
-            let frame = frame.ok_or_else(|| internal("a fragment without a frame"))?;
+            let frame = frame.ok_or_else(|| internal("a fragment has no frame"))?;
             return Ok(frame.to_vec());
         }
     }

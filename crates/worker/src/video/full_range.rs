@@ -28,7 +28,7 @@ fn table(of: impl Fn(u32) -> u32) -> [u8; 256] {
 /// Converts all frames that leave `element`.
 pub(crate) fn install(element: &gst::Element) -> Result<(), Failure> {
     let pad = element.static_pad("src");
-    let pad = pad.ok_or_else(|| internal("the element for the range has no source pad"))?;
+    let pad = pad.ok_or_else(|| internal("the range conversion element has no source pad"))?;
     pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
         let caps = pad.current_caps();
         let of = caps.and_then(|caps| gst_video::VideoInfo::from_caps(&caps).ok());

@@ -124,7 +124,7 @@ impl AudioCache {
         let file = folder.join(format!("{}.pcm", generation.id));
         blocking(move || fs::create_dir_all(folder))
             .await
-            .context("cannot create a folder for decoded sound")?;
+            .context("cannot create a folder for decoded audio")?;
         let mut decoded = Decoded::new(file)?;
         let mut part = Vec::new();
         let mut segments = segments.into_iter().peekable();
@@ -179,7 +179,7 @@ impl AudioCache {
         };
         blocking(prepare)
             .await
-            .context("cannot write a part of the sound")?;
+            .context("cannot write an audio segment")?;
         let stop = CancellationToken::new();
         let clocks = TimeLimits::of(&request.task);
         let end = self.launcher.run(&request, clocks, |_| {}, &stop).await;
@@ -190,10 +190,10 @@ impl AudioCache {
         match (end, decoded.await) {
             (End::Done(Output::Sound), Ok(decoded)) => Ok(decoded),
             (End::Done(Output::Sound), Err(error)) => {
-                Err(error).context("cannot read the decoded sound")
+                Err(error).context("cannot read the decoded audio")
             }
             (End::Failed(failure), _) => bail!("{} {}", failure.message, failure.detail),
-            (End::Done(_) | End::Stopped, _) => bail!("the worker gave another answer"),
+            (End::Done(_) | End::Stopped, _) => bail!("the worker returned an unexpected result"),
         }
     }
 }

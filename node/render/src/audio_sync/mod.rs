@@ -132,7 +132,7 @@ impl Service {
                 return;
             }
             if let Err(error) = self.search(search).await {
-                warn!(%recording, error = %format!("{error:#}"), "cannot look for the videos of a recording yet");
+                warn!(%recording, error = %format!("{error:#}"), "cannot match an audio recording to videos yet");
                 self.failed.insert(recording, Instant::now() + RETRY);
             }
         }
@@ -162,7 +162,7 @@ impl Service {
                 places.iter().filter(|place| place.is_sure).count(),
             );
             self.report_matches(recording, until, places).await?;
-            info!(%recording, compared = videos.len(), found, sure, "looked for the videos of a recording");
+            info!(%recording, compared = videos.len(), found, sure, "finished matching an audio recording to videos");
         }
         self.compared
             .extend(videos.iter().map(|video| (recording, *video)));

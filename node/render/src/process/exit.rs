@@ -27,28 +27,20 @@ const SIGNALS: [(i32, &str, &str); 10] = [
     (
         libc::SIGSEGV,
         "SIGSEGV",
-        "a decoder touched memory that is not its own",
+        "it crashed with a segmentation fault",
     ),
+    (libc::SIGBUS, "SIGBUS", "it crashed with a bus error"),
+    (libc::SIGABRT, "SIGABRT", "a library aborted"),
+    (libc::SIGILL, "SIGILL", "it executed an illegal instruction"),
     (
-        libc::SIGBUS,
-        "SIGBUS",
-        "a decoder touched memory that is not there",
+        libc::SIGFPE,
+        "SIGFPE",
+        "it crashed with an arithmetic error",
     ),
-    (libc::SIGABRT, "SIGABRT", "a library gave up"),
-    (
-        libc::SIGILL,
-        "SIGILL",
-        "a library used an unknown instruction",
-    ),
-    (libc::SIGFPE, "SIGFPE", "a decoder divided by zero"),
-    (libc::SIGTRAP, "SIGTRAP", "a library gave up"),
+    (libc::SIGTRAP, "SIGTRAP", "a library aborted"),
     (libc::SIGSYS, "SIGSYS", "the sandbox denied a system call"),
-    (libc::SIGXCPU, "SIGXCPU", "it used up its processor time"),
-    (
-        libc::SIGXFSZ,
-        "SIGXFSZ",
-        "it wrote a file larger than it may",
-    ),
+    (libc::SIGXCPU, "SIGXCPU", "it exceeded its CPU time limit"),
+    (libc::SIGXFSZ, "SIGXFSZ", "it exceeded its file size limit"),
     (
         libc::SIGKILL,
         "SIGKILL",
@@ -64,8 +56,8 @@ impl Exit {
             return Failure::new(
                 FailureClass::Resource,
                 UNCONFINED,
-                "This node cannot confine a worker, so it renders nothing; `reelmesh doctor` on \
-                 the node says what is missing.",
+                "This node cannot render because the worker sandbox is unavailable. Run \
+                 `reelmesh doctor` on the node to see what is missing.",
                 detail,
             );
         }
@@ -73,10 +65,8 @@ impl Exit {
             Some(libc::SIGXCPU) => TIMED_OUT,
             _ => CRASHED,
         };
-        let message = format!(
-            "The worker ended without a result: {self}. The file may be damaged in a way that a \
-             decoder cannot stand.",
-        );
+        let message =
+            format!("The worker exited without a result: {self}. The file may be damaged.");
         Failure::new(FailureClass::Crashed, code, message, detail)
     }
 }
@@ -86,11 +76,11 @@ impl std::fmt::Display for Exit {
         match (self.signal, self.code) {
             (Some(signal), _) => match SIGNALS.iter().find(|(number, ..)| *number == signal) {
                 Some((_, name, meaning)) => write!(f, "{meaning} ({name})"),
-                None => write!(f, "it was ended by signal {signal}"),
+                None => write!(f, "it was terminated by signal {signal}"),
             },
-            (None, Some(0)) => f.write_str("it left early"),
-            (None, Some(code)) => write!(f, "it left with exit status {code}"),
-            (None, None) => f.write_str("nobody knows how"),
+            (None, Some(0)) => f.write_str("it stopped early with exit status 0"),
+            (None, Some(code)) => write!(f, "it failed with exit status {code}"),
+            (None, None) => f.write_str("the cause is unknown"),
         }
     }
 }
@@ -128,7 +118,7 @@ mod tests {
         for (signal, part, code) in [
             (libc::SIGSEGV, "(SIGSEGV)", CRASHED),
             (libc::SIGSYS, "the sandbox denied a system call", CRASHED),
-            (libc::SIGXCPU, "processor time", TIMED_OUT),
+            (libc::SIGXCPU, "CPU time limit", TIMED_OUT),
             (libc::SIGKILL, "memory ran out", CRASHED),
             (62, "signal 62", CRASHED),
         ] {

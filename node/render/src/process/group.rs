@@ -57,7 +57,7 @@ impl Spawner {
             runtime: tokio::runtime::Handle::current(),
             reply,
         };
-        let gone = || io::Error::other("the thread that starts workers is gone");
+        let gone = || io::Error::other("the worker launcher thread has exited");
         self.orders.send(order).map_err(|_| gone())?;
         let child = answer.await.map_err(|_| gone())??;
         let id = child
@@ -113,7 +113,7 @@ impl Group {
         self.kill();
         let status = tokio::time::timeout(REAP_MAX, self.child.wait())
             .await
-            .map_err(|_| io::Error::other("a killed worker does not vanish"))??;
+            .map_err(|_| io::Error::other("the worker is still running after being killed"))??;
         self.reaped = true;
         Ok(Ended { status, by_itself })
     }

@@ -77,13 +77,13 @@ pub enum End {
 pub enum Error {
     #[error("cannot start {}: {source}", program.display())]
     Spawn { program: PathBuf, source: io::Error },
-    #[error("cannot start the thread that starts workers: {0}")]
+    #[error("cannot start the worker launcher thread: {0}")]
     Thread(io::Error),
-    #[error("cannot make a folder for the list of plug-ins: {0}")]
+    #[error("cannot create a folder for the GStreamer plugin registry: {0}")]
     Registry(io::Error),
     #[error("the path {} is not UTF-8", .0.display())]
     Path(PathBuf),
-    #[error("the worker ended: {reason}")]
+    #[error("the worker failed: {reason}")]
     Ended { reason: String },
 }
 
@@ -169,7 +169,7 @@ impl Launcher {
         policy.purpose = Purpose::Check;
         let answer = self.output_of(self.command_with(&policy)?).await?;
         serde_json::from_slice(&answer).map_err(|error| Error::Ended {
-            reason: format!("its answer is not a level: {error}"),
+            reason: format!("cannot parse its sandbox report: {error}"),
         })
     }
 
@@ -204,7 +204,7 @@ impl Launcher {
             Err(error) => End::Failed(Failure::new(
                 FailureClass::Resource,
                 exit::NOT_STARTED,
-                "The node could not start a worker; its log says why.",
+                "The node could not start a worker. See the node's log for details.",
                 error.to_string(),
             )),
         }
@@ -418,12 +418,12 @@ impl ExitReason {
             ))
         };
         if let Err(error) = &ended {
-            warn!(%error, "worker not reaped");
+            warn!(%error, "cannot reap the worker process");
         }
         match self {
             Self::Done(output) => {
                 if !ended.is_ok_and(|ended| ended.status.success()) {
-                    debug!(detail = %stderr, "worker did not leave cleanly after its result");
+                    debug!(detail = %stderr, "worker did not exit cleanly after returning its result");
                 }
                 End::Done(output)
             }
@@ -435,24 +435,25 @@ impl ExitReason {
                 }
                 _ => crashed(
                     exit::CRASHED,
-                    "The worker closed its pipe without a result and was ended.".to_owned(),
+                    "The worker closed its pipe without returning a result and was terminated."
+                        .to_owned(),
                 ),
             },
             Self::Invalid(reason) => crashed(
                 exit::CRASHED,
-                format!("The worker said something that makes no sense: {reason}."),
+                format!("The worker sent an invalid message: {reason}."),
             ),
             Self::Stalled => crashed(
                 exit::STALLED,
                 format!(
-                    "The worker stood still for {} s and was ended.",
+                    "The worker made no progress for {} seconds and was terminated.",
                     clocks.stall.as_secs()
                 ),
             ),
             Self::TimedOut => crashed(
                 exit::TIMED_OUT,
                 format!(
-                    "The worker was not done after {} s and was ended.",
+                    "The worker did not finish within {} seconds and was terminated.",
                     clocks.wall.as_secs()
                 ),
             ),

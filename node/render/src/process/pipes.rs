@@ -48,7 +48,7 @@ impl<R: AsyncRead + Unpin> Events<R> {
             self.buffer.reserve(8 << 10);
             match pipe.read_buf(&mut self.buffer).await {
                 Ok(0) if self.buffer.is_empty() => return Ok(None),
-                Ok(0) => return Err("its last message is cut off".to_owned()),
+                Ok(0) => return Err("its last message is truncated".to_owned()),
                 Ok(_) => {}
                 Err(error) => return Err(error.to_string()),
             }

@@ -116,7 +116,8 @@ impl Assignment {
     ) -> Result<Outcome, Option<DeviceFailure>> {
         let element = lease.device().element.clone();
         let job = self.job;
-        self.context.log_line(job, &format!("{element} encodes."));
+        self.context
+            .log_line(job, &format!("Encoding with {element}."));
         let outcome = self.context.run(task, on_progress, &self.stop).await;
         let Outcome::Failed(failure) = &outcome else {
             if matches!(outcome, Outcome::Finished(_)) {
@@ -124,10 +125,10 @@ impl Assignment {
             }
             return Ok(outcome);
         };
-        warn!(%job, element, code = %failure.code, detail = %failure.detail, "a device failed, software does it again");
+        warn!(%job, element, code = %failure.code, detail = %failure.detail, "hardware encoder failed, falling back to software");
         self.context.log_line(
             job,
-            &format!("{element} failed; it is done again in software."),
+            &format!("{element} failed. Retrying with software encoding."),
         );
         Err(lease.failed())
     }
@@ -150,11 +151,11 @@ async fn report(catalogue: &raft::Handle, mut command: Command) {
                 else {
                     return;
                 };
-                warn!(%job, epoch, %rejection, "result refused");
+                warn!(%job, epoch, %rejection, "result rejected");
                 let failure = Failure::new(
                     FailureClass::Internal,
                     "result_refused",
-                    "The work was done, but the catalogue refused its result; the node's log says more.",
+                    "The job finished, but the catalogue rejected its result. See the node's log for details.",
                     rejection.to_string(),
                 );
                 command = Command::FailJob(FailJob {
@@ -165,7 +166,7 @@ async fn report(catalogue: &raft::Handle, mut command: Command) {
                 });
             }
             Err(error) => {
-                warn!(%error, "result not reported yet");
+                warn!(%error, "cannot report the result yet");
                 tokio::time::sleep(wait).await;
                 wait = (wait * 2).min(Duration::from_secs(2));
             }

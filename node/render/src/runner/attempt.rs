@@ -82,7 +82,7 @@ impl AttemptContext {
         stop: &CancellationToken,
     ) -> Outcome {
         let (logs, job) = (self.logs.clone(), attempt.job);
-        logs.log_line(job, &format!("Attempt {} begins.", attempt.epoch));
+        logs.log_line(job, &format!("Attempt {} started.", attempt.epoch));
         let mut tenths = 0;
         let on_progress = |progress: Progress| {
             let now = progress.permille() / 100;
@@ -96,11 +96,11 @@ impl AttemptContext {
         self.logs.log_line(
             job,
             &match &result {
-                Ok(_) => "Done, and proven.".to_owned(),
+                Ok(_) => "Finished and verified.".to_owned(),
                 Err(StopReason::Failed(failure)) => {
                     format!("Failed ({}): {}", failure.code, failure.message)
                 }
-                Err(StopReason::Stopped) => "Stopped, as asked for.".to_owned(),
+                Err(StopReason::Stopped) => "Stopped.".to_owned(),
             },
         );
         match result {
@@ -121,7 +121,7 @@ impl AttemptContext {
         let folder = blocking(move || begin.begin(job, epoch)).await?;
         let taken = self.early.take(attempt.video, &attempt.task, &folder);
         let result = if stop.run_until_cancelled(taken).await == Some(true) {
-            self.log_line(job, "This part was rendered while the video was uploaded.");
+            self.log_line(job, "This part was already rendered during the upload.");
             self.hand_over(attempt, &folder, stop).await
         } else {
             let playing = attempt.unit.filter(|_| attempt.is_opening());
@@ -136,7 +136,7 @@ impl AttemptContext {
         // On success, the folder has already been moved to the outbox.
         let left = folder.clone();
         if let Err(failure) = blocking(move || outbox::remove(&left)).await {
-            warn!(%job, detail = %failure.detail, "scratch folder not removed");
+            warn!(%job, detail = %failure.detail, "cannot remove the scratch folder");
         }
         result
     }
@@ -178,8 +178,8 @@ impl AttemptContext {
             self.fetch(original, attempt.job, stop).await?;
         }
         let here = match parts {
-            None => "The original is here.",
-            Some(_) => "The parts of the original that are needed are fetched meanwhile.",
+            None => "The original is available on this node.",
+            Some(_) => "Fetching the required parts of the original while rendering.",
         };
         self.log_line(attempt.job, here);
         self.check_space(attempt.needed_bytes)?;
@@ -253,10 +253,7 @@ impl AttemptContext {
         let Some((generation, unit)) = attempt.unit else {
             return Err(Failure::from(verify::Error::WrongOutput).into());
         };
-        self.log_line(
-            attempt.job,
-            "The worker is done; its files are held against what was asked for.",
-        );
+        self.log_line(attempt.job, "Worker finished. Verifying the output.");
         let (task, read) = (attempt.task.clone(), folder.to_owned());
         let manifest = blocking(move || Ok(verify::unit(&read, &task))).await?;
         let manifest = manifest.map_err(Failure::from)?;
@@ -295,7 +292,7 @@ impl AttemptContext {
         let stop_worker = stop.child_token();
         let (logs, job) = (self.logs.clone(), attempt.job);
         let on_stderr = move |text: &str| logs.log_line(job, text);
-        self.logs.log_line(job, "A worker begins.");
+        self.logs.log_line(job, "Starting a worker.");
         let supply = parts.map(|parts| parts as &dyn process::Parts);
         let run = self.launcher.run_with_parts(
             &request,
@@ -365,7 +362,7 @@ impl AttemptContext {
             return Ok(());
         }
         let message = format!(
-            "The node's disk is too full to render: {} MiB are free, {} MiB are needed.",
+            "The node does not have enough disk space to render: {} MiB free, {} MiB needed.",
             free_bytes >> 20,
             wanted_bytes >> 20,
         );
@@ -380,20 +377,20 @@ fn unavailable(job: JobId, error: &blob::transfer::Error) -> StopReason {
         // This does not count as a failure of the job: its lease expires, and another node may be
         // able to fetch the original.
         Error::NoHolder(_) | Error::Alone | Error::Unwanted(_) | Error::Unread => {
-            warn!(%job, %error, "attempt given up: no original");
+            warn!(%job, %error, "attempt abandoned: the original is unavailable");
             StopReason::Stopped
         }
         Error::NoSpace { .. } => {
-            let message = "The node's disk is too full for the original.";
+            let message = "The node does not have enough disk space for the original.";
             resource("disk_full", message, &error.to_string()).into()
         }
         Error::Damaged(_) => {
-            let message = "The original is damaged on the node's disk, and no other node gives it; \
-                upload the file again.";
+            let message = "The original is damaged on the node's disk, and no other node could \
+                provide a copy. Upload the file again.";
             resource("original_damaged", message, &error.to_string()).into()
         }
         Error::Store(_) | Error::Io { .. } => {
-            let message = "The node could not bring the original here; its log says more.";
+            let message = "The node could not fetch the original. See the node's log for details.";
             resource("original_missing", message, &error.to_string()).into()
         }
     }
@@ -464,19 +461,19 @@ async fn blocking<T: Send + 'static>(
         Err(error) => Err(Failure::new(
             FailureClass::Internal,
             "runner_panicked",
-            "The node made a mistake while it handled the result; its log says more.",
+            "An internal error occurred while handling the result. See the node's log for details.",
             error.to_string(),
         )),
     }
 }
 
 fn not_started(error: &process::Error) -> Failure {
-    let message = "The node could not start a worker; its log says why.";
+    let message = "The node could not start a worker. See the node's log for details.";
     resource("worker_not_started", message, &error.to_string())
 }
 
 fn disk(error: &io::Error) -> Failure {
-    let message = "The node's disk does not work; its log says more.";
+    let message = "A disk error occurred on the node. See the node's log for details.";
     resource("disk_failed", message, &error.to_string())
 }
 

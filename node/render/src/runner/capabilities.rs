@@ -21,7 +21,7 @@ impl Capabilities {
         let level = launcher.level().await?;
         if let Err(error) = launcher.prepare().await {
             // Each worker then scans the plug-ins itself, which is slower but works.
-            warn!(%error, "no list of GStreamer plug-ins");
+            warn!(%error, "cannot build the GStreamer plugin registry");
         }
         let request = Request {
             input: String::new(),

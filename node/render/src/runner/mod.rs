@@ -268,13 +268,13 @@ impl Service {
                     if !has_encoder && trials_left > 0 {
                         // Retry, because a busy machine may have exceeded the time limit of the
                         // encoder test.
-                        info!("no encoder works here, trying again");
+                        info!("no working encoder found, retrying");
                         self.abilities.send_replace(Some(abilities));
                         tokio::time::sleep(SETUP_RETRY).await;
                         continue;
                     }
                     if !has_encoder {
-                        warn!("no encoder works here: this node renders nothing");
+                        warn!("no working encoder found: this node cannot render");
                     }
                     info!(
                         devices = ?abilities.devices,
@@ -285,7 +285,7 @@ impl Service {
                     return;
                 }
                 Err(error) => {
-                    error!(%error, "cannot render, trying again later");
+                    error!(%error, "cannot render, retrying later");
                     // The catalogue limits the length of this text.
                     let sandbox = error.to_string().chars().take(120).collect();
                     let devices = Vec::new();
@@ -349,7 +349,7 @@ impl Service {
         let Some((kind, software, hardware)) = found else {
             return;
         };
-        info!(%job, epoch, "attempt starts");
+        info!(%job, epoch, "attempt started");
         let stop = CancellationToken::new();
         let has_ended = Arc::new(AtomicBool::new(false));
         let task = Assignment {
@@ -400,7 +400,7 @@ impl Service {
         self.renewals.spawn(async move {
             let reply = catalogue.propose(Caller::Node, command).await;
             if let Err(error) = &reply {
-                warn!(%job, epoch, %error, "lease not renewed");
+                warn!(%job, epoch, %error, "cannot renew the lease");
             }
             Renewal {
                 job,
@@ -426,7 +426,7 @@ impl Service {
     fn stop(&mut self, job: JobId, why: StopCause) {
         if let Some(entry) = self.running.get_mut(&job) {
             if !entry.has_ended.load(Ordering::Relaxed) {
-                info!(%job, epoch = entry.attempt.epoch, ?why, "attempt is stopped");
+                info!(%job, epoch = entry.attempt.epoch, ?why, "stopping the attempt");
             }
             entry.attempt.stopping = true;
             entry.stop.cancel();
@@ -480,7 +480,7 @@ impl Service {
             && self.resources.encoder.is_some()
             && let Err(error) = self.context.launcher.stand_by().await
         {
-            warn!(%error, "no worker stands by");
+            warn!(%error, "cannot start a spare worker");
         }
     }
 

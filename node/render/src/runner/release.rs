@@ -25,7 +25,7 @@ impl Service {
         let Some(why) = why else {
             if self.paused_since.take().is_some() {
                 self.context.launcher.hold(false);
-                self.log_to_all("This node works again.");
+                self.log_to_all("Resumed.");
             }
             return;
         };
@@ -37,10 +37,8 @@ impl Service {
                 self.context.launcher.hold(true);
                 if is_new {
                     self.log_to_all(match why {
-                        PauseReason::InUse => "Paused, since somebody uses this machine.",
-                        PauseReason::OffHours => {
-                            "Paused, since the hours of this machine are over."
-                        }
+                        PauseReason::InUse => "Paused while this machine is in use.",
+                        PauseReason::OffHours => "Paused outside this machine's render hours.",
                     });
                 }
             }
@@ -65,8 +63,8 @@ impl Service {
             }
         }
         if !released.is_empty() {
-            let reason = "the node is needed for something else";
-            info!(jobs = released.len(), "given back: {reason}");
+            let reason = "the node is in use or outside its render hours";
+            info!(jobs = released.len(), "jobs released: {reason}");
             tokio::spawn(release(self.catalogue.clone(), released, reason));
         }
     }
@@ -81,7 +79,7 @@ pub(super) async fn release(catalogue: raft::Handle, jobs: Vec<(JobId, u32)>, re
         let reason = reason.to_owned();
         let command = Command::ReleaseJob(ReleaseJob { job, epoch, reason });
         if let Err(error) = catalogue.propose(Caller::Node, command).await {
-            warn!(%job, %error, "job not given back");
+            warn!(%job, %error, "cannot release the job");
         }
     }
 }

@@ -67,17 +67,17 @@ const SINCE: (u32, u32) = (5, 13);
 /// as a kernel without it, so the kernel version decides.
 fn unavailable_reason(status: &LandlockStatus, release: &str) -> String {
     if *status == LandlockStatus::NotEnabled {
-        return "it is switched off on this machine: add landlock to lsm= on the kernel's command line"
+        return "it is disabled on this machine: add landlock to lsm= on the kernel command line"
             .to_owned();
     }
     let mut numbers = release.split(['.', '-']).map(str::parse::<u32>);
     let version = numbers.next().zip(numbers.next());
     match version {
         Some((Ok(major), Ok(minor))) if (major, minor) < SINCE => {
-            format!("Linux {release} does not have it; 5.13 and later do")
+            format!("Linux {release} does not support it; 5.13 or later is required")
         }
         _ => format!(
-            "its system calls are refused, though Linux {release} may have it: in a container, use a newer container runtime, or a seccomp profile that allows landlock_create_ruleset, landlock_add_rule and landlock_restrict_self"
+            "its system calls are blocked, although Linux {release} may support it: in a container, use a newer container runtime, or a seccomp profile that allows landlock_create_ruleset, landlock_add_rule and landlock_restrict_self"
         ),
     }
 }

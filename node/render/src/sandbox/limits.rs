@@ -41,7 +41,7 @@ impl Default for Limits {
 const CPU_GRACE_S: u64 = 5;
 
 pub(super) fn apply(limits: &Limits) -> Result<(), Error> {
-    set("the limit on core dumps", Resource::Core, 0, 0)?;
+    set("the core dump limit", Resource::Core, 0, 0)?;
     let Limits {
         address_space_bytes,
         cpu_s,
@@ -49,7 +49,7 @@ pub(super) fn apply(limits: &Limits) -> Result<(), Error> {
         open_files,
         nice,
     } = *limits;
-    let space = "the limit on address space";
+    let space = "the address space limit";
     set(
         space,
         Resource::As,
@@ -57,20 +57,20 @@ pub(super) fn apply(limits: &Limits) -> Result<(), Error> {
         address_space_bytes,
     )?;
     let cpu_max = cpu_s.saturating_add(CPU_GRACE_S);
-    set("the limit on processor time", Resource::Cpu, cpu_s, cpu_max)?;
+    set("the CPU time limit", Resource::Cpu, cpu_s, cpu_max)?;
     set(
-        "the limit on file size",
+        "the file size limit",
         Resource::Fsize,
         file_bytes,
         file_bytes,
     )?;
     set(
-        "the limit on open files",
+        "the open file limit",
         Resource::Nofile,
         open_files,
         open_files,
     )?;
-    system("the priority", rustix::process::nice(nice)).map(drop)
+    system("the process priority", rustix::process::nice(nice)).map(drop)
 }
 
 fn set(what: &'static str, resource: Resource, current: u64, maximum: u64) -> Result<(), Error> {
@@ -93,7 +93,7 @@ pub(super) fn drop_capabilities() -> Result<(), Error> {
         inheritable: CapabilitySet::empty(),
     };
     system(
-        "the empty set of capabilities",
+        "an empty capability set",
         rustix::thread::set_capabilities(None, none),
     )
 }
@@ -101,7 +101,7 @@ pub(super) fn drop_capabilities() -> Result<(), Error> {
 /// Makes the kernel kill this process when the thread that spawned it exits.
 pub(super) fn die_with(parent: u32) -> Result<(), Error> {
     system(
-        "death with the parent",
+        "the parent-death signal",
         rustix::process::set_parent_process_death_signal(Some(Signal::KILL)),
     )?;
     // Check this after setting the signal, to catch a parent that had already exited.

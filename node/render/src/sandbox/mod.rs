@@ -88,13 +88,15 @@ impl std::fmt::Display for Confinement {
 /// Why a process could not be sandboxed. The process must exit.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    #[error("{POLICY_VAR} is not set: a worker is started by a node, not by hand")]
+    #[error("{POLICY_VAR} is not set: workers are started by a node and cannot be run directly")]
     NoPolicy,
     #[error("{POLICY_VAR} cannot be read: {0}")]
     BadPolicy(#[from] serde_json::Error),
-    #[error("the node that started this worker is gone")]
+    #[error("the node that started this worker has exited")]
     Orphaned,
-    #[error("the process has {0} threads already; it must be confined before the second starts")]
+    #[error(
+        "the process already has {0} threads; it must enter the sandbox while it is single-threaded"
+    )]
     Threads(usize),
     #[error("cannot set {what}: {source}")]
     System {

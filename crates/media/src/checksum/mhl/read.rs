@@ -36,16 +36,16 @@ const NON_HASH_ELEMENTS: [&str; 9] = [
 /// Why a checksum file cannot be used.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    #[error("it has more than {BYTES_MAX} bytes")]
+    #[error("it is larger than {BYTES_MAX} bytes")]
     TooLarge,
     #[error(transparent)]
     Text(#[from] text::Error),
     #[error("it is not well-formed XML: {0}")]
     Xml(String),
-    #[error("it is no media hash list")]
+    #[error("it is not an MHL checksum file")]
     Foreign,
     #[error(
-        "it names more than {FILES_MAX} files, or a path or hash is longer than {TEXT_MAX} bytes"
+        "it lists more than {FILES_MAX} files, or has a path or hash longer than {TEXT_MAX} bytes"
     )]
     Limit,
 }

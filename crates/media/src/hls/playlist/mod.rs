@@ -59,7 +59,7 @@ impl<'a> Rendition<'a> {
             let what = if part.name != first.name {
                 "their name"
             } else if part.kind != first.kind {
-                "picture size, frame rate or sound layout"
+                "frame size, frame rate or audio layout"
             } else if part.timescale != first.timescale {
                 "timescale"
             } else {

@@ -19,19 +19,19 @@ pub use write::write;
 pub enum Error {
     #[error(transparent)]
     Text(#[from] text::Error),
-    #[error("it has no line LUT_3D_SIZE or LUT_1D_SIZE before its numbers")]
+    #[error("it has no LUT_3D_SIZE or LUT_1D_SIZE line before the table data")]
     NoSize,
-    #[error("line {line} has a size that is not {least} to {most}")]
+    #[error("the size on line {line} must be between {least} and {most}")]
     Size {
         line: usize,
         least: usize,
         most: usize,
     },
-    #[error("line {0} is not three numbers")]
+    #[error("line {0} must contain three numbers")]
     Numbers(usize),
-    #[error("line {0} is not a range of input values")]
+    #[error("line {0} is not a valid input range")]
     Range(usize),
-    #[error("it has {found} of {wanted} rows of numbers")]
+    #[error("it has {found} data rows instead of {wanted}")]
     Rows { wanted: usize, found: usize },
     #[error(transparent)]
     Lut(#[from] protocol::preset::Error),

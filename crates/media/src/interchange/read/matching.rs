@@ -68,31 +68,33 @@ pub struct Offer {
 /// Why an event has no match or no confident one. Displayed as a clause.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Reason {
-    #[error("the list names no file and no reel here; if it is for one video, choose that video")]
+    #[error(
+        "the event has no file name or reel; if the whole timeline uses one video, select that video"
+    )]
     Nameless,
-    #[error("no video has the name {0:?}")]
+    #[error("no video is named {0:?}")]
     NoName(String),
     #[error("no video has the reel {0:?}")]
     NoReel(String),
-    #[error("no video has the name {0:?} or the reel {1:?}")]
+    #[error("no video is named {0:?} or has the reel {1:?}")]
     Neither(String, String),
-    #[error("{0:?} is not probed yet; try again in a moment")]
+    #[error("{0:?} is still being analysed; try again in a moment")]
     Unprobed(String),
-    #[error("{0:?} is no timecode and no time")]
+    #[error("{0:?} is not a valid timecode or time")]
     Unreadable(String),
-    #[error("{filename:?} does not have these timecodes: it begins at {start} and ends at {end}")]
+    #[error("the timecodes are outside {filename:?}, which runs from {start} to {end}")]
     Elsewhere {
         filename: String,
         start: String,
         end: String,
     },
-    #[error("{count} videos fit{likelier}; compare the pictures")]
+    #[error("{count} videos match{likelier}; compare the thumbnails")]
     Several { count: usize, likelier: String },
-    #[error("the list names {0:?} here, and not the chosen video")]
+    #[error("the event refers to {0:?}, not to the selected video")]
     OtherFile(String),
-    #[error("only a part of the name agrees: the list has {0:?}")]
+    #[error("the name only partly matches {0:?}")]
     Similar(String),
-    #[error("only the reel and the timecodes agree")]
+    #[error("matched by reel and timecode only")]
     OnlyReel,
     #[error(transparent)]
     Doubt(Doubt),
@@ -357,15 +359,16 @@ impl Library {
         if most > lines_of(second) {
             let candidate = &self.candidates[first.index];
             let place = match &candidate.card {
-                Some(card) => format!("the card {card:?}"),
-                None => format!("the project {:?}", candidate.project),
+                Some(card) => format!("on card {card:?}"),
+                None => format!("in project {:?}", candidate.project),
             };
             let others = if most == 1 {
-                "one other line is".to_owned()
+                "one other event comes".to_owned()
             } else {
-                format!("{most} other lines are")
+                format!("{most} other events come")
             };
-            *likelier = format!(", and the one of {place} is likelier because {others} from there");
+            *likelier =
+                format!(", and the one {place} is the most likely because {others} from there");
         }
     }
 }

@@ -112,19 +112,19 @@ pub enum Error {
     #[error(transparent)]
     Text(#[from] text::Error),
     #[error(
-        "it has none of the known formats; use an EDL, FCPXML, the XML of Final Cut Pro 7, OTIO, an ALE, or a table with columns such as File, In and Out"
+        "the file format is not supported; use an EDL, FCPXML, Final Cut Pro 7 XML, OTIO, ALE, or a CSV with columns such as File, In and Out"
     )]
     Unknown,
-    #[error("it is {what}; {instead}")]
+    #[error("the file is {what}; {instead}")]
     Other {
         what: &'static str,
         instead: &'static str,
     },
-    #[error("it is not valid JSON: {0}")]
+    #[error("the file is not valid JSON: {0}")]
     Json(String),
-    #[error("it is not valid XML: {0}")]
+    #[error("the file is not valid XML: {0}")]
     Xml(String),
-    #[error("it has more than {CUTS_MAX} cuts")]
+    #[error("the file has more than {CUTS_MAX} events")]
     TooMany,
 }
 
@@ -185,17 +185,17 @@ fn parse_as(bytes: &[u8], legacy: Legacy) -> Result<List, Error> {
 /// Detects unsupported formats that users often try to import. Returns a description and advice.
 fn other(bytes: &[u8]) -> Option<(&'static str, &'static str)> {
     let has = |part: &[u8]| bytes.windows(part.len()).any(|window| window == part);
-    let list = "export an EDL, FCPXML or the XML of Final Cut Pro 7";
+    let list = "export the timeline as an EDL, FCPXML or Final Cut Pro 7 XML";
     Some(match bytes {
         [b'P', b'K', 3, 4, ..] if has(b"xl/") || has(b"opendocument.spreadsheet") => {
-            ("a workbook of a spreadsheet", "save the table as CSV")
+            ("a spreadsheet workbook", "save it as CSV")
         }
-        [b'P', b'K', 3, 4, ..] => ("a ZIP archive", "unpack it"),
-        [0xd0, 0xcf, 0x11, 0xe0, ..] => ("an AAF or an old workbook", {
-            "export an EDL, or save the table as CSV"
+        [b'P', b'K', 3, 4, ..] => ("a ZIP archive", "extract it first"),
+        [0xd0, 0xcf, 0x11, 0xe0, ..] => ("an AAF or a legacy Excel workbook", {
+            "export an EDL, or save the sheet as CSV"
         }),
-        [0x1f, 0x8b, ..] => ("a compressed project", list),
-        [b'{', b'\\', b'r', b't', b'f', ..] => ("formatted text", "save it as plain text"),
+        [0x1f, 0x8b, ..] => ("a compressed project file", list),
+        [b'{', b'\\', b'r', b't', b'f', ..] => ("rich text (RTF)", "save it as plain text"),
         [b'%', b'P', b'D', b'F', ..] => ("a PDF", list),
         _ => return None,
     })
@@ -291,24 +291,27 @@ impl List {
         } = self.left_out;
         let told = |count: usize, one: &str, several: &str| match count {
             0 => None,
-            1 => Some(format!("One {one} is left out.")),
-            _ => Some(format!("{count} {several} are left out.")),
+            1 => Some(format!("Skipped 1 {one}.")),
+            _ => Some(format!("Skipped {count} {several}.")),
         };
         let mut remarks: Vec<String> = [
-            told(titles, "title without a file", "titles without a file"),
-            told(disabled, "disabled cut", "disabled cuts"),
-            told(sounds, "cut of a sound file", "cuts of sound files"),
+            told(titles, "title or generator", "titles or generators"),
+            told(disabled, "disabled clip", "disabled clips"),
+            told(sounds, "audio-only clip", "audio-only clips"),
         ]
         .into_iter()
         .flatten()
         .collect();
         if markers > 0 {
             remarks.push(format!(
-                "The list has markers of a timeline ({markers}), which belong onto the video of that timeline: import them as notes there."
+                "Timeline markers ({markers}) were skipped. To keep them, import them as comments on the video exported from this timeline."
             ));
         }
         if self.cuts.is_empty() {
-            remarks.insert(0, "The list has no cuts of media files.".to_owned());
+            remarks.insert(
+                0,
+                "The file has no events that refer to media files.".to_owned(),
+            );
         }
         remarks
     }

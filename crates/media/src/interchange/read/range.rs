@@ -69,22 +69,29 @@ pub struct Placed {
 /// Why the resolved frames might not be the intended ones.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Doubt {
-    #[error("{0} frames of the cut are outside the video")]
+    #[error("the event extends beyond the video by {}", frame_count(*.0))]
     Outside(u64),
-    #[error("the timecodes fit only if they count from the first frame of the video")]
+    #[error("the timecodes only match when counted from the first frame of the video")]
     FromZero,
     #[error(
-        "the list counts {list} frames a second and the video {video}, so the cut may be a frame off"
+        "the timeline is {list} fps and the video is {video} fps, so the event may be off by one frame"
     )]
     Rate { list: u32, video: u32 },
-    #[error("the list counts with drop-frame and the video without, so the cut may be frames off")]
+    #[error(
+        "the timeline and the video have different drop-frame settings, so the event may be off by several frames"
+    )]
     Counting,
-    #[error("the points are numbers without a unit, which were taken for seconds")]
+    #[error("the in and out points have no unit and were read as seconds")]
     Seconds,
-    #[error("the line has no in and no out point, so it means the whole video")]
+    #[error("the event has no in or out point, so the whole video is used")]
     Whole,
-    #[error("the cut plays backwards, and the list may mean other frames")]
+    #[error("the event plays in reverse, so its source range may be wrong")]
     Backwards,
+}
+
+fn frame_count(count: u64) -> String {
+    let unit = if count == 1 { "frame" } else { "frames" };
+    format!("{count} {unit}")
 }
 
 impl Range {

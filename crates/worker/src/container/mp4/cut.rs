@@ -85,19 +85,19 @@ pub struct Span {
 /// Why a range cannot be copied.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    #[error("its samples lie in fragments")]
+    #[error("it is a fragmented MP4")]
     Fragmented,
-    #[error("its edit list has several parts or another speed")]
+    #[error("its edit list has multiple segments or a speed change")]
     Edits,
-    #[error("a track changes its coding on the way")]
+    #[error("the codec parameters change partway through a track")]
     Descriptions,
-    #[error("a sound track is laid out in a way of old QuickTime files")]
+    #[error("an audio track uses a legacy QuickTime layout")]
     LegacyAudio,
-    #[error("it has more pictures than can be looked at")]
+    #[error("it has too many frames")]
     TooManyFrames,
-    #[error("its index shows {shown} pictures, and {probed} were found before")]
+    #[error("its index lists {shown} frames, but {probed} were found when it was analysed")]
     FrameCount { shown: u64, probed: u64 },
-    #[error("nothing before its first picture can be decoded alone")]
+    #[error("there is no keyframe at or before the in point")]
     NoStart,
     #[error("its index is damaged")]
     Damaged,

@@ -95,7 +95,7 @@ pub enum Error {
     Compressed,
     #[error("the index has no usable {0}")]
     Malformed(&'static str),
-    #[error("the index describes too many pictures")]
+    #[error("the index lists too many frames")]
     TooManyFrames,
 }
 

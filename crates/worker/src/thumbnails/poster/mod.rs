@@ -272,7 +272,7 @@ fn no_frames() -> Failure {
     Failure::new(
         FailureClass::Input,
         "no_pictures",
-        "No frame of this file could be decoded; it may be damaged. Export it again and upload the new file.",
+        "No frames could be decoded, so the file may be damaged. Export it again and upload the new file.",
         "",
     )
 }

@@ -228,20 +228,20 @@ impl Context {
         match self.render(&file, &folder).await {
             Ok(()) => self.wait_until_unused(&file).await,
             Err(error) => {
-                debug!(%video, error = %format!("{error:#}"), "not rendered during its upload");
+                debug!(%video, error = %format!("{error:#}"), "skipped rendering during upload");
             }
         }
         self.videos.send_if_modified(|videos| {
             videos.contains_key(&video) && Arc::make_mut(videos).remove(&video).is_some()
         });
         if let Err(error) = blocking(move || crate::outbox::remove(&folder)).await {
-            debug!(%video, %error, "files of an early render cannot be removed");
+            debug!(%video, %error, "cannot remove the files rendered during upload");
         }
     }
 
     async fn render(&self, file: &PartialUpload, folder: &Path) -> anyhow::Result<()> {
         if !file.can_be_read().await {
-            bail!("its index does not come first");
+            bail!("the index is not at the start of the file");
         }
         let _permit = self.permits.acquire().await?;
         if !self.is_free_for(file).await {
@@ -256,7 +256,9 @@ impl Context {
                 fs::hard_link(from, to)
             }
         };
-        blocking(prepare).await.context("cannot link its data")?;
+        blocking(prepare)
+            .await
+            .context("cannot link the upload's data")?;
         let probe = Arc::new(self.probe(file).await?);
         let generation = Arc::new(self.plan(file, &probe)?);
         let early = EarlyRender {
@@ -309,7 +311,7 @@ impl Context {
     async fn probe(&self, file: &PartialUpload) -> anyhow::Result<Probe> {
         let output = self.run(file, Path::new(""), Task::Probe).await?;
         let Output::Probe(mut probe) = output else {
-            bail!("the worker gave another answer");
+            bail!("the worker returned an unexpected result");
         };
         verify::facts(&probe)?;
         // Drop the recording location here. Whether to keep it is decided when the complete file is
@@ -330,10 +332,10 @@ impl Context {
             Some(catalog.plan(id, video, now(), probe))
         });
         let mut generation = planned
-            .context("its upload has ended")?
+            .context("the upload is no longer in progress")?
             .map_err(|failure| anyhow::anyhow!(failure.message))?;
         if generation.pieces.len() < 2 {
-            bail!("it can only be rendered as a whole");
+            bail!("the video cannot be split into pieces");
         }
         if !generation.sound.is_empty() {
             let end = probe.video.frames;
@@ -364,7 +366,7 @@ impl Context {
                 early.pieces.extend(piece.as_ref().ok().cloned());
             });
             if number == 0 && piece.is_ok() {
-                info!(video = %file.upload.video(), "video plays while it is uploaded");
+                info!(video = %file.upload.video(), "video is playable during upload");
             }
             piece?;
         }
@@ -424,7 +426,7 @@ impl Context {
         let free_bytes = rustix::fs::statvfs(&self.folder).map_err(io::Error::from)?;
         let free_bytes = free_bytes.f_bavail.saturating_mul(free_bytes.f_frsize);
         if free_bytes < self.disk_reserve_bytes {
-            bail!("the disk is too full");
+            bail!("not enough disk space");
         }
         let request = Request {
             input: process::path_text(file.path())?,
@@ -440,7 +442,7 @@ impl Context {
         match run.await {
             End::Done(output) => Ok(output),
             End::Failed(failure) => bail!("{} {}", failure.message, failure.detail),
-            End::Stopped => bail!("the upload was given up"),
+            End::Stopped => bail!("the upload was abandoned"),
         }
     }
 

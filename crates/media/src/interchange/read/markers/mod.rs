@@ -83,22 +83,20 @@ pub enum Error {
     #[error(transparent)]
     Text(#[from] text::Error),
     #[error(
-        "it has no markers in a known form; use a marker EDL of Resolve, the text file of Avid, the CSV of Premiere, FCPXML, the XML of Final Cut Pro 7, or a CSV as `export` writes it"
+        "the file has no markers in a supported format; use a Resolve marker EDL, an Avid marker text file, a Premiere Pro marker CSV, FCPXML, Final Cut Pro 7 XML, or a CSV exported from Reelmesh"
     )]
     Unknown,
-    #[error("it is not valid XML: {0}")]
+    #[error("the file is not valid XML: {0}")]
     Xml(String),
-    #[error("it has more than {MARKERS_MAX} markers")]
+    #[error("the file has more than {MARKERS_MAX} markers")]
     TooMany,
     #[error(
-        "{timecode} does not exist at the video's {rate} frames a second; export the markers from a timeline with this rate"
+        "{timecode} is not a valid timecode at the video's frame rate of {rate} fps; export the markers from a timeline with that frame rate"
     )]
     Rate { timecode: String, rate: FrameRate },
-    #[error("{0:?} is not a timecode of the video's rate")]
+    #[error("{0:?} is not a valid timecode at the video's frame rate")]
     Start(String),
-    #[error(
-        "the markers fit a timeline that begins at {0} as well as one that begins at {1}; say which it is"
-    )]
+    #[error("the timeline could start at either {0} or {1}; specify its start timecode")]
     Ambiguous(String, String),
 }
 

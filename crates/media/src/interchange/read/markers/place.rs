@@ -34,11 +34,11 @@ pub struct Placed {
 /// Why a marker could not be mapped to a frame.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Missed {
-    #[error("{0:?} is not a timecode")]
+    #[error("{0:?} is not a valid timecode")]
     NoTimecode(String),
     #[error("{0} is outside the video")]
     Outside(Timecode),
-    #[error("it is on {0:?}")]
+    #[error("it belongs to another file, {0:?}")]
     OtherFile(String),
 }
 

@@ -127,9 +127,7 @@ fn timecodes_are_counted_as_the_timeline_does() {
     let list = "001  FILM V C 01:00:00:20 01:00:01:05 00:00:00:00 00:00:00:10\n";
     let told = told(list, vec![film]);
     assert!(
-        told[0]
-            .1
-            .contains("counts 25 frames a second and the video 24"),
+        told[0].1.contains("is 25 fps and the video is 24 fps"),
         "{told:?}"
     );
 }
@@ -156,5 +154,5 @@ fn markers_of_a_timeline_are_no_cuts() {
         |C:ResolveColorBlue |M:Marker 1 |D:1\n";
     let list = parse(list).unwrap();
     assert_eq!((list.cuts.len(), list.left_out.markers), (0, 1));
-    assert!(list.remarks()[1].contains("import them as notes"));
+    assert!(list.remarks()[1].contains("import them as comments"));
 }

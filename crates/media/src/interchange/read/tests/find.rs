@@ -26,15 +26,15 @@ fn cuts_without_a_video_say_why() {
         "C003",
         "other.mov",
         "01",
-        "no video has the name \"other.mov\" or the reel \"C003\"",
+        "no video is named \"other.mov\" or has the reel \"C003\"",
     );
-    let elsewhere = "\"A001C003.mov\" does not have these timecodes: it begins at 01:00:00:00";
+    let elsewhere = "the timecodes are outside \"A001C003.mov\", which runs from 01:00:00:00";
     check("AX", "A001C003", "02", elsewhere);
     let list = "001  AX V C 01:00:01:00 01:00:02:00 01:00:00:00 01:00:01:00";
     assert!(
         told(list, videos())[0]
             .1
-            .contains("names no file and no reel")
+            .contains("has no file name or reel")
     );
     let unprobed = ["new.mov".to_owned()].into_iter();
     let cuts = parse(event(1, "AX", "new.mov", "01")).unwrap().cuts;
@@ -77,11 +77,11 @@ fn files_of_one_name_are_told_apart() {
     check(&event(1, "AX", name, "05"), 2, "");
     check(&event(1, "B001", name, "01"), 1, "");
     check(&event(1, "AX", "/san/B001/CLIP/C0001.MP4", "01"), 1, "");
-    check(&event(1, "AX", name, "01"), 0, "2 videos fit; compare");
+    check(&event(1, "AX", name, "01"), 0, "2 videos match; compare");
     // Other events in the list make one video more likely, but never make the match confident.
     let others = event(2, "AX", "C0002.MP4", "02") + &event(3, "AX", "C0003.MP4", "03");
     let likelier =
-        "2 videos fit, and the one of the card \"B001\" is likelier because 2 other lines";
+        "2 videos match, and the one on card \"B001\" is the most likely because 2 other events";
     check(&(event(1, "AX", name, "01") + &others), 1, likelier);
 }
 
@@ -93,7 +93,7 @@ fn a_reel_alone_is_not_enough_for_a_file_of_another_name() {
         told,
         [(
             Some((0, 25, 50)),
-            "only the reel and the timecodes agree".to_owned()
+            "matched by reel and timecode only".to_owned()
         )]
     );
     // A user-assigned clip name is not a conflicting file name.
@@ -109,7 +109,7 @@ fn a_cut_that_does_not_quite_fit_is_doubtful() {
         assert_eq!(told[0].0, Some(expected));
         assert!(told[0].1.contains(reason), "{told:?}");
     };
-    let outside = "5 frames of the cut are outside the video";
+    let outside = "the event extends beyond the video by 5 frames";
     check(
         "01:00:38:05",
         "01:00:40:05",
@@ -117,7 +117,7 @@ fn a_cut_that_does_not_quite_fit_is_doubtful() {
         (0, 955, 1000),
         outside,
     );
-    let from_zero = "only if they count from the first frame";
+    let from_zero = "only match when counted from the first frame";
     check(
         "00:00:01:00",
         "00:00:03:00",
@@ -130,7 +130,7 @@ fn a_cut_that_does_not_quite_fit_is_doubtful() {
         "01:00:03:00",
         "A001-C003.mov",
         (0, 25, 75),
-        "only a part of the name",
+        "the name only partly matches",
     );
 }
 

@@ -140,7 +140,7 @@ fn what_is_no_list_says_what_it_is() {
         let error = parse(bytes).unwrap_err().to_string();
         assert!(error.contains(expected), "{error}");
     };
-    check(b"PK\x03\x04....xl/workbook.xml", "save the table as CSV");
+    check(b"PK\x03\x04....xl/workbook.xml", "save it as CSV");
     check(b"{\\rtf1\\ansi TITLE: x}", "save it as plain text");
     check(b"\xd0\xcf\x11\xe0\xa1\xb1", "AAF");
 }
@@ -157,7 +157,10 @@ fn an_empty_list_says_so() {
     ] {
         let list = parse(text).unwrap();
         assert_eq!(list.cuts, [], "{text}");
-        assert_eq!(list.remarks(), ["The list has no cuts of media files."]);
+        assert_eq!(
+            list.remarks(),
+            ["The file has no events that refer to media files."]
+        );
     }
 }
 

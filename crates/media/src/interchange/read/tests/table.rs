@@ -58,9 +58,9 @@ fn times_are_read_in_every_notation() {
     // Bare numbers could be seconds or frames.
     let told = told("File,In,Out\nCafé.mov,2,4\n", videos());
     assert_eq!(told[0].0, Some((2, 50, 100)));
-    assert!(told[0].1.contains("taken for seconds"));
+    assert!(told[0].1.contains("read as seconds"));
     let told = super::told("File,In,Out\nCafé.mov,soon,4\n", videos());
-    assert_eq!(told[0].1, "\"soon\" is no timecode and no time");
+    assert_eq!(told[0].1, "\"soon\" is not a valid timecode or time");
 }
 
 #[test]
