@@ -9,8 +9,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} does not answer."
-          description: "Other nodes take over its jobs. Start reelmesh on its machine; if it runs there, check its log and its network."
+          summary: "{{ $labels.instance }} is not responding."
+          description: "Other nodes take over its jobs. Start Reelmesh on its machine. If it is already running, check its log and network connection."
       - alert: ReelmeshNoLeader
         expr: |-
           sum by (job) (reelmesh_raft_is_leader) != 1
@@ -18,7 +18,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The cluster has {{ $value }} leaders instead of one, so changes may not be saved and no jobs start."
+          summary: "The cluster has {{ $value }} leaders instead of one, so changes might not be saved and jobs cannot start."
           description: "Start the offline voters, and check the clocks of all voters and the network between them. No data is lost, and finished videos still play."
       - alert: ReelmeshMajorityAtRisk
         expr: |-
@@ -27,8 +27,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "So many voters are offline that the cluster cannot lose another one."
-          description: "If one more fails, no changes can be saved. Bring the offline voters back up."
+          summary: "The cluster will lose its majority if one more voter goes offline."
+          description: "If another voter fails, changes cannot be saved. Bring the offline voters back online."
       - alert: ReelmeshNotReady
         expr: |-
           reelmesh_ready == 0
@@ -36,8 +36,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} runs, but is not ready for requests."
-          description: "Open /readyz of this node, which names the reason."
+          summary: "{{ $labels.instance }} is running but not ready to serve requests."
+          description: "Open /readyz on this node to see why."
       - alert: ReelmeshReplicationLag
         expr: |-
           max by (job) (reelmesh_raft_applied_index) - on (job) group_right () reelmesh_raft_applied_index > 5000
@@ -45,8 +45,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The catalogue of {{ $labels.instance }} is {{ $value }} entries behind."
-          description: "It should catch up on its own. If it does not, check its disk and its network."
+          summary: "The catalogue on {{ $labels.instance }} is {{ $value }} log entries behind."
+          description: "It should catch up on its own. If it does not, check its disk and network connection."
       - alert: ReelmeshUpgradeUnfinished
         expr: |-
           count by (job) (count by (job, version) (reelmesh_build_info)) > 1 or min by (job) (reelmesh_program_level) > max by (job) (reelmesh_cluster_level)
@@ -54,8 +54,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "An upgrade of the cluster has not finished for a day."
-          description: "Update all nodes to the same version, and start those that are offline. reelmesh nodes says what the cluster waits for."
+          summary: "A cluster upgrade has been in progress for more than a day."
+          description: "Upgrade all nodes to the same version, and start any that are offline. Run reelmesh nodes ls to see what the cluster is waiting for."
       - alert: ReelmeshDiskNearlyFull
         expr: |-
           reelmesh_node_disk_free_bytes / reelmesh_node_disk_total_bytes < 0.05
@@ -64,7 +64,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk space left."
-          description: "Delete videos you no longer need, or add disk space. A node with a full disk accepts no uploads and renders nothing."
+          description: "Delete videos you no longer need, or add disk space. A node with a full disk cannot accept uploads or render."
       - alert: ReelmeshDiskFullSoon
         expr: |-
           predict_linear(reelmesh_node_disk_free_bytes[6h], 86400) < 0 and reelmesh_node_disk_free_bytes / reelmesh_node_disk_total_bytes < 0.4
@@ -72,8 +72,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The disk of {{ $labels.instance }} will be full within a day."
-          description: "Delete videos you no longer need, or add disk space. A node with a full disk accepts no uploads and renders nothing."
+          summary: "The disk on {{ $labels.instance }} is predicted to fill up within a day."
+          description: "Delete videos you no longer need, or add disk space. A node with a full disk cannot accept uploads or render."
       - alert: ReelmeshOriginDown
         expr: |-
           reelmesh_origin_up == 0
@@ -81,8 +81,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} cannot use the origin."
-          description: "Run reelmesh doctor on its machine, which names the cause. Finished work waits on the nodes and is published when the origin is back."
+          summary: "{{ $labels.instance }} cannot access the origin."
+          description: "Run reelmesh doctor on its machine to find the cause. Finished renders are kept on the nodes and published when the origin is available again."
       - alert: ReelmeshPublishingStalled
         expr: |-
           reelmesh_publish_waiting_units > 0 unless rate(reelmesh_published_bytes_total[15m]) > 0
@@ -90,8 +90,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} has finished work and publishes none of it."
-          description: "Check the log of this node and the write access to the origin. New videos stay incomplete until then."
+          summary: "{{ $labels.instance }} has finished renders but is not publishing them."
+          description: "Check this node's log and its write access to the origin. New videos stay incomplete until publishing resumes."
       - alert: ReelmeshJobsWaiting
         expr: |-
           max by (job) (reelmesh_jobs{state="waiting"}) > 0 and sum by (job) (reelmesh_worker_slots_busy) == 0
@@ -99,8 +99,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $value }} jobs wait, and no node works."
-          description: "Run reelmesh jobs, which says why they wait."
+          summary: "{{ $value }} jobs are queued, but no node is running any."
+          description: "Run reelmesh jobs ls to see why they have not started."
       - alert: ReelmeshJobsFail
         expr: |-
           delta(max by (job) (reelmesh_jobs{state="failed"})[1h:15s]) > 5
@@ -108,8 +108,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "More than five jobs failed within an hour."
-          description: "Run reelmesh jobs to see the errors, and reelmesh jobs log for the log of one. Damaged files fail on every node; other errors point to a node."
+          summary: "More than five jobs failed in the last hour."
+          description: "Run reelmesh jobs ls to see the errors, and reelmesh jobs log to read a job's log. A damaged file fails on every node; errors on just one node point to a problem with that node."
       - alert: ReelmeshOriginalDamaged
         expr: |-
           reelmesh_originals_damaged > 0
@@ -117,8 +117,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value }} originals are damaged on the disk of {{ $labels.instance }}."
-          description: "It is replaced with the copy from another node. If there is no other copy, upload the file again. Check the disk."
+          summary: "{{ $value }} originals are damaged on {{ $labels.instance }}."
+          description: "A damaged original is repaired automatically from another node's copy. If there is no other copy, upload the file again. Also check the disk."
       - alert: ReelmeshOriginalsUnderReplicated
         expr: |-
           max by (job) (reelmesh_originals_under_replicated) > 0
@@ -127,7 +127,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} originals have fewer copies than configured."
-          description: "Start the offline nodes, and check the free disk space of all. If a node is lost for good, remove it and add another one."
+          description: "Start the offline nodes, and check that every node has free disk space. If a node is permanently lost, remove it and add a replacement."
       - alert: ReelmeshBackupOld
         expr: |-
           max by (job) (max_over_time(reelmesh_backup_timestamp_seconds[7d])) < time() - 129600
@@ -136,7 +136,7 @@ groups:
           severity: warning
         annotations:
           summary: "The catalogue has not been backed up for two days."
-          description: "Run reelmesh backup on any node, and check the job that should do it every night."
+          description: "Run reelmesh backup on any node, and check your scheduled backup job."
       - alert: ReelmeshHttpErrors
         expr: |-
           sum by (job, instance) (rate(http_server_request_duration_seconds_count{job=~"reelmesh.*", route!="/readyz", status_class="5xx"}[10m])) / sum by (job, instance) (rate(http_server_request_duration_seconds_count{job=~"reelmesh.*", route!="/readyz"}[10m])) > 0.02
@@ -144,8 +144,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} answers {{ $value | humanizePercentage }} of all requests with an error."
-          description: "Open /readyz of this node, which names most causes, and check its log."
+          summary: "{{ $labels.instance }} is returning server errors for {{ $value | humanizePercentage }} of requests."
+          description: "Open /readyz on this node, which reports the most common causes, and check the node's log."
       - alert: ReelmeshCertificateExpires
         expr: |-
           reelmesh_certificate_not_after_timestamp_seconds - time() < 7 * 86400
@@ -153,5 +153,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The certificate for browsers on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
-          description: "Check its automatic renewal. The node loads new files within a minute."
+          summary: "The TLS certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
+          description: "Check that automatic renewal is working. The node loads new files within a minute."

@@ -1,17 +1,18 @@
-# Packs the files of the folder `files`. scripts/package.sh calls it.
+# Packages the files that scripts/package.sh has staged.
 Name: reelmesh
 Version: %{version}
 Release: 1
-Summary: Render cluster for video on ordinary machines
+Summary: Self-hosted render cluster for video proxies, subclips and review
 License: MIT OR Apache-2.0
 Requires: gstreamer1 >= 1.22, gstreamer1-plugins-base, gstreamer1-plugins-good
 Requires: gstreamer1-plugins-bad-free, gstreamer1-plugins-ugly, gstreamer1-plugin-libav
 Requires: dejavu-sans-fonts, ca-certificates, systemd
 
 %description
-Each machine is a node: it takes resumable uploads, renders renditions with
-GStreamer and publishes HLS. Nodes replicate the catalogue and originals.
-A page, an HTTP API and a command line come with it.
+Reelmesh turns ordinary machines into a video render cluster. Each node accepts
+resumable uploads, transcodes them with GStreamer and publishes HLS. The
+catalogue and originals are replicated across nodes. Includes a web UI, an
+HTTP API and a CLI.
 
 %install
 cp -a %{root}/. %{buildroot}

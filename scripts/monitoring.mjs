@@ -45,11 +45,11 @@ const ROWS = [
     [
       "Leader and voters",
       "short",
-      ['reelmesh_raft_is_leader{job="$job"}', "{{instance}} leads"],
+      ['reelmesh_raft_is_leader{job="$job"}', "{{instance}} is leader"],
       ['max(reelmesh_raft_voters{job="$job", state="up"})', "voters up"],
     ],
     [
-      "Entries behind",
+      "Replication lag (log entries)",
       "short",
       [
         'scalar(max(reelmesh_raft_applied_index{job="$job"})) - reelmesh_raft_applied_index{job="$job"}',
@@ -60,37 +60,37 @@ const ROWS = [
   [
     ["Jobs", "short", ['max by (state) (reelmesh_jobs{job="$job", state!="done"})', "{{state}}"]],
     [
-      "Worker slots",
+      "Render slots in use",
       "short",
       ['reelmesh_worker_slots_busy{job="$job"}', "{{instance}}"],
-      ['sum(reelmesh_worker_slots{job="$job"})', "all slots"],
+      ['sum(reelmesh_worker_slots{job="$job"})', "total slots"],
     ],
     [
-      "Failed attempts in an hour",
+      "Failed job attempts per hour",
       "short",
       ['sum by (kind) (increase(reelmesh_job_attempts_total{job="$job", outcome="failed"}[1h]))', "{{kind}}"],
     ],
   ],
   [
     [
-      "Uploaded and published",
+      "Upload and publish throughput",
       "Bps",
       [rate("reelmesh_upload_bytes_total", "job"), "uploaded"],
       [rate("reelmesh_published_bytes_total", "job"), "published"],
     ],
     [
-      "HTTP response time, 95 %",
+      "HTTP latency (p95)",
       "s",
       [quantile("http_server_request_duration_seconds", "route"), "{{route}}"],
     ],
     [
-      "Origin response time, 95 %",
+      "Origin latency (p95)",
       "s",
       [quantile("reelmesh_origin_request_duration_seconds", "kind"), "{{kind}}"],
     ],
   ],
   [
-    ["Segments read from", "reqps", [rate("reelmesh_edge_reads_total", "from"), "{{from}}"]],
+    ["Cache reads by source", "reqps", [rate("reelmesh_edge_reads_total", "from"), "{{from}}"]],
     [
       "Free disk space",
       "percentunit",
@@ -99,8 +99,8 @@ const ROWS = [
         "{{instance}}",
       ],
     ],
-    ["CPU", "percentunit", ['reelmesh_node_cpu_ratio{job="$job"}', "{{instance}}"]],
-    ["Memory in use", "bytes", ['reelmesh_node_memory_used_bytes{job="$job"}', "{{instance}}"]],
+    ["CPU usage", "percentunit", ['reelmesh_node_cpu_ratio{job="$job"}', "{{instance}}"]],
+    ["Memory usage", "bytes", ['reelmesh_node_memory_used_bytes{job="$job"}', "{{instance}}"]],
   ],
 ];
 

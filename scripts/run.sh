@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Starts one node, uploads a generated clip if the library is empty, and runs until Ctrl-C.
+# Starts one node, uploads a sample video if the library is empty, and runs until Ctrl-C.
 set -euo pipefail
 
 program=$1
@@ -10,17 +10,21 @@ node_pid=
 stop() {
   trap - INT TERM EXIT
   if [ -n "$node_pid" ] && kill -0 "$node_pid" 2>/dev/null; then
-    kill -TERM "$node_pid"
+    kill -s "${2:-TERM}" "$node_pid"
     wait "$node_pid" || true
-    echo "Stopped. What was uploaded stays in $data."
+    echo "Stopped. Your data is kept in $data."
   fi
   exit "${1:-0}"
 }
-trap 'stop 0' INT TERM
+# Forward the signal that was received, so that the node logs the real reason for stopping.
+trap 'stop 0 INT' INT
+trap 'stop 0' TERM
 trap 'stop $?' EXIT
 
-# Use a separate session, so that only this script receives Ctrl-C and can stop the node in order.
-REELMESH_LOG=${REELMESH_LOG:-warn,openraft=error,openraft::raft::raft_inner=off} setsid "$program" serve --data-dir "$data" &
+# Use a separate session, so that only this script receives Ctrl-C and can stop the node cleanly.
+# Background commands ignore SIGINT by default, so a node that is still starting would miss it.
+REELMESH_LOG=${REELMESH_LOG:-warn,openraft=error,openraft::raft::raft_inner=off} \
+  env --default-signal=INT setsid "$program" serve --data-dir "$data" &
 node_pid=$!
 
 for _ in $(seq 150); do

@@ -1,11 +1,11 @@
-// Checks the grants of private playback at CloudFront's edge: a function of runtime 2.0 for
-// "viewer request" of the behaviour /hls/*, with delivery.signature = "hmac-sha256".
-// The nodes check grants as well; this spares them those that open nothing. `make long-test ONLY=cdn` runs
-// this very file.
+// A CloudFront Function (runtime 2.0) that verifies the grants in signed playback URLs at the edge.
+// Attach it to the "viewer request" event of the /hls/* behaviour, and use delivery.signature = "hmac-sha256".
+// Nodes verify grants too, but this keeps invalid requests from reaching them.
+// `make long-test ONLY=cdn` tests this file.
 const crypto = require("crypto");
 
-// CHANGE: the line that `reelmesh delivery keys --for cloudfront` prints. A key that is not here opens
-// nothing, and the cluster takes a new one every month: docs/reference/delivery.md says how to renew this line.
+// CHANGE: replace this line with the output of `reelmesh signing-keys ls --for cloudfront`. Grants signed with
+// any other key are rejected. Keys rotate every 30 days by default; see docs/reference/delivery.md to automate updates.
 const SECRETS = { 1: "SECRET" };
 
 function opens(path, nowSeconds) {
@@ -13,7 +13,7 @@ function opens(path, nowSeconds) {
   if (!grant || !SECRETS[grant[1]] || Number(grant[2]) <= nowSeconds) return false;
   const hmac = crypto.createHmac("sha256", Buffer.from(SECRETS[grant[1]], "base64url"));
   const signature = hmac.update(`${grant[1]}.${grant[2]}/${grant[4]}`).digest("base64url");
-  // All of it is compared, so that the time it takes tells nothing.
+  // Compare in constant time to prevent timing attacks.
   let differences = signature.length ^ grant[3].length;
   for (let at = 0; at < signature.length; at += 1) differences |= signature.charCodeAt(at) ^ grant[3].charCodeAt(at);
   return differences === 0;

@@ -1,14 +1,14 @@
 #!/bin/sh
-# Gives nginx the keys of private playback, the next one included. To run it each day, install it as
-# /etc/cron.daily/reelmesh-keys (cron passes over names with a dot). `make long-test ONLY=cdn` runs this very file.
+# Updates nginx with the signing keys for private playback, including the next key. To run it daily, install it
+# as /etc/cron.daily/reelmesh-keys (cron ignores names with a dot). `make long-test ONLY=cdn` tests this file.
 set -eu
 
-reelmesh=${REELMESH:-ssh berlin-1 reelmesh}  # CHANGE: on a voter of the cluster
+reelmesh=${REELMESH:-ssh berlin-1 reelmesh}  # CHANGE: must run reelmesh on a voter
 keys=${REELMESH_KEYS:-/etc/nginx/reelmesh-keys.map}
 reload=${RELOAD:-nginx -s reload}
 
 umask 077
-# Written beside: nginx never reads half a file, and keeps what it has if the node does not answer.
-$reelmesh delivery keys --for nginx > "$keys.new"
+# Write to a temporary file, so that nginx never reads a partial file and keeps its keys if the node is down.
+$reelmesh signing-keys ls --for nginx > "$keys.new"
 mv "$keys.new" "$keys"
 $reload

@@ -1,5 +1,6 @@
 vcl 4.1;
-# Varnish in front of Reelmesh. Change the lines marked CHANGE. `make long-test ONLY=cdn` runs this very file.
+# Varnish as a playback cache in front of Reelmesh. Edit the lines marked CHANGE.
+# `make long-test ONLY=cdn` tests this file.
 
 import std;
 
@@ -8,12 +9,12 @@ backend node {
   .port = "8080";  # CHANGE
   .connect_timeout = 2s;
   .first_byte_timeout = 25s;
-  # /healthz says that the node is there; /readyz is also about the origin, without which a node
-  # still serves what it has in its cache.
+  # Probe /healthz rather than /readyz, which also fails when the origin is down. A node can still
+  # serve from its own cache in that case.
   .probe = { .url = "/healthz"; .interval = 2s; .timeout = 1s; .window = 4; .threshold = 2; .initial = 2; }
 }
 
-acl purgers { "127.0.0.1"; }  # CHANGE: who may take things out
+acl purgers { "127.0.0.1"; }  # CHANGE: addresses that can purge the cache
 
 sub vcl_recv {
   # delivery.purge_command = ["curl", "-fsS", "-X", "BAN", "-H", ...]: see docs/reference/delivery.md.
@@ -29,27 +30,27 @@ sub vcl_recv {
   unset req.http.Cookie;
   unset req.http.Authorization;
   set req.url = regsub(req.url, "\?.*$", "");
-  # While a node is there, nothing older than this is served; while none is, what there is.
+  # While the node is healthy, serve content at most 10 seconds stale. Otherwise, use the full grace period.
   if (std.healthy(req.backend_hint)) { set req.grace = 10s; }
   return (hash);
 }
 
 sub vcl_backend_fetch {
   set bereq.http.Host = "localhost";
-  # A node with a certificate sends browsers that come in plain text to https, and serves proxies.
+  # Via identifies Varnish as a proxy; without it, a node with a certificate redirects HTTP to HTTPS.
   set bereq.http.Via = "1.1 varnish";
 }
 
 sub vcl_backend_response {
   set beresp.grace = 24h;
   set beresp.keep = 24h;
-  # Under a grant, nothing outlives it: the node has limited the life of its answer, and there is
-  # no grace after it. Grants end together, so viewers share one path and one entry.
+  # A private response must not outlive its grant, so allow no grace after the TTL that the node set.
+  # Grant expiry times are rounded, so viewers share the same path and cache entry.
   if (bereq.url ~ "^/hls/s/") {
     set beresp.grace = 0s;
     set beresp.keep = 0s;
   }
-  # An answer that went wrong must not take the place of a good one.
+  # Never replace a cached response with an error.
   if (beresp.status >= 500 && bereq.is_bgfetch) { return (abandon); }
   if (beresp.status == 403) { set beresp.uncacheable = true; set beresp.ttl = 0s; return (deliver); }
   if (beresp.status == 404) { set beresp.ttl = 1s; set beresp.grace = 0s; }

@@ -87,7 +87,7 @@ impl ChecksumFiles {
                 Ok(files) => files,
                 Err(problem) => {
                     sentences.push(format!(
-                        "The hash list {} cannot be used: {problem}. Its files are imported without verification.",
+                        "The checksum file {} cannot be used: {problem}. Its files are imported without verification.",
                         path.display()
                     ));
                     Files::new()
@@ -103,7 +103,7 @@ impl ChecksumFiles {
             let missing: Vec<&str> = missing.map(String::as_str).collect();
             if !missing.is_empty() {
                 sentences.push(format!(
-                    "The hash list {} names {} files that do not exist: {}.",
+                    "The checksum file {} lists files that are missing ({}): {}.",
                     path.display(),
                     missing.len(),
                     first(&missing)
@@ -147,13 +147,13 @@ fn uncompared(list: &Path, files: &Files) -> Option<String> {
         .flat_map(|file| file.unsupported.iter().map(String::as_str))
         .collect();
     let kinds = if kinds.is_empty() {
-        "none at all".to_owned()
+        "no checksums".to_owned()
     } else {
         format!("only {}", kinds.into_iter().collect::<Vec<_>>().join(", "))
     };
     let names: Vec<&str> = without.iter().map(|file| file.path.as_str()).collect();
     Some(format!(
-        "The hash list {} has no hash that can be compared for {} files ({kinds}), so at most their size is: {}.",
+        "The checksum file {} has no supported checksum for {} of its files (it has {kinds}), so at most their size is verified: {}.",
         list.display(),
         without.len(),
         first(&names)
@@ -319,7 +319,7 @@ mod tests {
         assert_eq!(
             sentences,
             [
-                "The hash list A001.mhl has no hash that can be compared for 2 files (only crc64, null), so at most their size is: a.mov, b.mov."
+                "The checksum file A001.mhl has no supported checksum for 2 of its files (it has only crc64, null), so at most their size is verified: a.mov, b.mov."
             ]
         );
         let compared = wanted
@@ -338,7 +338,7 @@ mod tests {
         let (sentences, _) = check(&["clips/taken/one.mov"], &entries.concat());
         assert_eq!(
             sentences,
-            ["The hash list A001.mhl names 1 files that do not exist: two.mov."]
+            ["The checksum file A001.mhl lists files that are missing (1): two.mov."]
         );
     }
 }

@@ -114,7 +114,7 @@ impl Socket {
 impl Drop for Socket {
     fn drop(&mut self) {
         if let Err(error) = fs::remove_file(&self.path) {
-            debug!(path = %self.path.display(), %error, "cannot remove the socket's file");
+            debug!(path = %self.path.display(), %error, "cannot remove the socket file");
         }
     }
 }

@@ -65,7 +65,7 @@ impl LeaderTask for Emptier {
             self.freed_at = Some(Instant::now());
             warn!(
                 videos = early.len(),
-                "a disk is almost full, so the oldest videos in the trash are deleted early"
+                "a disk is almost full, so the oldest videos in the trash are being deleted early"
             );
         }
         let early = early
@@ -77,7 +77,7 @@ impl LeaderTask for Emptier {
                 Ok(_) => info!(?item, "permanently deleted from the trash"),
                 // The item was restored in the meantime, or its project is locked.
                 Err(raft::Error::Rejected(_)) => {}
-                Err(error) => warn!(?item, %error, "cannot delete from the trash now"),
+                Err(error) => warn!(?item, %error, "cannot delete an item from the trash"),
             }
         }
         Ok(())

@@ -39,7 +39,7 @@ impl Service {
                     _ => None,
                 });
                 if let Err(error) = announced {
-                    warn!(%error, "cannot register this node in the catalogue yet, trying again");
+                    warn!(%error, "cannot register this node in the catalogue yet; retrying");
                     tokio::time::sleep(RETRY).await;
                     continue;
                 }

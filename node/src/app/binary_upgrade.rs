@@ -62,10 +62,10 @@ pub(super) async fn watch(found: watch::Sender<Option<String>>, shutdown: Cancel
             if let Some(version) = &version {
                 info!(
                     version,
-                    "another version is installed and waits for its turn to start"
+                    "a different version has been installed; waiting for this node to be restarted"
                 );
             } else {
-                warn!(path = %path.display(), "the program was replaced by one that does not start, so this node goes on with the old one");
+                warn!(path = %path.display(), "the newly installed binary does not start; this node keeps running the current version");
             }
             found.send_replace(version);
         }

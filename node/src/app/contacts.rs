@@ -42,7 +42,7 @@ pub(super) fn remember(data_dir: &Path) -> SaveContacts {
     let path: PathBuf = data_dir.join(FILE);
     Arc::new(move |voters| {
         if let Err(error) = write(&path, voters) {
-            warn!(%error, path = %path.display(), "cannot note the addresses of the voters");
+            warn!(%error, path = %path.display(), "cannot save the voters' addresses");
         }
     })
 }

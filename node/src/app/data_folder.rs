@@ -42,7 +42,7 @@ struct Format {
 /// The folder was written by a newer version. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "version {program} has written to the data folder {}, and this is version {}, which cannot read all of it; start version {program} or a newer one. Nothing was changed",
+    "the data folder {} was written by version {program} and cannot be read by this version ({}); run version {program} or later. Nothing was changed",
     path.display(),
     env!("CARGO_PKG_VERSION")
 )]
@@ -131,11 +131,11 @@ fn protect(path: &Path) {
         if allows(&folder, 0o077)
             && let Err(error) = fs::set_permissions(&folder, Permissions::from_mode(PRIVATE))
         {
-            warn!(folder = %folder.display(), %error, "cannot hide the catalogue from other users");
+            warn!(folder = %folder.display(), %error, "cannot restrict the permissions of the catalogue folder");
         }
     }
     if allows(path, 0o007) {
-        warn!(folder = %path.display(), "all users of this machine can read the media in the data folder; run chmod o-rwx on it to prevent that");
+        warn!(folder = %path.display(), "all users on this machine can read the media in the data folder; run chmod o-rwx on it to prevent that");
     }
 }
 

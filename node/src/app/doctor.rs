@@ -111,8 +111,8 @@ pub(crate) async fn examine(
 async fn directory(provider: &oidc::Provider, page: Option<String>) -> CheckResult {
     let Some(page) = page else {
         return warning(
-            "the address of the web interface is not known, so the client cannot be tried at the company's directory",
-            "write that address as public_url under [http] in cluster.toml",
+            "cannot test single sign-on, because the web UI's URL is not configured",
+            "set public_url under [http] in cluster.toml",
         );
     };
     match provider.check(&oidc::redirect_uri(&page)).await {
@@ -121,7 +121,7 @@ async fn directory(provider: &oidc::Provider, page: Option<String>) -> CheckResu
             "set groups_claim = \"hd\" and list your domain in allowed_groups under [oidc] in cluster.toml",
         ),
         Ok(()) => ok(format!(
-            "people can sign in with {}",
+            "users can sign in with {}",
             provider.settings.issuer
         )),
         Err(error) => failed(
@@ -135,14 +135,14 @@ async fn directory(provider: &oidc::Provider, page: Option<String>) -> CheckResu
 async fn mail(server: &str, mailer: Option<node_notify::Mailer>) -> CheckResult {
     let Some(mailer) = mailer else {
         return failed(
-            "no mail is sent, because the address of the web interface is not known, and mails have links to it",
-            "write that address as public_url under [http] in cluster.toml",
+            "email is disabled, because the web UI's URL is not configured and emails must link to it",
+            "set public_url under [http] in cluster.toml",
         );
     };
     match mailer.check().await {
-        Ok(()) => ok(format!("{server} takes mail")),
+        Ok(()) => ok(format!("connected to the mail server {server}")),
         Err(error) => failed(
-            format!("cannot send mail through {server}: {error:#}"),
+            format!("cannot send email through {server}: {error:#}"),
             "correct [mail] in cluster.toml; docs/reference/notifications.md describes each key",
         ),
     }
@@ -187,7 +187,7 @@ fn port(
         }
         Err(error) => failed(
             format!("cannot listen on {what} {address}: {error}"),
-            format!("stop the program that uses it, or change {key}"),
+            format!("stop the process that is using the port, or change {key}"),
         ),
     }
 }
@@ -221,7 +221,7 @@ fn folder(data_dir: &Path) -> CheckResult {
         Ok(()) => ok(format!("{} is writable", data_dir.display())),
         Err(error) => failed(
             format!("cannot write to {}: {error}", data_dir.display()),
-            "run this as the user of the node or as root; that user must own the folder, or change node.data_dir",
+            "run `reelmesh doctor` as root or as the user that runs the node; make that user the folder's owner, or change node.data_dir",
         ),
     }
 }
@@ -229,10 +229,10 @@ fn folder(data_dir: &Path) -> CheckResult {
 fn delivery(path: &Path) -> CheckResult {
     let name = path.display();
     match folder_delivery::folder::check(path) {
-        Ok(()) => ok(format!("files can be delivered into {name}")),
+        Ok(()) => ok(format!("files can be delivered to {name}")),
         Err(error) => failed(
-            format!("cannot deliver files into {name}: {error}"),
-            "mount the folder and let the user of the node write there, or correct [[deliver]] in cluster.toml",
+            format!("cannot deliver files to {name}: {error}"),
+            "mount the folder and give the node's user write access, or correct [[deliver]] in cluster.toml",
         ),
     }
 }
@@ -243,11 +243,11 @@ fn place(path: &Path) -> CheckResult {
         Ok(Some(_)) => ok(format!("the files in {name} can be read")),
         Ok(None) => warning(
             format!("{name} is empty"),
-            "mount it, if it is a mount point",
+            "if this is a mount point, check that the storage is mounted",
         ),
         Err(error) => failed(
             format!("cannot read {name}: {error}"),
-            "mount the folder and let the user of the node read it, or correct [[in_place]] in cluster.toml",
+            "mount the folder and give the node's user read access, or correct [[in_place]] in cluster.toml",
         ),
     }
 }
@@ -267,7 +267,7 @@ async fn bucket(
         Err(error) => {
             return failed(
                 format!("cannot list {}: {}", section.url, error.reason()),
-                "correct the bucket of this [[in_place]] in cluster.toml, or its credentials in the environment of the node",
+                "check `bucket` under [[in_place]] in cluster.toml, and the credentials in the node's environment",
             );
         }
     };
@@ -276,7 +276,7 @@ async fn bucket(
         all.add(state.size_bytes);
     }
     ok(format!(
-        "videos in {}: {}; a listing takes {requests} requests every 10 minutes, and reading them {}",
+        "videos in {}: {}; listing them takes {requests} requests every 10 minutes; reading them {}",
         section.url,
         all.files,
         all.price(),
@@ -325,17 +325,17 @@ fn disk(data_dir: &Path, config: &Config) -> CheckResult {
     let (free_mb, wanted) = (free >> 20, config.limits.disk_reserve.as_bytes());
     if free < wanted {
         return failed(
-            format!("{free_mb} MiB are free"),
+            format!("{free_mb} MiB free"),
             format!(
-                "free disk space: below {} (limits.disk_reserve) the node accepts no uploads",
+                "free up disk space; the node rejects uploads when less than {} (limits.disk_reserve) is free",
                 config.limits.disk_reserve
             ),
         );
     }
     if free < wanted.saturating_mul(4) {
-        return warning(format!("{free_mb} MiB are free"), "free disk space soon");
+        return warning(format!("{free_mb} MiB free"), "free up disk space soon");
     }
-    ok(format!("{free_mb} MiB are free"))
+    ok(format!("{free_mb} MiB free"))
 }
 
 fn sync(data_dir: &Path) -> CheckResult {
@@ -350,16 +350,13 @@ fn sync(data_dir: &Path) -> CheckResult {
     };
     match timed() {
         Ok(took) if took > SLOW_SYNC => warning(
-            format!("a sync takes {} ms", took.as_millis()),
-            "every upload waits for syncs: move node.data_dir to a faster disk",
+            format!("fsync takes {} ms", took.as_millis()),
+            "slow disk writes delay every upload; move node.data_dir to a faster disk",
         ),
-        Ok(took) => ok(format!(
-            "a sync takes {:.1} ms",
-            took.as_secs_f64() * 1000.0
-        )),
+        Ok(took) => ok(format!("fsync takes {:.1} ms", took.as_secs_f64() * 1000.0)),
         Err(error) => failed(
-            format!("cannot sync: {error}"),
-            "the node needs a file system with reliable syncs: move node.data_dir to another one",
+            format!("fsync failed: {error}"),
+            "move node.data_dir to a file system that supports fsync",
         ),
     }
 }
@@ -371,11 +368,13 @@ fn keys(node: &config::Node, config: &Config) -> CheckResult {
     let folder = node.data_dir.join("tls");
     let files = match std::fs::read_dir(&folder) {
         Ok(files) => files,
-        Err(_) if config.nodes.len() == 1 => return ok("none yet; the first start creates them"),
+        Err(_) if config.nodes.len() == 1 => {
+            return ok("no keys yet; the node creates them when it first starts");
+        }
         Err(_) => {
             return warning(
                 "this machine has not joined the cluster",
-                "create a cluster with `reelmesh cluster init`, or join one with a token from `reelmesh token create`",
+                "create a cluster with `reelmesh cluster init`, or join one with a token from `reelmesh tokens create`",
             );
         }
     };
@@ -389,7 +388,7 @@ fn keys(node: &config::Node, config: &Config) -> CheckResult {
             );
         }
     }
-    ok("this machine has its keys, and only their owner can read them")
+    ok("the node's keys exist and are readable only by their owner")
 }
 
 /// Describes an encoder, for example `nvh264enc (8 at once)`.
@@ -402,8 +401,9 @@ fn describe_encoder(device: &Device) -> String {
 
 /// Starts a worker in the sandbox used for renders, to test the encoders.
 async fn worker(config: &Config, node: &config::Node) -> CheckResult {
-    let missing = "install GStreamer with its base, good, bad, ugly and libav plug-ins: scripts/setup.sh run names the packages";
-    let broken = |error: &dyn std::fmt::Display| failed(format!("no worker: {error}"), missing);
+    let missing = "install GStreamer with its base, good, bad, ugly and libav plugins; in a source checkout, `scripts/setup.sh run` installs them";
+    let broken =
+        |error: &dyn std::fmt::Display| failed(format!("cannot run a worker: {error}"), missing);
     let scratch = match tempfile::tempdir() {
         Ok(scratch) => scratch,
         Err(error) => return broken(&error),
@@ -418,8 +418,8 @@ async fn worker(config: &Config, node: &config::Node) -> CheckResult {
         Ok(level) => level,
         Err(error) => {
             return failed(
-                format!("the sandbox for workers does not work: {error}"),
-                "use a kernel, and in a container a runtime, with Landlock and seccomp, or set sandbox = \"best-effort\" in [render]",
+                format!("the worker sandbox does not work: {error}"),
+                "use a kernel (and container runtime, if any) that supports Landlock and seccomp, or set sandbox = \"best-effort\" in [render]",
             );
         }
     };
@@ -448,18 +448,22 @@ async fn worker(config: &Config, node: &config::Node) -> CheckResult {
             let encodes_av1 = |device: &Device| device.encoder == Encoder::SvtAv1;
             if config.render.av1 && !devices.iter().any(encodes_av1) {
                 return warning(
-                    format!("{seen}; none of them encodes AV1, so no video is made in AV1"),
-                    "install the GStreamer element svtav1enc, which Debian 13 has in gstreamer1.0-plugins-bad, on every machine that renders, or set render.av1 to false",
+                    format!(
+                        "{seen}; none of these encoders supports AV1, so this node cannot create AV1 renditions"
+                    ),
+                    "install the GStreamer element svtav1enc (in gstreamer1.0-plugins-bad on Debian 13) on every machine that renders, or set render.av1 to false",
                 );
             }
             for format in &config.render.raw {
                 if !reads_raw(&launcher, scratch.path(), format).await {
                     return failed(
-                        format!("no element of GStreamer reads camera raw of the format {format}"),
-                        "install it on this machine as docs/reference/rendering.md describes, or remove the format from render.raw",
+                        format!(
+                            "no GStreamer decoder is installed for the camera raw format {format}"
+                        ),
+                        "install a decoder on this machine (see docs/reference/rendering.md), or remove the format from render.raw",
                     );
                 }
-                seen = format!("{seen}; reads camera raw: {format}");
+                seen = format!("{seen}; decodes camera raw: {format}");
             }
             ok(seen)
         }

@@ -58,7 +58,7 @@ pub(super) async fn identify(
     }
     if config.nodes.len() > 1 {
         anyhow::bail!(
-            "the file has {} nodes, but {} does not belong to a cluster yet: run `reelmesh cluster init` on the first node, and start each other node with a token from `reelmesh token create` in REELMESH_JOIN_TOKEN",
+            "the configuration lists {} nodes, but {} does not belong to a cluster yet: run `reelmesh cluster init` on the first node, then start each of the others with REELMESH_JOIN_TOKEN set to a token from `reelmesh tokens create`",
             config.nodes.len(),
             data_dir.display()
         );
@@ -94,7 +94,7 @@ pub(crate) async fn join_only(node: &config::Node, token: &Token) -> anyhow::Res
     let data_dir = folder.path();
     if let Some(identity) = Identity::load(&data_dir.join("tls"))? {
         anyhow::bail!(
-            "{} already belongs to node {} of cluster {}: start it with `reelmesh serve`; if that node no longer exists, move the folder away first",
+            "{} already belongs to node {} of cluster {}: start it with `reelmesh serve`; if that node no longer exists, move the folder aside first",
             data_dir.display(),
             identity.node(),
             identity.cluster()
@@ -107,12 +107,12 @@ async fn join(node: &config::Node, folder: &DataFolder, token: &Token) -> anyhow
     let data_dir = folder.path();
     if data_dir.join("raft").exists() {
         anyhow::bail!(
-            "{} has the log of a node whose keys are missing; move the folder away and join again with an empty one",
+            "{} contains a Raft log, but the node's keys are missing; move the folder aside and join again with an empty one",
             data_dir.display()
         );
     }
     let address = node.peer_address().context(
-        "node.quic listens on all addresses; set node.peer to the address at which other nodes reach this one",
+        "node.quic listens on all addresses; set node.peer to the address that other nodes use to reach this one",
     )?;
     let machine = cluster::join::Machine {
         name: node.name.clone(),
@@ -143,7 +143,7 @@ pub(super) fn raft_options(
     let has_log = data_dir.join("raft").join("db").exists();
     if !has_log && data_dir.join("tls").join(LOG_BEGUN).exists() {
         anyhow::bail!(
-            "the log of node {} is missing from {}, and with it the votes and entries that it had acknowledged: move the folder away and join this machine as a new node; if it was the only node, begin again with a backup: `reelmesh restore FILE --replace`",
+            "the Raft log of node {} is missing from {}, so the node cannot start safely: move the folder aside and join this machine as a new node; if it was the only node, restore a backup with `reelmesh restore FILE --replace`",
             identity.node(),
             data_dir.display()
         );

@@ -93,7 +93,7 @@ pub(super) fn names(config: &Config, node: &config::Node) -> BTreeSet<String> {
 pub(super) async fn forget(catalog: Handle, names: BTreeSet<String>, stop: CancellationToken) {
     let work = async {
         while let Err(error) = unregister_other_folders(&catalog, &names).await {
-            debug!(%error, "cannot tell the cluster yet which folders this machine has");
+            debug!(%error, "cannot update this node's in-place folders in the catalogue yet; retrying");
             tokio::time::sleep(RETRY).await;
         }
     };

@@ -144,11 +144,11 @@ impl App {
             loop {
                 tokio::select! {
                     _ = terminate.recv() => {
-                        info!("SIGTERM: stopping");
+                        info!("received SIGTERM; shutting down");
                         return;
                     }
                     _ = interrupt.recv() => {
-                        info!("SIGINT: stopping");
+                        info!("received SIGINT; shutting down");
                         return;
                     }
                     () = &mut restart => {
@@ -194,7 +194,7 @@ fn allow_open_files() {
         ..standing
     };
     if let Err(error) = setrlimit(Resource::Nofile, wanted) {
-        warn!(%error, "cannot raise the limit of open files");
+        warn!(%error, "cannot raise the open file limit");
     }
 }
 

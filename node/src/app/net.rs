@@ -48,7 +48,7 @@ impl Net {
             tls.alpn_protocols.push(HTTP3.to_vec());
             Some(public)
         };
-        let threads = Threads::start().context("cannot start threads for the network")?;
+        let threads = Threads::start().context("cannot start the network threads")?;
         let endpoint =
             transport::endpoint::bind_on(&threads, address, tls, identity.reset_secret())
                 .with_context(|| format!("cannot listen on {address} (node.quic)"))?;
@@ -150,7 +150,7 @@ impl Net {
         let bound = self
             .endpoint
             .local_addr()
-            .context("the QUIC port has no address")?;
+            .context("cannot determine the QUIC endpoint's address")?;
         Ok(Quic {
             port: bound.port(),
             listens_on: Some(bound.ip()).filter(|ip| !ip.is_unspecified()),

@@ -74,7 +74,7 @@ impl Remaining {
         let identity = Identity::load(&data_dir.join("tls"));
         let identity = identity.context("cannot load this node's keys")?;
         let Some(identity) = identity.filter(|_| data_dir.join("raft").exists()) else {
-            return Err(refused("does not belong to a node of a cluster".to_owned()));
+            return Err(refused("does not belong to a cluster node".to_owned()));
         };
         let options = raft::Options {
             cluster: Some(identity.cluster()),
@@ -84,17 +84,17 @@ impl Remaining {
         let stopped = stopped.context("cannot read the catalogue")?;
         if stopped.voters == BTreeSet::from([identity.node()]) {
             return Err(refused(
-                "belongs to a node that needs no other node to run: start it with `reelmesh serve`"
+                "belongs to the cluster's only voter, which needs no recovery: start it with `reelmesh serve`"
                     .to_owned(),
             ));
         }
         if let Some(other) = answering(&stopped.members, &identity).await? {
             return Err(refused(format!(
-                "belongs to a cluster in which {other} still answers: start this node to rejoin it, or stop the other nodes first if too few are left"
+                "belongs to a cluster in which {other} is still running: start this node to rejoin the cluster, or stop the other nodes first if too few are left for a majority"
             )));
         }
         let blobs = blob::Store::open(data_dir.join("blobs"));
-        let blobs = blobs.context("cannot open the originals")?;
+        let blobs = blobs.context("cannot open the folder of originals")?;
         let catalog = &stopped.backup.catalog;
         let is_away = |hash: &BlobHash| !blobs.contains(hash);
         let away = catalog.videos_after(None);

@@ -14,7 +14,9 @@ use super::announce;
 /// Reads the file again and applies it to the cluster.
 pub(super) async fn apply_file(catalog: &raft::Handle, file: Option<&Path>) {
     let Some(file) = file else {
-        info!("SIGHUP: this node was started without a file, so there is nothing to apply");
+        info!(
+            "SIGHUP: this node was started without a configuration file, so there is nothing to apply"
+        );
         return;
     };
     let applied = async {
@@ -28,12 +30,12 @@ pub(super) async fn apply_file(catalog: &raft::Handle, file: Option<&Path>) {
     };
     match applied.await {
         Ok(sentences) if sentences.is_empty() => {
-            info!("SIGHUP: the cluster already matches the file");
+            info!("SIGHUP: the cluster already matches the configuration file");
         }
         Ok(sentences) => sentences
             .iter()
             .for_each(|sentence| info!("SIGHUP: {sentence}")),
-        Err(error) => warn!("SIGHUP: cannot apply the file: {error:#}"),
+        Err(error) => warn!("SIGHUP: cannot apply the configuration file: {error:#}"),
     }
 }
 

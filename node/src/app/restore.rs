@@ -176,12 +176,12 @@ async fn check_empty(data_dir: &Path) -> Result<(), Error> {
         Ok(Some(identity)) => identity,
         Ok(None) => {
             return Err(in_use(
-                "has the log of a node whose keys are missing".to_owned(),
+                "contains a Raft log, but the node's keys are missing".to_owned(),
             ));
         }
         Err(error) => {
             return Err(in_use(format!(
-                "has a node that cannot be opened ({error})"
+                "contains node keys that cannot be loaded ({error})"
             )));
         }
     };
@@ -194,7 +194,7 @@ async fn check_empty(data_dir: &Path) -> Result<(), Error> {
         Ok(opened) => opened,
         Err(error) => {
             return Err(in_use(format!(
-                "has a catalogue that cannot be opened ({error})"
+                "contains a catalogue that cannot be opened ({error})"
             )));
         }
     };
@@ -202,12 +202,14 @@ async fn check_empty(data_dir: &Path) -> Result<(), Error> {
     let videos = catalog.read(|catalog| catalog.videos_after(None).count());
     catalog.shutdown().await;
     match (members, videos) {
-        (2.., _) => Err(in_use(format!(
-            "belongs to a node of a cluster of {members}"
-        ))),
+        (2.., _) => Err(in_use(format!("belongs to a cluster of {members} nodes"))),
         (_, 0) => Ok(()),
-        (_, 1) => Err(in_use("has a catalogue with a video".to_owned())),
-        _ => Err(in_use(format!("has a catalogue with {videos} videos"))),
+        (_, 1) => Err(in_use(
+            "already contains a catalogue with 1 video".to_owned(),
+        )),
+        _ => Err(in_use(format!(
+            "already contains a catalogue with {videos} videos"
+        ))),
     }
 }
 
@@ -252,7 +254,8 @@ async fn is_gone(
 }
 
 fn count(catalog: &raft::Handle, data_dir: &Path, cluster: ClusterId) -> anyhow::Result<Restored> {
-    let blobs = blob::Store::open(data_dir.join("blobs")).context("cannot open the originals")?;
+    let blobs =
+        blob::Store::open(data_dir.join("blobs")).context("cannot open the folder of originals")?;
     Ok(catalog.read(|catalog| {
         let videos = || catalog.videos_after(None);
         // In-place media was never in the data folder.
@@ -306,7 +309,7 @@ mod tests {
         assert!(
             refused
                 .to_string()
-                .contains("with a video; nothing was changed")
+                .contains("with 1 video; nothing was changed")
         );
 
         let blobs = blob::Store::open(node.data_dir.join("blobs")).unwrap();

@@ -108,7 +108,7 @@ impl Services {
                     Err(error) => Err(anyhow::anyhow!("panicked: {error}")),
                 };
                 if let Err(error) = &result {
-                    warn!(part = name, "part failed: {error:#}");
+                    warn!(part = name, "service failed: {error:#}");
                 }
                 // The receiver is gone once stopping has begun.
                 drop(told.send(result));
@@ -118,7 +118,7 @@ impl Services {
         let result = tokio::select! {
             () = stop => Ok(()),
             Some((name, result)) = first(&mut ends) => result
-                .and_then(|()| anyhow::bail!("it ended unexpectedly"))
+                .and_then(|()| anyhow::bail!("it exited unexpectedly"))
                 .with_context(|| format!("the node stopped because its service {name:?} failed")),
         };
         for (name, token, task) in running.into_iter().rev() {
@@ -127,7 +127,7 @@ impl Services {
             if tokio::time::timeout(STOP_TIMEOUT, task).await.is_err() {
                 warn!(
                     part = name,
-                    "service did not stop in time, continuing the shutdown"
+                    "service did not stop in time; continuing the shutdown"
                 );
             }
         }

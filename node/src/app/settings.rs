@@ -45,7 +45,7 @@ impl Record {
             Ok(bytes) => bytes,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return None,
             Err(error) => {
-                warn!(path = %path.display(), %error, "cannot read which settings were applied");
+                warn!(path = %path.display(), %error, "cannot read the record of applied settings");
                 return None;
             }
         };
@@ -126,7 +126,7 @@ impl Service {
                 match self.start().await {
                     Ok(record) => break record,
                     Err(error) => {
-                        warn!(%error, "cannot compare the settings in this node's file with the cluster yet");
+                        warn!(%error, "cannot compare the configuration file with the cluster's settings yet; retrying");
                         tokio::time::sleep(RETRY).await;
                     }
                 }
@@ -171,15 +171,15 @@ impl Service {
         {
             Ok(sentences) => {
                 for sentence in &sentences {
-                    info!("from this node's file: {sentence}");
+                    info!("applied from the configuration file: {sentence}");
                 }
             }
             Err(settings::Error::Catalog(raft::Error::Rejected(rejection))) => {
-                warn!(%rejection, "the cluster rejected the settings in this node's file");
+                warn!(%rejection, "the cluster rejected the settings in this node's configuration file");
             }
             Err(settings::Error::Catalog(error)) => return Err(error),
             Err(settings::Error::File(error)) => {
-                warn!(%error, "the settings in this node's file conflict with the cluster's");
+                warn!(%error, "the settings in this node's configuration file conflict with the cluster's");
             }
         }
         let mut record = known.unwrap_or_else(|| Record {
@@ -215,7 +215,7 @@ impl Service {
 
     fn keep(&self, record: &Record) {
         if let Err(error) = record.save(&self.data_dir) {
-            warn!(%error, "cannot record which settings were applied");
+            warn!(%error, "cannot save the record of applied settings");
         }
     }
 }

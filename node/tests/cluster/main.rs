@@ -226,7 +226,7 @@ fn a_video_uploaded_to_a_follower_becomes_ready_though_the_leader_is_killed() {
     let token = cluster.token(0);
     cluster.start(1, Some(&token));
     let used = refused(&["join", "--config", &file, "--node", "c", "--token", &token]);
-    assert!(used.contains("the join token is used"), "{used}");
+    assert!(used.contains("this join token was already used"), "{used}");
     let token = cluster.token(0);
     let taken = cluster.path("d").display().to_string();
     let taken = refused(&[
@@ -240,7 +240,7 @@ fn a_video_uploaded_to_a_follower_becomes_ready_though_the_leader_is_killed() {
         "--token",
         &token,
     ]);
-    assert!(taken.contains("the name \"b\" is taken"), "{taken}");
+    assert!(taken.contains("the name \"b\" is already taken"), "{taken}");
     cluster.start(2, Some(&token));
     let applied = done(&["apply", &file, "--to", &first]);
     assert!(applied.contains("as configured"), "{applied}");

@@ -14,7 +14,7 @@ pub(super) fn goes_on_alone(cluster: &mut Cluster, left: usize, other: usize, vi
     let recover = ["cluster", "recover", "--config", &file, "--node", name];
     cluster.machines[left].kill();
     let needless = refused(&recover);
-    assert!(needless.contains("still answers"), "{needless}");
+    assert!(needless.contains("is still running"), "{needless}");
     cluster.machines[other].kill();
     cluster.start(left, None);
 

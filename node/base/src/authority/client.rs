@@ -80,7 +80,7 @@ impl ServerCertVerifier for PinnedAuthority {
         _cert: &CertificateDer<'_>,
         _dss: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        Err(rustls::Error::General("QUIC has TLS 1.3 only".to_owned()))
+        Err(rustls::Error::General("QUIC requires TLS 1.3".to_owned()))
     }
 
     fn verify_tls13_signature(

@@ -44,22 +44,22 @@ pub enum Error {
     Io { path: PathBuf, source: io::Error },
     #[error("cannot create a certificate: {0}")]
     Make(#[from] rcgen::Error),
-    #[error("{path} holds no certificate or key: {source}")]
+    #[error("{path} does not contain a valid certificate or key: {source}")]
     Pem {
         path: PathBuf,
         source: rustls::pki_types::pem::Error,
     },
-    #[error("the certificate given for the cluster cannot be read: {0}")]
+    #[error("cannot read the cluster's CA certificate: {0}")]
     Given(rustls::pki_types::pem::Error),
-    #[error("the certificate and key in the tls folder do not work: {0}")]
+    #[error("cannot use the certificate and key in the tls folder: {0}")]
     Tls(#[from] rustls::Error),
     #[error("cannot set up the verification of peer certificates: {0}")]
     Verifier(#[from] rustls::server::VerifierBuilderError),
     #[error(
-        "{path} does not say which node this is; move the tls folder away and let the machine join again"
+        "{path} does not contain a node ID; move the tls folder aside and join the cluster again"
     )]
     Nameless { path: PathBuf },
-    #[error("this node does not have the key of the cluster's authority; use a voter")]
+    #[error("this node does not have the cluster's CA key; use a voter instead")]
     NoAuthorityKey,
     #[error("the public key is not a P-256 key")]
     PublicKey,

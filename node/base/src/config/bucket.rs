@@ -75,12 +75,16 @@ impl Bucket {
         if !schemes.iter().any(|scheme| self.url.starts_with(scheme)) {
             return Err(Error::invalid(
                 "in_place.bucket.url",
-                "this is not the address of a bucket; write s3://BUCKET/FOLDER, gs://BUCKET/FOLDER or az://CONTAINER/FOLDER, and `path` for a folder",
+                "this is not a bucket URL; use s3://BUCKET/FOLDER, gs://BUCKET/FOLDER or az://CONTAINER/FOLDER, or set `path` instead for a mounted folder",
             ));
         }
         self.store().check().map_err(|error| match error {
             Error::Invalid { key, problem } => {
-                let here = |text: &str| text.replace("origin.", "in_place.bucket.");
+                // Rename the keys, but not the manual page.
+                let here = |text: &str| {
+                    text.replace("origin.", "in_place.bucket.")
+                        .replace("/in_place.bucket.md", "/origin.md")
+                };
                 Error::invalid(here(&key), here(&problem))
             }
             other => other,

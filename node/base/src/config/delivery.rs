@@ -68,7 +68,7 @@ impl Delivery {
             return Err(Error::invalid(
                 "delivery.cache_memory",
                 format!(
-                    "{} cannot hold even a few segments; use at least 16MiB",
+                    "{} is too small to cache video segments; use at least 16MiB",
                     self.cache_memory
                 ),
             ));
@@ -77,7 +77,7 @@ impl Delivery {
             return Err(Error::invalid(
                 "delivery.read_ahead",
                 format!(
-                    "{} is too many; use at most {READ_AHEAD_MAX}",
+                    "{} is too high; use at most {READ_AHEAD_MAX}",
                     self.read_ahead
                 ),
             ));
@@ -86,7 +86,7 @@ impl Delivery {
             return Err(Error::invalid(
                 "delivery.base_url",
                 format!(
-                    "{:?} is not a valid URL prefix; use one such as \"https://cdn.example.com\"",
+                    "{:?} is not a valid URL prefix; use a URL without a trailing slash, such as \"https://cdn.example.com\"",
                     self.base_url
                 ),
             ));
@@ -94,7 +94,7 @@ impl Delivery {
         if self.base_url.len() > BASE_URL_MAX_BYTES {
             return Err(Error::invalid(
                 "delivery.base_url",
-                format!("the address is longer than {BASE_URL_MAX_BYTES} bytes"),
+                format!("the URL is longer than {BASE_URL_MAX_BYTES} bytes"),
             ));
         }
         let grant_ms = protocol::time::Span::from(self.grant_life).as_millis();
@@ -109,7 +109,7 @@ impl Delivery {
             return Err(Error::invalid(
                 "delivery.key_life",
                 format!(
-                    "{} is too short: grants last up to {} and must not outlive their key",
+                    "{} is too short; use at least twice delivery.grant_life ({}), so that grants do not outlive their key",
                     self.key_life, self.grant_life
                 ),
             ));

@@ -56,19 +56,21 @@ impl DeliveryFolder {
         if self.site.is_some() == self.node.is_some() {
             return Err(Error::invalid(
                 "deliver.site",
-                "set either `site` or `node`: the machines with this folder",
+                "set either `site` or `node`, to specify which nodes have this folder mounted",
             ));
         }
         if !nodes.iter().any(|node| self.is_on(node)) {
             return Err(match &self.site {
                 Some(site) => Error::invalid(
                     "deliver.site",
-                    format!("no node of the site {site:?} can deliver; workers cannot"),
+                    format!(
+                        "site {site:?} has no node that can deliver files; it needs a voter or a learner"
+                    ),
                 ),
                 None => Error::invalid(
                     "deliver.node",
                     format!(
-                        "there is no node {:?}",
+                        "there is no node {:?} in this file",
                         self.node.as_deref().unwrap_or_default()
                     ),
                 ),
@@ -78,7 +80,7 @@ impl DeliveryFolder {
             return Err(Error::invalid(
                 "deliver.path",
                 format!(
-                    "{} is not the absolute path of a folder; use one such as /mnt/san/dailies",
+                    "{} is not a valid folder; use an absolute path, such as /mnt/san/dailies",
                     self.path.display()
                 ),
             ));
@@ -86,7 +88,7 @@ impl DeliveryFolder {
         if self.files.is_empty() {
             return Err(Error::invalid(
                 "deliver.files",
-                "nothing would be delivered; name \"proxies\", \"subclips\" or \"hash-lists\", or leave the key out",
+                "the list is empty; add \"proxies\", \"subclips\" or \"hash-lists\", or omit the key to deliver all three",
             ));
         }
         Ok(())
@@ -104,7 +106,7 @@ pub(super) fn check_apart(folders: &[DeliveryFolder], nodes: &[Node]) -> Result<
             return Err(Error::invalid(
                 "deliver.path",
                 format!(
-                    "two [[deliver]] sections of one machine have the folder {}; use a subfolder for each",
+                    "two [[deliver]] sections write to {} on the same node; give each its own subfolder",
                     folder.path.display()
                 ),
             ));

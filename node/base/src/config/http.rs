@@ -29,7 +29,7 @@ impl Http {
                 return Err(Error::invalid(
                     "http.cors_origins",
                     format!(
-                        "{origin:?} is not a web origin: use scheme, host and port, such as \"https://review.example.org\", or \"*\" for all"
+                        "{origin:?} is not a web origin; use a URL without a path, such as \"https://review.example.org\", or \"*\" to allow all origins"
                     ),
                 ));
             }

@@ -66,7 +66,7 @@ impl InPlace {
         if self.site.is_some() == self.node.is_some() {
             return Err(Error::invalid(
                 "in_place.site",
-                "set either `site` or `node`: the machines with this folder",
+                "set either `site` or `node`, to specify which nodes can access this storage",
             ));
         }
         if !nodes.iter().any(|node| self.is_on(node)) {
@@ -74,7 +74,7 @@ impl InPlace {
             let place = place.map_or("", String::as_str);
             return Err(Error::invalid(
                 "in_place.site",
-                format!("there is no node for {place:?}"),
+                format!("there is no site or node named {place:?} in this file"),
             ));
         }
         match (&self.path, &self.bucket) {
@@ -82,7 +82,7 @@ impl InPlace {
                 return Err(Error::invalid(
                     "in_place.path",
                     format!(
-                        "{} is not the absolute path of a folder; use one such as /mnt/san/media",
+                        "{} is not a valid folder; use an absolute path, such as /mnt/san/media",
                         path.display()
                     ),
                 ));
@@ -92,7 +92,7 @@ impl InPlace {
             _ => {
                 return Err(Error::invalid(
                     "in_place.path",
-                    "set either `path` for a folder, or `bucket`",
+                    "set either `path` for a folder or `bucket` for object storage",
                 ));
             }
         }
@@ -103,7 +103,7 @@ impl InPlace {
         {
             return Err(Error::invalid(
                 "in_place.name",
-                format!("{name:?} is not a name of at most 200 letters"),
+                format!("{name:?} is not a valid name; use 1 to 200 printable characters"),
             ));
         }
         if self.speed.as_bytes() < 1 << 20 {
@@ -130,7 +130,7 @@ pub(super) fn check_apart(places: &[InPlace], nodes: &[Node]) -> Result<(), Erro
                 return Err(Error::invalid(
                     "in_place.path",
                     format!(
-                        "{} and {} of one machine contain the same files",
+                        "{} and {} overlap on the same node; remove one of the two [[in_place]] sections",
                         there.display(),
                         here.display()
                     ),
@@ -141,7 +141,7 @@ pub(super) fn check_apart(places: &[InPlace], nodes: &[Node]) -> Result<(), Erro
                 return Err(Error::invalid(
                     "in_place.name",
                     format!(
-                        "two folders are called {:?}; give each a `name`, and the same one only if both are the same storage",
+                        "two [[in_place]] sections are named {:?}; set a different `name` in each, or set the same `name` in both if different nodes mount the same storage",
                         one.name()
                     ),
                 ));
@@ -201,7 +201,7 @@ mod tests {
             ),
             (
                 "node = \"a\"\npath = \"/san\"\n[[in_place]]\nnode = \"a\"\npath = \"/san/b\"",
-                "same files",
+                "overlap",
             ),
             (
                 "node = \"a\"\npath = \"/x/san\"\n[[in_place]]\nnode = \"a\"\npath = \"/y/san\"",

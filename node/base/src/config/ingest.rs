@@ -22,7 +22,7 @@ impl Ingest {
         if !(1..=2).contains(&self.copies) {
             return Err(Error::invalid(
                 "ingest.copies",
-                format!("{} is neither 1 nor 2", self.copies),
+                format!("must be 1 or 2, not {}", self.copies),
             ));
         }
         Ok(())

@@ -60,21 +60,24 @@ impl Mail {
 
     pub(super) fn check(&self) -> Result<(), Error> {
         if self.digest_hour > 23 {
-            return Err(Error::invalid("mail.digest_hour", "is not 0 to 23"));
+            return Err(Error::invalid(
+                "mail.digest_hour",
+                "must be between 0 and 23",
+            ));
         }
         if self.server.is_empty() {
             return Ok(());
         }
         if self.address().is_none() {
             let problem = format!(
-                "{:?} is not a host with a port, such as \"smtp.studio.example:587\"",
+                "{:?} is not a valid address; use HOST:PORT, such as \"smtp.studio.example:587\"",
                 self.server
             );
             return Err(Error::invalid("mail.server", problem));
         }
         if self.from.parse::<Mailbox>().is_err() {
             let problem = format!(
-                "{:?} is not a sender such as \"Reels <reels@studio.example>\"",
+                "{:?} is not a valid sender; use an email address, such as \"Reels <reels@studio.example>\"",
                 self.from
             );
             return Err(Error::invalid("mail.from", problem));

@@ -185,14 +185,17 @@ impl Config {
                 .ok_or_else(|| {
                     Error::invalid(
                         "--node",
-                        format!("there is no node {name:?}; the file has: {}", names()),
+                        format!(
+                            "there is no node {name:?}; the configuration lists: {}",
+                            names()
+                        ),
                     )
                 }),
             None if self.nodes.len() == 1 => Ok(&self.nodes[0]),
             None => Err(Error::invalid(
                 "--node",
                 format!(
-                    "the file has several nodes; choose the one of this machine with --node: {}",
+                    "the configuration lists several nodes; use --node to specify which one this machine is: {}",
                     names()
                 ),
             )),
@@ -203,7 +206,7 @@ impl Config {
         if self.nodes.is_empty() {
             return Err(Error::invalid(
                 "[[node]]",
-                "the file has no node; add a [[node]] section",
+                "the configuration lists no nodes; add a [[node]] section",
             ));
         }
         for (number, node) in self.nodes.iter().enumerate() {
@@ -223,7 +226,7 @@ impl Config {
             if !self.nodes.iter().any(|node| node.name == watch.node) {
                 return Err(Error::invalid(
                     "watch.node",
-                    format!("there is no node {:?}", watch.node),
+                    format!("there is no node {:?} in this file", watch.node),
                 ));
             }
         }
@@ -261,8 +264,7 @@ impl Config {
         self.mail.check()?;
         // Also run the catalogue's own check. If the cluster rejected these settings, this node
         // could not register.
-        let refused =
-            |why: Rejection| Error::invalid("the settings for all nodes", why.to_string());
+        let refused = |why: Rejection| Error::invalid("cluster-wide settings", why.to_string());
         self.settings().check().map_err(refused)
     }
 }
@@ -277,14 +279,16 @@ impl Config {
                 Error::invalid(
                     "node.peer",
                     format!(
-                        "node {name:?} listens on all addresses; set the one at which other nodes reach it, such as \"10.0.0.2:7443\""
+                        "node {name:?} listens on all addresses; set `peer` to the address that other nodes use to reach it, such as \"10.0.0.2:7443\""
                     ),
                 )
             })?;
             if let Some(other) = addresses.insert(address.clone(), name) {
                 return Err(Error::invalid(
                     "node.peer",
-                    format!("nodes {other:?} and {name:?} have the same address {address}"),
+                    format!(
+                        "nodes {other:?} and {name:?} have the same address {address}; give each its own `quic` or `peer` address"
+                    ),
                 ));
             }
         }
@@ -297,7 +301,7 @@ impl Config {
             return Err(Error::invalid(
                 "node.role",
                 format!(
-                    "the file has {voters} voters, but a cluster needs 1, 3 or 5: an even number tolerates no more failures than one voter fewer; set role = \"learner\" or \"worker\" on the others"
+                    "the configuration lists {voters} voters, but a cluster needs 1, 3 or 5; set role = \"learner\" or \"worker\" on the other nodes"
                 ),
             ));
         }
@@ -342,7 +346,7 @@ mod tests {
             preset("prores-lt")
                 .unwrap_err()
                 .to_string()
-                .contains("built in")
+                .contains("built-in preset")
         );
         assert!(
             preset("A")
@@ -422,7 +426,7 @@ mod tests {
         let even = error(&cluster("file:///srv/origin", ""));
         assert!(even.contains("2 voters"), "{even}");
         let apart = error(&cluster("file://./origin", third));
-        assert!(apart.contains("origin of its own"), "{apart}");
+        assert!(apart.contains("separate origin"), "{apart}");
         let same = error(&cluster(
             "file:///srv/origin",
             "[[node]]\nname = \"c\"\nquic = \"127.0.0.1:2\"\n",

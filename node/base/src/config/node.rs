@@ -68,7 +68,7 @@ impl Node {
             return Err(Error::invalid(
                 "node.name",
                 format!(
-                    "{:?} is not a valid name; use up to 63 characters of a-z, 0-9 and -",
+                    "{:?} is not a valid name; use up to 63 lowercase letters, digits and hyphens",
                     self.name
                 ),
             ));
@@ -85,7 +85,7 @@ impl Node {
             return Err(Error::invalid(
                 "node.peer",
                 format!(
-                    "{address:?} is not a host with a port; use one such as \"10.0.0.2:7443\" or \"[fd00::2]:7443\""
+                    "{address:?} is not a valid address; use HOST:PORT, such as \"10.0.0.2:7443\" or \"[fd00::2]:7443\""
                 ),
             ));
         }
@@ -93,7 +93,7 @@ impl Node {
             return Err(Error::invalid(
                 "node.catalogue",
                 format!(
-                    "\"own_work\" is for workers, and node {:?} has another role",
+                    "\"own_work\" is only for workers; set role = \"worker\" or catalogue = \"all\" on node {:?}",
                     self.name
                 ),
             ));
@@ -307,7 +307,7 @@ impl TryFrom<String> for Work {
             "always" => Ok(Self::Always),
             "idle" => Ok(Self::Idle),
             text => hours(text).ok_or_else(|| {
-                format!("work must be \"always\", \"idle\" or hours such as \"22:00-06:00\" (UTC), not {text:?}")
+                format!("work must be \"always\", \"idle\" or a time range such as \"22:00-06:00\" (UTC), not {text:?}")
             }),
         }
     }

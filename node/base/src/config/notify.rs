@@ -22,7 +22,9 @@ impl TryFrom<String> for Network {
 
     fn try_from(text: String) -> Result<Self, String> {
         let network = text.parse().map(Self);
-        network.map_err(|_| format!("{text:?} is not a network such as \"10.20.0.0/16\""))
+        network.map_err(|_| {
+            format!("{text:?} is not a valid network; use CIDR notation, such as \"10.20.0.0/16\"")
+        })
     }
 }
 

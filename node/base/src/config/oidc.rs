@@ -64,13 +64,13 @@ impl Oidc {
         if !is_secure {
             return Err(Error::invalid(
                 "oidc.issuer",
-                format!("{:?} does not begin with https://", self.issuer),
+                format!("{:?} must be an https:// URL", self.issuer),
             ));
         }
         if self.client_id.is_empty() {
             return Err(Error::invalid(
                 "oidc.client_id",
-                "is missing; the provider shows it where Reelmesh is registered",
+                "is required; copy the client ID from the application that you registered with your identity provider",
             ));
         }
         Ok(())

@@ -135,7 +135,7 @@ pub(super) fn refuse_secrets(file: &toml::Table) -> Result<(), Error> {
         Some((section, key, variables)) => Err(Error::invalid(
             format!("{section}.{key}"),
             format!(
-                "the file must not contain credentials, because every machine and its backups have a copy; remove it, create a new one, and pass it to the node in its environment as {variables} (docs/reference/origin.md)"
+                "the file must not contain credentials, because it is copied to every machine; remove this key, rotate the credential, and set {variables} in the node's environment (see docs/reference/origin.md)"
             ),
         )),
     }
@@ -150,12 +150,12 @@ impl Origin {
         };
         if path.starts_with("./") {
             return invalid(
-                "each node would have an origin of its own in its data folder; use one that all nodes can access, such as file:///srv/reelmesh/origin",
+                "a relative path gives each node a separate origin in its data folder; use a location that all nodes can access, such as file:///srv/reelmesh/origin",
             );
         }
         if !one_machine && !self.shared {
             return invalid(
-                "the nodes run on several machines, but the folder is on one of them; if it is a network mount on all machines, set origin.shared = true",
+                "the nodes run on several machines, which cannot share a local folder; use an object store, or set origin.shared = true if every machine mounts this folder over the network",
             );
         }
         Ok(())

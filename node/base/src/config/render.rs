@@ -160,7 +160,7 @@ impl Render {
     fn check_presets(&self) -> Result<(), Error> {
         let count = self.presets.len();
         units::within(
-            "render.presets (number of them)",
+            "render.presets (number of presets)",
             &count,
             &(0..=PRESETS_MAX),
         )?;
@@ -169,10 +169,10 @@ impl Render {
             let problem = match preset.check() {
                 Err(error) => error.to_string(),
                 Ok(()) if built_in.iter().any(|known| known.name == preset.name) => {
-                    "a preset with this name is built in; choose another name".to_owned()
+                    "a built-in preset already has this name; choose another name".to_owned()
                 }
                 Ok(()) if self.presets[..number].iter().any(|p| p.name == preset.name) => {
-                    "two presets have this name".to_owned()
+                    "two presets have this name; names must be unique".to_owned()
                 }
                 Ok(()) => continue,
             };
@@ -186,7 +186,9 @@ impl Render {
         self.check_presets()?;
         let is_known = |ending: &String| is_raw(&format!("a.{ending}"));
         if let Some(unknown) = self.raw.iter().find(|ending| !is_known(ending)) {
-            let problem = format!("{unknown:?} is not braw, crm, nev or r3d");
+            let problem = format!(
+                "{unknown:?} is not a supported camera raw format; use braw, crm, nev or r3d"
+            );
             return Err(Error::invalid("render.raw", problem));
         }
         let within = |key: &str, value: u64, low: u64, high: u64| {
@@ -216,7 +218,7 @@ impl Render {
         if !self.ladder.is_sorted_by(|a, b| a.height > b.height) {
             return Err(Error::invalid(
                 "render.ladder",
-                "list the rungs from the highest to the lowest, with each height once",
+                "list the rungs from highest to lowest, without repeating a height",
             ));
         }
         within("render.gop (ms)", self.gop.as_millis(), 250, 10_000)?;
@@ -229,7 +231,7 @@ impl Render {
         if self.segment < self.gop {
             return Err(Error::invalid(
                 "render.segment",
-                "a segment must be at least one GOP long",
+                "a segment must be at least one GOP long; increase render.segment or reduce render.gop",
             ));
         }
         within("render.audio_kbps", self.audio_kbps.into(), 32, 512)?;

@@ -98,7 +98,7 @@ quantity!(
 quantity!(
     /// A length of time.
     Span,
-    "length of time",
+    "duration",
     "\"15s\"",
     &[
         ("d", 86_400_000),

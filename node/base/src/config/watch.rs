@@ -70,7 +70,7 @@ impl Watch {
             return Err(Error::invalid(
                 "watch.path",
                 format!(
-                    "{} is not an absolute path; begin it with /",
+                    "{} is not an absolute path; it must start with /",
                     self.path.display()
                 ),
             ));
@@ -87,7 +87,7 @@ impl Watch {
             }
         }
         if self.tags.len() > TAGS_PER_VIDEO_MAX {
-            let text = format!("a video has at most {TAGS_PER_VIDEO_MAX} tags");
+            let text = format!("a video can have at most {TAGS_PER_VIDEO_MAX} tags");
             return Err(Error::invalid("watch.tags", text));
         }
         for tag in &self.tags {
@@ -97,7 +97,7 @@ impl Watch {
                 .any(|letter| letter == ',' || letter.is_control());
             if !is_line || !(1..=TAG_MAX_CHARS).contains(&length) {
                 let text = format!(
-                    "{tag:?} is no tag: it has 1 to {TAG_MAX_CHARS} characters and no comma"
+                    "{tag:?} is not a valid tag; use 1 to {TAG_MAX_CHARS} characters, without commas"
                 );
                 return Err(Error::invalid("watch.tags", text));
             }

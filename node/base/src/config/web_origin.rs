@@ -40,19 +40,19 @@ impl TryFrom<String> for WebOrigin {
     fn try_from(text: String) -> Result<Self, String> {
         let wrong = |what: &str| {
             format!(
-                "{text:?} {what}; use scheme, host and, unless it is the default, the port, such as \"https://reels.example\""
+                "{text:?} {what}; use the form https://HOST[:PORT], such as \"https://reels.example\""
             )
         };
-        let url = Url::parse(&text).map_err(|_| wrong("is not the address of a web page"))?;
+        let url = Url::parse(&text).map_err(|_| wrong("is not a valid URL"))?;
         if !matches!(url.scheme(), "http" | "https") {
-            return Err(wrong("begins neither with https:// nor with http://"));
+            return Err(wrong("does not start with https:// or http://"));
         }
         if !url.username().is_empty() || url.password().is_some() {
-            return Err(wrong("has a user name in it"));
+            return Err(wrong("contains a user name or password"));
         }
         if url.path() != "/" || url.query().is_some() || url.fragment().is_some() {
             return Err(wrong(
-                "has a path, but the web page works only at the root of a host",
+                "has a path, but the web UI can only be served from the root of a host",
             ));
         }
         Ok(Self(url.origin().ascii_serialization()))
@@ -116,11 +116,11 @@ mod tests {
     #[test]
     fn an_invalid_origin_is_refused_with_the_reason() {
         for (text, reason) in [
-            ("reels.example", "not the address of a web page"),
-            ("reels.example:8080", "neither with https://"),
-            ("", "not the address of a web page"),
-            ("https://", "not the address of a web page"),
-            ("ftp://reels.example", "neither with https://"),
+            ("reels.example", "not a valid URL"),
+            ("reels.example:8080", "does not start with https://"),
+            ("", "not a valid URL"),
+            ("https://", "not a valid URL"),
+            ("ftp://reels.example", "does not start with https://"),
             ("https://ana@reels.example", "user name"),
             ("https://reels.example/media", "a path"),
             ("https://reels.example/?a", "a path"),

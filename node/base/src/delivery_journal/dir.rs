@@ -203,7 +203,7 @@ impl Dir {
 /// can write to.
 fn plain(name: &str) -> io::Result<&str> {
     if name.contains('/') || matches!(name, "" | "." | "..") {
-        let problem = format!("{name:?} is no name of a file");
+        let problem = format!("{name:?} is not a valid file name");
         return Err(io::Error::new(io::ErrorKind::InvalidInput, problem));
     }
     Ok(name)

@@ -44,13 +44,13 @@ impl Reason {
     pub const fn text(self) -> &'static str {
         match self {
             Self::Hidden => "it is hidden",
-            Self::Temporary => "its name is that of a temporary file",
+            Self::Temporary => "it looks like a temporary file",
             Self::Taken => "folders with this name are reserved for imported files",
             Self::Symlink => "it is a symbolic link",
             Self::Special => "it is not a regular file",
             Self::TooDeep => "it is nested too deeply",
             Self::Unreadable => "it cannot be read",
-            Self::Delivered => "Reelmesh delivered it",
+            Self::Delivered => "it was delivered by Reelmesh",
         }
     }
 }

@@ -45,7 +45,7 @@ const CHUNK_ATTEMPTS: u32 = 3;
 pub enum Error {
     #[error("cannot read {path}: {source}")]
     Read { path: PathBuf, source: io::Error },
-    #[error("{0} changed while it was being sent; send it again")]
+    #[error("{0} changed during the upload; upload it again")]
     Changed(PathBuf),
     /// The node refused the request.
     #[error("{0}")]
@@ -54,9 +54,9 @@ pub enum Error {
     #[error("the connection was lost: {0}")]
     Broken(String),
     /// Another running node holds an upload of this file.
-    #[error("the upload was begun at node {node}, which is up")]
+    #[error("the upload was started on node {node} and must be resumed there")]
     Elsewhere { node: String, address: String },
-    #[error("the node sent an answer that does not match the request")]
+    #[error("the node sent an unexpected response")]
     Protocol,
 }
 

@@ -36,7 +36,7 @@ const NO_VIDEO: &str = "00000000-0000-0000-0000-000000000000";
 /// its keys by script has had most of that lifetime to do so.
 const WARN_DIVISOR: u64 = 4;
 
-const HOW: &str = "`reelmesh delivery keys` prints them, and docs/reference/delivery.md describes how to update a CDN automatically";
+const HOW: &str = "`reelmesh signing-keys ls` prints them, and docs/reference/delivery.md explains how to automate this";
 
 /// How the CDN responded to a grant.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -101,13 +101,7 @@ async fn check_keys(
         let unseen = CdnResponse::Unknown("delivery.base_url is not set".to_owned());
         let checks = options.scheme == Scheme::NginxMd5;
         return next.filter(|_| checks).and_then(|next| {
-            sentence_before(
-                "the nginx in front of the nodes",
-                &next,
-                &unseen,
-                options.key_life,
-                now,
-            )
+            sentence_before("your nginx proxy", &next, &unseen, options.key_life, now)
         });
     }
     let name = format!("the CDN at {base}");
@@ -117,7 +111,7 @@ async fn check_keys(
     };
     if ask(base, options.scheme, key, now).await == CdnResponse::Refused {
         return Some(format!(
-            "Private videos do not play: {name} refuses the current signing key {}. Update its keys: {HOW}.",
+            "Private videos cannot be played, because {name} rejects the current signing key (key {}). Update its keys: {HOW}.",
             signs.id,
         ));
     }
@@ -143,10 +137,10 @@ fn sentence_before(
     match verdict {
         CdnResponse::Passed => None,
         CdnResponse::Refused => Some(format!(
-            "Key {id} will sign private playback from {signs_from}, but {name} refuses it. Update its keys before then: {HOW}.",
+            "Signing key {id} takes effect at {signs_from}, but {name} rejects it. Update its keys before then: {HOW}.",
         )),
         CdnResponse::Unknown(why) => Some(format!(
-            "Key {id} will sign private playback from {signs_from}. This node cannot check whether {name} has it ({why}). If it checks grants, update its keys before then: {HOW}.",
+            "Signing key {id} takes effect at {signs_from}. This node cannot check whether {name} has the key ({why}). If it verifies signed playback URLs, update its keys before then: {HOW}.",
         )),
     }
 }
@@ -184,7 +178,7 @@ fn judge(status: u16, body: &[u8]) -> CdnResponse {
         // rejected grant, because only voters know the next key.
         _ if serde_json::from_slice::<Problem>(body).is_ok() => CdnResponse::Passed,
         401 | 403 | 410 => CdnResponse::Refused,
-        _ => CdnResponse::Unknown(format!("it answers HTTP {status}")),
+        _ => CdnResponse::Unknown(format!("it returned HTTP {status}")),
     }
 }
 
@@ -251,8 +245,8 @@ mod tests {
         let old = cdn(&[1]).await;
         assert_eq!(said(&old, hmac, 20).await, None, "a script still has time");
         let warned = said(&old, hmac, 23).await.unwrap();
-        assert!(warned.contains("Key 2 will sign"), "{warned}");
-        assert!(warned.contains("refuses it"), "{warned}");
+        assert!(warned.contains("Signing key 2 takes effect"), "{warned}");
+        assert!(warned.contains("rejects it"), "{warned}");
         let current = cdn(&[1, 2]).await;
         assert_eq!(said(&current, hmac, 29).await, None);
     }
@@ -262,7 +256,7 @@ mod tests {
         let before = cdn(&[0]).await;
         let warned = said(&before, Scheme::HmacSha256, 0).await.unwrap();
         assert!(
-            warned.contains("refuses the current signing key 1"),
+            warned.contains("rejects the current signing key (key 1)"),
             "{warned}"
         );
     }
@@ -271,7 +265,7 @@ mod tests {
     async fn a_cdn_that_cannot_be_checked_is_reported_as_unknown() {
         assert_eq!(said("", Scheme::HmacSha256, 29).await, None);
         let warned = said("", Scheme::NginxMd5, 29).await.unwrap();
-        assert!(warned.contains("the nginx in front"), "{warned}");
+        assert!(warned.contains("your nginx proxy"), "{warned}");
         // Nothing listens on this port any more.
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let away = format!("http://{}", listener.local_addr().unwrap());

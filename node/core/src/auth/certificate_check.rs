@@ -32,11 +32,7 @@ pub struct Complaint {
 
 impl std::fmt::Display for Complaint {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(
-            f,
-            "The certificate for browsers {}: {}.",
-            self.seen, self.mend
-        )
+        write!(f, "The TLS certificate {}: {}.", self.seen, self.mend)
     }
 }
 
@@ -99,14 +95,14 @@ impl Validity {
         Some(Complaint {
             is_refused: true,
             seen: format!("is for {}, not for {host}", listed(&names)),
-            mend: "get a certificate that includes that name, or set node.peer to a name that it has",
+            mend: "get a certificate that includes that name, or set node.peer to a name that the certificate covers",
         })
     }
 }
 
 fn listed(names: &[&str]) -> String {
     match names {
-        [] => "no name".to_owned(),
+        [] => "no host name".to_owned(),
         names => names.join(", "),
     }
 }

@@ -41,7 +41,7 @@ pub struct Key<'a> {
 pub enum Refusal {
     #[error("the grant has expired")]
     Expired,
-    #[error("the grant is for another video, or its signature is wrong")]
+    #[error("the grant is for another video, or its signature is invalid")]
     Forged,
     #[error("the grant was signed with a key that is no longer in use")]
     UnknownKey,

@@ -46,7 +46,7 @@ pub async fn keys(
         if let Some(due) = due
             && let Err(error) = add(&catalog, due).await
         {
-            warn!(%error, "cannot add a key for private playback, trying again");
+            warn!(%error, "cannot add a signing key; retrying");
         }
         let pause = if due.is_some() {
             Duration::from_secs(2)
@@ -118,7 +118,7 @@ async fn add(catalog: &Handle, Due { after, secret }: Due) -> anyhow::Result<()>
         Ok(Reply::Already) | Err(Error::Closed) => {}
         Ok(_) => info!(
             key = after + 1,
-            "a new key signs grants of private playback"
+            "rotated the signing key for private playback"
         ),
         Err(error) => return Err(error.into()),
     }

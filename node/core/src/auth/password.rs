@@ -35,9 +35,9 @@ const COUNTS_MAX: usize = 10_000;
 /// Why a password was not checked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    #[error("too many people are signing in at this moment")]
+    #[error("too many sign-ins are in progress; try again shortly")]
     Busy,
-    #[error("too many wrong passwords; wait {0} s")]
+    #[error("too many incorrect passwords; try again in {0} s")]
     Wait(u64),
     #[error("the password cannot be hashed")]
     Failed,

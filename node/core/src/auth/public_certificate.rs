@@ -31,7 +31,7 @@ const POLL_INTERVAL: Duration = Duration::from_mins(1);
 pub enum Error {
     #[error("cannot read {path}: {source}")]
     Pem { path: PathBuf, source: pem::Error },
-    #[error("{0} holds no certificate")]
+    #[error("{0} does not contain a certificate")]
     Empty(PathBuf),
     #[error("the certificate and key cannot be used for TLS: {0}")]
     Tls(#[from] rustls::Error),
@@ -135,7 +135,7 @@ impl Certificate {
                     Err(error) => {
                         warn!(%error, "cannot load the new certificate yet");
                         unfit = Some(format!(
-                            "The new certificate for browsers cannot be used, so the previous one stays in use: {error}. Write a matching certificate and key to the files in node.certificate and node.private_key."
+                            "The new TLS certificate cannot be used, so the previous one is still in use: {error}. Check that node.certificate and node.private_key point to a matching certificate and key."
                         ));
                     }
                 }

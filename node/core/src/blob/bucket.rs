@@ -29,13 +29,13 @@ const WRITTEN_BYTES: usize = 4 << 20;
 /// Why an object cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    #[error("its file in the bucket is another one by now")]
+    #[error("the file in the bucket has changed")]
     Changed,
-    #[error("the bucket does not give it: {}", .0.reason())]
+    #[error("cannot read the file from the bucket: {}", .0.reason())]
     Store(#[from] origin::Error),
-    #[error("the bucket stopped sending: {0}")]
+    #[error("the download from the bucket was interrupted: {0}")]
     Broken(String),
-    #[error("it cannot be written: {0}")]
+    #[error("cannot write the downloaded file: {0}")]
     Disk(#[from] std::io::Error),
 }
 
@@ -66,7 +66,7 @@ impl Object {
             bytes.extend_from_slice(&next?);
         }
         if bytes.len() as u64 != length {
-            return Err(Error::Broken("the answer is too short".to_owned()));
+            return Err(Error::Broken("the response is incomplete".to_owned()));
         }
         Ok(bytes.freeze())
     }
@@ -159,7 +159,7 @@ async fn next(stream: &mut Stream) -> Option<Result<Bytes, Error>> {
     match tokio::time::timeout(STALL, stream.next()).await {
         Ok(next) => next.map(|bytes| bytes.map_err(|error| Error::Broken(error.to_string()))),
         Err(_) => Some(Err(Error::Broken(format!(
-            "nothing for {} s",
+            "no data received for {} s",
             STALL.as_secs()
         )))),
     }

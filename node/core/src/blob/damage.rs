@@ -54,7 +54,7 @@ impl Damage {
             // one.
             if is_news && let Err(error) = write(&self.file, found) {
                 // Not fatal: the damage will be detected again.
-                warn!(%error, "the list of damaged originals cannot be written");
+                warn!(%error, "cannot write the list of damaged originals");
             }
             is_news
         })

@@ -54,12 +54,12 @@ pub fn sweep(
             let was_here = is_older(store, &hash, strangers.before, Duration::ZERO);
             if fate == LocalStatus::Unknown && was_here {
                 let path = store.put_aside(&hash, &strangers.folder)?;
-                warn!(path = %path.display(), "moved an original aside that is not in the catalogue; upload it to add it to the library");
+                warn!(path = %path.display(), "found an original that is not in the catalogue and moved it aside; upload it to add it to the library");
                 continue;
             }
             store.remove(&hash)?;
         }
-        info!(blob = %hash, "removed an original that nothing refers to");
+        info!(blob = %hash, "deleted an unreferenced original");
         gone.push(hash);
     }
     Ok(gone)

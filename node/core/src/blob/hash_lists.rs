@@ -48,7 +48,7 @@ impl ChunkHashStore {
             Ok(bytes) => Arc::new(ChunkHashes::decode(&bytes, hash)?),
             Err(error) if error.kind() == io::ErrorKind::NotFound => return None,
             Err(error) => {
-                warn!(path = %path.display(), %error, "chunk hashes cannot be read");
+                warn!(path = %path.display(), %error, "cannot read chunk hashes");
                 return None;
             }
         };
@@ -62,7 +62,7 @@ impl ChunkHashStore {
         let list = Arc::new(list);
         self.remember(hash, &list);
         if let Err(error) = self.write(hash, &list) {
-            warn!(blob = %hash, %error, "chunk hashes cannot be written");
+            warn!(blob = %hash, %error, "cannot write chunk hashes");
         }
     }
 
@@ -82,7 +82,7 @@ impl ChunkHashStore {
         if let Err(error) = fs::remove_file(&path)
             && error.kind() != io::ErrorKind::NotFound
         {
-            warn!(path = %path.display(), %error, "chunk hashes cannot be removed");
+            warn!(path = %path.display(), %error, "cannot delete chunk hashes");
         }
     }
 

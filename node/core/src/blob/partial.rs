@@ -80,7 +80,7 @@ pub(super) fn clean(folder: &Path) {
 
 fn remove(path: &Path) {
     if let Err(error) = fs::remove_file(path) {
-        debug!(path = %path.display(), %error, "parts of an original cannot be removed");
+        debug!(path = %path.display(), %error, "cannot delete a partially fetched original");
     }
 }
 
@@ -128,8 +128,9 @@ impl Fetcher {
             move || {
                 let mut options = File::options();
                 let options = options.read(true).write(true).create(true).truncate(true);
-                let file = options.open(&path).map_err(io("cannot make", &path))?;
-                file.set_len(size_bytes).map_err(io("cannot make", &path))?;
+                let file = options.open(&path).map_err(io("cannot create", &path))?;
+                file.set_len(size_bytes)
+                    .map_err(io("cannot create", &path))?;
                 Ok::<_, Error>(file)
             }
         };
@@ -173,7 +174,7 @@ impl Fetcher {
                     }
                 }
                 Err(error) => {
-                    debug!(blob = %hash, from = %node, %error, "no chunk hashes from a node");
+                    debug!(blob = %hash, from = %node, %error, "cannot fetch chunk hashes from a node");
                 }
             }
         }

@@ -34,11 +34,13 @@ pub enum Error {
     Away(#[from] transfer::Error),
     #[error("it is damaged on this node's disk, and no other node can supply it")]
     Damaged,
-    #[error("it is being verified as a whole before ranges of it can be served; try again later")]
+    #[error(
+        "it is being verified, and range requests are unavailable until that finishes; try again later"
+    )]
     Unread,
     #[error(transparent)]
     Store(#[from] store::Error),
-    #[error("it cannot be read to its end: {0}")]
+    #[error("it could not be read completely: {0}")]
     Broken(#[from] io::Error),
 }
 

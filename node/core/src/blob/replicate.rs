@@ -74,7 +74,7 @@ pub async fn run(
                     .propose(Caller::Node, Command::Cluster(command))
                     .await
                 {
-                    Ok(_) => info!(%video, %blob, "original copied here"),
+                    Ok(_) => info!(%video, %blob, "replicated an original to this node"),
                     Err(error) => {
                         warn!(%video, %blob, %error, "cannot record the copy of an original");
                     }

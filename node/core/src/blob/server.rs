@@ -60,7 +60,8 @@ async fn of_bucket(store: &Store, want: &ReadRange, length: u64) -> Option<(u64,
     let begin = want.offset.min(size_bytes);
     let end = begin.saturating_add(length).min(size_bytes);
     let read = object.read(begin..end).await;
-    let read = read.inspect_err(|error| debug!(key = object.key, %error, "cannot read a bucket"));
+    let read =
+        read.inspect_err(|error| debug!(key = object.key, %error, "cannot read from a bucket"));
     Some((size_bytes, read.ok()?))
 }
 

@@ -45,17 +45,19 @@ pub(super) const PART_TIMEOUT: Duration = Duration::from_mins(1);
 pub enum Error {
     #[error("no video uses the original {0} any more")]
     Unwanted(BlobHash),
-    #[error("no node that has the original can be reached: {0}")]
+    #[error("cannot fetch the original: {0}")]
     NoHolder(String),
     #[error("no other node has the original")]
     Alone,
     #[error("the original is damaged on this node's disk, and {0}")]
     Damaged(Box<Self>),
     #[error(
-        "the original has {size_bytes} bytes, but only {free_bytes} bytes are free on this node"
+        "the original needs {size_bytes} bytes, but only {free_bytes} bytes are free on this node"
     )]
     NoSpace { size_bytes: u64, free_bytes: u64 },
-    #[error("the original lies on a storage that this node cannot read, and has no hash yet")]
+    #[error(
+        "the original is on external storage that this node cannot access, and it has not been hashed yet"
+    )]
     Unread,
     #[error(transparent)]
     Store(#[from] store::Error),
@@ -78,7 +80,7 @@ pub(super) enum PeerError {
     Frame(#[from] frames::Error),
     #[error("does not have the original")]
     Missing,
-    #[error("sent wrong data")]
+    #[error("sent corrupt data")]
     Wrong,
     #[error("did not respond in time")]
     Timeout,
@@ -106,7 +108,7 @@ struct Inner {
     in_progress: Mutex<BTreeMap<BlobHash, Weak<tokio::sync::Mutex<()>>>>,
     /// Originals that are being verified as a whole because a range of them was requested.
     verifications: Mutex<BTreeMap<BlobHash, Verification>>,
-    /// Nodes that sent wrong data; they are asked last.
+    /// Nodes that sent corrupt data; they are asked last.
     distrusted: Mutex<BTreeSet<(NodeId, BlobHash)>>,
     partials: Partials,
 }
@@ -127,7 +129,7 @@ impl Fetcher {
         reserve_bytes: u64,
     ) -> Result<Self, Error> {
         let folder = store.root().join("incoming");
-        fs::create_dir_all(&folder).map_err(io("cannot make", &folder))?;
+        fs::create_dir_all(&folder).map_err(io("cannot create", &folder))?;
         partial::clean(&folder);
         Ok(Self::with(
             store,
@@ -341,7 +343,8 @@ impl Fetcher {
             match self.download(&object, &path).await {
                 Err(error) => failed.push(error.to_string()),
                 Ok(()) if self.adopt(hash, size_bytes, path).await? => return Ok(()),
-                Ok(()) => failed.push("the file in the bucket has another content".to_owned()),
+                Ok(()) => failed
+                    .push("the file in the bucket does not match the original's hash".to_owned()),
             }
         }
         Err(Error::NoHolder(failed.join("; ")))
@@ -511,7 +514,9 @@ impl Fetcher {
                     if let Some(proof) = blocking(move || verify_chunk(&read)).await {
                         return Ok((bytes, proof));
                     }
-                    failed.push("the file in the bucket has another content".to_owned());
+                    failed.push(
+                        "the file in the bucket does not match the original's hash".to_owned(),
+                    );
                 }
                 Err(error) => failed.push(error.to_string()),
             }
@@ -532,15 +537,15 @@ pub(super) fn resume(path: &Path, size_bytes: u64) -> Result<u64, Error> {
         .create(true)
         .append(true)
         .open(path)
-        .map_err(io("cannot make", path))?;
+        .map_err(io("cannot create", path))?;
     let found = file
         .metadata()
-        .map_err(io("cannot read the state of", path))?
+        .map_err(io("cannot read the metadata of", path))?
         .len();
     let whole = found - found % PART_BYTES;
     let keep = if found > size_bytes { 0 } else { whole };
     if keep != found {
-        file.set_len(keep).map_err(io("cannot cut", path))?;
+        file.set_len(keep).map_err(io("cannot truncate", path))?;
     }
     Ok(keep)
 }

@@ -79,17 +79,17 @@ impl LeaderTask for Raiser {
         let is_due = at <= catalog.now();
         if !is_due && self.announced != Some(at) {
             self.announced = Some(at);
-            info!(level = %next, %at, "all nodes support the next level, which begins then; from then on they cannot go back to the older version");
+            info!(level = %next, %at, "all nodes support the next format level; the upgrade will be finalised at the time shown, after which nodes cannot be downgraded");
         }
         if !is_due || !catalog.obstacles().is_empty() {
             return Ok(());
         }
         match raise_fully(catalog).await {
             Ok(()) => {
-                info!(level = %catalog.level(), "the cluster is at a new level; older versions can no longer read its data");
+                info!(level = %catalog.level(), "finalised the upgrade to a new format level; older versions can no longer read its data");
             }
             Err(Error::Closed) => {}
-            Err(Error::Rejected(why)) => debug!(%why, "the level stays"),
+            Err(Error::Rejected(why)) => debug!(%why, "cannot raise the format level yet"),
             Err(error) => return Err(error),
         }
         Ok(())

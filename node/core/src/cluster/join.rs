@@ -8,7 +8,7 @@ use std::time::Duration;
 use catalog::access::caller::Caller;
 use catalog::cluster::membership::{AdmitNode, ClusterCommand};
 use catalog::cluster::node::Role;
-use catalog::{Command, Rejection, Reply};
+use catalog::{Command, Reply};
 use coordinator::raft::{Error as RaftError, Handle};
 use futures::future::BoxFuture;
 use node_base::authority::{self, Identity};
@@ -49,11 +49,11 @@ impl Server {
             let name = request.name.clone();
             let answer = match self.admit(request).await {
                 Ok(admission) => {
-                    info!(node = %admission.node, name, "a machine has joined");
+                    info!(node = %admission.node, name, "a node joined the cluster");
                     Answer::Admitted(Box::new(admission))
                 }
                 Err(why) => {
-                    warn!(name, remote = %connection.remote_address(), "refused to admit a machine: {why}");
+                    warn!(name, remote = %connection.remote_address(), "rejected a join request: {why}");
                     Answer::Refused(why)
                 }
             };
@@ -92,13 +92,9 @@ impl Server {
         }));
         let (node, role) = match self.catalog.propose(Caller::Node, admit).await {
             Ok(Reply::NodeAdmitted { node, role }) => (node, role),
-            Ok(reply) => return Err(format!("unexpected answer of the catalogue: {reply:?}")),
+            Ok(reply) => return Err(format!("unexpected reply from the catalogue: {reply:?}")),
             Err(error @ RaftError::NotLeader { .. }) => {
                 return Err(format!("{error}; then try again"));
-            }
-            // This rejection concerns the token, and its text says what to do.
-            Err(RaftError::Rejected(Rejection::WrongState { what, state })) => {
-                return Err(format!("{what} is {state}"));
             }
             Err(error) => return Err(error.to_string()),
         };
@@ -150,12 +146,12 @@ impl Handler for Server {
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error(
-        "the token expired at {0} by this machine's clock; make another with `reelmesh token create`, or set the clock if it is wrong"
+        "the join token expired at {0}; create a new one with `reelmesh tokens create`, or correct this machine's clock if it is wrong"
     )]
     Expired(Timestamp),
-    #[error("the cluster refused to admit this machine: {0}")]
+    #[error("the cluster rejected the join request: {0}")]
     Refused(String),
-    #[error("no node of the cluster could be reached: {0}")]
+    #[error("cannot reach any node of the cluster: {0}")]
     Unreachable(String),
     #[error(transparent)]
     Keys(#[from] authority::Error),

@@ -43,14 +43,14 @@ impl LeaderTask for Reconciler {
         };
         match catalog.change(change.clone()).await {
             Ok(()) => {
-                info!(?change, "changed the membership of the cluster");
+                info!(?change, "changed the cluster membership");
                 if let Change::Move { node, .. } = change {
                     write_after_move(catalog, node).await;
                 }
             }
             Err(Error::Membership(
                 refusal @ (Refusal::NotCaughtUp { .. } | Refusal::InProgress),
-            )) => debug!(?change, %refusal, "membership waits"),
+            )) => debug!(?change, %refusal, "the membership change is pending"),
             Err(Error::Closed) => {}
             Err(error) => bail!("cannot apply {change:?}: {error}"),
         }
@@ -71,7 +71,7 @@ async fn write_after_move(catalog: &Handle, node: NodeId) {
             .propose(Caller::Node, Command::AnnounceNode { node })
             .await
         {
-            warn!(%error, "the node with a new address may lag until the next change");
+            warn!(%error, "a node whose address changed might lag behind until the next change");
         }
         let members = catalog.members();
         if (members.iter()).any(|member| member.node == known.id && member.answers == Some(true)) {

@@ -34,9 +34,9 @@ impl Peers {
 
     fn identify(&self, connection: &Connection) -> Result<NodeId, String> {
         let chain = peer_certificates(connection)
-            .ok_or("this is for nodes of the cluster; join it first, with a token")?;
+            .ok_or("only cluster members can connect; join the cluster with a join token first")?;
         let (node, cluster) = peers::identify(&chain)
-            .ok_or("the certificate does not say which node it is; let the machine join again")?;
+            .ok_or("the certificate does not contain a node ID; join the cluster again")?;
         if cluster != self.cluster {
             return Err(format!(
                 "this is cluster {}, not cluster {cluster}; correct the addresses in cluster.toml",
@@ -56,7 +56,7 @@ impl Peers {
         match removed {
             None => Ok(node),
             Some((name, at)) => Err(format!(
-                "node {node} ({name}) was removed from the cluster at {at}; move its data folder away and let the machine join as a new node, with a new token"
+                "node {node} ({name}) was removed from the cluster at {at}; move its data folder aside and join again as a new node, with a new join token"
             )),
         }
     }
@@ -65,7 +65,7 @@ impl Peers {
 fn close_if_refused(connection: &Connection, judged: Result<NodeId, String>) -> Option<NodeId> {
     judged
         .inspect_err(|why| {
-            warn!(remote = %connection.remote_address(), "refused a peer: {why}");
+            warn!(remote = %connection.remote_address(), "rejected a peer: {why}");
             connection.close(CLOSE_PEER_REFUSED, why.as_bytes());
         })
         .ok()

@@ -16,7 +16,7 @@ use tracing::error;
 use transport::pool::refusal;
 use transport::{DialError, Pool, stream};
 
-/// The reason why the cluster refuses this node, or `None` if it does not.
+/// The reason why the cluster rejected this node, or `None` if it does not.
 pub type RefusalReason = watch::Receiver<Option<String>>;
 
 /// Wildcard id that matches any node of the cluster at the given address.
@@ -83,7 +83,7 @@ impl Client {
             self.trouble.send_if_modified(|known| {
                 let news = known.as_ref() != Some(why);
                 if news {
-                    error!("the cluster refuses this node: {why}");
+                    error!("the cluster rejected this node: {why}");
                     *known = Some(why.clone());
                 }
                 news
@@ -106,10 +106,10 @@ impl Network for Client {
             match timeout(deadline, client.exchange(&peer, &request, deadline, &sent)).await {
                 Ok(result) => result,
                 Err(_) if sent.load(Ordering::Relaxed) => {
-                    Err(CallError::Lost("no answer in time".to_owned()))
+                    Err(CallError::Lost("the request timed out".to_owned()))
                 }
                 Err(_) => Err(CallError::Unreachable(format!(
-                    "no connection to {} in time",
+                    "timed out connecting to {}",
                     peer.address
                 ))),
             }

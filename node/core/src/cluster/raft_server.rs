@@ -50,7 +50,7 @@ impl Server {
             let peers = self.peers.clone();
             tasks.spawn(async move {
                 if let Err(error) = answer(&peers, node, send, receive).await {
-                    debug!(%node, %error, "cannot answer a peer's request");
+                    debug!(%node, %error, "cannot respond to a peer's request");
                 }
             });
         }

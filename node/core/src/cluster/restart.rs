@@ -65,7 +65,7 @@ impl LeaderTask for Restarter {
         };
         if let Some((_, why)) = catalog.unhealthy_members().into_iter().next() {
             if self.logged.as_ref() != Some(&why) {
-                warn!(%node, "the upgrade waits: {why}");
+                warn!(%node, "the rolling restart is paused: {why}");
                 self.logged = Some(why);
             }
             return Ok(());
@@ -82,7 +82,7 @@ impl LeaderTask for Restarter {
             return Ok(());
         }
         match catalog.restart(node).await {
-            Ok(()) => info!(%node, "restarting a node with its new version"),
+            Ok(()) => info!(%node, "restarting a node to upgrade it"),
             Err(Error::Closed) => {}
             Err(error) => bail!("cannot restart node {node}: {error}"),
         }

@@ -99,10 +99,10 @@ impl Difference {
         let (key, now) = (&self.key, shared::text(&self.file));
         match &self.cluster {
             Some(_) if self.file.is_null() && key.starts_with(RULES) => {
-                format!("{key} is deleted.")
+                format!("{key} was deleted.")
             }
             Some(before) => format!("{key} is now {now}; it was {}.", shared::text(before)),
-            None => format!("{key} is new: {now}."),
+            None => format!("{key} was added: {now}."),
         }
     }
 
@@ -113,7 +113,7 @@ impl Difference {
                 "{key} is {file} in the file and {} in the cluster",
                 shared::text(cluster)
             ),
-            None => format!("{key} is in the file and not in the cluster"),
+            None => format!("{key} is in the file but not in the cluster"),
         }
     }
 }
@@ -130,10 +130,10 @@ pub fn warning(catalog: &Handle, file: &Shared) -> Option<String> {
         .map(Difference::standing)
         .collect();
     if found.len() > NAMED_MAX {
-        named.push(format!("{} more differ", found.len() - NAMED_MAX));
+        named.push(format!("and {} more", found.len() - NAMED_MAX));
     }
     Some(format!(
-        "This node's file and the cluster have different settings: {}. Run `reelmesh apply FILE` to apply the file to the cluster, or replace the file if it is outdated.",
+        "This node's configuration file differs from the cluster's settings: {}. Run `reelmesh apply FILE` to apply the file to the cluster, or replace the file if it is outdated.",
         named.join("; ")
     ))
 }

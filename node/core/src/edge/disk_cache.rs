@@ -157,7 +157,7 @@ impl DiskCache {
             match inner.write(name, &bytes) {
                 Ok(()) => inner.failing.store(false, Ordering::Relaxed),
                 Err(error) if !inner.failing.swap(true, Ordering::Relaxed) => {
-                    warn!(folder = %inner.folder.display(), %error, "cannot cache on disk");
+                    warn!(folder = %inner.folder.display(), %error, "cannot write to the disk cache");
                 }
                 Err(_) => {}
             }
@@ -177,7 +177,7 @@ impl Inner {
         let free = stat.f_bavail.saturating_mul(stat.f_frsize);
         if free < self.reserve_bytes.saturating_add(bytes.len() as u64) {
             return Err(io::Error::other(
-                "the disk is as full as limits.disk_reserve allows",
+                "free disk space is down to limits.disk_reserve",
             ));
         }
         let number = self.next.fetch_add(1, Ordering::Relaxed);
@@ -236,7 +236,7 @@ impl Inner {
             info!(
                 files = count,
                 bytes = self.index.weight(),
-                "indexed the cache on disk"
+                "indexed the disk cache"
             );
         }
         Ok(())

@@ -67,7 +67,7 @@ pub struct Disk {
 pub enum Error {
     #[error("the object does not exist")]
     NotFound,
-    #[error("the object has {size_bytes} bytes, which is too large for the cache")]
+    #[error("the object is too large for the cache ({size_bytes} bytes)")]
     TooLarge { size_bytes: u64 },
     #[error("the origin cannot be read: {0}")]
     Unavailable(Arc<str>),

@@ -104,9 +104,9 @@ impl Links {
                 let name = catalog.read(|catalog| catalog.node(node).map(|node| node.name.clone()));
                 let name = name.unwrap_or_else(|| node.to_string());
                 if answers {
-                    info!("node {name} answers again");
+                    info!("node {name} is responding again");
                 } else {
-                    warn!("node {name} does not respond");
+                    warn!("node {name} is not responding");
                 }
             }
             *known = now;
@@ -144,7 +144,7 @@ async fn measure_rtt(
             Some(u32::try_from(trip.as_micros()).unwrap_or(u32::MAX))
         }
         Ok(Err(error)) => {
-            debug!(%to, %error, "a node does not respond");
+            debug!(%to, %error, "a node is not responding");
             None
         }
         Err(_) => None,

@@ -201,7 +201,7 @@ impl Service {
             let (mut vitals, others) = match sample {
                 Ok(sample) => sample,
                 Err(error) => {
-                    warn!(%error, "cannot sample the state of this machine");
+                    warn!(%error, "cannot read this machine's resource usage");
                     continue;
                 }
             };

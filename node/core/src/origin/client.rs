@@ -118,7 +118,7 @@ fn certificates(path: &str) -> Result<Vec<reqwest::Certificate>, Error> {
     match reqwest::Certificate::from_pem_bundle(&pem) {
         Ok(certificates) if !certificates.is_empty() => Ok(certificates),
         _ => Err(Error::Described {
-            text: format!("origin.ca_file: {path} holds no certificate in PEM form"),
+            text: format!("origin.ca_file: {path} does not contain a PEM certificate"),
         }),
     }
 }
@@ -232,7 +232,7 @@ impl Client {
 
 /// Error for a transfer that made no progress for this long.
 #[derive(Debug, thiserror::Error)]
-#[error("timed out: nothing moved for {0:?}")]
+#[error("timed out: no data was transferred for {0:?}")]
 struct Stalled(Duration);
 
 impl Stalled {

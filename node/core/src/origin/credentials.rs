@@ -76,7 +76,7 @@ impl Profile {
             let mut keys = pairs(&text, section).map(|(key, _)| key);
             if let Some(way) = keys.find(|key| OTHER_WAYS.contains(key)) {
                 return Self::Unsupported(format!(
-                    "profile {profile:?} in {} asks for credentials by {way}, which a node cannot use: give it keys, or AWS_WEB_IDENTITY_TOKEN_FILE with AWS_ROLE_ARN",
+                    "profile {profile:?} in {} uses {way}, which is not supported; use access keys, or set AWS_WEB_IDENTITY_TOKEN_FILE and AWS_ROLE_ARN",
                     path.display()
                 ));
             }
@@ -102,7 +102,7 @@ pub(super) fn check_google(path: &str) -> Result<(), Error> {
             let kind: String = kind.chars().take(60).collect();
             Err(Error::Described {
                 text: format!(
-                    "GOOGLE_APPLICATION_CREDENTIALS names a file of type {kind:?}, and a node can use \"service_account\" and \"authorized_user\" only: workload identity federation is not supported. Give it the key of a service account, or run it on a machine of Google's that has one"
+                    "GOOGLE_APPLICATION_CREDENTIALS points to a file of type {kind:?}, but only \"service_account\" and \"authorized_user\" are supported, not workload identity federation; use a service account key, or run the node on a Google Cloud machine with an attached service account"
                 ),
             })
         }

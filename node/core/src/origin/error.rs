@@ -10,7 +10,7 @@ use super::explain::Class;
 pub enum Error {
     #[error("{text}")]
     Described { text: String },
-    #[error("cannot create the origin's folder {path}: {source}")]
+    #[error("cannot create the origin folder {path}: {source}")]
     Folder {
         path: PathBuf,
         source: std::io::Error,
@@ -27,7 +27,9 @@ pub enum Error {
     },
     #[error("there is no object {key}")]
     NotFound { key: String },
-    #[error("object {key} has {size_bytes} bytes, more than the {max_bytes} that are read at once")]
+    #[error(
+        "object {key} is {size_bytes} bytes, which exceeds the read limit of {max_bytes} bytes"
+    )]
     TooLarge {
         key: String,
         size_bytes: u64,

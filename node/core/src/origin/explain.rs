@@ -35,7 +35,7 @@ pub enum Class {
 }
 
 /// Remedy if no credentials are configured and the machine's metadata service has none.
-pub(super) const NO_CREDENTIALS: &str = "no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY or GOOGLE_APPLICATION_CREDENTIALS in the environment of the node";
+pub(super) const NO_CREDENTIALS: &str = "no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY or GOOGLE_APPLICATION_CREDENTIALS in the node's environment";
 
 /// Known error codes and texts with their remedies. The first match wins.
 const KNOWN: [(&[&str], Class, &str); 17] = [
@@ -68,7 +68,7 @@ const KNOWN: [(&[&str], Class, &str); 17] = [
     (
         &["InvalidAccessKeyId", "InvalidClientTokenId", "NotSignedUp"],
         Class::Refused,
-        "the store does not know the access key: correct AWS_ACCESS_KEY_ID, and check that the key belongs to the store at origin.endpoint",
+        "the store does not recognise the access key: correct AWS_ACCESS_KEY_ID, and check that the key belongs to the store at origin.endpoint",
     ),
     (
         &[
@@ -84,7 +84,7 @@ const KNOWN: [(&[&str], Class, &str); 17] = [
     (
         &["ExpiredToken", "TokenExpired"],
         Class::Refused,
-        "the credentials have expired: give the node new ones",
+        "the credentials have expired: replace them in the node's environment",
     ),
     (
         &[
@@ -106,7 +106,7 @@ const KNOWN: [(&[&str], Class, &str); 17] = [
             "HTTP 503",
         ],
         Class::Away,
-        "the store limits the request rate, usually temporarily; if it continues, lower origin.requests_at_once",
+        "the store is throttling requests; if this continues, lower origin.requests_at_once",
     ),
     (
         &["NotImplemented", "HTTP 501", "not yet implemented"],
@@ -126,12 +126,12 @@ const KNOWN: [(&[&str], Class, &str); 17] = [
     (
         &["EntityTooSmall", "InvalidPart", "EntityTooLarge"],
         Class::Other,
-        "the store requires another part size: change origin.part_size",
+        "the store requires a different part size: change origin.part_size",
     ),
     (
         &["QuotaExceeded", "StorageFull", "No space left", "HTTP 507"],
         Class::Away,
-        "the store is full: free some space",
+        "the store is full: free up space",
     ),
     (
         &[
@@ -142,17 +142,17 @@ const KNOWN: [(&[&str], Class, &str); 17] = [
             "HTTP 401",
         ],
         Class::Refused,
-        "the key lacks a permission: allow it to put, get, list and delete objects and to abort multipart uploads in this bucket",
+        "the credentials lack a required permission: allow them to put, get, list and delete objects and to abort multipart uploads in this bucket",
     ),
     (
         &["certificate", "UnknownIssuer"],
         Class::Away,
-        "the store's certificate is not trusted: set origin.ca_file to the certificate of its authority",
+        "the store's certificate is not trusted: set origin.ca_file to its CA certificate",
     ),
     (
         &["dns error", "failed to lookup", "Name or service not known"],
         Class::Away,
-        "the host does not exist: correct origin.endpoint, or this machine's DNS settings",
+        "the host name cannot be resolved: correct origin.endpoint, or this machine's DNS settings",
     ),
     (
         &[
@@ -162,12 +162,12 @@ const KNOWN: [(&[&str], Class, &str); 17] = [
             "Connect",
         ],
         Class::Away,
-        "nothing answers at this address: start the store, allow the connection in the firewall, or correct origin.endpoint",
+        "cannot connect to the store: check that it is running, that the firewall allows the connection, and that origin.endpoint is correct",
     ),
     (
         &["timed out", "timeout", "operation timed out"],
         Class::Away,
-        "no answer in time: check the network; a slow store needs a longer origin.request_timeout",
+        "the store did not respond in time: check the network, or increase origin.request_timeout if the store is slow",
     ),
 ];
 
@@ -296,7 +296,7 @@ mod tests {
             (
                 "error sending request for url: tcp connect error: Connection refused (os error 111)",
                 "error sending request for url: tcp connect error: Connection refused (os error 111)",
-                "start the store",
+                "that it is running",
                 Class::Away,
             ),
             (

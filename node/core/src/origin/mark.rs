@@ -65,7 +65,7 @@ impl MarkCache {
         if let Some(file) = &self.file
             && let Err(error) = write(file, &seen)
         {
-            warn!(%error, file = %file.display(), "cannot note the mark of the origin");
+            warn!(%error, file = %file.display(), "cannot save the origin's marker");
         }
         *standing = Some(seen);
     }
@@ -191,7 +191,10 @@ impl Origin {
                 if let Some(doubt) = &doubt {
                     warn!("{doubt}");
                 } else {
-                    info!(url = self.url(), "the origin has the cluster's mark again");
+                    info!(
+                        url = self.url(),
+                        "found the cluster's marker in the origin again"
+                    );
                 }
                 self.inner.trouble.send_replace(doubt.clone());
             }

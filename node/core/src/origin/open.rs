@@ -288,7 +288,7 @@ fn azure(
     let named = environment("AZURE_STORAGE_ACCOUNT_NAME");
     let account = named.or_else(|| account(endpoint.as_deref()?));
     let account = account.ok_or_else(|| Error::Described {
-        text: "origin.endpoint: the storage account is not known; write https://ACCOUNT.blob.core.windows.net, or set AZURE_STORAGE_ACCOUNT_NAME in the environment of the node".to_owned(),
+        text: "origin.endpoint: no storage account is specified; use https://ACCOUNT.blob.core.windows.net, or set AZURE_STORAGE_ACCOUNT_NAME in the node's environment".to_owned(),
     })?;
     builder = builder.with_account(account);
     if let Some(endpoint) = endpoint {
@@ -330,7 +330,7 @@ fn client_options(endpoint: Option<&str>) -> Result<ClientOptions, Error> {
     {
         return Err(Error::Described {
             text: format!(
-                "origin.endpoint: {endpoint} is not a valid URL ({error}); use one such as \"https://minio.example:9000\", and addressing = \"path\" if it is a number"
+                "origin.endpoint: {endpoint} is not a valid URL ({error}); use a URL such as \"https://minio.example:9000\", and set addressing = \"path\" if the host is an IP address"
             ),
         });
     }

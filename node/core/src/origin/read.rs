@@ -121,7 +121,8 @@ impl Origin {
     /// The store fails.
     pub async fn head(&self, key: &str) -> Result<Option<ObjectInfo>, Error> {
         let path = self.path(key)?;
-        let looked = self.read_request("look at", key, || self.inner.store.head(&path));
+        let looked =
+            self.read_request("read the metadata of", key, || self.inner.store.head(&path));
         match looked.await {
             Ok(meta) => Ok(Some(ObjectInfo {
                 size_bytes: meta.size,

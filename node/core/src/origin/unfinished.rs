@@ -56,7 +56,7 @@ impl Origin {
         if inner.multiparts.is_none() || inner.signer.is_none() {
             return Ok(UnfinishedList::ByTheStore(match inner.provider {
                 Some(Provider::Azure) => "Azure deletes uncommitted blocks after a week",
-                _ => "this store has no multipart uploads",
+                _ => "this store does not use multipart uploads",
             }));
         }
         let prefix = inner.prefix.to_string();
@@ -68,7 +68,7 @@ impl Origin {
                 key: inner.url.clone(),
                 said,
                 mend: Some(
-                    "allow the key to list the bucket's multipart uploads, or add a lifecycle rule that aborts them after some days",
+                    "allow the key to list the bucket's multipart uploads, or add a lifecycle rule that aborts them after a few days",
                 ),
                 class: Class::Other,
             })?;

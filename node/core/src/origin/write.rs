@@ -165,7 +165,7 @@ impl Origin {
             attributes: self.attributes(Some(headers)),
             ..PutMultipartOptions::default()
         };
-        let begun = self.write_request("begin a large object", key, || {
+        let begun = self.write_request("start the multipart upload of", key, || {
             self.inner.store.put_multipart_opts(&path, options)
         });
         let part_bytes = usize::try_from(part_bytes).unwrap_or(usize::MAX);
@@ -195,7 +195,7 @@ impl Origin {
             return self.record("write", began, Err(error));
         }
         let finished = writer.finish().await;
-        let finished = finished.map_err(Error::of("put together", key));
+        let finished = finished.map_err(Error::of("complete the multipart upload of", key));
         let finished = self.record("write", began, finished)?;
         Ok(PutReceipt {
             version: finished.into(),
@@ -280,7 +280,7 @@ impl Origin {
         // Fall back to one request per object. Some stores do not support bulk deletes, or the
         // checksum that they need.
         self.delete_paths(single_deletes, paths).await?;
-        info!(%error, "the store cannot delete several objects at once, so they are deleted one by one");
+        info!(%error, "the store does not support bulk deletes; deleting objects one at a time");
         inner.rejects_bulk_deletes.store(true, Ordering::Relaxed);
         Ok(())
     }

@@ -40,7 +40,7 @@ pub enum Format {
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error(
-        "{FILTER_VAR} is not a valid log filter: {0}; use for example {FILTER_VAR}=info,node_api=debug"
+        "{FILTER_VAR} is not a valid log filter: {0}; use a filter such as {FILTER_VAR}=info,node_api=debug"
     )]
     Filter(#[from] tracing_subscriber::filter::ParseError),
     #[error("logging was already started")]

@@ -145,13 +145,16 @@ fn describe() {
     describe_gauge!(
         BACKUP_TIME,
         Unit::Seconds,
-        "Time of the last backup from this node, in seconds since 1970; 0 if there was none since its start."
+        "Unix time of the last backup taken from this node, or 0 if there has been none since the node started."
     );
-    describe_gauge!(BUILD_INFO, "Always 1; the version is a label.");
+    describe_gauge!(
+        BUILD_INFO,
+        "Always 1. The version label is the node's Reelmesh version."
+    );
     describe_gauge!(
         CERTIFICATE_END,
         Unit::Seconds,
-        "Expiry time of the certificate for browsers, in seconds since 1970."
+        "Unix time at which the node's public TLS certificate expires."
     );
     describe_gauge!(
         EDGE_BYTES,
@@ -160,32 +163,29 @@ fn describe() {
     );
     describe_counter!(
         EDGE_READS,
-        "Reads through the edge cache, by where the object was found; joined: shared with another viewer's read."
+        "Edge cache reads by source: memory, disk, origin, or joined (coalesced with a read already in progress)."
     );
     describe_histogram!(
         HTTP_DURATION,
         Unit::Seconds,
-        "Time from the header of a request to the header of its response."
+        "HTTP request latency, from receiving the request headers to sending the response headers."
     );
-    describe_gauge!(
-        HTTP_EVENT_STREAMS,
-        "Clients connected to server-sent events."
-    );
+    describe_gauge!(HTTP_EVENT_STREAMS, "Open server-sent event streams.");
     describe_gauge!(JOBS, "Jobs in the catalogue, by state.");
     describe_counter!(
         JOB_ATTEMPTS,
-        "Attempts at jobs that ended on this node, by kind of work and outcome."
+        "Job attempts that ended on this node, by job type and outcome."
     );
-    describe_gauge!(NODE_CPU, "Busy share of all cores, 0 to 1.");
+    describe_gauge!(NODE_CPU, "CPU utilisation across all cores, from 0 to 1.");
     describe_gauge!(
         NODE_DISK_FREE,
         Unit::Bytes,
-        "Free space on the file system of the data folder."
+        "Free space on the file system that contains the data folder."
     );
     describe_gauge!(
         NODE_DISK_TOTAL,
         Unit::Bytes,
-        "Size of the file system of the data folder."
+        "Size of the file system that contains the data folder."
     );
     describe_gauge!(
         NODE_MEMORY_USED,
@@ -194,79 +194,82 @@ fn describe() {
     );
     describe_counter!(
         ORIGIN_FAILURES,
-        "Requests to the origin that failed because it is unavailable or refuses access."
+        "Requests to the origin that failed because it was unavailable or denied access."
     );
     describe_histogram!(
         ORIGIN_DURATION,
         Unit::Seconds,
-        "Duration of a request to the origin, including retries."
+        "Duration of requests to the origin, including retries."
     );
     describe_gauge!(
         ORIGIN_UP,
-        "1 if this node can use the origin; 0 if it does not answer, refuses access or is not mounted."
+        "1 if this node can use the origin; 0 if the origin is unreachable, denies access or is not mounted."
     );
     describe_gauge!(
         ORIGINALS_DAMAGED,
-        "Originals that are damaged on this node's disk and not repaired yet."
+        "Originals that are damaged on this node's disk and have not been repaired yet."
     );
     describe_gauge!(
         ORIGINALS_UNDER_REPLICATED,
-        "Originals in the catalogue with fewer copies than cluster.copies asks for."
+        "Originals that have fewer copies than cluster.copies requires."
     );
     describe_counter!(
         PUBLISHED_BYTES,
         Unit::Bytes,
-        "Bytes of units that this node wrote to the origin."
+        "Bytes of render output that this node has published to the origin."
     );
     describe_histogram!(
         PUBLISH_DURATION,
         Unit::Seconds,
-        "Time to write a unit to the origin."
+        "Time taken to publish one job's output to the origin."
     );
     describe_counter!(
         PUBLISH_FAILURES,
-        "Failed attempts to publish a unit, which are retried."
+        "Failed attempts to publish a job's output. Each one is retried."
     );
     describe_gauge!(
         RAFT_APPLIED,
-        "Newest log index that this node's catalogue holds."
+        "Index of the last Raft log entry applied to this node's catalogue."
     );
     describe_gauge!(
         PUBLISH_WAITING,
-        "Finished units of this node that are not in the origin yet."
+        "Job outputs on this node that are waiting to be published to the origin."
     );
     describe_gauge!(
         CLUSTER_LEVEL,
-        "Level of the cluster, which rises after an upgrade."
+        "The cluster's format level, which increases when an upgrade is finalised."
     );
     describe_gauge!(
         PROGRAM_LEVEL,
-        "Newest level that the program of this node supports."
+        "Highest format level that this node's version supports."
     );
     describe_gauge!(RAFT_IS_LEADER, "1 on the leader, 0 on other nodes.");
     describe_gauge!(
         RAFT_VOTERS,
-        "Voters of the cluster, by whether this node has heard of them recently: up or away."
+        "Voters by state as seen from this node: up (seen recently) or away (offline)."
     );
     describe_gauge!(
         READY,
-        "1 if this node should get requests, as /readyz says, else 0."
+        "1 if this node is ready to serve requests, as reported by /readyz; otherwise 0."
     );
     describe_counter!(
         FETCHED_BYTES,
         Unit::Bytes,
-        "Bytes of originals that this node fetched from others, for renders and copies."
+        "Bytes of originals that this node has fetched from other nodes for rendering and replication."
     );
     describe_counter!(
         UPLOADED_BYTES,
         Unit::Bytes,
         "Uploaded bytes acknowledged by this node."
     );
-    describe_gauge!(UPLOADS_OPEN, "Unfinished uploads.");
+    describe_gauge!(
+        UPLOADS_OPEN,
+        "Uploads that have been started but not completed."
+    );
     describe_gauge!(VIDEOS, "Videos in the catalogue, by status.");
     describe_gauge!(
         WORKER_SLOTS,
-        "Largest number of parallel jobs on this node."
+        "Maximum number of jobs that this node runs at once."
     );
     describe_gauge!(WORKER_SLOTS_BUSY, "Jobs running on this node.");
     gauge!(BUILD_INFO, "version" => env!("CARGO_PKG_VERSION")).set(1);

@@ -45,7 +45,7 @@ impl Listeners {
         let acceptor = Acceptor::start(listener).context("cannot accept connections")?;
         let socket = Socket::open(acceptor.address())
             .inspect_err(|error| {
-                warn!(%error, "cannot open the socket for local commands: if tokens are required, none can be created on this machine");
+                warn!(%error, "cannot open the local admin socket; CLI commands on this machine will have to authenticate like remote ones");
             })
             .ok();
         Ok(Self { acceptor, socket })

@@ -75,7 +75,7 @@ pub(crate) async fn start(
     } else {
         "fetched"
     });
-    let blobs = blob::Store::open(originals).context("cannot open the originals")?;
+    let blobs = blob::Store::open(originals).context("cannot open the folder of originals")?;
     let reserve_bytes = config.limits.disk_reserve.as_bytes();
     let originals = blob::Fetcher::new(
         blobs,
@@ -84,7 +84,7 @@ pub(crate) async fn start(
         net.pool(alpn::BLOB)?,
         reserve_bytes,
     )
-    .context("cannot open the originals")?;
+    .context("cannot open the folder of originals")?;
     let origin = Origin::from_section(&config.origin, &data_dir, &environment)
         .context("cannot open the origin")?;
     let edge = Edge::open(origin.clone(), edge_options(&config, &data_dir))

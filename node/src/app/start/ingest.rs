@@ -46,7 +46,8 @@ pub(crate) fn start(
     let uploads = upload::Handle::open_with_peers(
         Some(peers),
         upload_options(config),
-        upload::spool::Spool::open(data_dir.join("spool")).context("cannot open the spool")?,
+        upload::spool::Spool::open(data_dir.join("spool"))
+            .context("cannot open the upload spool")?,
         originals.store().clone(),
         catalog.clone(),
     )

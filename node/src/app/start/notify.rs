@@ -27,7 +27,9 @@ pub(crate) fn start(core: &Core, services: &mut Services) {
 
     let mailer = mailer(config, &environment);
     if mailer.is_none() && config.mail.address().is_some() {
-        warn!("email is disabled because its links need public_url under [http]");
+        warn!(
+            "email is disabled; set public_url under [http] so that emails can link to the web UI"
+        );
     }
     services.add_on_replica("mail", |stop| {
         node_notify::mail::Service::new(catalog.clone(), mailer).run(stop)

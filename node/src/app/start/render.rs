@@ -41,12 +41,12 @@ pub(crate) fn start(
         options.early = uploading.clone();
     }
     let comments = carry_comments::Service::new(&options, catalog.clone(), origin.clone())
-        .context("cannot prepare the comparison of versions")?;
+        .context("cannot initialise version comparison")?;
     let audio = audio_sync::Service::new(&options, catalog.clone(), origin.clone())
-        .context("cannot prepare audio sync")?;
+        .context("cannot initialise audio sync")?;
     let (jobs, runner) =
         node_render::Service::new(options.clone(), catalog.clone(), core.originals.clone())
-            .context("cannot prepare rendering")?;
+            .context("cannot initialise rendering")?;
     let preview = uploading::Service::new(
         &options,
         catalog.clone(),
@@ -55,7 +55,7 @@ pub(crate) fn start(
         preview::find(&ingest.uploads),
         previews,
     )
-    .context("cannot prepare rendering")?;
+    .context("cannot initialise rendering")?;
     services.add("jobs", |stop| jobs.run(stop));
     services.add_on_replica("upload previews", |stop| preview.run(stop));
     services.add_on_replica("carry comments", |stop| comments.run(stop));

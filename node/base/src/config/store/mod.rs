@@ -107,7 +107,7 @@ impl Origin {
         if rest.contains('@') {
             return invalid(
                 "origin.url",
-                "the file must not contain a user name or password, because every machine has a copy; pass credentials to the node in its environment (docs/reference/origin.md)".to_owned(),
+                "the file must not contain a user name or password, because it is copied to every machine; set credentials in the node's environment (see docs/reference/origin.md)".to_owned(),
             );
         }
         if scheme == "file" {
@@ -131,7 +131,7 @@ impl Origin {
             "s3" => self.s3(provider, bucket, prefix, endpoint).map(Store::S3),
             _ => invalid(
                 "origin.url",
-                format!("{scheme:?} is not a supported kind of origin; use {URLS}"),
+                format!("{scheme:?} is not a supported URL scheme; use {URLS}"),
             ),
         }
     }
@@ -148,7 +148,7 @@ impl Origin {
             return Err(Error::invalid(
                 "origin.endpoint",
                 format!(
-                    "{provider} has no common address; set the one of your store, such as {:?}",
+                    "there is no default endpoint for {provider}; enter your store's URL, such as {:?}",
                     provider.example_endpoint()
                 ),
             ));
@@ -221,17 +221,15 @@ impl Origin {
             return Ok(None);
         }
         let Some((scheme, rest)) = self.endpoint.split_once("://") else {
-            return invalid("use a complete address, such as \"https://minio.example:9000\"");
+            return invalid("use a full URL, such as \"https://minio.example:9000\"");
         };
         if !matches!(scheme, "http" | "https") || rest.is_empty() {
             return invalid(
-                "the address must begin with https:// or, in a trusted network, with http://",
+                "the URL must start with https://, or with http:// on a trusted network",
             );
         }
         if rest.contains(['?', '#', '@', ' ']) {
-            return invalid(
-                "the address must consist of scheme, host and port, without a user, a query or spaces",
-            );
+            return invalid("the URL must not contain a user name, a query string or spaces");
         }
         Ok(Some(self.endpoint.trim_end_matches('/').to_owned()))
     }
@@ -276,7 +274,7 @@ fn bucket_and_prefix(rest: &str) -> Result<(String, String), Error> {
     let name = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | '_');
     if bucket.is_empty() || !bucket.chars().all(name) {
         return invalid(format!(
-            "{:?} is not a valid name of a bucket or container",
+            "{:?} is not a valid bucket or container name",
             redacted(bucket)
         ));
     }
@@ -286,7 +284,7 @@ fn bucket_and_prefix(rest: &str) -> Result<(String, String), Error> {
     };
     if !prefix.is_empty() && !prefix.split('/').all(part) {
         return invalid(format!(
-            "{:?} is not a valid prefix: use parts of letters, digits, '-', '_' and '.', joined by '/'",
+            "{:?} is not a valid prefix; use letters, digits, '-', '_' and '.', with '/' between folders and no '.' at the start of a folder name",
             redacted(prefix)
         ));
     }

@@ -78,7 +78,7 @@ impl<T> Cached<T> {
                 Ok(answer)
             }
             Err(error) => {
-                warn!(%error, "the company's directory cannot be asked");
+                warn!(%error, "a request to the identity provider failed");
                 state.failed = Some((error.clone(), Instant::now()));
                 state.old(&is_enough).ok_or(error)
             }

@@ -28,11 +28,11 @@ const REASON_MAX_CHARS: usize = 300;
 pub enum Error {
     #[error("oidc.{key}: {problem}")]
     Settings { key: &'static str, problem: String },
-    #[error("the company's directory does not answer: {0}")]
+    #[error("cannot reach the identity provider: {0}")]
     Unreachable(String),
-    #[error("the company's directory refused this sign-in: {0}")]
+    #[error("the identity provider rejected the sign-in: {0}")]
     Refused(String),
-    #[error("the answer of the company's directory is not valid: {0}")]
+    #[error("the identity provider sent an invalid token: {0}")]
     Token(#[from] Refusal),
 }
 
@@ -157,7 +157,7 @@ impl Provider {
         match &account.groups {
             Groups::Overage => warn!(
                 subject,
-                "the user has too many groups for a token and gets none; send only the groups assigned to the application"
+                "the user is in too many groups to fit in a token and is treated as having none; configure the identity provider to send only the groups assigned to the application"
             ),
             Groups::Listed(groups) if groups.is_empty() && self.settings.uses_groups() => {
                 let sources = [Some(&claims), user_info.as_ref()].into_iter().flatten();
@@ -246,7 +246,7 @@ impl Provider {
         let asked = asked.map_err(unreachable)?;
         if asked.status().is_client_error() {
             let problem = format!(
-                "the provider knows no client {id:?} that may return to {redirect_uri}; register both there"
+                "the identity provider has no client {id:?} with the redirect URI {redirect_uri}; register the client and add this URI"
             );
             return Err(wrong("client_id", problem));
         }
@@ -257,7 +257,7 @@ impl Provider {
         if let Err(Error::Refused(why)) = exchanged
             && (why.contains("invalid_client") || why.starts_with("401"))
         {
-            let problem = format!("the provider does not accept this secret of client {id:?}");
+            let problem = format!("the identity provider rejected the secret for client {id:?}");
             return Err(wrong("client_secret_file", problem));
         }
         // `groups_claim` cannot be checked: Entra ID and Keycloak omit it from `claims_supported`.
@@ -304,11 +304,13 @@ impl Provider {
             };
             let request = self.client().await?.get(address);
             let description: Metadata = answer(request).await.map_err(|error| {
-                wrong(format!("no provider describes itself at {issuer}: {error}"))
+                wrong(format!(
+                    "OpenID Connect discovery failed for {issuer}: {error}"
+                ))
             })?;
             if description.issuer != *issuer {
                 return Err(wrong(format!(
-                    "the provider calls itself {:?}; write it exactly so",
+                    "the identity provider reports its issuer as {:?}; use exactly this value",
                     description.issuer
                 )));
             }
@@ -370,7 +372,7 @@ async fn answer<T: serde::de::DeserializeOwned>(
     while let Some(part) = response.chunk().await.map_err(unreachable)? {
         body.extend_from_slice(&part);
         if body.len() > ANSWER_MAX_BYTES {
-            return Err(Error::Unreachable("its answer is too large".to_owned()));
+            return Err(Error::Unreachable("its response is too large".to_owned()));
         }
     }
     if !status.is_success() {
@@ -381,7 +383,7 @@ async fn answer<T: serde::de::DeserializeOwned>(
         return Err(Error::Refused(format!("{status} {why}").trim().to_owned()));
     }
     serde_json::from_slice(&body)
-        .map_err(|error| Error::Unreachable(format!("its answer cannot be read: {error}")))
+        .map_err(|error| Error::Unreachable(format!("its response is invalid: {error}")))
 }
 
 #[cfg(test)]

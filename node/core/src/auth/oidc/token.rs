@@ -29,27 +29,29 @@ const LOGOUT_EVENT: &str = "http://schemas.openid.net/event/backchannel-logout";
 pub enum Refusal {
     #[error("it is not a signed token")]
     Unreadable,
-    #[error("it is signed with an algorithm that is not accepted")]
+    #[error("it is signed with an unsupported algorithm")]
     Algorithm,
     #[error(
         "it is signed with the client secret (HMAC); select an RSA or EC signing key for this client at the identity provider"
     )]
     Symmetric,
-    #[error("it is signed with a key that the provider does not list")]
+    #[error("it is signed with a key that the identity provider has not published")]
     UnknownKey,
-    #[error("its signature is wrong")]
+    #[error("its signature is invalid")]
     Forged,
     #[error("it is from another issuer")]
     Issuer,
     #[error("it is for another client")]
     Audience,
-    #[error("it has expired, or is from the future; check the clocks")]
+    #[error(
+        "it has expired or is not valid yet; check the clocks of the node and the identity provider"
+    )]
     Time,
     #[error("it belongs to another sign-in")]
     Nonce,
-    #[error("it names nobody")]
+    #[error("it has no valid subject (the `sub` claim)")]
     Subject,
-    #[error("it is not a log-out token")]
+    #[error("it is not a logout token")]
     Logout,
 }
 

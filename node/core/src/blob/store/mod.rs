@@ -47,7 +47,7 @@ pub enum Error {
         found_bytes: u64,
         expected_bytes: u64,
     },
-    #[error("there is no blob {0}")]
+    #[error("the file with hash {0} is not stored on this node")]
     NotFound(BlobHash),
 }
 
@@ -88,13 +88,13 @@ impl Store {
     /// The folder cannot be created.
     pub fn open(root: impl Into<PathBuf>) -> Result<Self, Error> {
         let root = root.into();
-        fs::create_dir_all(&root).map_err(Error::io("cannot make", &root))?;
+        fs::create_dir_all(&root).map_err(Error::io("cannot create", &root))?;
         if let Some(parent) = root.parent() {
             sync_dir(parent)?;
         }
         // Outside `root`, where older versions expect only blobs.
         let beside = root.with_file_name(chunk_hashes::FOLDER);
-        fs::create_dir_all(&beside).map_err(Error::io("cannot make", &beside))?;
+        fs::create_dir_all(&beside).map_err(Error::io("cannot create", &beside))?;
         let damaged = beside.join("damaged");
         let damage = Damage::open(damaged.clone()).map_err(Error::io("cannot read", &damaged))?;
         Ok(Self {
@@ -129,14 +129,14 @@ impl Store {
         let file = File::open(from).map_err(Error::io("cannot open", from))?;
         let size_bytes = file
             .metadata()
-            .map_err(Error::io("cannot read the state of", from))?
+            .map_err(Error::io("cannot read the metadata of", from))?
             .len();
         file.set_permissions(Permissions::from_mode(0o444))
-            .map_err(Error::io("cannot make read-only", from))?;
+            .map_err(Error::io("cannot set the permissions of", from))?;
         file.sync_all().map_err(Error::io("cannot sync", from))?;
         drop(file);
         if !folder.exists() {
-            fs::create_dir_all(folder).map_err(Error::io("cannot make", folder))?;
+            fs::create_dir_all(folder).map_err(Error::io("cannot create", folder))?;
             sync_dir(&self.root)?;
         }
         let mut entrance = self.entrance();
@@ -144,7 +144,7 @@ impl Store {
             Ok(()) => {}
             Err(Errno::EXIST) => {
                 let found_bytes = fs::metadata(&to)
-                    .map_err(Error::io("cannot read the state of", &to))?
+                    .map_err(Error::io("cannot read the metadata of", &to))?
                     .len();
                 if found_bytes != size_bytes && hash_of(from)? != *hash {
                     return Err(Error::Damaged {
@@ -161,10 +161,10 @@ impl Store {
                 if is_intact && self.renew(hash).is_ok() {
                     fs::remove_file(from).map_err(Error::io("cannot remove", from))?;
                 } else {
-                    fs::rename(from, &to).map_err(Error::io("cannot adopt", from))?;
+                    fs::rename(from, &to).map_err(Error::io("cannot store", from))?;
                 }
             }
-            Err(errno) => return Err(Error::io("cannot adopt", from)(errno.into())),
+            Err(errno) => return Err(Error::io("cannot store", from)(errno.into())),
         }
         drop(entrance);
         sync_dir(folder)?;
@@ -229,7 +229,7 @@ impl Store {
         bytes: &[u8],
     ) -> Result<(), Error> {
         let path = self.path(hash);
-        let failed = |source| Error::io("cannot mend", &path)(source);
+        let failed = |source| Error::io("cannot repair", &path)(source);
         let set_mode = |mode| fs::set_permissions(&path, Permissions::from_mode(mode));
         set_mode(0o644).map_err(failed)?;
         let write = || {
@@ -298,7 +298,7 @@ impl Store {
         match fs::metadata(&path) {
             Ok(metadata) => Ok(metadata.len()),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Err(Error::NotFound(*hash)),
-            Err(error) => Err(Error::io("cannot read the state of", &path)(error)),
+            Err(error) => Err(Error::io("cannot read the metadata of", &path)(error)),
         }
     }
 
@@ -340,7 +340,7 @@ impl Store {
         let path = self.path(hash);
         let size_bytes = file
             .metadata()
-            .map_err(Error::io("cannot read the state of", &path))?
+            .map_err(Error::io("cannot read the metadata of", &path))?
             .len();
         let mut hasher = FileHasher::new(size_bytes);
         let mut buffer = vec![0; READ_BYTES];
@@ -389,7 +389,7 @@ impl Store {
         let path = self.path(hash);
         // Updates the inode change time, which the garbage collector uses.
         fs::set_permissions(&path, Permissions::from_mode(0o444))
-            .map_err(Error::io("cannot renew", &path))
+            .map_err(Error::io("cannot update the timestamp of", &path))
     }
 
     /// Moves the blob into `folder` on the same file system, and returns its new path.
@@ -398,8 +398,8 @@ impl Store {
     /// The blob does not exist, or the disk fails.
     pub(super) fn put_aside(&self, hash: &BlobHash, folder: &Path) -> Result<PathBuf, Error> {
         let (from, to) = (self.path(hash), folder.join(hash.to_string()));
-        fs::create_dir_all(folder).map_err(Error::io("cannot make", folder))?;
-        fs::rename(&from, &to).map_err(Error::io("cannot move aside", &from))?;
+        fs::create_dir_all(folder).map_err(Error::io("cannot create", folder))?;
+        fs::rename(&from, &to).map_err(Error::io("cannot move", &from))?;
         self.lists.remove(hash);
         self.damage.note(hash, false);
         sync_dir(folder)?;
@@ -433,8 +433,9 @@ impl Store {
     /// # Errors
     /// The disk fails.
     pub fn space(&self) -> Result<Space, Error> {
-        let stat = rustix::fs::statvfs(&self.root)
-            .map_err(|errno| Error::io("cannot measure", &self.root)(errno.into()))?;
+        let stat = rustix::fs::statvfs(&self.root).map_err(|errno| {
+            Error::io("cannot read the free space of", &self.root)(errno.into())
+        })?;
         Ok(Space {
             free_bytes: stat.f_bavail.saturating_mul(stat.f_frsize),
             total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize),

@@ -22,7 +22,7 @@ impl Check {
     pub(super) async fn headers(&self) -> CheckResult {
         if !self.origin.inner.keeps_headers {
             return Ok(Finding::skipped(
-                "a folder stores no headers; nodes derive them from the name",
+                "a folder does not store HTTP headers; nodes set them from the file name",
             ));
         }
         let answer = match self.request_as_browser(Method::GET).await {
@@ -43,11 +43,11 @@ impl Check {
             }
         }
         Ok(if wrong.is_empty() {
-            Finding::ok("media type and cache lifetime come back as they were sent")
+            Finding::ok("the store preserves Content-Type and Cache-Control")
         } else {
             Finding::warning(
                 wrong.join(", "),
-                "only matters if players or a CDN read the store directly: let the CDN set them by file extension, or point it at the nodes",
+                "if players or a CDN read the store directly, configure the CDN to set these headers by file extension, or point it at the nodes",
             )
         })
     }
@@ -59,7 +59,7 @@ impl Check {
             Err(why) => return Ok(Finding::skipped(why)),
         };
         let Some(theirs) = date(&text(&answer.headers, "date")) else {
-            return Ok(Finding::skipped("the store sends no date"));
+            return Ok(Finding::skipped("the store does not send a Date header"));
         };
         let ours = before + before.elapsed().unwrap_or_default() / 2;
         let skew = ours
@@ -72,7 +72,7 @@ impl Check {
         } else {
             Finding::failed(
                 format!("this machine's clock is {skew} s {side} the store's"),
-                "correct it, preferably with NTP: stores reject requests whose time is far off",
+                "correct the clock, preferably with NTP; stores reject requests if the clocks differ too much",
             )
         })
     }
@@ -85,10 +85,10 @@ impl Check {
         };
         Ok(match request.send().await {
             Ok(answer) if answer.status().is_success() => {
-                Finding::ok("the bucket is public: anybody who knows a URL can read the object")
+                Finding::ok("the bucket is public: anyone with an object's URL can read it")
             }
             Ok(answer) => Finding::ok(format!(
-                "the bucket is private (HTTP {}): viewers need the nodes, or a CDN with credentials",
+                "the bucket is private (HTTP {}): viewers must go through a node, or a CDN that has credentials",
                 answer.status().as_u16()
             )),
             Err(error) => Finding::skipped(error.without_url().to_string()),
@@ -116,11 +116,14 @@ impl Check {
             && (allowed == "*" || allowed == self.web_origin)
             && (headers == "*" || headers.split(',').any(|header| header.trim() == "range"));
         Ok(if fits {
-            Finding::ok(format!("scripts of {} may request ranges", self.web_origin))
+            Finding::ok(format!(
+                "CORS allows range requests from {}",
+                self.web_origin
+            ))
         } else {
             Finding::warning(
                 format!(
-                    "scripts of {} may not request ranges (HTTP {})",
+                    "CORS blocks range requests from {} (HTTP {})",
                     self.web_origin,
                     status.as_u16()
                 ),
@@ -138,7 +141,7 @@ impl Check {
         let exposed = text(&answer.headers, "access-control-expose-headers").to_lowercase();
         if allowed != "*" && allowed != self.web_origin {
             return Ok(Finding::warning(
-                format!("scripts of {} may not read responses", self.web_origin),
+                format!("CORS blocks reads from {}", self.web_origin),
                 CORS,
             ));
         }
@@ -148,14 +151,14 @@ impl Check {
             .filter(|name| !shows(name))
             .collect();
         Ok(if hidden.is_empty() {
-            Finding::ok(format!("scripts of {} may read responses", self.web_origin))
+            Finding::ok(format!("CORS allows reads from {}", self.web_origin))
         } else {
             Finding::warning(
                 format!(
-                    "scripts may read responses, but not the headers {}",
+                    "CORS allows reads, but does not expose these headers: {}",
                     hidden.join(", ")
                 ),
-                "add them to the exposed headers of the bucket's CORS rule (docs/reference/origin.md)",
+                "add them to the exposed headers of the bucket's CORS rule (see docs/reference/origin.md)",
             )
         })
     }
@@ -165,7 +168,7 @@ impl Check {
         let inner = &self.origin.inner;
         let reach = inner.signer.as_ref().zip(inner.client.as_ref());
         let (signer, client) = reach.ok_or_else(|| {
-            "only the nodes read a folder, and they send all headers that browsers need".to_owned()
+            "not applicable to a folder, which browsers only access through the nodes".to_owned()
         })?;
         let path: Path = self
             .origin
@@ -173,7 +176,7 @@ impl Check {
             .map_err(|error| error.to_string())?;
         let url = signer.signed_url(Method::GET, &path, SIGNED_FOR).await;
         let mut url = url.map_err(|_| {
-            "these credentials cannot sign URLs, so access by browsers was not checked".to_owned()
+            "these credentials cannot sign URLs, so browser access was not checked".to_owned()
         })?;
         if !signed {
             url.set_query(None);
@@ -191,7 +194,7 @@ impl Check {
             .map_err(|error| error.without_url().to_string())?;
         if !answer.status().is_success() {
             return Err(format!(
-                "a signed URL is answered with HTTP {}",
+                "a request for a signed URL returned HTTP {}",
                 answer.status().as_u16()
             ));
         }
@@ -201,7 +204,7 @@ impl Check {
     }
 }
 
-const CORS: &str = "only matters if players read the store directly: give the bucket a CORS rule with GET, HEAD, the header Range and your pages as origins (docs/reference/origin.md)";
+const CORS: &str = "if players read the store directly, add a CORS rule to the bucket that allows GET, HEAD and the Range header from your website's origin (see docs/reference/origin.md)";
 
 struct Answer {
     headers: HeaderMap,

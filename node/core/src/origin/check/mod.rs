@@ -102,7 +102,7 @@ pub async fn run(
 fn settings(section: &config::Origin, origin: &Origin) -> String {
     match section.store() {
         Ok(config::Store::S3(s3)) => format!(
-            "{}, bucket {}, {}, region {}, addressing by {}, conditions {}",
+            "{}, bucket {}, {}, region {}, {}-style addressing, conditional puts {}",
             s3.provider,
             s3.bucket,
             s3.endpoint()
@@ -110,16 +110,12 @@ fn settings(section: &config::Origin, origin: &Origin) -> String {
                 .unwrap_or("the provider's default endpoint"),
             s3.region.as_deref().unwrap_or("from the environment"),
             if s3.host_style { "host" } else { "path" },
-            if s3.conditional_put {
-                "used"
-            } else {
-                "not used"
-            },
+            if s3.conditional_put { "on" } else { "off" },
         ),
         Ok(config::Store::Gcs { bucket, .. }) => format!("Google Cloud Storage, bucket {bucket}"),
         Ok(config::Store::Azure { container, .. }) => format!("Azure, container {container}"),
         _ => match &origin.inner.folder {
-            Some(folder) => format!("the folder {}", folder.display()),
+            Some(folder) => format!("folder {}", folder.display()),
             None => origin.url().to_owned(),
         },
     }

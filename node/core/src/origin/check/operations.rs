@@ -15,7 +15,7 @@ use crate::origin::{Environment, Error, UnfinishedList, open};
 /// Size of the test object.
 const SMALL: usize = 100_000;
 
-const WITHOUT_CONDITIONS: &str = "set conditional_put = \"none\" in [origin]: the cluster alone then decides which node publishes";
+const WITHOUT_CONDITIONS: &str = "set conditional_put = \"none\" in [origin]; the cluster can coordinate publishing without conditional puts";
 
 /// Content of a test object.
 fn pattern(length: usize) -> Bytes {
@@ -58,21 +58,21 @@ impl Check {
         drop(client.delete(&path).await);
         let style = if other.host_style { "host" } else { "path" };
         Some(format!(
-            "the bucket responds to the other addressing style: set addressing = \"{style}\" in [origin]"
+            "the bucket needs a different addressing style; set addressing = \"{style}\" in [origin]"
         ))
     }
 
     /// Checks that this is the origin that the node has published to before.
     pub(super) async fn mark(&self) -> CheckResult {
         Ok(match self.origin.has_its_mark().await? {
-            None => Finding::skipped("this node has not published to it yet"),
-            Some(true) => Finding::ok("it has this cluster's mark"),
+            None => Finding::skipped("this node has not published to this origin yet"),
+            Some(true) => Finding::ok("the origin contains this cluster's marker object"),
             Some(false) => Finding::failed(
                 format!(
-                    "the origin at {} is empty or a different one: is it mounted?",
+                    "the origin at {} is empty, or is not the one that this cluster has been using",
                     self.origin.url()
                 ),
-                "mount it; if it has moved here permanently, run `reelmesh origin accept --config cluster.toml --node NAME` on this machine",
+                "check that it is mounted; if you changed the origin on purpose, run `reelmesh origin accept --config cluster.toml --node NAME` on this machine",
             ),
         })
     }
@@ -80,14 +80,14 @@ impl Check {
     pub(super) async fn look(&self) -> CheckResult {
         let stored = self.origin.head(&self.segment()).await?;
         Ok(match stored.map(|stored| stored.size_bytes) {
-            Some(size) if size == SMALL as u64 => Finding::ok("the object has the right size"),
+            Some(size) if size == SMALL as u64 => Finding::ok("the object has the correct size"),
             Some(size) => Finding::failed(
-                format!("the object has {size} bytes instead of {SMALL}"),
-                "something between this machine and the store changes the data: bypass the proxy",
+                format!("the object is {size} bytes instead of {SMALL}"),
+                "a proxy between this machine and the store might be modifying the data; connect to the store directly",
             ),
             None => Finding::failed(
-                "the object does not exist right after it was written",
-                "the store needs read-after-write consistency; ask its provider for it",
+                "the object was not found immediately after it was written",
+                "use a store with read-after-write consistency, or ask your provider to enable it",
             ),
         })
     }
@@ -95,11 +95,11 @@ impl Check {
     pub(super) async fn read(&self) -> CheckResult {
         let bytes = self.origin.get(&self.segment(), SMALL as u64 * 2).await?;
         Ok(if bytes == pattern(SMALL) {
-            Finding::ok("the object has the right content")
+            Finding::ok("the object has the correct content")
         } else {
             Finding::failed(
-                "the object has different content",
-                "something between this machine and the store changes the data: bypass the proxy",
+                "the object's content differs from what was written",
+                "a proxy between this machine and the store might be modifying the data; connect to the store directly",
             )
         })
     }
@@ -117,7 +117,7 @@ impl Check {
             .map_err(Error::of("read", &self.segment()))?;
         let fits = read.concat() == pattern(SMALL)[1000..1300] && size_bytes == SMALL as u64;
         Ok(if fits {
-            Finding::ok("a range can be read")
+            Finding::ok("range requests work")
         } else {
             Finding::failed(
                 "a range request returned the wrong data",
@@ -131,8 +131,8 @@ impl Check {
         Ok(match list.get(&self.segment()) {
             Some(size) if *size == SMALL as u64 => Finding::ok("the object is listed"),
             _ => Finding::failed(
-                "the object is not listed right after it was written",
-                "the store's listings must be consistent; sweeping and publishing rely on them",
+                "the object was not listed immediately after it was written",
+                "use a store with strongly consistent listings; publishing and sweeping rely on them",
             ),
         })
     }
@@ -167,17 +167,17 @@ impl Check {
     ) -> Finding {
         if !self.origin.has_conditional_put() {
             return Finding::skipped(
-                "not used with this store; the cluster alone decides which node publishes",
+                "conditional puts are off for this store; the cluster coordinates publishing without them",
             );
         }
         match twice.await {
             Ok((true, false)) => Finding::ok("the store supports conditional puts"),
             Ok((true, true)) => Finding::failed(
-                "the store silently ignores the condition of a put",
+                "the store silently ignores the conditions on conditional puts",
                 WITHOUT_CONDITIONS,
             ),
             Ok((false, _)) => Finding::failed(
-                "the store rejects a put although its condition is met",
+                "the store rejected a conditional put whose condition was met",
                 WITHOUT_CONDITIONS,
             ),
             Err(error) => Finding {
@@ -198,7 +198,7 @@ impl Check {
             Err(error) => {
                 return Ok(Finding::failed(
                     format!("cannot write a temporary file: {error}"),
-                    "free some space in the folder for temporary files, or set TMPDIR to another one",
+                    "free up space in the temporary folder, or set TMPDIR to another folder",
                 ));
             }
         };
@@ -218,8 +218,8 @@ impl Check {
                 Finding::ok(format!("uploaded an object of {length} bytes in two parts"))
             } else {
                 Finding::failed(
-                    "an object that was uploaded in parts has different content",
-                    "the store's multipart uploads are broken; raise origin.part_size above the largest object to go without them",
+                    "a multipart upload produced an object with the wrong content",
+                    "multipart uploads do not work on this store; to avoid them, set origin.part_size higher than your largest object",
                 )
             },
         )
@@ -234,12 +234,14 @@ impl Check {
             upload.put_part(pattern(part).into()).await?;
             upload.abort().await
         };
-        aborted.await.map_err(Error::of("give up", &key))?;
+        aborted
+            .await
+            .map_err(Error::of("abort the upload of", &key))?;
         Ok(match self.origin.size(&key).await? {
             None => Finding::ok("an aborted multipart upload leaves nothing behind"),
             Some(_) => Finding::failed(
-                "an aborted multipart upload has become an object",
-                "the store's multipart uploads are broken; raise origin.part_size above the largest object to go without them",
+                "an aborted multipart upload left an object behind",
+                "multipart uploads do not work on this store; to avoid them, set origin.part_size higher than your largest object",
             ),
         })
     }
@@ -247,9 +249,10 @@ impl Check {
     /// Checks that multipart uploads abandoned by killed nodes can be listed.
     pub(super) async fn unfinished(&self) -> CheckResult {
         Ok(match self.origin.unfinished().await {
-            Ok(UnfinishedList::Found(found)) => {
-                Finding::ok(format!("{} unfinished uploads can be listed", found.len()))
-            }
+            Ok(UnfinishedList::Found(found)) => Finding::ok(format!(
+                "incomplete multipart uploads can be listed ({} found)",
+                found.len()
+            )),
             Ok(UnfinishedList::ByTheStore(how)) => Finding::ok(how),
             Err(error) => Finding {
                 outcome: Outcome::Warning,
@@ -271,7 +274,7 @@ impl Check {
                     "{} of {count} objects are still listed after they were deleted",
                     left.len()
                 ),
-                "the store's listings must be consistent, and the bucket must not retain deleted objects (versions, holds)",
+                "the store's listings must be consistent, and the bucket must not retain deleted objects (check versioning and object lock)",
             )
         })
     }
@@ -281,11 +284,11 @@ impl Check {
         Ok(Finding::ok("deleting a missing object succeeds"))
     }
 
-    /// Whether the bucket keeps deleted objects as hidden versions, which cost money.
+    /// Whether the bucket keeps deleted objects as hidden versions, which count towards storage costs.
     pub(super) async fn versions(&self) -> CheckResult {
         let inner = &self.origin.inner;
         if !inner.provider.is_some_and(config::Provider::speaks_s3) {
-            return Ok(Finding::skipped("does not apply to this kind of store"));
+            return Ok(Finding::skipped("not applicable to this type of store"));
         }
         let prefix = self.origin.path(&self.folder)?;
         let query = vec![
@@ -295,10 +298,10 @@ impl Check {
         Ok(match self.origin.bucket_request(query).await {
             Err(why) => Finding::skipped(format!("the store does not list versions: {why}")),
             Ok(list) if list.contains("<Version>") => Finding::warning(
-                "the bucket keeps deleted and replaced objects as hidden versions, which cost money",
-                "give the bucket a lifecycle rule that removes older versions after a day (docs/reference/origin.md)",
+                "the bucket keeps deleted and replaced objects as hidden versions, which count towards storage costs",
+                "add a lifecycle rule that deletes noncurrent versions after one day (see docs/reference/origin.md)",
             ),
-            Ok(_) => Finding::ok("the bucket keeps no versions of deleted objects"),
+            Ok(_) => Finding::ok("the bucket does not keep versions of deleted objects"),
         })
     }
 }

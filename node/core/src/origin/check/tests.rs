@@ -51,7 +51,7 @@ async fn an_unreachable_store_is_reported_once() {
     );
     assert_eq!(report.class, Some(Class::Away));
     let mend = report.steps[1].mend.as_deref().unwrap_or_default();
-    assert!(mend.contains("start the store"), "{report:#?}");
+    assert!(mend.contains("that it is running"), "{report:#?}");
     let report = checked("s3://", "auto", data.path()).await;
     assert_eq!((report.steps[0].name, report.failures()), ("settings", 1));
 }
