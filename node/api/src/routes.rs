@@ -39,7 +39,7 @@ use crate::upload::{card, card_match, quic, tus};
 const PREFIX: &str = "/api/v1";
 
 const NEW_SECRET: Idempotency =
-    Ignored("the response has a secret that the cluster does not store");
+    Ignored("the response contains a secret that the cluster does not store");
 /// For routes that can receive a password. They ignore idempotency keys, because the catalogue
 /// would store a fast hash of the request body, from which the password could be guessed.
 const PASSWORD: Idempotency = Ignored("the request can contain a password");

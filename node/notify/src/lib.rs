@@ -131,7 +131,7 @@ async fn deliver(
     let answer = sender.send(&webhook, message, body, now).await;
     if !answer.is_success() {
         let host = webhook.url.host();
-        warn!(webhook = %webhook.id, host, ?answer, "a webhook does not accept a message");
+        warn!(webhook = %webhook.id, host, ?answer, "webhook delivery failed");
     }
     let answered = NotifyCommand::Answered(Box::new(Answered {
         webhook: webhook.id,
@@ -143,7 +143,7 @@ async fn deliver(
         let command = Command::Notify(Only(answered.clone()));
         match catalog.propose(Caller::Node, command).await {
             Ok(_) => break,
-            Err(error) => warn!(%error, "the answer of a webhook is not recorded yet"),
+            Err(error) => warn!(%error, "cannot record the response of a webhook yet"),
         }
         tokio::time::sleep(REPORT_PAUSE).await;
     }

@@ -111,11 +111,11 @@ impl Service {
                     Ok(()) => {}
                     Err(Error::Unavailable(error)) => return Err(error),
                     Err(error) if now < due + GIVEN_UP_AFTER => {
-                        warn!(%person, %error, "a mail waits");
+                        warn!(%person, %error, "cannot send an email, will retry");
                         self.refused.insert(person, now + REFUSED_PAUSE);
                         continue;
                     }
-                    Err(error) => warn!(%person, %error, "a mail is given up"),
+                    Err(error) => warn!(%person, %error, "cannot send an email, giving up"),
                 }
             }
             self.propose(NotifyCommand::Mailed { person, last }).await?;
@@ -162,8 +162,8 @@ pub async fn invite(mailer: &Mailer, to: &str, path: &str) -> bool {
     let letter = mail_template::invitation(to, id, path, mailer.page());
     match tokio::time::timeout(INVITATION_TIMEOUT, mailer.send(letter)).await {
         Ok(Ok(())) => return true,
-        Ok(Err(error)) => warn!(%error, "an invitation is not sent by mail"),
-        Err(_) => warn!("the mail server does not take an invitation in time"),
+        Ok(Err(error)) => warn!(%error, "cannot send an invitation email"),
+        Err(_) => warn!("timed out sending an invitation email"),
     }
     false
 }

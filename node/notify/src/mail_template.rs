@@ -51,7 +51,7 @@ pub(super) fn about(
     let first = &items.first()?.headline;
     let subject = match items.len() - 1 {
         0 => first.clone(),
-        others => format!("{first}, and {others} more"),
+        others => format!("{first} (and {others} more)"),
     };
     let settings = format!("{page}/account");
     let stop = format!("{page}{}", unsubscribe::path(catalog.mail_key()?, user.id));
@@ -62,11 +62,11 @@ pub(super) fn about(
         id: notices.last()?.id.to_string(),
         subject,
         text: format!(
-            "{}\n\n-- \nStop this mail: {stop}\nGet it at other times: {settings}\n",
+            "{}\n\n-- \nUnsubscribe: {stop}\nNotification settings: {settings}\n",
             texts.join("\n\n")
         ),
         html: html(&format!(
-            "{htmls}<p><small><a href=\"{stop}\">Stop this mail</a> · <a href=\"{settings}\">Get it at other times</a></small></p>"
+            "{htmls}<p><small><a href=\"{stop}\">Unsubscribe</a> · <a href=\"{settings}\">Notification settings</a></small></p>"
         )),
         stop: Some(stop),
     })
@@ -79,10 +79,10 @@ pub(super) fn invitation(to: Address, id: String, path: &str, page: &str) -> Ema
         id,
         subject: "Your invitation to Reelmesh".to_owned(),
         text: format!(
-            "You are invited to Reelmesh at {page}.\n\nChoose a password within a week:\n{page}{path}\n"
+            "You've been invited to Reelmesh at {page}.\n\nChoose a password to get started. This link expires in 7 days:\n{page}{path}\n"
         ),
         html: html(&format!(
-            "<p>You are invited to Reelmesh at {page}.</p><p><a href=\"{page}{path}\">Choose a password</a> within a week.</p>"
+            "<p>You've been invited to Reelmesh at {page}.</p><p><a href=\"{page}{path}\">Choose a password</a> to get started. This link expires in 7 days.</p>"
         )),
         stop: None,
     }
@@ -114,14 +114,14 @@ fn item(catalog: &Catalog, notice: &Notice, filename: &str, page: &str) -> Optio
 
 fn headline(notice: &Notice, filename: &str) -> String {
     let author = match notice.author.as_str() {
-        "" => "Somebody",
+        "" => "Someone",
         name => name,
     };
     let done = match (notice.remark, notice.reason) {
         (NoticeSubject::Verdict(Decision::Approved), _) => "approved",
-        (NoticeSubject::Verdict(Decision::NeedsChanges), _) => "wants changes to",
-        (_, Concern::Asked) => "asks for your verdict on",
-        (_, Concern::Mentioned) => "mentioned you on",
+        (NoticeSubject::Verdict(Decision::NeedsChanges), _) => "requested changes to",
+        (_, Concern::Asked) => "requested your approval of",
+        (_, Concern::Mentioned) => "mentioned you in a comment on",
         (_, Concern::Replied) => "replied to you on",
         (_, Concern::Guest) => "commented on",
     };

@@ -56,10 +56,10 @@ pub struct Email {
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// The server rejected this email, but may accept others.
-    #[error("the mail server does not accept a mail: {0:#}")]
+    #[error("the mail server rejected the email: {0:#}")]
     Refused(#[source] smtp::Error),
     /// No email can be sent at the moment.
-    #[error("cannot send mail: {0:#}")]
+    #[error("cannot send email: {0:#}")]
     Unavailable(#[from] anyhow::Error),
 }
 
@@ -108,7 +108,7 @@ impl Mailer {
     pub async fn check(&self) -> anyhow::Result<()> {
         let server = self.server().await?;
         let is_ready = server.test_connection().await.map_err(plain)?;
-        anyhow::ensure!(is_ready, "it does not answer as a mail server");
+        anyhow::ensure!(is_ready, "it did not respond as an SMTP server");
         Ok(())
     }
 
@@ -119,7 +119,10 @@ impl Mailer {
     }
 
     fn open(&self) -> anyhow::Result<Server> {
-        let (host, port) = self.settings.address().context("there is no mail server")?;
+        let (host, port) = self
+            .settings
+            .address()
+            .context("no mail server is configured")?;
         let encryption = || TlsParameters::new(host.to_owned());
         let tls = match self.settings.tls {
             MailTls::Starttls => Tls::Required(encryption()?),

@@ -170,7 +170,7 @@ async fn nothing_is_sent_to_the_cluster_itself() {
         let Answer::Error(error) = answer(&catalog, real).await else {
             panic!("{host} got an answer");
         };
-        assert!(error.contains("is an address of this machine"), "{error}");
+        assert!(error.contains("can't be sent to this machine"), "{error}");
     }
     assert!(receiver.is_untouched());
 }

@@ -147,13 +147,13 @@ fn slack_text(event: &Event, data: &Data<'_>) -> String {
         _ => subject,
     };
     let author = match event.author.as_str() {
-        "" => "Somebody".to_owned(),
+        "" => "Someone".to_owned(),
         name => escaped(name),
     };
     match &event.what {
         EventDetail::VideoReady => format!("{subject} is ready."),
         EventDetail::VideoFailed { why } => {
-            format!("{subject} cannot be rendered: {}", escaped(why))
+            format!("{subject} failed to render: {}", escaped(why))
         }
         EventDetail::CommentCreated { text, .. } => {
             format!("{author} commented on {subject}: {}", escaped(text))
@@ -166,11 +166,13 @@ fn slack_text(event: &Event, data: &Data<'_>) -> String {
         }
         EventDetail::VerdictSet { decision } => match decision {
             Decision::Approved => format!("{author} approved {subject}."),
-            Decision::NeedsChanges => format!("{author} wants changes to {subject}."),
+            Decision::NeedsChanges => format!("{author} requested changes to {subject}."),
         },
-        EventDetail::VersionAdded => format!("{subject} is a new version."),
-        EventDetail::ShareOpened { .. } => format!("{author} opened the link {subject}."),
-        EventDetail::Test => "Reelmesh can send messages to this channel.".to_owned(),
+        EventDetail::VersionAdded => format!("{subject} was added as a new version."),
+        EventDetail::ShareOpened { .. } => format!("{author} opened the review link {subject}."),
+        EventDetail::Test => {
+            "This is a test message from Reelmesh. Your webhook is working.".to_owned()
+        }
     }
 }
 

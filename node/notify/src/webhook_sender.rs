@@ -145,7 +145,7 @@ impl Sender {
 /// Reduces an error to its root cause, such as a forbidden address, without the receiver's URL.
 fn root_cause(error: reqwest::Error) -> anyhow::Error {
     if error.is_timeout() {
-        return anyhow::anyhow!("no answer within {} s", RESPONSE_TIMEOUT.as_secs());
+        return anyhow::anyhow!("no response within {} seconds", RESPONSE_TIMEOUT.as_secs());
     }
     let error = error.without_url();
     let mut cause: &dyn std::error::Error = &error;

@@ -70,7 +70,9 @@ const SIX_TO_FOUR: [u8; 2] = [0x20, 0x02];
 /// Why an address is blocked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Refused {
-    #[error("{0} is an address of this machine, of the cluster or of a cloud's metadata")]
+    #[error(
+        "{0} is blocked: webhooks can't be sent to this machine, cluster nodes, cloud metadata services or reserved addresses"
+    )]
     Never(IpAddr),
     #[error(
         "{0} is in a private network; an administrator can allow it with private_targets under [notify] in cluster.toml"

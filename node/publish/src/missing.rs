@@ -58,7 +58,7 @@ pub(super) async fn render_missing(catalog: &Handle, origin: &Origin) -> Result<
     origin.set_complete(cluster).await?;
     info!(
         looked = published.len(),
-        lost, "rendering again what is missing from the accepted origin"
+        lost, "re-rendering files that are missing from the accepted origin"
     );
     Ok(())
 }

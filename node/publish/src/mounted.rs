@@ -100,14 +100,14 @@ fn doubt(url: &str) -> String {
         "is it the right bucket?"
     };
     format!(
-        "the origin at {url} is empty or not the one of this cluster: {ask} Nothing is published to it. To use it from now on, run `reelmesh origin accept --config cluster.toml --node NAME` on this machine; missing files are then rendered again"
+        "the origin at {url} is empty or does not belong to this cluster: {ask} Publishing is paused. To use this origin from now on, run `reelmesh origin accept --config cluster.toml --node NAME` on this machine; missing files will then be re-rendered"
     )
 }
 
 /// The warning for an origin that the leader has still not published to after the grace period.
 pub(super) fn leader_elsewhere_warning(url: &str) -> String {
     format!(
-        "the origin at {url} is empty, and the leader of the cluster publishes to another one: is it mounted? Use the same [origin] on all nodes, or one folder that all of them can access"
+        "the origin at {url} is empty, and the cluster's leader publishes to a different one: is it mounted? Use the same [origin] on all nodes, or one folder that all of them can access"
     )
 }
 

@@ -53,8 +53,8 @@ impl Reason {
     pub const fn text(self) -> &'static str {
         match self {
             Self::NoGeneration => "no video in the catalogue refers to it",
-            Self::NotNamed => "left from a failed attempt",
-            Self::Check => "left from an interrupted check of the origin",
+            Self::NotNamed => "left over from a failed attempt",
+            Self::Check => "left over from an interrupted check of the origin",
             Self::Unfinished => "unfinished upload of a large object",
         }
     }

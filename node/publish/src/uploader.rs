@@ -57,19 +57,19 @@ impl std::fmt::Debug for OnWritten {
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Error {
     /// The files do not match their manifest, so the unit must be rendered again.
-    #[error("the outbox of this unit is lost: {0}")]
+    #[error("this unit's files in the outbox are unusable: {0}")]
     Lost(String),
     #[error("cannot read {path}: {source}")]
     Read { path: PathBuf, source: io::Error },
     #[error(transparent)]
     Origin(#[from] origin::Error),
-    #[error("size mismatch of {key} in the origin: expected {expected} bytes, got {found:?}")]
+    #[error("size mismatch for {key} in the origin: expected {expected} bytes, got {found:?}")]
     Size {
         key: String,
         found: Option<u64>,
         expected: u64,
     },
-    #[error("checksum mismatch of {key} in the origin")]
+    #[error("checksum mismatch for {key} in the origin")]
     Bytes { key: String },
 }
 
@@ -257,7 +257,7 @@ async fn read(path: PathBuf, max_bytes: u64) -> Result<Bytes, Error> {
         let mut bytes = Vec::new();
         match File::open(&path).and_then(|file| file.take(max_bytes + 1).read_to_end(&mut bytes)) {
             Ok(length) if length as u64 > max_bytes => {
-                Err(Error::Lost(format!("{} is too long", path.display())))
+                Err(Error::Lost(format!("{} is too large", path.display())))
             }
             Ok(_) => Ok(Bytes::from(bytes)),
             Err(error) => Err(unread(path, error)),

@@ -190,7 +190,7 @@ pub(crate) async fn revoke(
             // The upload was completed in the meantime.
             Ok(_) | Err(raft::Error::Rejected(_)) => {}
             // The token is revoked in any case, and the upload expires by itself.
-            Err(error) => warn!(%upload, %error, "an upload of a revoked token stays for now"),
+            Err(error) => warn!(%upload, %error, "cannot cancel an upload of a revoked token"),
         }
     }
     Ok(StatusCode::NO_CONTENT)

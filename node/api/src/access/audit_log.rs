@@ -39,7 +39,7 @@ pub(crate) async fn record(api: &Api, caller: Caller, note: AuditCommand) -> Res
         // Allow the download without an audit log entry: an administrator on the local machine must
         // be able to rescue originals when there is no quorum.
         Err(error) if is_machine && matches!(note, AuditCommand::Original { .. }) => {
-            tracing::warn!(%error, "a download is missing from the audit log");
+            tracing::warn!(%error, "cannot record a download in the audit log");
         }
         noted => {
             noted?;
@@ -136,7 +136,7 @@ pub(crate) fn name_of(catalog: &Catalog, who: &Principal) -> String {
         Principal::Machine(node) => {
             let name = catalog.node(*node).map(|node| node.name.clone());
             format!(
-                "a command on {}",
+                "a local user on {}",
                 name.unwrap_or_else(|| format!("node {node}"))
             )
         }
@@ -153,7 +153,7 @@ pub(crate) fn name_of(catalog: &Catalog, who: &Principal) -> String {
                 Some(user) => user.shown().to_owned(),
                 None => token.name.clone(),
             },
-            None => "somebody who was removed".to_owned(),
+            None => "a removed user".to_owned(),
         },
     }
 }

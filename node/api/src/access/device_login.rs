@@ -47,33 +47,32 @@ pub(crate) async fn ask(
     let user = access.person();
     let user = user.and_then(|id| api.catalog.read(|catalog| catalog.person(id).cloned()));
     if !api.catalog.read(Catalog::has_people) {
-        let body = "<p>There are no people in this cluster, so nobody signs in. If it requires API tokens, use one with <code>--api-token</code>.</p>";
-        return page("Nobody has to sign in here", body).into_response();
+        let body = "<p>This cluster has no users, so there is no account to sign in to. If it requires an API token, pass one with <code>--api-token</code>.</p>";
+        return page("Sign-in is off", body).into_response();
     }
     let (Some(user), Some(key)) = (user, terminal.key()) else {
-        let body =
-            "<p>Type <code>reelmesh login</code> again, and open the address that it prints.</p>";
+        let body = "<p>Run <code>reelmesh login</code> again and open the link that it prints.</p>";
         return (
             StatusCode::BAD_REQUEST,
-            page("This link is not complete", body),
+            page("This link is incomplete", body),
         )
             .into_response();
     };
     let body = format!(
-        "<p>A terminal on <strong>{}</strong> wants to use Reelmesh as <strong>{}</strong>. Does it show this code?</p>\n\
+        "<p>The Reelmesh CLI on <strong>{}</strong> is asking to sign in as <strong>{}</strong>. Check that your terminal shows this code:</p>\n\
          <p class=\"code\">{}</p>\n\
          <form method=\"post\" action=\"/terminal\">\n\
          <input type=\"hidden\" name=\"key\" value=\"{}\" />\n\
          <input type=\"hidden\" name=\"name\" value=\"{}\" />\n\
-         <button>Yes, sign it in</button>\n</form>\n\
-         <p>If you did not type <code>reelmesh login</code> just now, close this page.</p>",
+         <button>Authorise</button>\n</form>\n\
+         <p>If you didn't just run <code>reelmesh login</code>, close this page.</p>",
         escaped(&terminal.name),
         escaped(user.shown()),
         protocol::api_token::device_code(&key),
         escaped(&terminal.key),
         escaped(&terminal.name),
     );
-    page("Sign in a terminal", &body).into_response()
+    page("Authorise the Reelmesh CLI", &body).into_response()
 }
 
 pub(crate) async fn allow(
@@ -83,7 +82,8 @@ pub(crate) async fn allow(
     Form(terminal): Form<Terminal>,
 ) -> Result<Response, Error> {
     let (Some(person), Some(key)) = (access.person(), terminal.key()) else {
-        return Err(Error::forbidden());
+        let detail = "The CLI could not be authorised. Sign in with a user account, then run `reelmesh login` again.";
+        return Err(Error::not_allowed(detail));
     };
     let now = api.catalog.now();
     // A token authorised from a single sign-on session expires with that session, so that a user
@@ -104,6 +104,6 @@ pub(crate) async fn allow(
         sso_session,
     };
     session::store(&api, key, sign_in).await?;
-    let body = "<p>The terminal is signed in. You can close this page.</p>";
-    Ok(page("Done", body).into_response())
+    let body = "<p>You can close this page and return to your terminal.</p>";
+    Ok(page("The CLI is signed in", body).into_response())
 }

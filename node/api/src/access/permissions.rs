@@ -57,7 +57,7 @@ pub(crate) fn check(
     if act == Permission::Watch || may(act) {
         return Ok(());
     }
-    Err(Error::forbidden())
+    Err(Error::lacks(act))
 }
 
 /// An object that is referenced in a request path.
@@ -168,7 +168,7 @@ impl Access {
             return Ok(());
         }
         Err(if self.0.sees(*video.project) {
-            Error::forbidden()
+            Error::lacks(act)
         } else {
             Error::video_not_found(id)
         })
@@ -182,14 +182,16 @@ impl Access {
     ) -> Result<ProjectId, Error> {
         catalog.read(|catalog| {
             let Some(wanted) = wanted else {
-                return catalog.home(&self.0).ok_or_else(Error::forbidden);
+                let detail = "You don't have permission to add anything to a project. Ask a project manager for the editor role.";
+                let home = catalog.home(&self.0);
+                return home.ok_or_else(|| Error::not_allowed(detail));
             };
             let is_known = wanted == ProjectId::LIBRARY || catalog.project(wanted).is_some();
             if !is_known || !self.0.sees(wanted) {
                 return Err(Error::project_not_found(wanted));
             }
             let may = catalog.permits(&self.0, Permission::Edit, wanted);
-            may.then_some(wanted).ok_or_else(Error::forbidden)
+            may.then_some(wanted).ok_or_else(|| Error::lacks(Permission::Edit))
         })
     }
 

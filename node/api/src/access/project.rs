@@ -340,6 +340,8 @@ fn check_move(api: &Api, access: &Access, videos: &[VideoId], to: ProjectId) -> 
         catalog
             .permits(&access.0, Permission::Manage, to)
             .then_some(())
-            .ok_or_else(Error::forbidden)
+            .ok_or_else(|| {
+                Error::not_allowed("Moving videos requires the manager role in both projects.")
+            })
     })
 }

@@ -58,7 +58,7 @@ pub(crate) fn page(api: &Api, message: &str, next: &str) -> Html<String> {
     };
     let company = if has_people && api.oidc.is_some() {
         let address = html::escaped(&sso::address(next));
-        format!("<a class=\"company\" href=\"{address}\">Sign in with your company account</a>")
+        format!("<a class=\"company\" href=\"{address}\">Continue with single sign-on</a>")
     } else {
         String::new()
     };

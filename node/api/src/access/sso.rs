@@ -79,7 +79,7 @@ pub(crate) async fn begin(
             })
             .await
         }
-        Err(error) => Error::internal("make a secret", &error).into_response(),
+        Err(error) => Error::internal("generate a secret", &error).into_response(),
     }
 }
 
@@ -125,7 +125,7 @@ pub(crate) async fn join(
             };
             redirect_to_provider(&api, &uri, &headers, flow, redirect_by_page).await
         }
-        Err(error) => Error::internal("make a secret", &error).into_response(),
+        Err(error) => Error::internal("generate a secret", &error).into_response(),
     }
 }
 
@@ -136,7 +136,7 @@ fn redirect_by_page(address: &str) -> Response {
     Html(format!(
         "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><title>Reelmesh</title>\
          <meta http-equiv=\"refresh\" content=\"0;url={address}\">\
-         <p><a href=\"{address}\">Go on to the sign-in page</a></p></html>"
+         <p><a href=\"{address}\">Continue to sign-in</a></p></html>"
     ))
     .into_response()
 }
@@ -149,7 +149,7 @@ async fn redirect_to_provider(
     answer: impl Fn(&str) -> Response,
 ) -> Response {
     let Some(provider) = &api.oidc else {
-        return failed(api, "No company directory is set up in this cluster.");
+        return failed(api, "Single sign-on is not set up for this cluster.");
     };
     let here = here(api, uri, headers);
     match provider.address(&flow, &oidc::redirect_uri(&here)).await {
@@ -253,14 +253,14 @@ pub(crate) async fn finish(
     Query(answer): Query<CallbackQuery>,
 ) -> Response {
     let Some(provider) = &api.oidc else {
-        return failed(&api, "No company directory is set up in this cluster.");
+        return failed(&api, "Single sign-on is not set up for this cluster.");
     };
     let flow_cookie = flow_cookie(&answer.state);
     let flow = cookie::value(&headers, &flow_cookie).and_then(Flow::from_text);
     let Some(flow) = flow.filter(|flow| flow.state == answer.state) else {
         return failed(
             &api,
-            "This sign-in was begun too long ago, or in another browser. Try again.",
+            "This sign-in attempt has expired or was started in another browser. Try again.",
         );
     };
     if let Some(error) = answer.error {
@@ -344,7 +344,7 @@ pub(crate) async fn enter(
         && join.is_none()
     {
         let detail = format!(
-            "There is an account {:?} here that is not connected with the company's directory. Sign in with its password, and connect the two under Your account.",
+            "An account named {:?} already exists, but it isn't connected to single sign-on. Sign in with its password, then connect single sign-on in your account settings.",
             account.name.unwrap_or_default()
         );
         return Err(Error::bad_request("not_connected", detail));
@@ -367,7 +367,7 @@ pub(crate) async fn enter(
 fn denied(reason: Denial) -> Error {
     match reason {
         Denial::NotInAllowedGroup => Error::not_allowed(
-            "Your account is in none of the groups that can sign in here. Ask an administrator to check your groups, oidc.allowed_groups and oidc.groups_claim.",
+            "You aren't a member of any group that is allowed to sign in. Ask an administrator to check your groups, oidc.allowed_groups and oidc.groups_claim.",
         ),
         Denial::GroupOverage => Error::not_allowed(
             "Your account is in too many groups for the identity provider to send them. Ask an administrator to send only the groups assigned to the application.",
@@ -377,15 +377,15 @@ fn denied(reason: Denial) -> Error {
         ),
         Denial::InvitationExpired => Error::bad_request(
             "bad_link",
-            "This link was used or has expired. Ask an administrator for a new one.",
+            "This link has expired or has already been used. Ask an administrator for a new one.",
         ),
         Denial::SignedOut => Error::bad_request(
             "not_connected",
-            "You are no longer signed in here. Sign in with your password, and connect the two again under Your account.",
+            "Your session has expired. Sign in with your password, then connect single sign-on again in your account settings.",
         ),
         Denial::ConnectedToOtherUser => Error::bad_request(
             "not_connected",
-            "Your single sign-on identity belongs to another account here. Use single sign-on to open that account.",
+            "Your single sign-on identity is already connected to another Reelmesh account. Use single sign-on to sign in to that account.",
         ),
     }
 }
@@ -402,13 +402,19 @@ pub(crate) async fn signed_out(
     Form(SignedOut { logout_token }): Form<SignedOut>,
 ) -> Result<StatusCode, Error> {
     let Some(provider) = &api.oidc else {
-        return Err(Error::bad_request("bad_token", "No directory is set up."));
+        return Err(Error::bad_request(
+            "bad_token",
+            "Single sign-on is not set up for this cluster.",
+        ));
     };
     let now = api.catalog.time_of_day();
     let logout = provider.signed_out(&logout_token, now).await;
     let logout = logout.map_err(|error| {
-        warn!(%error, "a log-out by the company's directory was refused");
-        Error::bad_request("bad_token", format!("The token was refused: {error}."))
+        warn!(%error, "rejected a logout token from the identity provider");
+        Error::bad_request(
+            "bad_token",
+            format!("The logout token was rejected: {error}."),
+        )
     })?;
     let issuer = provider.settings.issuer.clone();
     let identity = api.catalog.read(|catalog: &Catalog| match logout {
@@ -428,7 +434,7 @@ pub(crate) async fn signed_out(
 }
 
 fn refused(api: &Api, error: &oidc::Error) -> Response {
-    warn!(%error, "a sign-in by the company's directory failed");
+    warn!(%error, "single sign-on failed");
     failed(api, &sentence(error))
 }
 

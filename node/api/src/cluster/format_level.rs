@@ -31,7 +31,7 @@ pub(crate) async fn raise_level(
     if next > FormatLevel::NEWEST {
         return Err(Error::conflict(
             "newest_level",
-            "The cluster is at the newest level that this version supports.",
+            "The cluster is already at the newest format level that this version supports.",
         ));
     }
     api.catalog.raise_level(next).await?;
@@ -54,7 +54,7 @@ fn describe(api: &Api) -> ClusterLevel {
     // status reports, which every node receives.
     for node in node::all(api) {
         if node.state != "up" && waits_for.iter().all(|(id, _)| *id != node.id) {
-            waits_for.push((node.id, format!("{} does not answer", node.name)));
+            waits_for.push((node.id, format!("{} is not responding", node.name)));
         }
     }
     api.catalog.read(|catalog| {

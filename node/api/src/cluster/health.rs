@@ -75,24 +75,24 @@ fn reasons(api: &Api) -> Vec<String> {
         reasons.push(no_leader(api));
     }
     if !api.catalog.has_caught_up() {
-        let reason = "This node has just started, and its copy of the catalogue is behind.";
+        let reason = "This node has just started and is still catching up with the cluster.";
         reasons.push(reason.to_owned());
     }
     let me = api.catalog.node();
     let vitals = api.live.vitals.borrow().get(&me).cloned();
     if let Some(vitals) = vitals.filter(|vitals| vitals.disk_free_bytes < api.disk_floor_bytes) {
         reasons.push(format!(
-            "The data disk has {} MB left; free some space, at least {} MB are needed.",
+            "The data disk has only {} MB free and needs at least {} MB. Free up some space.",
             vitals.disk_free_bytes / 1_000_000,
             api.disk_floor_bytes / 1_000_000,
         ));
     }
     if let Some(why) = &*api.trouble.borrow() {
-        reasons.push(format!("The cluster rejects this node: {why}."));
+        reasons.push(format!("The cluster has rejected this node: {why}."));
     }
     if let Some(why) = &*api.unannounced.borrow() {
         reasons.push(format!(
-            "The cluster rejects what this node announces about itself, so it gets no work: {why}."
+            "The cluster has rejected this node's registration, so it isn't being assigned any jobs: {why}."
         ));
     }
     if api.transient.events.is_stopping() {
@@ -108,13 +108,13 @@ fn no_leader(api: &Api) -> String {
         let known = voters.filter_map(|member| catalog.node(member.node));
         known.map(|node| node.name.clone()).collect()
     });
-    let sentence = "The cluster has no leader, so nothing can be changed.";
+    let sentence = "The cluster has no leader, so no changes can be made.";
     if names.is_empty() {
         return sentence.to_owned();
     }
     let names = names.join(", ");
     format!(
-        "{sentence} Most of its voters ({names}) must run and reach each other. If most of them are gone for good, stop this node, and `reelmesh cluster recover` says how to go on with it."
+        "{sentence} A majority of its voters ({names}) must be running and able to reach each other. If a majority is permanently lost, stop this node and run `reelmesh cluster recover` for instructions."
     )
 }
 
@@ -123,15 +123,15 @@ fn clocks(api: &Api) -> Vec<String> {
     let mut warnings = Vec::new();
     if let Some(off) = api.catalog.clock_skew() {
         warnings.push(if off.is_outvoted {
-            format!("This machine's clock is {off} those of most voters, which the cluster goes by. Correct it, preferably with NTP; until then another node leads.")
+            format!("This machine's clock is {off} the clocks of most voters, which set the cluster's time. Correct it, preferably with NTP. Until then, another node acts as leader.")
         } else {
-            format!("This machine's clock is {off} that of another voter, and there is no majority to tell which is right. Correct both, preferably with NTP.")
+            format!("This machine's clock is {off} another voter's clock, and there is no majority to decide which is right. Synchronise both, preferably with NTP.")
         });
     }
     let (due_now, now) = (api.catalog.now(), api.catalog.time_of_day());
     if due_now.since(now) > AHEAD_MAX {
         warnings.push(format!(
-            "The catalogue's time is {due_now}, ahead of the clocks, since the cluster once followed a wrong clock. Uploads, tokens and jobs still work, but new entries get a date that is too late."
+            "The catalogue's time ({due_now}) is in the future, because the cluster previously followed an incorrect clock. Uploads, tokens and jobs still work, but new entries are dated in the future."
         ));
     }
     warnings
@@ -155,7 +155,7 @@ fn warnings(api: &Api) -> Vec<String> {
             .catalog
             .read(|catalog| catalog.node(node).map(|node| node.name.clone()));
         warnings.push(format!(
-            "Node {} has left no mark in the origin of this node, {}: if it runs, it publishes elsewhere. Configure the same [origin] on all nodes, or a folder that all of them share.",
+            "Node {} has not written its marker file to this node's origin ({}). If it is running, it is publishing to a different origin. Configure the same [origin] on all nodes, or a folder that all of them share.",
             name.unwrap_or_else(|| node.to_string()),
             api.edge.origin().url(),
         ));
@@ -173,28 +173,28 @@ fn warnings(api: &Api) -> Vec<String> {
         units.filter(mine).count()
     });
     warnings.push(format!(
-        "The origin is unavailable: {trouble}. {waiting} finished units wait on this node and are published when it is back."
+        "The origin is unavailable: {trouble}. Finished renders are kept on this node ({waiting} so far) and will be published when the origin is back."
     ));
     warnings
 }
 
 /// Warnings about originals that are damaged on this disk and not repaired from another node yet.
 fn damaged_originals(api: &Api) -> Vec<String> {
-    let remedy = "repaired from another node if one has a copy; otherwise upload the file again. Check the disk.";
+    let remedy = "repaired automatically if another node has a copy; otherwise, upload the file again. Check the disk for errors.";
     let damaged = api.blobs.damaged().borrow().clone();
     api.catalog.read(|catalog| {
         let videos = damaged.iter().flat_map(|hash| catalog.videos_of_blob(hash));
         if !catalog.has_people() {
             let sentence = |video: &Video| {
                 let name = &video.filename;
-                format!("The original of {name:?} is damaged on this node's disk. It is {remedy}")
+                format!("The original of {name:?} is damaged on this node's disk. It will be {remedy}")
             };
             return videos.map(|video| sentence(video)).collect();
         }
         // Unauthenticated clients can read this, so leave out the file names.
         let count = videos.count();
         let sentence = format!(
-            "Damaged originals on this node's disk: {count}. `reelmesh nodes` names them. Each is {remedy}"
+            "Damaged originals on this node's disk: {count}. Run `reelmesh nodes ls` to list them. Each will be {remedy}"
         );
         (count > 0).then_some(sentence).into_iter().collect()
     })

@@ -54,7 +54,7 @@ pub(crate) async fn create_token(
     if !(1..=TOKEN_MAX).contains(&wanted.valid_for_s) {
         return Err(Error::bad_request(
             "bad_span",
-            format!("A token is valid for 1 to {TOKEN_MAX} seconds."),
+            format!("A join token's lifetime must be between 1 and {TOKEN_MAX} seconds."),
         ));
     }
     let membership = &api.membership;
@@ -62,11 +62,11 @@ pub(crate) async fn create_token(
     if addresses.is_empty() {
         return Err(Error::conflict(
             "no_address",
-            "No node has announced an address; write `peer` for each [[node]] in cluster.toml and restart it.",
+            "No node has an address that a new node could connect to. Set `peer` for each [[node]] in cluster.toml and restart the nodes.",
         ));
     }
     let secret =
-        authority::random_secret().map_err(|error| Error::internal("make a token", &error))?;
+        authority::random_secret().map_err(|error| Error::internal("generate a token", &error))?;
     let valid_for = Span::from_secs(wanted.valid_for_s);
     let token = Token {
         authority: membership.authority,
@@ -131,7 +131,7 @@ pub(crate) async fn apply_file(
     if file.nodes.len() > MACHINES_MAX {
         return Err(Error::bad_request(
             "too_many_nodes",
-            format!("A file has at most {MACHINES_MAX} nodes."),
+            format!("The configuration file can list at most {MACHINES_MAX} nodes."),
         ));
     }
     let mut sentences = match &file.settings {
@@ -186,10 +186,10 @@ pub async fn apply(
     for difference in found {
         sentences.push(match difference {
             Difference::NotJoined { name } => format!(
-                "Node {name} has not joined: make a token with `reelmesh token create`, and start that machine with it in REELMESH_JOIN_TOKEN."
+                "Node {name} has not joined yet. Create a join token with `reelmesh tokens create`, then start the node with the token in REELMESH_JOIN_TOKEN."
             ),
             Difference::NotInFile { name } => format!(
-                "Node {name} is in the cluster and not in the file: it stays until `reelmesh nodes remove {name}`."
+                "Node {name} is in the cluster but not in the file. To remove it, run `reelmesh nodes rm {name}`."
             ),
             Difference::Place {
                 name,
@@ -207,10 +207,10 @@ pub async fn apply(
                 });
                 catalog.propose(caller, Command::Cluster(place)).await?;
                 if before == role {
-                    format!("Node {name} is now placed as the file says, at {address}.")
+                    format!("Node {name} was updated to match the file. Its address is {address}.")
                 } else {
                     format!(
-                        "Node {name} becomes a {}; it was a {}.",
+                        "Node {name} is changing to a {} (it was a {}).",
                         role.as_str(),
                         before.as_str()
                     )
@@ -272,7 +272,7 @@ pub(crate) async fn remove(
         return Err(Rejection::WrongState {
             what: format!("node {name}"),
             state: format!(
-                "the only one that holds the originals of {sole} videos (drain it and wait until they are copied)"
+                "holding the only copy of some originals ({sole} in total; drain it and wait for them to be copied)"
             ),
         }
         .into());
@@ -332,7 +332,7 @@ fn role(text: &str) -> Result<Role, Error> {
         "worker" => Ok(Role::Worker),
         _ => Err(Error::bad_request(
             "bad_role",
-            "A role is voter, learner or worker.",
+            "The role must be voter, learner or worker.",
         )),
     }
 }

@@ -49,7 +49,7 @@ pub(crate) async fn begin(
     if !sweeper.begin(origin, api.catalog.clone(), options) {
         return Err(Error::conflict(
             "sweep_running",
-            "A sweep is already running. See its progress with GET, and start another one when it has finished.",
+            "A sweep is already running. Check its progress with a GET request, and wait for it to finish before starting another.",
         ));
     }
     Ok((StatusCode::ACCEPTED, axum::Json(shown(sweeper))))

@@ -47,7 +47,7 @@ pub(crate) async fn choose_look(
             ChosenFor::Video => Ok(TransformScope::Video(video)),
             ChosenFor::Project => Ok(TransformScope::Project(*found.project)),
             ChosenFor::Camera => TransformScope::camera(found).ok_or_else(|| {
-                let detail = "The file of this video names no camera; choose a look for the video or its project.";
+                let detail = "This video's metadata doesn't identify a camera. Set the LUT for the video or its project instead.";
                 Error::bad_request("no_camera", detail)
             }),
         }
@@ -70,7 +70,7 @@ fn read(text: &str) -> Result<Look, Error> {
     text.parse().map(Look::Lut).map_err(|_| {
         let known: Vec<&str> = curves::ALL.iter().map(|curve| curve.name).collect();
         let detail = format!(
-            "There is no look {text:?}: it is `off`, the hash of a LUT, or one of {}.",
+            "Unknown LUT {text:?}. Use `off`, the hash of an uploaded LUT, or one of {}.",
             known.join(", ")
         );
         Error::bad_request("bad_look", detail)

@@ -50,7 +50,7 @@ pub(crate) struct ImportQuery {
         (status = 200, body = MarkerList),
         (status = 404, body = Problem),
         (status = 409, body = Problem),
-        (status = 422, body = Problem, description = "It is no marker list, or does not fit the video")))]
+        (status = 422, body = Problem, description = "The body is not a marker list, or does not match the video")))]
 pub(crate) async fn import(
     State(api): State<Api>,
     caller: Caller,
@@ -59,7 +59,7 @@ pub(crate) async fn import(
     body: axum::body::Bytes,
 ) -> Result<axum::Json<MarkerList>, Error> {
     let refused = |error: markers::Error| {
-        let detail = format!("These markers cannot be read: {error}.");
+        let detail = format!("The marker file could not be imported: {error}.");
         Error::bad_request("bad_marker_list", detail)
     };
     let list = blocking(move || markers::parse(&body))
@@ -80,7 +80,7 @@ pub(crate) async fn import(
     let length = length.filter(|length| *length > 0 && *length != source.frames);
     let remark = length.map(|length| {
         format!(
-            "The timeline has {length} frames and the video {}, so markers may be on wrong frames.",
+            "The timeline is {length} frames long but the video is {}, so markers may be on the wrong frames.",
             source.frames
         )
     });
@@ -91,7 +91,7 @@ pub(crate) async fn import(
         let frames = frames.map_err(|why| why.to_string()).and_then(|frames| {
             if text.chars().count() > TEXT_MAX_CHARS {
                 return Err(format!(
-                    "its text has more than {TEXT_MAX_CHARS} characters"
+                    "its text is longer than {TEXT_MAX_CHARS} characters"
                 ));
             }
             Ok(frames)
@@ -126,8 +126,9 @@ pub(crate) async fn import(
     // The catalogue also checks this limit, but a dry run must report it too.
     let all = source.markers.len() + commands.len();
     if all > MARKERS_PER_VIDEO_MAX {
-        let detail =
-            format!("The video would have {all} markers; {MARKERS_PER_VIDEO_MAX} are possible.");
+        let detail = format!(
+            "This import would give the video {all} comments, and the limit is {MARKERS_PER_VIDEO_MAX}."
+        );
         return Err(Error::bad_request("bad_marker_list", detail));
     }
     let new_markers = commands.len() as u64;

@@ -43,7 +43,7 @@ pub(crate) fn all(api: &Api) -> Presets {
     params(("name" = String, Path)), request_body = PresetChange,
     responses(
         (status = 200, body = Preset),
-        (status = 409, body = Problem, description = "It is built in"),
+        (status = 409, body = Problem, description = "The preset is built in"),
         (status = 422, body = Problem)))]
 pub(crate) async fn save(
     State(api): State<Api>,
@@ -87,7 +87,7 @@ pub(crate) async fn save(
     responses(
         (status = 204),
         (status = 404, body = Problem),
-        (status = 409, body = Problem, description = "It is built in")))]
+        (status = 409, body = Problem, description = "The preset is built in")))]
 pub(crate) async fn remove(
     State(api): State<Api>,
     caller: Caller,

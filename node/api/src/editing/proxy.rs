@@ -37,7 +37,7 @@ const PRESET: &str = "prores-proxy";
     params(("id" = VideoId, Path)), request_body = NewProxy,
     responses(
         (status = 201, body = Proxy),
-        (status = 200, body = Proxy, description = "The edit proxy exists already"),
+        (status = 200, body = Proxy, description = "The edit proxy already exists"),
         (status = 404, body = Problem),
         (status = 409, body = Problem),
         (status = 422, body = Problem, description = "The preset does not support this source")))]
@@ -232,7 +232,7 @@ impl RenderedProxy {
         let key = names::key(video, generation, &names::unit_manifest(Unit::Proxy));
         let bytes = api.edge.get(&key).await?;
         let manifest = parsed::parse(Unit::Proxy, &bytes)
-            .map_err(|error| Error::internal("read the edit proxy's list of files", &error))?;
+            .map_err(|error| Error::internal("read the edit proxy's manifest", &error))?;
         let proxy = manifest.proxy.ok_or_else(Error::object_not_found)?;
         Ok(Self {
             video,

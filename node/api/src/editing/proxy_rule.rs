@@ -73,7 +73,10 @@ fn one(api: &Api, access: &Access, id: RuleId) -> Result<axum::Json<ProxyRule>, 
 fn preset_of(catalog: &Catalog, access: &Access, new: &NewProxyRule) -> Result<Preset, Error> {
     match new.project {
         Some(project) if !access.0.sees(project) => return Err(Error::project_not_found(project)),
-        None if !access.0.is_cluster_wide() => return Err(Error::forbidden()),
+        None if !access.0.is_cluster_wide() => {
+            let detail = "A proxy rule for all projects requires access to all projects. Choose a project for this rule.";
+            return Err(Error::not_allowed(detail));
+        }
         _ => {}
     }
     proxy::preset(catalog, new.preset.as_deref(), new.project)

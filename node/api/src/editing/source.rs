@@ -75,7 +75,7 @@ impl Source {
         offered(mode, &self.probe).map_err(|error| {
             EditError::invalid(
                 "mode_not_offered",
-                format!("This video's subclips cannot be rendered by `{mode}`: {error}."),
+                format!("This video's subclips cannot be rendered in `{mode}` mode: {error}."),
             )
         })
     }
@@ -90,7 +90,7 @@ impl Source {
         let name = point.as_str();
         let text = match (frame, timecode) {
             (Some(_), Some(_)) => {
-                let detail = format!("Give either {name} or {name}_frame, not both.");
+                let detail = format!("Specify either `{name}` or `{name}_frame`, not both.");
                 return Err(EditError::invalid("clip_point_twice", detail));
             }
             (frame, None) => return Ok(frame),
@@ -98,14 +98,14 @@ impl Source {
         };
         let Some(clock) = &self.clock else {
             let detail = format!(
-                "The video's frame rate has no timecode; give {name}_frame, counted from its first frame."
+                "Timecode doesn't support this video's frame rate. Use `{name}_frame` instead, counting from 0."
             );
             return Err(EditError::invalid("no_timecode", detail));
         };
         clock.frame_of(text).map(Some).map_err(|error| {
             let text: String = text.chars().take(40).collect();
             let detail = format!(
-                "{name} is {text:?}, which is not a timecode of this video: {error}. It begins at {}.",
+                "The {name} point {text:?} is not a valid timecode for this video: {error}. The video starts at {}.",
                 clock.start()
             );
             EditError::invalid("bad_timecode", detail)
@@ -115,7 +115,7 @@ impl Source {
     pub(crate) fn checked(&self, frames: FrameRange) -> Result<FrameRange, EditError> {
         if frames.is_empty() {
             let detail = format!(
-                "The out point, {}, must come after the in point, {}; it is the first frame that does not belong to the range.",
+                "The out point, {}, must come after the in point, {}. The out point is exclusive: it is the first frame after the range.",
                 self.format_frame(frames.end),
                 self.format_frame(frames.start),
             );
@@ -123,7 +123,7 @@ impl Source {
         }
         if !frames.is_within(self.frames) {
             let detail = format!(
-                "The video has {} frames, {} to {}; the range would end at {}.",
+                "The video has {} frames, from {} to {}, but the range ends at {}.",
                 self.frames,
                 self.format_frame(0),
                 self.format_frame(self.frames),

@@ -41,7 +41,7 @@ pub(crate) async fn mark(
     let start = source.point(Point::In, new.in_frame, new.in_timecode.as_deref())?;
     let end = source.point(Point::Out, new.out_frame, new.out_timecode.as_deref())?;
     let missing = |name| {
-        let detail = format!("A subclip needs {name}, as a frame or as a timecode.");
+        let detail = format!("A subclip needs {name}, as a frame number or a timecode.");
         Error::bad_clip("clip_point_missing", detail)
     };
     let frames = source.checked(FrameRange {
@@ -181,7 +181,7 @@ pub(crate) async fn download(
     let key = names::key(video, generation, &names::unit_manifest(Unit::Clip));
     let bytes = api.edge.get(&key).await?;
     let manifest = manifest::parse(Unit::Clip, &bytes)
-        .map_err(|error| Error::internal("read the subclip's list of files", &error))?;
+        .map_err(|error| Error::internal("read the subclip's manifest", &error))?;
     let file = manifest.clip.ok_or_else(Error::object_not_found)?;
     let key = names::key(video, generation, &file.name);
     let (_, ending) = file.name.rsplit_once('.').unwrap_or_default();

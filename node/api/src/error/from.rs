@@ -16,10 +16,10 @@ impl From<raft::Error> for Error {
             raft::Error::Rejected(rejection) => rejection.into(),
             raft::Error::NotLeader { .. } => Self::unavailable("not_leader", sentence(&error)),
             raft::Error::Timeout => {
-                let detail = "The cluster did not answer in time; it is not known whether the change was made.";
+                let detail = "The cluster did not respond in time. The change may or may not have been saved, so check before trying again.";
                 Self::new(StatusCode::GATEWAY_TIMEOUT, "timeout", detail)
             }
-            raft::Error::Storage(source) => Self::internal("store the change", &source),
+            raft::Error::Storage(source) => Self::internal("save the change", &source),
             raft::Error::Closed => {
                 Self::unavailable("shutting_down", "This node is shutting down.")
             }
@@ -53,12 +53,12 @@ impl From<interchange::Error> for Error {
     fn from(error: interchange::Error) -> Self {
         match error {
             interchange::Error::Empty => {
-                let detail = "There is nothing to export: mark a subclip or set a marker first.";
+                let detail = "There is nothing to export. Create a subclip or add a comment first.";
                 Self::new(StatusCode::CONFLICT, "nothing_to_export", detail)
             }
             interchange::Error::Mixed { .. } => {
                 let detail = format!(
-                    "{} Export them one by one, or in another format.",
+                    "{} Export them separately, or choose another format.",
                     sentence(&error)
                 );
                 Self::new(
@@ -73,11 +73,11 @@ impl From<interchange::Error> for Error {
                 sentence(&error),
             ),
             interchange::Error::TooFast { .. } => {
-                let detail = format!("{} Export it in another format.", sentence(&error));
+                let detail = format!("{} Choose another format.", sentence(&error));
                 Self::new(StatusCode::UNPROCESSABLE_ENTITY, "edl_frame_rate", detail)
             }
             interchange::Error::SeveralVideos(_) => {
-                let detail = format!("{} Export them one by one.", sentence(&error));
+                let detail = format!("{} Export them separately.", sentence(&error));
                 Self::new(StatusCode::UNPROCESSABLE_ENTITY, "several_videos", detail)
             }
         }
@@ -104,7 +104,7 @@ impl From<edge::Error> for Error {
         match error {
             edge::Error::NotFound => Self::object_not_found(),
             error => {
-                tracing::warn!(%error, "origin failed");
+                tracing::warn!(%error, "origin request failed");
                 Self::origin_failed()
             }
         }
@@ -116,7 +116,7 @@ impl From<origin::Error> for Error {
         match error {
             origin::Error::NotFound { .. } | origin::Error::Key { .. } => Self::object_not_found(),
             error => {
-                tracing::warn!(%error, "origin failed");
+                tracing::warn!(%error, "origin request failed");
                 Self::origin_failed()
             }
         }

@@ -7,6 +7,7 @@ pub(crate) mod plain;
 
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use catalog::access::users::Permission;
 use node_core::auth::grant;
 use node_core::blob;
 use protocol::http::problem::Problem;
@@ -44,12 +45,12 @@ impl Error {
         Self::new(
             StatusCode::NOT_FOUND,
             "video_not_found",
-            format!("There is no video {id}."),
+            format!("Video {id} was not found."),
         )
     }
 
     pub(super) fn gone() -> Self {
-        let detail = "The change was stored, but another request has deleted the object since.";
+        let detail = "The change was saved, but the item has since been deleted.";
         Self::new(StatusCode::GONE, "gone", detail)
     }
 
@@ -57,64 +58,67 @@ impl Error {
         Self::new(
             StatusCode::NOT_FOUND,
             "clip_not_found",
-            format!("There is no subclip {id}."),
+            format!("Subclip {id} was not found."),
         )
     }
 
     pub(super) fn bin_not_found(id: BinId) -> Self {
-        let detail = format!("There is no bin {id}.");
+        let detail = format!("Bin {id} was not found.");
         Self::new(StatusCode::NOT_FOUND, "bin_not_found", detail)
     }
 
     pub(super) fn changed_meanwhile(text: &str) -> Self {
-        let detail = format!("Somebody has changed this text meanwhile. It is: {text}");
+        let detail = format!(
+            "Someone else changed this text while you were editing it. It now reads: {text}"
+        );
         Self::new(StatusCode::CONFLICT, "changed_meanwhile", detail)
     }
 
     pub(super) fn search_not_found(id: SearchId) -> Self {
-        let detail = format!("There is no saved search {id}.");
+        let detail = format!("Saved search {id} was not found.");
         Self::new(StatusCode::NOT_FOUND, "search_not_found", detail)
     }
 
     pub(super) fn card_not_found(id: CardId) -> Self {
-        let detail = format!("There is no card {id}.");
+        let detail = format!("Card {id} was not found.");
         Self::new(StatusCode::NOT_FOUND, "card_not_found", detail)
     }
 
     pub(super) fn marker_not_found(id: MarkerId) -> Self {
-        let detail = format!("There is no marker {id}.");
+        let detail = format!("Comment {id} was not found.");
         Self::new(StatusCode::NOT_FOUND, "marker_not_found", detail)
     }
 
     pub(super) fn comment_not_found(id: CommentId) -> Self {
-        let detail = format!("There is no comment {id}.");
+        let detail = format!("Reply {id} was not found.");
         Self::new(StatusCode::NOT_FOUND, "comment_not_found", detail)
     }
 
     pub(super) fn share_not_found(id: ShareId) -> Self {
-        let detail = format!("There is no link {id}.");
+        let detail = format!("Review link {id} was not found.");
         Self::new(StatusCode::NOT_FOUND, "share_not_found", detail)
     }
 
     /// The error for guests whose review link is invalid. An expired or revoked link gets the same
     /// message as one that never existed.
     pub(super) fn link_not_found() -> Self {
-        let detail = "This link has ended, or its address is not complete. Ask whoever sent it for a new one.";
+        let detail = "This link has expired, has been disabled or is incomplete. Ask the sender for a new one.";
         Self::new(StatusCode::NOT_FOUND, "link_not_found", detail)
     }
 
     pub(super) fn passphrase_needed() -> Self {
-        let detail = "This link needs a passphrase.";
+        let detail = "This link requires a password.";
         Self::new(StatusCode::UNAUTHORIZED, "passphrase_needed", detail)
     }
 
     pub(super) fn passphrase_wrong() -> Self {
-        let detail = "The passphrase is wrong.";
+        let detail = "Incorrect password.";
         Self::new(StatusCode::FORBIDDEN, "passphrase_wrong", detail)
     }
 
     pub(super) fn too_many_changes() -> Self {
-        let detail = "Too much was changed with this link at once. Try again in a few seconds.";
+        let detail =
+            "Too many changes are being made through this link. Try again in a few seconds.";
         Self::new(StatusCode::TOO_MANY_REQUESTS, "too_many_changes", detail)
             .with(header::RETRY_AFTER, HeaderValue::from_static("5"))
     }
@@ -125,8 +129,9 @@ impl Error {
     }
 
     pub(super) fn clip_not_rendered(id: ClipId) -> Self {
-        let detail =
-            format!("Subclip {id} has no file yet; POST /api/v1/clips/{id}/render makes one.");
+        let detail = format!(
+            "Subclip {id} has not been rendered yet. Render it with POST /api/v1/clips/{id}/render."
+        );
         Self::new(StatusCode::CONFLICT, "clip_not_rendered", detail)
     }
 
@@ -134,13 +139,13 @@ impl Error {
         Self::new(
             StatusCode::NOT_FOUND,
             "proxy_not_found",
-            format!("There is no edit proxy {id}."),
+            format!("Edit proxy {id} was not found."),
         )
     }
 
     pub(super) fn proxy_not_ready(id: ProxyId) -> Self {
         let detail = format!(
-            "Edit proxy {id} is not ready yet; see its progress at GET /api/v1/proxies/{id}."
+            "Edit proxy {id} is not ready yet. Check its progress with GET /api/v1/proxies/{id}."
         );
         Self::new(StatusCode::CONFLICT, "proxy_not_ready", detail)
     }
@@ -151,14 +156,14 @@ impl Error {
     }
 
     pub(super) fn rule_not_found(id: RuleId) -> Self {
-        let detail = format!("There is no rule {id}.");
+        let detail = format!("Proxy rule {id} was not found.");
         Self::new(StatusCode::NOT_FOUND, "rule_not_found", detail)
     }
 
     pub(super) fn preset_not_found(name: &str) -> Self {
         let name: String = name.chars().take(40).collect();
         let detail = format!(
-            "There is no preset {name:?}; `reelmesh proxy presets` or GET /api/v1/presets lists the available ones."
+            "Preset {name:?} was not found. List the presets with `reelmesh proxies presets` or GET /api/v1/presets."
         );
         Self::new(StatusCode::NOT_FOUND, "preset_not_found", detail)
     }
@@ -166,15 +171,13 @@ impl Error {
     pub(super) fn lut_not_found(name: &str) -> Self {
         let name: String = name.chars().take(70).collect();
         let detail = format!(
-            "There is no LUT {name:?}; `reelmesh look` or GET /api/v1/luts lists the available ones."
+            "LUT {name:?} was not found. List the LUTs with `reelmesh luts ls` or GET /api/v1/luts."
         );
         Self::new(StatusCode::NOT_FOUND, "lut_not_found", detail)
     }
 
     pub(super) fn video_not_probed(id: VideoId) -> Self {
-        let detail = format!(
-            "Video {id} has not been analysed yet, so its frames are not known. Try again in a moment."
-        );
+        let detail = format!("Video {id} has not been analysed yet. Try again in a moment.");
         Self::new(StatusCode::CONFLICT, "video_not_probed", detail)
     }
 
@@ -182,7 +185,7 @@ impl Error {
         Self::new(
             StatusCode::NOT_FOUND,
             "job_not_found",
-            format!("There is no job {id}."),
+            format!("Job {id} was not found."),
         )
     }
 
@@ -190,13 +193,14 @@ impl Error {
         Self::new(
             StatusCode::NOT_FOUND,
             "node_not_found",
-            format!("There is no node {name:?}."),
+            format!("Node {name:?} was not found."),
         )
     }
 
     pub(super) fn original_not_found(id: VideoId) -> Self {
-        let detail =
-            format!("The original of video {id} is not available: its upload is not complete.");
+        let detail = format!(
+            "The original of video {id} is not available, because it hasn't finished uploading."
+        );
         Self::new(StatusCode::NOT_FOUND, "original_not_found", detail)
     }
 
@@ -206,7 +210,7 @@ impl Error {
         match error {
             Error::Away(error) => Self::unavailable(
                 "original_away",
-                format!("The original is not on this node, and {error}."),
+                format!("The original is not available on this node: {error}."),
             ),
             Error::Damaged => Self::new(
                 StatusCode::INTERNAL_SERVER_ERROR,
@@ -218,7 +222,7 @@ impl Error {
             Error::Unread => Self::new(
                 StatusCode::SERVICE_UNAVAILABLE,
                 "original_unread",
-                "This original is being verified before ranges of it can be served. Try again in a minute, or request the whole file.",
+                "This original is still being verified, so range requests aren't available yet. Try again in a minute, or request the whole file.",
             )
             .with(header::RETRY_AFTER, HeaderValue::from_static("60")),
             Error::Store(error) => Self::internal("read the original", error),
@@ -237,14 +241,13 @@ impl Error {
         Self::new(
             StatusCode::NOT_FOUND,
             "object_not_found",
-            "There is no such object.",
+            "The requested file was not found.",
         )
         .with(header::CACHE_CONTROL, HeaderValue::from_static("max-age=1"))
     }
 
     pub(super) fn grant_missing() -> Self {
-        let detail =
-            "Playback is private: get a playable path with POST /api/v1/videos/{id}/grant.";
+        let detail = "Playback is private and requires a grant. Request one with POST /api/v1/videos/{id}/grant.";
         Self::new(StatusCode::FORBIDDEN, "grant_missing", detail)
             .with(header::CACHE_CONTROL, HeaderValue::from_static("no-store"))
     }
@@ -256,7 +259,7 @@ impl Error {
             grant::Refusal::UnknownKey => "grant_key_unknown",
         };
         let what = sentence(&refusal);
-        let detail = format!("{what} Get a new one with POST /api/v1/videos/{{id}}/grant.");
+        let detail = format!("{what} Request a new grant with POST /api/v1/videos/{{id}}/grant.");
         Self::new(StatusCode::FORBIDDEN, code, detail)
             .with(header::CACHE_CONTROL, HeaderValue::from_static("no-store"))
     }
@@ -269,71 +272,101 @@ impl Error {
     pub(super) fn no_signing_key() -> Self {
         Self::unavailable(
             "no_signing_key",
-            "The key that signs grants does not exist yet; the cluster's leader creates it within seconds. Try again then.",
+            "The cluster's leader has not created the signing key for playback grants yet. Try again in a few seconds.",
         )
     }
 
     pub(super) fn no_announced_key() -> Self {
-        let detail = "This node does not know the next key: playback is public, or the node is not a voter. Ask a voter.";
+        let detail = "This node doesn't have the next signing key, because playback is public or the node is not a voter. If playback is private, send the request to a voter.";
         Self::new(StatusCode::CONFLICT, "no_announced_key", detail)
     }
 
     pub(super) fn not_local() -> Self {
-        let detail = "This request is only allowed from the local machine: run the command on a machine of the cluster, as the user that its node runs as or as root.";
+        let detail = "This request is only allowed from the node's own machine. Run the command there, as root or as the user that runs the node.";
         Self::new(StatusCode::FORBIDDEN, "not_local", detail)
     }
 
     pub(super) fn token_missing() -> Self {
-        let detail = "This node requires an API token: send one as Authorization: Bearer, or sign in at /api/v1/sign-in.";
+        let detail = "Authentication is required. Sign in at /api/v1/sign-in, or send an API token in the Authorization: Bearer header.";
         Self::new(StatusCode::UNAUTHORIZED, "token_missing", detail)
             .with(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"))
     }
 
     pub(super) fn token_unknown() -> Self {
-        let detail = "The API token is not valid in this cluster; it may have been revoked. Ask the operator for a new one.";
+        let detail = "Your session or API token is not valid. It may have expired or been revoked. Sign in again, or ask an administrator for a new token.";
         Self::new(StatusCode::UNAUTHORIZED, "token_unknown", detail)
             .with(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"))
     }
 
+    /// A refusal for which the missing permission is not known.
     pub(super) fn forbidden() -> Self {
-        let detail = "Your account has no right to do this. A manager of the project or an administrator can change that.";
+        let detail = "You don't have permission to do this.";
         Self::new(StatusCode::FORBIDDEN, "forbidden", detail)
     }
 
-    /// The user is not allowed to sign in at all.
+    /// The account can see the project, but lacks `permission` in it.
+    pub(super) fn lacks(permission: Permission) -> Self {
+        // Project settings decide which role can download and share, so those name no role.
+        Self::not_allowed(match permission {
+            Permission::Watch => "You don't have permission to view this project.",
+            Permission::Comment => {
+                "You don't have permission to comment or approve in this project. Ask a project manager for the reviewer role."
+            }
+            Permission::DownloadFile => {
+                "You don't have permission to download proxies or subclips in this project. Ask a project manager for access."
+            }
+            Permission::DownloadOriginal => {
+                "You don't have permission to download originals in this project. Ask a project manager for access."
+            }
+            Permission::Edit => {
+                "You don't have permission to upload or make changes in this project. Ask a project manager for the editor role."
+            }
+            Permission::Share => {
+                "You don't have permission to manage review links in this project. Ask a project manager for access."
+            }
+            Permission::Moderate => {
+                "Only managers of this project can change other users' comments."
+            }
+            Permission::Manage => "Only managers of this project can do this.",
+        })
+    }
+
+    /// A refusal whose `detail` says what is required.
     pub(super) fn not_allowed(detail: &'static str) -> Self {
         Self::new(StatusCode::FORBIDDEN, "forbidden", detail)
     }
 
     /// This node serves neither the web UI nor the API; `other` is a node that does.
     pub(super) fn only_renders(other: Option<&str>) -> Self {
-        let other = other.unwrap_or("another one");
-        let detail = format!("This node only renders. Use {other}.");
+        let other = other.unwrap_or("another node");
+        let detail = format!(
+            "This is a render-only node, so it doesn't serve the web UI or the API. Use {other} instead."
+        );
         Self::new(StatusCode::MISDIRECTED_REQUEST, "only_renders", detail)
     }
 
     pub(super) fn out_of_contact() -> Self {
-        let detail = "This node has lost the other nodes of the cluster for so long that it no longer knows who may see what. Use another node, or try again when it is back.";
+        let detail = "This node has been disconnected from the cluster for too long to check permissions. Use another node, or try again when it has reconnected.";
         Self::unavailable("out_of_contact", detail)
     }
 
     pub(super) fn sign_in_refused() -> Self {
-        let detail = "The name or the password is wrong.";
+        let detail = "Incorrect username or password.";
         Self::new(StatusCode::UNAUTHORIZED, "sign_in_refused", detail)
     }
 
     pub(super) fn person_not_found(id: impl std::fmt::Display) -> Self {
-        let detail = format!("There is no person {id}.");
+        let detail = format!("User {id} was not found.");
         Self::new(StatusCode::NOT_FOUND, "person_not_found", detail)
     }
 
     pub(super) fn project_not_found(id: impl std::fmt::Display) -> Self {
-        let detail = format!("There is no project {id}.");
+        let detail = format!("Project {id} was not found.");
         Self::new(StatusCode::NOT_FOUND, "project_not_found", detail)
     }
 
     pub(super) fn webhook_not_found(id: WebhookId) -> Self {
-        let detail = format!("There is no webhook {id}.");
+        let detail = format!("Webhook {id} was not found.");
         Self::new(StatusCode::NOT_FOUND, "webhook_not_found", detail)
     }
 
@@ -347,7 +380,7 @@ impl Error {
 
     pub(super) fn route_not_found(path: &str) -> Self {
         let path: String = path.chars().take(200).collect();
-        let detail = format!("There is nothing at {path}; /api/v1/docs lists all routes.");
+        let detail = format!("No route matches {path}. See /api/v1/docs for the available routes.");
         Self::new(StatusCode::NOT_FOUND, "route_not_found", detail)
     }
 
@@ -367,7 +400,7 @@ impl Error {
 
     pub(super) fn bad_cursor() -> Self {
         let detail =
-            "The cursor does not belong to this list and order; start again without a cursor.";
+            "The cursor is not valid for this list and sort order. Start again without a cursor.";
         Self::new(StatusCode::BAD_REQUEST, "bad_cursor", detail)
     }
 
@@ -387,7 +420,9 @@ impl Error {
     pub(super) fn range_not_satisfiable(size_bytes: u64) -> Self {
         let value = HeaderValue::from_str(&format!("bytes */{size_bytes}"))
             .expect("digits are a valid header value");
-        let detail = format!("The range starts beyond the end of the {size_bytes} bytes.");
+        let detail = format!(
+            "The requested range starts beyond the end of the file, which is {size_bytes} bytes long."
+        );
         Self::new(
             StatusCode::RANGE_NOT_SATISFIABLE,
             "range_not_satisfiable",
@@ -399,7 +434,7 @@ impl Error {
     pub(super) fn host_not_allowed(host: &str) -> Self {
         let host: String = host.chars().take(100).collect();
         let detail = format!(
-            "This node listens on loopback only, so it must be called localhost, 127.0.0.1 or [::1], not {host:?}. If browsers reach the page through a proxy, write its address as public_url under [http] in cluster.toml, and let the proxy pass that name on."
+            "The host name {host:?} is not allowed. This node listens on loopback only, so use localhost, 127.0.0.1 or [::1]. If it is behind a reverse proxy, set public_url under [http] in cluster.toml to the proxy's URL, and have the proxy forward the Host header."
         );
         Self::new(StatusCode::MISDIRECTED_REQUEST, "host_not_allowed", detail)
     }
@@ -410,19 +445,22 @@ impl Error {
         let origin = origin.filter(is_address).unwrap_or("https://reels.example");
         let origin: String = origin.chars().take(100).collect();
         let detail = format!(
-            "A page of another site may not change anything here. If this is the cluster's own page behind a proxy, write public_url = {origin:?} under [http] in cluster.toml, on every node."
+            "Cross-origin requests can't make changes. If this request came from the cluster's own web UI behind a reverse proxy, set public_url = {origin:?} under [http] in cluster.toml on every node."
         );
         Self::new(StatusCode::FORBIDDEN, "cross_origin", detail)
     }
 
     pub(super) fn internal(what: &'static str, source: &dyn std::fmt::Display) -> Self {
         error!(what, error = %source, "request failed");
-        let detail = format!("The node could not {what}; its log says why.");
+        let detail = format!("The node could not {what}. See the node's log for details.");
         Self::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", detail)
     }
 
     fn origin_failed() -> Self {
-        Self::unavailable("origin_failed", "The origin cannot be read at the moment.")
+        Self::unavailable(
+            "origin_failed",
+            "The origin storage is unavailable. Try again in a moment.",
+        )
     }
 
     pub(super) fn unavailable(code: &'static str, detail: impl Into<String>) -> Self {
@@ -431,7 +469,7 @@ impl Error {
     }
 
     pub(super) fn too_many_connections() -> Self {
-        let detail = "This node has as many open connections as it can have. Try again in a few seconds, or use another node.";
+        let detail = "This node has reached its connection limit. Try again in a few seconds, or use another node.";
         Self::unavailable("too_many_connections", detail)
     }
 

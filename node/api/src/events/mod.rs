@@ -150,8 +150,8 @@ pub(super) struct EventsQuery {
     params(EventsQuery),
     responses(
         (status = 200, content_type = "text/event-stream", body = Event,
-            description = "The `event` field is the name, `data` the body of the same name."),
-        (status = 503, body = Problem, description = "The node has as many streams as it can have")))]
+            description = "The `event` field has the event's name, and `data` has its JSON body."),
+        (status = 503, body = Problem, description = "The node has reached its limit of event streams")))]
 pub(super) async fn follow(
     State(api): State<Api>,
     access: Access,

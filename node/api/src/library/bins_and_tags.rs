@@ -297,7 +297,7 @@ fn check_bin_name(
             .filter(|bin| Some(bin.id) != own && bin.name.to_lowercase() != name.to_lowercase());
         match other {
             Some(other) => Err(raft::Error::Rejected(Rejection::Exists {
-                what: format!("a bin called {:?}", other.name),
+                what: format!("a bin named {:?}", other.name),
             })
             .into()),
             None => Ok(()),

@@ -36,7 +36,7 @@ pub(crate) async fn hash_list(
     let name = asked.hash.as_deref().unwrap_or("xxh128");
     let algorithm = mhl::standard(name).ok_or_else(|| {
         Error::bad_query(format!(
-            "Hash lists do not support {:?}; use xxh128, xxh3, xxh64, md5, sha1 or c4.",
+            "Checksum files don't support the algorithm {:?}. Use xxh128, xxh3, xxh64, md5, sha1 or c4.",
             name.chars().take(40).collect::<String>()
         ))
     })?;

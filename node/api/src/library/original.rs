@@ -25,7 +25,7 @@ use crate::state::Api;
 
 /// Download the original
 #[utoipa::path(get, path = "/api/v1/videos/{id}/original", tag = "videos",
-    params(("id" = VideoId, Path), ("range" = Option<String>, Header, description = "One range of bytes")),
+    params(("id" = VideoId, Path), ("range" = Option<String>, Header, description = "A single byte range")),
     responses(
         (status = 200, content_type = "application/octet-stream"),
         (status = 206, content_type = "application/octet-stream"),

@@ -76,7 +76,7 @@ pub(crate) async fn raw(
     params(("id" = VideoId, Path)),
     responses(
         (status = 200, body = FrameMap),
-        (status = 404, body = Problem, description = "The frame rate is constant, so the frames are the same"),
+        (status = 404, body = Problem, description = "The frame rate is constant, so output frames match source frames"),
         (status = 409, body = Problem, description = "The video has not been rendered yet")))]
 pub(crate) async fn frames(
     State(api): State<Api>,
@@ -123,5 +123,5 @@ async fn listed(
     let key = names::key(id, generation, &names::unit_manifest(unit));
     let bytes = api.edge.get(&key).await;
     let bytes = bytes.map_err(|_| Error::video_not_probed(id))?;
-    manifest::parse(unit, &bytes).map_err(|error| Error::internal("read a list of files", &error))
+    manifest::parse(unit, &bytes).map_err(|error| Error::internal("read a manifest", &error))
 }

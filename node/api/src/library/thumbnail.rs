@@ -78,7 +78,7 @@ pub(crate) async fn send(
     let key = names::key(id, newest, &names::unit_manifest(Unit::Stills));
     let bytes = api.edge.get(&key).await?;
     let manifest = manifest::parse(Unit::Stills, &bytes)
-        .map_err(|error| Error::internal("read the list of posters", &error))?;
+        .map_err(|error| Error::internal("read the thumbnail manifest", &error))?;
     let still = manifest
         .stills
         .iter()
@@ -95,7 +95,7 @@ fn class(size: Option<&str>) -> Result<u32, Error> {
     let known = view::WIDTH_CLASSES
         .into_iter()
         .find(|class| size == format!("{class}w"));
-    known.ok_or_else(|| Error::bad_query("size must be 320w, 640w or 1280w."))
+    known.ok_or_else(|| Error::bad_query("`size` must be 320w, 640w or 1280w."))
 }
 
 fn format(format: Option<&str>) -> Result<Option<Format>, Error> {
@@ -103,7 +103,7 @@ fn format(format: Option<&str>) -> Result<Option<Format>, Error> {
         None => Ok(None),
         Some("jpeg") => Ok(Some(Format::Jpeg)),
         Some("webp") => Ok(Some(Format::WebP)),
-        Some(_) => Err(Error::bad_query("format must be jpeg or webp.")),
+        Some(_) => Err(Error::bad_query("`format` must be jpeg or webp.")),
     }
 }
 

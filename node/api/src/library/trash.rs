@@ -96,7 +96,7 @@ fn check(api: &Api, access: &Access, act: Permission, id: VideoId) -> Result<(),
         match project.filter(|project| access.0.sees(*project)) {
             None => Err(Error::video_not_found(id)),
             Some(project) if catalog.permits(&access.0, act, project) => Ok(()),
-            Some(_) => Err(Error::forbidden()),
+            Some(_) => Err(Error::lacks(act)),
         }
     })
 }

@@ -137,7 +137,7 @@ pub(crate) async fn list(
         .is_some_and(|text| text.chars().count() > TEXT_MAX)
     {
         return Err(Error::bad_query(format!(
-            "q is longer than {TEXT_MAX} characters."
+            "The search text (`q`) can be at most {TEXT_MAX} characters long."
         )));
     }
     let query = VideoQuery {
@@ -181,9 +181,7 @@ pub(crate) async fn list(
 /// Videos with identical content. There are never many, so the list is not paginated.
 fn duplicates(api: &Api, access: &Access, hash: &str) -> Result<Page<Video>, Error> {
     let hash: BlobHash = hash.parse().map_err(|_| {
-        Error::bad_query(
-            "blake3 must have 64 hexadecimal digits: the BLAKE3 hash of a file.".to_owned(),
-        )
+        Error::bad_query("`blake3` must be a file's BLAKE3 hash: 64 hexadecimal digits.".to_owned())
     })?;
     let figures = api.live.snapshot();
     Ok(api.catalog.read(|catalog| {
@@ -224,7 +222,9 @@ pub(crate) fn seen(
 fn waits_for(access: &Access, who: &str) -> Result<ReviewerFilter, Error> {
     if who == "me" {
         let user = access.0.person.ok_or_else(|| {
-            Error::bad_query("waits_for=me needs somebody who has signed in; write a name.")
+            Error::bad_query(
+                "`waits_for=me` requires a signed-in user. Specify a reviewer's name instead.",
+            )
         })?;
         return Ok(ReviewerFilter::Person(user));
     }
@@ -367,7 +367,7 @@ fn order(sort: Option<&str>) -> Result<VideoOrder, Error> {
         Some("duration") => Ok(VideoOrder::Length),
         Some("-duration") => Ok(VideoOrder::LengthDescending),
         Some(_) => Err(Error::bad_query(
-            "sort must be created_at, -created_at, filename, -filename, duration or -duration.",
+            "`sort` must be created_at, -created_at, filename, -filename, duration or -duration.",
         )),
     }
 }
@@ -380,7 +380,7 @@ fn tags(text: Option<&str>) -> Result<Vec<String>, Error> {
         .collect();
     if tags.len() > TAGS_PER_VIDEO_MAX || tags.iter().any(|tag| tag.len() > TEXT_MAX) {
         return Err(Error::bad_query(format!(
-            "tags must have at most {TAGS_PER_VIDEO_MAX} tags, and none that is too long."
+            "`tags` can list at most {TAGS_PER_VIDEO_MAX} tags of up to {TEXT_MAX} bytes each."
         )));
     }
     Ok(tags)
@@ -390,7 +390,7 @@ fn tags(text: Option<&str>) -> Result<Vec<String>, Error> {
 /// 29.97.
 fn rate(text: &str) -> Result<FrameRate, Error> {
     FrameRate::parse(text).ok_or_else(|| {
-        Error::bad_query("rate must be a frame rate, such as 25, 30000/1001 or 29.97.")
+        Error::bad_query("`rate` must be a frame rate, such as 25, 30000/1001 or 29.97.")
     })
 }
 
@@ -399,7 +399,7 @@ pub(crate) fn limit(limit: Option<usize>) -> Result<usize, Error> {
         None => Ok(LIMIT_DEFAULT),
         Some(limit @ 1..=LIMIT_MAX) => Ok(limit),
         Some(_) => Err(Error::bad_query(format!(
-            "limit must be between 1 and {LIMIT_MAX}."
+            "`limit` must be between 1 and {LIMIT_MAX}."
         ))),
     }
 }

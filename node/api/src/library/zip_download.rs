@@ -70,7 +70,7 @@ pub(crate) struct WantedArchive {
     responses(
         (status = 200, body = ArchiveSummary, description = "With `summary`; otherwise the archive (`application/zip`)"),
         (status = 404, body = Problem),
-        (status = 409, body = Problem, description = "None of the videos has such a file"),
+        (status = 409, body = Problem, description = "None of the videos has the requested file"),
         (status = 422, body = Problem)))]
 pub(crate) async fn of_videos(
     State(api): State<Api>,
@@ -79,8 +79,9 @@ pub(crate) async fn of_videos(
     Form(wanted): Form<WantedArchive>,
 ) -> Result<Response, Error> {
     let parse = |text: &str| {
-        text.parse::<VideoId>()
-            .map_err(|error| Error::bad_query(format!("In videos, {error}.")))
+        text.parse::<VideoId>().map_err(|error| {
+            Error::bad_query(format!("The `videos` parameter is invalid: {error}."))
+        })
     };
     let ids: Vec<VideoId> = (wanted.videos.split(','))
         .map(parse)
@@ -98,7 +99,7 @@ pub(crate) async fn of_videos(
     let files: Vec<File> = files.into_iter().flatten().collect();
     if files.is_empty() {
         return Err(Error::no_files(match wanted.media {
-            MediaFiles::Originals => "None of these videos has been uploaded completely.",
+            MediaFiles::Originals => "None of these videos has finished uploading.",
             MediaFiles::Proxies => "None of these videos has a finished edit proxy.",
         }));
     }

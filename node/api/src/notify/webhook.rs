@@ -107,7 +107,7 @@ const TAG_START: usize = 24;
 /// can recognise the secret that the first attempt stored.
 fn new_secret() -> Result<Secret, Error> {
     let mut secret =
-        authority::random_secret().map_err(|error| Error::internal("make a secret", &error))?;
+        authority::random_secret().map_err(|error| Error::internal("generate a secret", &error))?;
     secret[TAG_START..].copy_from_slice(&new_id().as_bytes()[8..]);
     Ok(Secret(secret))
 }
@@ -172,7 +172,7 @@ fn with_secret(
     })?;
     // A retry returns the secret of its first attempt, but never that of a later request.
     if stored.0[TAG_START..] != secret.0[TAG_START..] {
-        let detail = "The request succeeded, but the webhook's secret has been replaced since. Replace it again to get a new one.";
+        let detail = "The request succeeded, but the webhook's secret has since been rotated. Rotate it again to get a new one.";
         return Err(Error::conflict("secret_replaced", detail));
     }
     Ok(axum::Json(WebhookSecret {

@@ -20,17 +20,17 @@ pub(super) fn add_shared(whole: &mut Value) {
         },
         "cookie": {
             "type": "apiKey", "in": "cookie", "name": COOKIE,
-            "description": "The session of a browser.",
+            "description": "A browser's session cookie.",
         },
         "upload_ticket": {
             "type": "apiKey", "in": "header", "name": "Reelmesh-Upload-Ticket",
-            "description": "Resumes one upload at another node. The responses of an upload carry it.",
+            "description": "Allows one upload to be resumed on another node. It is returned in that upload's responses.",
         },
     });
     components["parameters"] = json!({
         "IdempotencyKey": {
             "name": "Idempotency-Key", "in": "header",
-            "description": "With a key, the request can be retried for a day, at any node, and takes effect once.",
+            "description": "Makes the request safe to retry: for one day, requests with the same key take effect only once, on any node.",
             "schema": { "type": "string", "minLength": 1, "maxLength": 255 },
         },
     });
@@ -93,10 +93,10 @@ pub(super) fn operation(route: &Declaration) -> Option<Value> {
 
 fn permission(permission: RouteAccess) -> String {
     let needed = match permission {
-        RouteAccess::Public(reason) => return format!("Needs no token: {reason}."),
+        RouteAccess::Public(reason) => return format!("No authentication required: {reason}."),
         RouteAccess::ReviewLink => "a review link, and its password if it has one",
         RouteAccess::Account => "any account",
-        RouteAccess::CheckedByHandler => "an account with access to the projects concerned",
+        RouteAccess::CheckedByHandler => "an account with access to the relevant projects",
         RouteAccess::On(_, Permission::Watch) => "permission to view the project",
         RouteAccess::On(_, Permission::Comment) => "permission to comment in the project",
         RouteAccess::On(_, Permission::DownloadFile) => {

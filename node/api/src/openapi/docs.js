@@ -83,7 +83,7 @@ description.then(
       }
     }
   },
-  (error) => main.replaceChildren(element("p", {}, `The description cannot be read: ${error}`)),
+  (error) => main.replaceChildren(element("p", {}, `The OpenAPI document could not be loaded: ${error}`)),
 );
 
 async function await_json(url) {

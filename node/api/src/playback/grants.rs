@@ -185,7 +185,7 @@ pub(crate) async fn list_keys(
         if let Err(error) = audit_log::record(&asked, caller, AuditCommand::Keys).await {
             warn!(
                 error = error.detail(),
-                "the history lacks that the keys of private playback were read"
+                "cannot record access to the signing keys in the audit log"
             );
         }
     });
@@ -222,7 +222,7 @@ pub(crate) async fn add_key(
         next.ok_or_else(Error::no_announced_key)?.secret
     } else {
         let secret = authority::random_secret();
-        Secret(secret.map_err(|error| Error::internal("make a key", &error))?)
+        Secret(secret.map_err(|error| Error::internal("generate a key", &error))?)
     };
     let command = DeliveryCommand::AddKey(AddKey { after, secret });
     api.catalog

@@ -312,7 +312,7 @@ pub(crate) async fn manifests(
         let key = names::key(generation.video, generation.id, &name);
         let bytes = whole(api, &key, hls::manifest::BYTES_MAX).await?;
         let manifest = hls::manifest::parse(unit, &bytes)
-            .map_err(|error| Error::internal("read a list of segments", &error))?;
+            .map_err(|error| Error::internal("read a segment manifest", &error))?;
         manifests.insert(unit, manifest);
     }
     Ok(manifests)

@@ -130,7 +130,7 @@ pub(crate) async fn file(
             if has_waveform(video) {
                 let own: Outlines =
                     serde_json::from_str(&of_video(api, video, names::PEAKS).await?)
-                        .map_err(|error| Error::internal("read the list of waveforms", &error))?;
+                        .map_err(|error| Error::internal("read the waveform index", &error))?;
                 tracks.extend(own.tracks.into_iter().map(|own| Outline {
                     track: format!("{CAMERA}/{}", own.track),
                     url: format!("../../{}", own.url),
@@ -138,7 +138,7 @@ pub(crate) async fn file(
                 }));
             }
             let index = serde_json::to_vec(&Outlines { tracks })
-                .map_err(|error| Error::internal("write the list of waveforms", &error))?;
+                .map_err(|error| Error::internal("write the waveform index", &error))?;
             let content_type = Kind::Index.content_type();
             Ok(playlist(
                 Bytes::from(index),
@@ -222,7 +222,7 @@ async fn segment(
     let parts: Vec<Part<'_>> = parts.collect();
     let count = usize::try_from(frames.count).unwrap_or(0);
     let moved = shift::segment(&parts, source.before, count, at);
-    let moved = moved.map_err(|error| Error::internal("move the sound of a recording", &error))?;
+    let moved = moved.map_err(|error| Error::internal("apply the audio sync offset", &error))?;
     Ok(Bytes::from(moved))
 }
 

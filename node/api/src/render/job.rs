@@ -132,7 +132,7 @@ pub(crate) async fn retry(
     ) {
         return Err(Error::conflict(
             "wrong_state",
-            "This job is finished. To create its result again, render the video again: `reelmesh render VIDEO`.",
+            "This job has already finished. To re-render the video, run `reelmesh render VIDEO`.",
         ));
     }
     retried?;
@@ -200,11 +200,11 @@ pub(crate) async fn log(
             missing_because: Some("No node has started this job yet.".to_owned()),
         }));
     };
-    let shown = name.as_deref().unwrap_or("that is gone");
+    let shown = name.as_deref().unwrap_or("(removed)");
     let (lines, missing_because) = match api.logs.lines(id, node).await {
         Ok(lines) if lines.is_empty() => {
             let why = format!(
-                "Node {shown} no longer has this log: it was restarted, or newer logs have replaced it."
+                "Node {shown} no longer has this log. Either the node was restarted, or newer logs have replaced it."
             );
             (lines, Some(why))
         }

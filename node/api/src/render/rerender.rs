@@ -36,10 +36,9 @@ pub(crate) async fn again(
     let chosen = if wanted.missing {
         // An unmounted folder looks empty, as if everything were missing.
         if !mounted::is_mounted(&api.catalog, origin).await? {
-            let why = "the cluster has not begun to publish there";
+            let why = "the cluster has not published to it yet";
             let why = origin.doubt().unwrap_or_else(|| why.to_owned());
-            let detail =
-                format!("Missing files cannot be looked for in the origin of this node: {why}.");
+            let detail = format!("This node's origin can't be checked for missing files: {why}.");
             return Err(Error::conflict("origin_not_mounted", detail));
         }
         let mut gone = Vec::new();
@@ -92,8 +91,8 @@ fn renditions(api: &Api, id: VideoId) -> Result<Arc<Generation>, Error> {
             Status::Failed => {
                 "This video could not be rendered. Retry its failed jobs with `reelmesh jobs retry`."
             }
-            Status::Kept => "This file is stored without being rendered.",
-            _ => "This video is not finished yet: its first render is running or queued.",
+            Status::Kept => "This file is only stored and can't be rendered.",
+            _ => "This video's first render is still queued or running. Wait for it to finish.",
         };
         Err(Error::conflict("not_finished", why))
     })

@@ -73,7 +73,7 @@ pub(crate) async fn pin(
     let source = Source::of(&api, video)?;
     let start = source.point(Point::In, new.in_frame, new.in_timecode.as_deref())?;
     let start = start.ok_or_else(|| {
-        let detail = "A marker needs an in point, as a frame or as a timecode.";
+        let detail = "A comment needs an in point, as a frame number or a timecode.";
         Error::bad_request("marker_point_missing", detail)
     })?;
     let end = source.point(Point::Out, new.out_frame, new.out_timecode.as_deref())?;

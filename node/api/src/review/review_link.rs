@@ -186,7 +186,7 @@ fn items(items: &[body::ShareItem]) -> Result<Vec<ShareItem>, Error> {
             (Some(item), None) => Ok(item),
             _ => Err(Error::bad_request(
                 "bad_share_item",
-                "Each item needs one of video, clip, bin and newest_of.",
+                "Each item must have exactly one of `video`, `clip`, `bin` or `newest_of`.",
             )),
         }
     };
@@ -214,7 +214,7 @@ fn place(
     let first = items.first().ok_or_else(|| {
         Error::bad_request(
             "share_is_empty",
-            "A link needs at least one video, subclip or bin.",
+            "A review link needs at least one video, subclip or bin.",
         )
     })?;
     let project = catalog.project_of_item(*first);
@@ -222,7 +222,7 @@ fn place(
         .iter()
         .any(|item| catalog.project_of_item(*item) != project)
     {
-        let detail = "A link shows videos of one project; make one link for each.";
+        let detail = "A review link can only contain videos from one project. Create a separate link for each project.";
         return Err(Error::bad_request("several_projects", detail));
     }
     let name = match first {
@@ -244,7 +244,7 @@ async fn hashed(api: &Api, password: Option<String>) -> Result<Option<Passphrase
     let length = password.trim().chars().count();
     if !(PASSPHRASE_MIN_CHARS..=PASSPHRASE_MAX_CHARS).contains(&length) {
         let detail = format!(
-            "A passphrase has {PASSPHRASE_MIN_CHARS} to {PASSPHRASE_MAX_CHARS} characters; leave it out for a link without one."
+            "The password must be {PASSPHRASE_MIN_CHARS} to {PASSPHRASE_MAX_CHARS} characters long. Omit it if the link doesn't need one."
         );
         return Err(Error::bad_request("bad_passphrase", detail));
     }

@@ -248,7 +248,7 @@ impl Checks {
 
     async fn response(&self, request: Request<Incoming>) -> Response {
         if self.is_stuck.load(Ordering::Relaxed) {
-            let reason = "The node has done nothing for half a minute.";
+            let reason = "The node has been unresponsive for 30 seconds.";
             return crate::Error::unavailable("stuck", reason).into_response();
         }
         match self.routes.get().cloned() {

@@ -51,7 +51,7 @@ where
                 let text = error.body_text();
                 // Drop axum's generic prefix. The rest names the parameter and its valid values.
                 let (_, cause) = text.split_once(": ").unwrap_or(("", &text));
-                Error::bad_query(format!("The query is wrong: {cause}"))
+                Error::bad_query(format!("The query string is invalid: {cause}"))
             })
     }
 }

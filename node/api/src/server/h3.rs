@@ -61,7 +61,7 @@ impl Server {
         let mut connection = match opened.await {
             Ok(connection) => connection,
             Err(error) => {
-                debug!(%caller, %error, "no HTTP/3 connection");
+                debug!(%caller, %error, "cannot establish an HTTP/3 connection");
                 return;
             }
         };

@@ -85,7 +85,9 @@ fn key(headers: &HeaderMap) -> Result<&str, Error> {
         (Some(value), None) if (1..=KEY_MAX).contains(&value.len()) => Ok(value),
         _ => Err(Error::bad_request(
             "bad_idempotency_key",
-            format!("An Idempotency-Key is one header of 1 to {KEY_MAX} printable characters."),
+            format!(
+                "Idempotency-Key must be a single header of 1 to {KEY_MAX} printable characters."
+            ),
         )),
     }
 }
@@ -105,7 +107,7 @@ pub(crate) async fn consistent(
             Err(error) => Error::from(error).into_response(),
         },
         Some(_) => {
-            let detail = "Reelmesh-Consistency is \"linearizable\" or \"local\".";
+            let detail = "Reelmesh-Consistency must be \"linearizable\" or \"local\".";
             Error::bad_request("bad_consistency", detail).into_response()
         }
     }
@@ -155,7 +157,7 @@ async fn found(catalog: &Handle, request: Request, next: Next) -> Response {
         _ if catalog.has_caught_up() => response,
         _ => Error::unavailable(
             "starting",
-            "This node has just started and does not know everything yet. Try again, or ask another node.",
+            "This node has just started and is still catching up with the cluster. Try again in a moment, or use another node.",
         )
         .into_response(),
     }

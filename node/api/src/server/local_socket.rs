@@ -16,7 +16,7 @@ use super::{STOP_TIMEOUT, serve_http};
 /// The TCP connection limit doesn't apply here, so an operator can still connect when that limit is
 /// reached.
 pub(crate) async fn serve(socket: Socket, routes: Router, shutdown: CancellationToken) {
-    info!(path = %socket.path().display(), "the socket for commands on this machine is open");
+    info!(path = %socket.path().display(), "listening on the local socket");
     let graceful = GracefulShutdown::new();
     loop {
         let accepted = tokio::select! {
@@ -43,6 +43,6 @@ pub(crate) async fn serve(socket: Socket, routes: Router, shutdown: Cancellation
         .await
         .is_err()
     {
-        warn!("some requests on the socket did not end in time");
+        warn!("some requests on the socket did not finish before shutdown");
     }
 }

@@ -114,7 +114,7 @@ impl Server {
         let connection_slots = ConnectionLimiter::new();
         let few = connection_limit::routes(routes.clone());
         let graceful = GracefulShutdown::new();
-        info!(%address, "HTTP is open");
+        info!(%address, "HTTP server listening");
         if enabled!(Level::DEBUG) {
             let (public, closed) = routes::PERMISSIONS.public_and_closed();
             debug!(
@@ -133,7 +133,7 @@ impl Server {
                 () = shutdown.cancelled() => break,
             };
             let Some(((stream, caller), slot)) = accepted else {
-                let ended = "the thread that accepts connections has ended";
+                let ended = "the thread that accepts connections has stopped";
                 return Err(std::io::Error::other(ended));
             };
             let routes = if slot.is_reserved { &few } else { &routes };
@@ -150,14 +150,14 @@ impl Server {
             .await
             .is_err()
         {
-            warn!("some requests did not end in time");
+            warn!("some requests did not finish before shutdown");
         }
         drop(writer.await);
         drop(visits.await);
         if let Some(socket) = socket {
             drop(socket.await);
         }
-        info!("HTTP is closed");
+        info!("HTTP server stopped");
         Ok(())
     }
 }

@@ -75,7 +75,7 @@ async fn membership_is_managed_from_local_machines_only() {
     let apply = || from(here, Method::POST, "/api/v1/cluster/apply", machine);
     let applied: protocol::http::cluster::Applied = node.send(apply()).await.json();
     assert_eq!(applied.sentences.len(), 2, "{applied:?}");
-    assert!(applied.sentences[0].contains("at 10.0.0.1:7443"));
+    assert!(applied.sentences[0].contains("address is 10.0.0.1:7443"));
     assert!(applied.sentences[1].contains("beta has not joined"));
     let made: protocol::http::cluster::JoinToken = node.send(make(token)).await.json();
     let made: protocol::cluster::join::Token = made.token.parse().unwrap();

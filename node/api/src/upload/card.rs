@@ -96,7 +96,7 @@ pub(crate) async fn file(
     check_path(&wanted.path).map_err(|error| Error::bad_filename(sentence(&error.to_string())))?;
     if wanted.key.is_empty() || wanted.key.len() > KEY_MAX {
         return Err(Error::bad_query(format!(
-            "The card's key is empty or longer than {KEY_MAX} bytes."
+            "The card's key must be 1 to {KEY_MAX} bytes long."
         )));
     }
     let project = match wanted.video {

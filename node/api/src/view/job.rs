@@ -54,7 +54,7 @@ fn unpublished(catalog: &Catalog, job: &Job) -> Option<String> {
     let generation = catalog.generation(generation)?;
     match generation.units.get(&unit) {
         Some(UnitState::Rendered { node, .. }) if job.state == State::Done => Some(format!(
-            "Its files wait on {} until the origin takes them.",
+            "Rendered on {} and waiting to be published to the origin.",
             node_name(catalog, *node)
         )),
         _ => None,

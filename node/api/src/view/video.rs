@@ -180,7 +180,7 @@ fn remarks(video: &Video) -> Vec<String> {
     let probe = video.probe.as_deref();
     let mut remarks = probe.map_or_else(Vec::new, |probe| probe.remarks.clone());
     if video.shown_from.is_some() {
-        let text = "The file cannot be decoded; the small proxy that the camera recorded with it is shown.";
+        let text = "This file can't be decoded, so the camera's own proxy is shown instead.";
         remarks.insert(0, text.to_owned());
     }
     remarks

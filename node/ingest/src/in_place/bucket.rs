@@ -63,7 +63,8 @@ pub async fn videos(bucket: &Origin) -> Result<(BTreeMap<String, FileState>, usi
         };
         files.insert(object.key, state);
         if files.len() > FILES_MAX {
-            let text = format!("it has more than {FILES_MAX} files; name one of its folders");
+            let text =
+                format!("it has more than {FILES_MAX} files; point its URL to a subfolder instead");
             return Err(Error::Described { text });
         }
     }
@@ -99,7 +100,7 @@ impl FileTotals {
     /// Describes the cost of reading these files, as part of a sentence.
     pub fn price(self) -> String {
         let size = whole(self.size_bytes);
-        format!("takes {size} of traffic and one request for each, once")
+        format!("takes a one-off download of {size}, with one request per file")
     }
 }
 
@@ -150,7 +151,7 @@ pub(super) fn question(bucket: &Bucket, known: &BTreeMap<String, KnownFile>) -> 
     }
     let all = files.iter().map(|file| file.state.size_bytes).sum();
     Some(format!(
-        "Videos in the bucket {} that are only listed: {} of {}. To read and render them {}. If you want that, set read_at_most = \"{}\" for this bucket in cluster.toml.",
+        "Videos in the bucket {} that are listed but not rendered: {} of {}. Rendering them {}. To allow this, set read_at_most = \"{}\" for this bucket in cluster.toml.",
         bucket.origin.url(),
         left_out.files,
         files.len(),

@@ -80,18 +80,20 @@ pub struct Options {
 #[derive(Debug, thiserror::Error)]
 enum Error {
     #[error(
-        "cannot be read: {0}. Check that it is mounted and that the user of the node may read it"
+        "cannot be read: {0}. Check that it is mounted and that the node's user account has permission to read it"
     )]
     Unreadable(#[from] io::Error),
     #[error("cannot be listed: {}", .0.reason())]
     Unreachable(#[from] origin::Error),
-    #[error("is empty, although it had files. If it is a mount point, mount it")]
+    #[error(
+        "is empty, but previously contained files. If it is a mount point, check that it is mounted"
+    )]
     Empty,
     #[error(
-        "has new files that wait, because there is no project {0:?}. Create it, or correct `project` of this [[in_place]] in cluster.toml"
+        "has new files that can't be added, because project {0:?} doesn't exist. Create it, or correct `project` in this [[in_place]] section of cluster.toml"
     )]
     NoProject(String),
-    #[error("is not followed now: {0}")]
+    #[error("can't be synced with the library at the moment: {0}")]
     Catalog(#[from] raft::Error),
 }
 
@@ -198,7 +200,7 @@ impl Service {
         }
         let refused = self.refused.first().map(|first| {
             let (name, count) = (self.options.source.name(), self.refused.len());
-            format!("{name} has {count} files that are left out, because no video can have their names, such as {first:?}.")
+            format!("{name} has files that were skipped because their names are invalid, such as {first:?} ({count} in total).")
         });
         let told = self.problem.iter().chain(&self.question).cloned();
         let told: Vec<String> = told.chain(refused).collect();
@@ -410,7 +412,7 @@ impl Service {
                 moved,
                 new = new.len(),
                 lost,
-                "files in place have changed"
+                "in-place media has changed"
             );
         }
         Ok(())

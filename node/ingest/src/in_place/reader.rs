@@ -78,7 +78,7 @@ impl Reader {
                 Ok(true) => {}
                 Ok(false) => tokio::time::sleep(IDLE).await,
                 Err(error) => {
-                    debug!(%error, "cannot record what was read of a bucket");
+                    debug!(%error, "cannot record the files read from a bucket");
                     tokio::time::sleep(IDLE).await;
                 }
             }
@@ -149,7 +149,7 @@ impl Reader {
         match self.catalog.propose(Caller::Node, command).await {
             // The video was deleted or replaced in the meantime.
             Err(error @ raft::Error::Rejected(_)) => {
-                debug!(%error, "a video of a bucket has changed");
+                debug!(%error, "a video in a bucket has changed");
                 Ok(())
             }
             told => told.map(drop),
@@ -168,12 +168,12 @@ impl Reader {
                 info!(
                     path,
                     size_bytes = state.size_bytes,
-                    "read a video of a bucket"
+                    "read a video from a bucket"
                 );
                 Some(hash)
             }
             Err(error) => {
-                warn!(path, %error, "cannot read a video of a bucket");
+                warn!(path, %error, "cannot read a video from a bucket");
                 None
             }
         }

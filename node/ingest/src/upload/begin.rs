@@ -264,7 +264,7 @@ impl Handle {
         }
         if let Err(error) = self.announce(caller, &meta).await {
             if let Err(error) = self.remove(&live).await {
-                warn!(upload = %meta.upload, %error, "refused upload left on disk");
+                warn!(upload = %meta.upload, %error, "cannot remove a rejected upload from disk");
             }
             return Err(error);
         }
@@ -325,7 +325,7 @@ impl Handle {
         let shared = Arc::clone(&live);
         blocking(move || shared.change_meta(|meta| meta.key = Some(key))).await?;
         self.index_by_key(key, live.upload());
-        info!(upload = %live.upload(), "resuming over QUIC an upload that was begun over HTTP");
+        info!(upload = %live.upload(), "resuming an HTTP upload over QUIC");
         Ok(Some(live))
     }
 

@@ -72,7 +72,7 @@ enum FetchError {
     Refused(#[from] Refused),
     #[error(transparent)]
     Here(#[from] Error),
-    #[error("the node sent an answer that does not match the request")]
+    #[error("the node sent a response that does not match the request")]
     Wrong,
     #[error("the node did not respond in time")]
     Silent,
@@ -219,7 +219,7 @@ impl Handle {
                     }
                 }
                 Err(error) => {
-                    info!(%upload, from = %node, %error, "cannot fetch chunks, the client sends them again");
+                    info!(%upload, from = %node, %error, "cannot fetch chunks, the client will resend them");
                 }
             }
         });

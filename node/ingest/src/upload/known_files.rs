@@ -135,7 +135,7 @@ impl Handle {
                 filed => filed?,
             }
         }
-        info!(video = %made, %blob, "video of an original that the cluster already had");
+        info!(video = %made, %blob, "created a video from an original that is already stored");
         Ok(Some((made, made != video)))
     }
 
@@ -149,7 +149,7 @@ impl Handle {
         match read_ranges(&inner.blobs, remote, known.hash, parts).await {
             Ok(bytes) => Proof::new(secret, &known.hash, &bytes) == known.proof,
             Err(error) => {
-                warn!(blob = %known.hash, %error, "cannot read an original to check the proof, the client sends the file again");
+                warn!(blob = %known.hash, %error, "cannot read an original to check the proof, the client will upload the file");
                 false
             }
         }

@@ -160,7 +160,7 @@ impl Handle {
             if let Some(project) = project
                 && !(catalogue.project(project).is_some() && rights.sees(project))
             {
-                return Err(Error::Invalid(format!("there is no project {project}")));
+                return Err(Error::Invalid(format!("project {project} was not found")));
             }
             let home = || catalogue.home(&rights).unwrap_or_default();
             if owner.is_none() && project.is_none() {

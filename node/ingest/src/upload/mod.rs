@@ -78,43 +78,41 @@ impl Default for Options {
 /// Why an upload is refused or stops.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    #[error("there is no upload {0} here")]
+    #[error("upload {0} was not found on this node")]
     NotFound(UploadId),
     #[error("the file is empty, so there is nothing to render")]
     Empty,
-    #[error("the file has {size_bytes} bytes, this node accepts at most {max_bytes}")]
+    #[error("the file is {size_bytes} bytes, but this node accepts at most {max_bytes} bytes")]
     TooLarge { size_bytes: u64, max_bytes: u64 },
-    #[error("the file has {size_bytes} bytes, but only {free_bytes} bytes are free for uploads on this node{}", room(elsewhere.as_deref()))]
+    #[error("the file is {size_bytes} bytes, but only {free_bytes} bytes are free for uploads on this node{}", room(elsewhere.as_deref()))]
     NoSpace {
         size_bytes: u64,
         free_bytes: u64,
         /// Name of a node with enough free space.
         elsewhere: Option<String>,
     },
-    #[error("this node is draining and takes no new uploads{}", instead(elsewhere.as_deref()))]
+    #[error("this node is draining and isn't accepting new uploads{}", instead(elsewhere.as_deref()))]
     Draining {
         /// Name of a node that accepts the upload.
         elsewhere: Option<String>,
     },
-    #[error(
-        "checksum mismatch: the received bytes do not match the announced checksum; send them again"
-    )]
+    #[error("checksum mismatch: the received data does not match the checksum sent with it")]
     ChecksumMismatch,
-    #[error("upload {upload} is not a finished part that could be joined: {problem}")]
+    #[error("partial upload {upload} can't be concatenated: {problem}")]
     Part {
         upload: UploadId,
         problem: &'static str,
     },
-    #[error("uploads to this node need an API token of its cluster")]
+    #[error("uploading to this node requires authentication")]
     Unauthorized,
     #[error(
-        "the file has {size_bytes} bytes, but the API token may keep only {left_bytes} bytes more"
+        "the file is {size_bytes} bytes, but only {left_bytes} bytes of the API token's quota are left"
     )]
     Quota { size_bytes: u64, left_bytes: u64 },
     #[error(transparent)]
     Checksum(#[from] node_base::checksum_files::Error),
     #[error(
-        "this node already holds {max} unfinished uploads, the maximum; finish or delete some of them"
+        "this node has reached its limit of {max} unfinished uploads; finish or cancel some of them"
     )]
     TooMany { max: usize },
     #[error(transparent)]
@@ -123,17 +121,17 @@ pub enum Error {
     Path(#[from] PathError),
     #[error("a newer connection has taken over this upload")]
     Superseded,
-    #[error("checksum mismatch: chunk {index} does not match its announced hash")]
+    #[error("checksum mismatch: chunk {index} does not match its declared hash")]
     ChunkMismatch { index: u32 },
-    #[error("hash mismatch: the received file does not match the announced hash")]
+    #[error("hash mismatch: the received file does not match the declared hash")]
     FileMismatch,
     #[error("{missing} chunks are missing")]
     Incomplete { missing: u32 },
     #[error("offset mismatch: expected {expected}, got {given}")]
     Offset { expected: u64, given: u64 },
-    #[error("more data was sent than the {size_bytes} bytes that were announced")]
+    #[error("more data was sent than the declared size of {size_bytes} bytes")]
     TooMuch { size_bytes: u64 },
-    #[error("the upload belongs to node {node}, which is up")]
+    #[error("the upload is on node {node}, which is still online")]
     Elsewhere { node: String, address: String },
     #[error("chunk {index} is being written by another stream")]
     Busy { index: u32 },
@@ -147,9 +145,9 @@ pub enum Error {
     Spool(#[from] spool::Error),
     #[error(transparent)]
     Blob(#[from] node_core::blob::Error),
-    #[error("the catalogue refused the upload: {0}")]
+    #[error("the cluster could not accept the upload: {0}")]
     Catalogue(#[from] coordinator::raft::Error),
-    #[error("the node is stopping")]
+    #[error("the node is shutting down")]
     ShuttingDown,
 }
 
@@ -196,7 +194,7 @@ impl Error {
     /// Message for the client. Paths on this machine appear in the log only.
     pub fn sentence(&self) -> String {
         let text = match self.code() {
-            ErrorCode::Storage => "the node cannot use its disk".to_owned(),
+            ErrorCode::Storage => "the node has a disk error".to_owned(),
             _ => self.to_string(),
         };
         let mut chars = text.chars();
@@ -220,13 +218,15 @@ impl From<&Error> for Refused {
 }
 
 fn room(elsewhere: Option<&str>) -> String {
-    elsewhere.map_or_else(String::new, |name| format!("; node {name:?} has room"))
+    elsewhere.map_or_else(String::new, |name| {
+        format!("; node {name:?} has enough space")
+    })
 }
 
 fn instead(elsewhere: Option<&str>) -> String {
     elsewhere.map_or_else(
-        || "; `reelmesh nodes drain --undo` lets it accept uploads again".to_owned(),
-        |name| format!("; send the file to node {name:?}"),
+        || "; run `reelmesh nodes drain --undo` to put it back into service".to_owned(),
+        |name| format!("; upload to node {name:?} instead"),
     )
 }
 

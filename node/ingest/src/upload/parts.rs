@@ -162,7 +162,7 @@ impl Handle {
     ) -> Result<Arc<ActiveUpload>, Error> {
         if parts.is_empty() || parts.len() > PARTS_MAX {
             return Err(Error::Invalid(format!(
-                "a file needs 1 to {PARTS_MAX} parts"
+                "a file must have 1 to {PARTS_MAX} parts"
             )));
         }
         let mut size_bytes = 0_u64;
@@ -170,7 +170,7 @@ impl Handle {
         for (at, &upload) in parts.iter().enumerate() {
             let fail = |problem| Error::Part { upload, problem };
             if parts[..at].contains(&upload) {
-                return Err(fail("it is named twice"));
+                return Err(fail("it is listed twice"));
             }
             let live = self
                 .find(upload)
@@ -180,7 +180,7 @@ impl Handle {
                 return Err(fail("it is not on this node"));
             }
             let Shape::Part { joined: whole, .. } = meta.shape else {
-                return Err(fail("it was not begun as a part"));
+                return Err(fail("it was not created as a partial upload"));
             };
             joined.push(whole);
             if whole.is_none() && !live.is_whole() {
@@ -198,7 +198,7 @@ impl Handle {
         if let Some(at) = joined.iter().position(Option::is_some) {
             return Err(Error::Part {
                 upload: parts[at],
-                problem: "it is part of another file already",
+                problem: "it is already part of another file",
             });
         }
         let begin = Begin {
@@ -230,11 +230,11 @@ impl Handle {
                 joined,
             } = part.meta().shape
             else {
-                return Err(fail("it was not begun as a part"));
+                return Err(fail("it was not created as a partial upload"));
             };
             match joined {
                 Some(other) if other != whole.upload() => {
-                    return Err(fail("it is part of another file already"));
+                    return Err(fail("it is already part of another file"));
                 }
                 Some(_) => {}
                 None => {
@@ -278,9 +278,9 @@ impl Handle {
             match handle.join_now(&live).await {
                 Ok(_) => {}
                 Err(error @ Error::Part { .. }) => {
-                    warn!(upload = %live.upload(), %error, "gave up a file made of parts");
+                    warn!(upload = %live.upload(), %error, "cancelled an upload whose parts cannot be joined");
                     if let Err(error) = handle.abort(live.upload()).await {
-                        debug!(%error, "cannot give up the file yet, trying again");
+                        debug!(%error, "cannot cancel the upload yet, trying again");
                     }
                 }
                 Err(error) => {
@@ -417,7 +417,7 @@ fn contents(
                 })
                 .await?;
                 if bytes.len() < length {
-                    Err(Error::Part { upload: part.upload(), problem: "its data is gone" })?;
+                    Err(Error::Part { upload: part.upload(), problem: "its data is missing" })?;
                 }
                 at += length as u64;
                 yield Bytes::from(bytes);

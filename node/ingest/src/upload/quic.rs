@@ -78,7 +78,7 @@ impl Handler for Server {
                         });
                     }
                     Err(error) => {
-                        debug!(remote = %connection.remote_address(), %error, "client gone");
+                        debug!(remote = %connection.remote_address(), %error, "client disconnected");
                         break;
                     }
                 }
@@ -128,7 +128,7 @@ impl Peer {
         let answer = answer.unwrap_or_else(|error| match error {
             Error::Elsewhere { node, address } => Answer::Elsewhere { node, address },
             error => {
-                debug!(%error, "client refused");
+                debug!(%error, "client request rejected");
                 Answer::Refused(Refused::from(&error))
             }
         });
@@ -165,7 +165,7 @@ impl Peer {
             let mut uploads = self.uploads.lock().expect("no holder panics");
             if uploads.len() >= UPLOADS_MAX && !uploads.contains_key(&live.upload()) {
                 return Err(Error::Invalid(format!(
-                    "one connection may have {UPLOADS_MAX} uploads open"
+                    "a connection can have at most {UPLOADS_MAX} open uploads"
                 )));
             }
             uploads.insert(live.upload(), (Arc::clone(&live), ticket));
@@ -202,7 +202,7 @@ impl Peer {
         let asked = self.known.fetch_add(1, Ordering::Relaxed);
         if asked >= KNOWN_MAX {
             return Err(Error::Invalid(format!(
-                "one connection may look up {KNOWN_MAX} files"
+                "a connection can look up at most {KNOWN_MAX} files"
             )));
         }
         let mut secret = [0; 32];

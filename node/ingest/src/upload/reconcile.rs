@@ -125,7 +125,7 @@ impl Service {
         }
         for live in self.handle.private() {
             if self.has_expired(live.session().expires_at(self.handle.options().expiry)) {
-                info!(upload = %live.upload(), "upload lapsed");
+                info!(upload = %live.upload(), "upload expired");
                 self.handle.remove(&live).await?;
             }
         }
@@ -143,7 +143,7 @@ impl Service {
             // Check again: an upload that was being opened during the first listing is registered
             // by now.
             if self.handle.find(upload).is_err() {
-                info!(%upload, "gave up an upload whose data is gone");
+                info!(%upload, "cancelled an upload whose data is missing");
                 match self
                     .handle
                     .propose(Caller::Node, Command::AbortUpload { upload })
@@ -170,9 +170,11 @@ impl Service {
         match stage {
             Stage::Adopting(_) => match self.handle.finish(live, None).await {
                 Ok(_) => Ok(()),
-                Err(_) if !is_in_catalogue => self.drop_upload(live, "its video is gone").await,
+                Err(_) if !is_in_catalogue => {
+                    self.drop_upload(live, "its video no longer exists").await
+                }
                 Err(Error::Blob(blob::Error::NotFound(_))) => {
-                    info!(upload = %live.upload(), "gave up an upload whose data is gone");
+                    info!(upload = %live.upload(), "cancelled an upload whose data is missing");
                     self.handle.abort(live.upload()).await
                 }
                 Err(error) => Err(error),
@@ -182,11 +184,11 @@ impl Service {
                 if let Err(error) = self.keep_copy(live).await {
                     info!(upload = %live.upload(), %error, "cannot keep the copy of an original");
                 }
-                self.drop_upload(live, "it is given up, complete or at another node")
+                self.drop_upload(live, "it was cancelled, completed or moved to another node")
                     .await
             }
             Stage::Receiving if self.has_expired(expires_at) => {
-                info!(upload = %live.upload(), "upload lapsed");
+                info!(upload = %live.upload(), "upload expired");
                 self.handle.abort(live.upload()).await
             }
             Stage::Receiving if matches!(live.meta().shape, Shape::Joined { .. }) => {

@@ -85,7 +85,7 @@ enum ReplicationError {
     Refused(#[from] Refused),
     #[error(transparent)]
     Here(#[from] Error),
-    #[error("the node sent an answer that does not match the request")]
+    #[error("the node sent a response that does not match the request")]
     Wrong,
     #[error("the node did not respond in time")]
     Silent,
@@ -134,7 +134,7 @@ impl Replicator {
         let before: Vec<(u32, ChunkHash)> = live.session().chunks().collect();
         if let Err(error) = record_mirror(inner, live, Some((chosen.node, before.is_empty()))).await
         {
-            debug!(upload = %live.upload(), %error, "cannot record the second node");
+            debug!(upload = %live.upload(), %error, "cannot record the replica node");
             return None;
         }
         state.at = Some(chosen.clone());
@@ -153,11 +153,11 @@ impl Replicator {
         if state.at.as_ref() != Some(second) {
             return;
         }
-        warn!(upload = %live.upload(), node = %second.node, "lost the second node of an upload");
+        warn!(upload = %live.upload(), node = %second.node, "lost the replica node of an upload");
         state.at = None;
         state.failed.insert(second.node, Instant::now());
         if let Err(error) = record_mirror(inner, live, None).await {
-            debug!(upload = %live.upload(), %error, "cannot record the loss of the second node");
+            debug!(upload = %live.upload(), %error, "cannot record the loss of the replica node");
         }
     }
 

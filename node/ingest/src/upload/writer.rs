@@ -515,7 +515,7 @@ where
                 continue;
             }
             (Err(_), None) => Err(Error::Gone(
-                "the sender sent nothing for too long".to_owned(),
+                "timed out waiting for data from the client".to_owned(),
             )),
             (Ok(piece), _) => come(piece),
         };

@@ -86,7 +86,7 @@ pub fn put_away(path: &Path) -> io::Result<PathBuf> {
             Err(_) => {}
         }
     }
-    Err(io::Error::other("too many files have this name"))
+    Err(io::Error::other("too many files already have this name"))
 }
 
 /// Whether `part` is an unfinished copy of `whole`, i.e. all its non-zero bytes match. Zeros are

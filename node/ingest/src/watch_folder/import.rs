@@ -284,7 +284,7 @@ impl Service {
         let path = path.display();
         if is_in_use {
             self.report_problem(format!(
-                "{path} was first imported before its copy was complete. The whole file is a video now; delete the unfinished one, {video}, when you have moved its subclips, markers and labels."
+                "{path} was first imported before it had finished copying. The complete file has now been imported as a new video. Move any subclips, comments and tags to it, then delete the incomplete video, {video}."
             ));
             return;
         }
@@ -292,9 +292,9 @@ impl Service {
             .propose(self.caller, catalogue.read(|all| all.deletion(video)))
             .await
         {
-            Ok(_) => info!(%path, %video, "moved the video of an unfinished copy to the trash"),
+            Ok(_) => info!(%path, %video, "moved a partially copied video to the trash"),
             Err(error) => {
-                warn!(%path, %video, %error, "cannot delete the video of an unfinished copy");
+                warn!(%path, %video, %error, "cannot delete a partially copied video");
             }
         }
     }
@@ -311,7 +311,9 @@ async fn check_unchanged(file: Arc<File>, look: FileStamp) -> Result<(), Error> 
     if listing::look(&metadata) == look {
         return Ok(());
     }
-    Err(Error::Gone("the file changed while it was read".to_owned()))
+    Err(Error::Gone(
+        "the file changed while it was being read".to_owned(),
+    ))
 }
 
 /// Hashes a file. `is_paced` throttles it to half speed, to leave disk bandwidth for other work.

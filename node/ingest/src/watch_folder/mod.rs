@@ -134,7 +134,7 @@ impl Service {
             Err(error) => {
                 let path = self.options.journal.display();
                 let sentence = format!(
-                    "The journal {path} cannot be read ({error}), so no files are imported. Repair or remove it; without it, files still in the folder may be imported again."
+                    "The journal {path} cannot be read ({error}), so importing is paused. Repair or remove the journal. If you remove it, files that are still in the folder may be imported again."
                 );
                 warn!("{sentence}");
                 self.report_problem(sentence);
@@ -168,7 +168,7 @@ impl Service {
             let path = self.options.path.display();
             let name = self.options.project.as_deref().unwrap_or_default();
             self.report_problem(format!(
-                "The files of {path} wait, because there is no project {name:?}. Create it, or correct `project` of this [[watch]] in cluster.toml."
+                "Files in {path} can't be imported, because project {name:?} doesn't exist. Create it, or correct `project` in this [[watch]] section of cluster.toml."
             ));
             return;
         };
@@ -341,7 +341,7 @@ impl Service {
             moved.map(|(path, ..)| path).collect::<Vec<_>>()
         };
         for path in blocking(back).await {
-            info!(path = %path.display(), "a file was still being written when it was imported; it is imported again");
+            info!(path = %path.display(), "a file was still being written when it was imported, importing it again");
         }
     }
 
@@ -445,7 +445,7 @@ impl Service {
         if taken.is_new {
             info!(path = %path.display(), video, "imported a file from a watched folder");
         } else {
-            info!(path = %path.display(), video, "a file of a watched folder was imported before");
+            info!(path = %path.display(), video, "a file in a watched folder was already imported");
         }
         self.failed.remove(&path);
         let name = path.display().to_string();
@@ -487,7 +487,7 @@ impl Service {
                 self.record(journal, vec![Change { path, file }]);
             }
             Err(error) => self.report_problem(format!(
-                "{name} was imported, but cannot be moved to the folder {:?}: {error}.",
+                "{name} was imported, but could not be moved to the folder {:?}: {error}.",
                 listing::TAKEN
             )),
         }

@@ -236,7 +236,7 @@ async fn a_folder_waits_for_its_project_and_imports_into_it() {
     world.write("a.mov", "reel");
     node.settle(0).await;
     assert!(world.videos().is_empty());
-    assert!(node.status.borrow().problems[0].contains("there is no project \"coast\""));
+    assert!(node.status.borrow().problems[0].contains("project \"coast\" doesn't exist"));
     let project = ProjectId::from_uuid(uuid::Uuid::from_u128(7));
     for create in [
         UserCommand::CreateUser(CreateUser {

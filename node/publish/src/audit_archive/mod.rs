@@ -308,7 +308,7 @@ async fn archive(
     info!(
         first = file.first,
         last = file.last,
-        "entries of the history are archived"
+        "archived audit log entries"
     );
     Ok(true)
 }

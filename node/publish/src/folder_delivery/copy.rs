@@ -43,7 +43,7 @@ impl RenderedFile {
             Unit::Proxy => manifest.proxy.map(|proxy| proxy.object),
             _ => manifest.clip,
         };
-        let object = object.ok_or_else(|| Error::Origin(format!("{key} names no file")))?;
+        let object = object.ok_or_else(|| Error::Origin(format!("{key} does not list a file")))?;
         let key = names::key(video, generation, &object.name);
         Ok(Self { key, object })
     }

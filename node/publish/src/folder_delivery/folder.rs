@@ -34,20 +34,22 @@ pub struct Location {
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error(
-        "it does not exist on this machine. Mount it, or create it if it is an ordinary folder"
+        "the folder does not exist on this machine. Mount it, or create it if it is an ordinary folder"
     )]
     Away,
     #[error(
-        "its subfolder {FOLDER} is gone, as if the folder were not mounted. If it is the right folder, create an empty {FOLDER} in it"
+        "its {FOLDER} subfolder is missing, so it may not be mounted. If this is the right folder, create an empty {FOLDER} subfolder in it"
     )]
     Unmarked,
     #[error(
-        "it is used by another cluster, {0}. Choose another folder; if that cluster no longer exists, remove {FOLDER}/{CLUSTER} in this one"
+        "it is used by another cluster, {0}. Choose another folder; if that cluster no longer exists, remove {FOLDER}/{CLUSTER} from this one"
     )]
     Taken(String),
-    #[error("its disk is full. Free some space")]
+    #[error("its disk is full. Free up some space")]
     Full,
-    #[error("it cannot be used: {0}. Check that the user of the node may write there")]
+    #[error(
+        "the folder cannot be used: {0}. Check that the node's user account has permission to write to it"
+    )]
     Io(io::Error),
 }
 

@@ -89,19 +89,21 @@ pub struct Options {
 pub enum Error {
     #[error("another node is writing it")]
     Busy,
-    #[error("the disk is full. Free some space")]
+    #[error("the disk is full. Free up some space")]
     Full,
-    #[error("another file has its name. Rename or remove that file")]
+    #[error("another file already has the same name. Rename or remove that file")]
     InTheWay,
-    #[error("its content in the origin is damaged. Delete it in the cluster and make it again")]
+    #[error("the copy in the origin is damaged. Delete it in Reelmesh and create it again")]
     Damaged,
-    #[error("the folder returned other data than was written. Check its disk")]
+    #[error(
+        "verification failed, because the data read back differs from the data written. Check the disk"
+    )]
     Unreliable,
     #[error("the origin cannot be read ({0})")]
     Origin(String),
-    #[error("an original of the card cannot be read: {0}")]
+    #[error("an original from the card cannot be read: {0}")]
     Original(#[from] blob::reading::Error),
-    #[error("the disk fails ({0})")]
+    #[error("there was a disk error ({0})")]
     Io(io::Error),
 }
 
@@ -286,7 +288,7 @@ impl Service {
             // Leave the folder unchanged: the project may only have been renamed.
             let name = self.options.project.as_deref().unwrap_or_default();
             let why = format!(
-                "there is no project {name:?}. Create it, or correct `project` of this [[deliver]] in cluster.toml"
+                "project {name:?} doesn't exist. Create it, or correct `project` in this [[deliver]] section of cluster.toml"
             );
             self.troubles.report(Cause::Project, why, None);
             self.rules = None;
@@ -339,7 +341,7 @@ impl Service {
     async fn plan(&mut self, now: Timestamp) {
         // A node that has just started may lack the newest videos, and would remove their files.
         if let Err(error) = self.catalog.linearize().await {
-            debug!(%error, "no plan for a delivery folder, because the catalogue may be outdated");
+            debug!(%error, "skipped planning a delivery folder, because the catalogue may be outdated");
             return;
         }
         self.follow().await;
@@ -486,7 +488,7 @@ impl Service {
             })
             .await;
             self.finish(writing, written.map_err(Error::from)).await?;
-            info!(path, size_bytes, "hash list delivered");
+            info!(path, size_bytes, "checksum file delivered");
         }
         Ok(true)
     }

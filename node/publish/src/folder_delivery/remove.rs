@@ -34,7 +34,7 @@ pub(super) fn remove(folder: &Folder, journals: &mut Journals, path: &str) -> io
             parent.sync()?;
             info!(path, "removed a delivered file");
         } else {
-            warn!(path, "a delivered file was changed, so it stays");
+            warn!(path, "kept a delivered file because it was modified");
         }
     }
     let mut changes = vec![(path.to_owned(), None)];

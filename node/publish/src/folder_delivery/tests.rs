@@ -223,10 +223,10 @@ async fn files_of_others_are_never_touched() {
     let told = node.told();
     assert_eq!(told.len(), 1, "{told:?}");
     assert!(
-        told[0].contains("A001/Proxy/taken is not delivered"),
+        told[0].contains("A001/Proxy/taken can't be delivered"),
         "{told:?}"
     );
-    assert!(told[0].contains("another file has its name"), "{told:?}");
+    assert!(told[0].contains("already has the same name"), "{told:?}");
     fs::write(world.path("A001/Proxy/changed.mov"), "graded").unwrap();
     // Simulate a restore from a backup: a different modification time, but the same content.
     let plain = fs::File::options()
@@ -295,7 +295,11 @@ async fn a_folder_that_is_not_mounted_is_waited_for() {
     for mut node in [node, world.start(|_| {})] {
         node.run(200).await;
         assert_eq!(fs::read_dir(&root).unwrap().count(), 0);
-        assert!(node.told()[0].contains("not mounted"), "{:?}", node.told());
+        assert!(
+            node.told()[0].contains("may not be mounted"),
+            "{:?}",
+            node.told()
+        );
     }
     fs::remove_dir(&root).unwrap();
     mount();
@@ -528,7 +532,7 @@ async fn a_missing_project_removes_nothing() {
     let mut node = world.start(|options| options.project = Some("Feature".to_owned()));
     node.run(100).await;
     world.check(&[("Proxy/a.mov", "proxy")]);
-    assert!(node.told()[0].contains("no project \"Feature\""));
+    assert!(node.told()[0].contains("project \"Feature\" doesn't exist"));
 }
 
 #[tokio::test]

@@ -90,7 +90,7 @@ impl Problems {
     /// Clears a problem that affected the whole folder.
     pub(super) fn end(&mut self, cause: Cause) {
         if self.standing.remove(&cause).is_some() {
-            info!(folder = self.folder, "files are delivered again");
+            info!(folder = self.folder, "delivery resumed");
             self.publish();
         }
     }
@@ -113,7 +113,7 @@ impl Problems {
         if self.standing.len() < before {
             info!(
                 folder = self.folder,
-                "all files of an earlier warning are done"
+                "an earlier delivery problem is resolved"
             );
         }
         self.publish();
@@ -134,10 +134,10 @@ impl Problems {
 
 fn sentence(folder: &str, Problem { why, files }: &Problem) -> String {
     match (files.first(), files.len()) {
-        (None, _) => format!("Nothing is delivered into {folder}: {why}."),
-        (Some(file), 1) => format!("{file} is not delivered into {folder}: {why}."),
+        (None, _) => format!("Files can't be delivered to {folder}: {why}."),
+        (Some(file), 1) => format!("{file} can't be delivered to {folder}: {why}."),
         (Some(file), count) => {
-            format!("{count} files, such as {file}, are not delivered into {folder}: {why}.")
+            format!("{count} files, including {file}, can't be delivered to {folder}: {why}.")
         }
     }
 }

@@ -353,7 +353,7 @@ impl Service {
                 })
             }
             Err(error @ uploader::Error::Lost(_)) => {
-                warn!(%video, generation = %id, %unit, %error, "a finished unit is lost, rendering it again");
+                warn!(%video, generation = %id, %unit, %error, "a finished unit was lost, re-rendering it");
                 Command::LoseUnit(LoseUnit {
                     generation: id,
                     unit,

@@ -42,7 +42,7 @@ impl Service {
         };
         match self.catalog.propose(Caller::Node, command).await {
             Ok(_) => {
-                info!(video = %generation.video, generation = %generation.id, "video plays");
+                info!(video = %generation.video, generation = %generation.id, "video published");
                 let may_be_overwritten = self.options.growing && !self.origin.has_conditional_put();
                 if may_be_overwritten && !generation.is_of_clip() {
                     self.written_at.insert(generation.id, Instant::now());
@@ -64,7 +64,7 @@ impl Service {
         error: &origin::Error,
     ) -> Result<(), Error> {
         let id = generation.id;
-        warn!(video = %generation.video, generation = %id, %error, "the published files of a video are lost, rendering it again");
+        warn!(video = %generation.video, generation = %id, %error, "the published files of a video are missing, re-rendering it");
         // The catalogue can only revert a fully published generation, so publish it first.
         let lose = DeliveryCommand::LoseGeneration { generation: id };
         for command in [

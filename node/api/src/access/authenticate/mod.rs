@@ -204,7 +204,8 @@ impl AuthPolicy {
         rights: &Permissions,
     ) -> Result<(), Error> {
         match permission {
-            RouteAccess::Admin => rights.is_admin.then_some(()).ok_or_else(Error::forbidden),
+            RouteAccess::Admin if rights.is_admin => Ok(()),
+            RouteAccess::Admin => Err(Error::not_allowed("Only administrators can do this.")),
             RouteAccess::On(kind, act) => {
                 // Percent-decoded, so that this is the id that the handler gets.
                 let params = request.extract_parts::<RawPathParams>().await;

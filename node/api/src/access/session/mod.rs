@@ -118,7 +118,7 @@ async fn check(
         .verify(name, &address, password, stored)
         .await?;
     if !is_right {
-        tracing::warn!(address, "a sign-in was refused");
+        tracing::warn!(address, "sign-in failed");
     }
     user.filter(|_| is_right).ok_or_else(Error::sign_in_refused)
 }
@@ -182,7 +182,7 @@ pub(crate) async fn store(
 
 pub(crate) fn new_secret() -> Result<Secret, Error> {
     let secret = authority::random_secret();
-    let secret = secret.map_err(|error| Error::internal("make a secret", &error))?;
+    let secret = secret.map_err(|error| Error::internal("generate a secret", &error))?;
     Ok(Secret::from_bytes(secret))
 }
 
@@ -287,7 +287,8 @@ pub(crate) async fn change_me(
     Json(change): Json<MyChange>,
 ) -> Result<Response, Error> {
     let Some(id) = access.person() else {
-        return Err(Error::forbidden());
+        let detail = "You must be signed in as a user to change account settings.";
+        return Err(Error::not_allowed(detail));
     };
     // Check the password first, so that a rejected request changes nothing.
     if let Some(password) = &change.password {
@@ -349,7 +350,7 @@ fn check_length(password: &str) -> Result<(), Error> {
         return Ok(());
     }
     let (least, most) = (LENGTH.start(), LENGTH.end());
-    let detail = format!("A password has {least} to {most} characters.");
+    let detail = format!("The password must be {least} to {most} characters long.");
     Err(Error::bad_request("bad_password", detail))
 }
 
@@ -417,7 +418,8 @@ pub(crate) async fn end_session(
             .flat_map(|id| catalog.credentials_of(id));
         own.find(|one| one.hash.short() == id).map(|one| one.hash)
     });
-    let credential = found.ok_or_else(|| Error::bad_id("There is no such sign-in."))?;
+    let credential = found
+        .ok_or_else(|| Error::bad_id("Session not found. It may already have been signed out."))?;
     let sign_out = UserCommand::SignOut { credential };
     api.catalog
         .propose(Caller::Node, Command::People(Only(sign_out)))
@@ -493,7 +495,7 @@ async fn choose(
     chosen: PasswordForm,
 ) -> Result<Response, Error> {
     if chosen.password != chosen.again {
-        let detail = "The two passwords differ. Type them again.";
+        let detail = "The passwords don't match. Enter them again.";
         return Err(Error::bad_request("bad_password", detail));
     }
     let secret: Option<Secret> = chosen.code.parse().ok();

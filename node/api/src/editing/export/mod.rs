@@ -111,12 +111,13 @@ pub(crate) async fn of_many(
 ) -> Result<Response, Error> {
     let ids: Vec<&str> = wanted.videos.split(',').collect();
     if ids.len() > VIDEOS_MAX {
-        let detail = format!("videos has more than {VIDEOS_MAX} ids.");
+        let detail = format!("You can export at most {VIDEOS_MAX} videos at once.");
         return Err(Error::bad_query(detail));
     }
     let parse = |text: &&str| {
-        text.parse::<VideoId>()
-            .map_err(|error| Error::bad_query(format!("In videos, {error}.")))
+        text.parse::<VideoId>().map_err(|error| {
+            Error::bad_query(format!("The `videos` parameter is invalid: {error}."))
+        })
     };
     let ids: Vec<VideoId> = ids.iter().map(parse).collect::<Result<_, _>>()?;
     api.catalog.read(|catalog| {
@@ -149,7 +150,7 @@ pub(crate) fn format(name: &str) -> Result<Format, Error> {
     let mut formats = Format::ALL.into_iter();
     formats.find(|known| known.as_str() == name).ok_or_else(|| {
         let known = Format::ALL.map(Format::as_str).join(", ");
-        Error::bad_query(format!("format is not one of {known}."))
+        Error::bad_query(format!("`format` must be one of {known}."))
     })
 }
 
@@ -157,7 +158,9 @@ pub(crate) fn format(name: &str) -> Result<Format, Error> {
 pub(crate) fn folder(wanted: Option<&str>) -> Result<&str, Error> {
     let folder = wanted.unwrap_or_default();
     if folder.len() > FOLDER_BYTES_MAX || folder.chars().any(char::is_control) {
-        return Err(Error::bad_query("media_folder is not a path."));
+        return Err(Error::bad_query(
+            "`media_folder` must be a valid path. It is too long or contains a control character.",
+        ));
     }
     Ok(folder)
 }

@@ -74,7 +74,7 @@ pub(crate) fn write(
     let without: Vec<String> = without.into_iter().flatten().collect();
     if !without.is_empty() {
         document.remarks.push(format!(
-            "These videos have no finished edit proxy, so their originals are named: {}.",
+            "These videos have no finished edit proxy, so the export refers to their originals: {}.",
             without.join(", ")
         ));
     }
@@ -99,7 +99,7 @@ pub(crate) fn exported(
     let probe = probe.ok_or(EditError::VideoNotProbed(id))?;
     let clock = Clock::of(probe).ok_or_else(|| {
         let detail = format!(
-            "{:?} has {} frames a second, which no timecode counts.",
+            "{:?} has a frame rate of {} fps, which timecode doesn't support.",
             video.filename, probe.video.frame_rate
         );
         EditError::invalid("no_timecode", detail)

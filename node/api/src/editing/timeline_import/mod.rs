@@ -45,7 +45,7 @@ pub(crate) struct ImportQuery {
     responses(
         (status = 200, body = Import),
         (status = 404, body = Problem),
-        (status = 422, body = Problem, description = "It is no cut list")))]
+        (status = 422, body = Problem, description = "The body is not a timeline in a supported format")))]
 pub(crate) async fn read(
     State(api): State<Api>,
     access: Access,
@@ -68,7 +68,7 @@ async fn find(
 ) -> Result<MatchedTimeline, Error> {
     let lists = blocking(move || read::parse_each(&body)).await;
     let lists = lists.map_err(|error| {
-        let detail = format!("This cut list cannot be read: {error}.");
+        let detail = format!("The timeline could not be imported: {error}.");
         Error::bad_request("bad_cut_list", detail)
     })?;
     let mut encodings = Vec::with_capacity(lists.len());

@@ -45,7 +45,7 @@ pub(crate) struct ImportQuery {
     request_body(content = String, content_type = "application/octet-stream"),
     responses(
         (status = 200, body = CutList),
-        (status = 422, body = Problem, description = "It is no cut list")))]
+        (status = 422, body = Problem, description = "The body is not a timeline in a supported format")))]
 pub(crate) async fn import(
     State(api): State<Api>,
     caller: Caller,
@@ -56,7 +56,7 @@ pub(crate) async fn import(
     let found = super::find(&api, &access, Permission::Edit, None, body).await?;
     if found.list.cuts.is_empty() {
         let detail = format!(
-            "This cut list cannot be read: {}",
+            "The timeline could not be imported: {}",
             found.list.remarks().join(" ")
         );
         return Err(Error::bad_request("bad_cut_list", detail));

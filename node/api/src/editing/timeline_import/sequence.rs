@@ -34,7 +34,7 @@ pub(super) fn by_video(cuts: &[ImportCut]) -> Result<Vec<VideoEvents<'_>>, EditE
     let mut indices = BTreeMap::new();
     for (position, cut) in cuts.iter().filter(|cut| !cut.markers_only).enumerate() {
         if position >= CUTS_MAX {
-            let detail = format!("A list has at most {CUTS_MAX} cuts.");
+            let detail = format!("A timeline can have at most {CUTS_MAX} events.");
             return Err(EditError::invalid("too_many_cuts", detail));
         }
         let index: usize = *indices.entry(cut.video_id).or_insert_with(|| {

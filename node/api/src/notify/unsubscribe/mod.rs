@@ -28,10 +28,10 @@ pub(crate) async fn ask(State(api): State<Api>, Query(link): Query<UnsubscribeQu
         return unknown();
     };
     let text = format!(
-        "<p><strong>{}</strong> gets mail about comments.</p>\n  <form method=\"post\"><button>Stop this mail</button></form>",
+        "<p><strong>{}</strong> receives email notifications about comments and approvals.</p>\n  <form method=\"post\"><button>Unsubscribe</button></form>",
         escaped(&name)
     );
-    page("Stop mail from Reelmesh?", &text).into_response()
+    page("Unsubscribe from email notifications?", &text).into_response()
 }
 
 /// Unsubscribes the user, from the confirmation page or by one-click unsubscribe (RFC 8058). The
@@ -51,8 +51,8 @@ pub(crate) async fn stop(
             Command::Notify(Only(choose)),
         )
         .await?;
-    let text = "<p>If you want it back, choose so in <a href=\"/account\">your account</a>.</p>";
-    Ok(page("You get no more mail about comments", text).into_response())
+    let text = "<p>You can turn email notifications back on in your <a href=\"/account\">account settings</a>.</p>";
+    Ok(page("You have been unsubscribed", text).into_response())
 }
 
 fn person(api: &Api, code: &str) -> Option<(PersonId, String)> {
@@ -63,9 +63,8 @@ fn person(api: &Api, code: &str) -> Option<(PersonId, String)> {
 }
 
 fn unknown() -> Response {
-    let text =
-        "<p>Copy it again from the mail, or choose in <a href=\"/account\">your account</a>.</p>";
-    let page = page("This link is not complete", text);
+    let text = "<p>Copy the whole link from the email, or turn off email notifications in your <a href=\"/account\">account settings</a>.</p>";
+    let page = page("This link is not valid", text);
     (StatusCode::NOT_FOUND, page).into_response()
 }
 

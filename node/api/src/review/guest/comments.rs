@@ -39,7 +39,7 @@ pub(super) async fn create(
             .unwrap_or_else(|| new.in_frame.saturating_add(1)),
     })?;
     if new.text.trim().is_empty() && new.strokes.is_empty() {
-        let detail = "A note needs a text or a drawing.";
+        let detail = "A comment needs text or a drawing.";
         return Err(Error::bad_request("note_is_empty", detail));
     }
     let marker = MarkerId::from_uuid(new_id());

@@ -217,7 +217,7 @@ impl Guest {
     pub(super) fn called(&self, api: &Api, name: &str) -> Result<String, Error> {
         let name = name.trim();
         if name.is_empty() {
-            let detail = "Write your name, so that the others know whose note it is.";
+            let detail = "Enter your name so that others can see who left the feedback.";
             return Err(Error::bad_request("name_missing", detail));
         }
         api.transient.visits.named(self, name, api.catalog.now());

@@ -114,7 +114,7 @@ async fn store(api: &Api, visits: Vec<Visit>) -> bool {
     let visited = Command::Share(Only(ShareCommand::Visited { visits }));
     let stored = api.catalog.propose(Caller::Node, visited).await;
     if let Err(error) = &stored {
-        debug!(%error, "visits were not stored");
+        debug!(%error, "cannot store review link visits");
     }
     stored.is_ok()
 }

@@ -185,9 +185,9 @@ impl Fixture {
 async fn a_denied_sign_in_revokes_what_the_provider_granted() {
     let fixture = Fixture::with_admin(&["post"]).await;
     for (claims, hint) in [
-        (json!({}), "none of the groups"),
-        (json!({ "groups": [] }), "none of the groups"),
-        (json!({ "groups": ["it"] }), "none of the groups"),
+        (json!({}), "a member of any group"),
+        (json!({ "groups": [] }), "a member of any group"),
+        (json!({ "groups": ["it"] }), "a member of any group"),
         (json!({ "hasgroups": true }), "too many groups"),
         (
             json!({ "_claim_names": { "groups": "src1" } }),

@@ -97,7 +97,7 @@ async fn several_tabs_sign_in_at_once() {
     }
     let answer = node.get("/api/v1/sign-in/oidc/callback?state=x").await;
     let text = String::from_utf8_lossy(&answer.body).into_owned();
-    assert!(text.contains("begun too long ago"), "{text}");
+    assert!(text.contains("attempt has expired"), "{text}");
 }
 
 /// Regression: the flow cookie was set at the node's own address, but the callback went to the
@@ -165,12 +165,15 @@ async fn an_identity_is_linked_only_to_the_signed_in_user() {
     let people = || node.catalog.read(|catalog| catalog.people().count());
     let before = people();
     let refused = connect(None, "ana").await.unwrap_err();
-    assert!(refused.contains("no longer signed in"), "{refused}");
+    assert!(refused.contains("session has expired"), "{refused}");
     assert_eq!(people(), before, "nobody gets a second account");
     connect(Some("viewer"), "ana").await.unwrap();
     connect(Some("viewer"), "ana").await.unwrap();
     let refused = connect(Some("editor"), "ana").await.unwrap_err();
-    assert!(refused.contains("belongs to another account"), "{refused}");
+    assert!(
+        refused.contains("connected to another Reelmesh account"),
+        "{refused}"
+    );
 }
 
 /// Regression: the CLI stayed signed in for 90 days, even after the single sign-on session ended.

@@ -211,7 +211,7 @@ async fn imports_respect_permissions() {
         serde_json::json!({ "cuts": [{ "video_id": video, "in_frame": 10, "out_frame": 40 }] });
     let cut = cut.to_string();
     for (role, matched, reason) in [
-        ("outsider", ImportMatch::Missing, Some("There is no video")),
+        ("outsider", ImportMatch::Missing, Some("was not found")),
         ("viewer", ImportMatch::Sure, Some("")),
         ("editor", ImportMatch::Sure, None),
     ] {

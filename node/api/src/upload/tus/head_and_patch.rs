@@ -182,7 +182,7 @@ pub(super) async fn put_chunk(
     }
     let live = handle.find(upload)?;
     if live.length().is_none() {
-        let problem = "its length is not known yet".to_owned();
+        let problem = "the upload's length is not known yet".to_owned();
         return Err(upload::Error::Invalid(problem).into());
     }
     let opened = handle.take_over(upload).await?;
@@ -332,7 +332,7 @@ impl Check for ChecksumVerifier {
                 let read = headers::checksum(&behind.unwrap_or_default());
                 let read = read.map_err(|error| upload::Error::Invalid(error.to_string()))?;
                 read.ok_or_else(|| {
-                    upload::Error::Invalid("the trailer Upload-Checksum is missing".to_owned())
+                    upload::Error::Invalid("the Upload-Checksum trailer is missing".to_owned())
                 })?
             }
         };

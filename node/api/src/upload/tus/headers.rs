@@ -74,26 +74,26 @@ pub const EXPOSED: &str = "Location, Reelmesh-Copies, Reelmesh-Upload-Ticket, Re
 /// Why a header is invalid. Each message is a complete sentence.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    #[error("The header {0} is missing.")]
+    #[error("The {0} header is missing.")]
     Missing(&'static str),
-    #[error("The header {0} must be a whole number of bytes.")]
+    #[error("The {0} header must be a whole number of bytes.")]
     Number(&'static str),
-    #[error("The header Upload-Metadata must be a list of keys and base64 values.")]
+    #[error("The Upload-Metadata header must be a list of keys and base64 values.")]
     Metadata,
-    #[error("The header Upload-Metadata has more than {METADATA_BYTES_MAX} bytes.")]
+    #[error("The Upload-Metadata header is longer than {METADATA_BYTES_MAX} bytes.")]
     MetadataTooLong,
-    #[error("The header Upload-Defer-Length can only be 1.")]
+    #[error("The Upload-Defer-Length header must be 1.")]
     DeferLength,
-    #[error("The headers {0} and {1} cannot be combined.")]
+    #[error("The {0} and {1} headers cannot be combined.")]
     Both(&'static str, &'static str),
     #[error(
-        "The header Upload-Concat must be `partial`, or `final;` and a list of uploads of this node."
+        "The Upload-Concat header must be `partial`, or `final;` followed by a list of uploads on this node."
     )]
     Concat,
-    #[error("The header Upload-Concat names more than {PARTS_MAX} uploads.")]
+    #[error("The Upload-Concat header lists more than {PARTS_MAX} uploads.")]
     TooManyParts,
     #[error(
-        "The header Upload-Checksum must have a supported algorithm and a hash in base64. An OPTIONS request lists the algorithms in Tus-Checksum-Algorithm."
+        "The Upload-Checksum header must contain a supported algorithm and a base64 hash. An OPTIONS request lists the algorithms in Tus-Checksum-Algorithm."
     )]
     Checksum,
 }

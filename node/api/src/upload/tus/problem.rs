@@ -45,7 +45,7 @@ impl Error {
                 StatusCode::PRECONDITION_FAILED,
                 "tus_version",
                 format!(
-                    "Send the header Tus-Resumable with {VERSION}, the supported version of tus."
+                    "Set the Tus-Resumable header to {VERSION}, the only supported version of tus."
                 ),
             ),
             Self::Header(error) => (StatusCode::BAD_REQUEST, "bad_header", error.to_string()),
@@ -63,7 +63,7 @@ impl Error {
             ),
             Self::NoUpload(given) => {
                 let given: String = given.chars().take(80).collect();
-                let detail = format!("There is no upload {given:?}.");
+                let detail = format!("Upload {given:?} was not found.");
                 (
                     StatusCode::NOT_FOUND,
                     ErrorCode::UploadNotFound.name(),
@@ -73,7 +73,7 @@ impl Error {
             Self::Final => (
                 StatusCode::FORBIDDEN,
                 "final_upload",
-                "This upload is joined from partial uploads; send the data to those.".to_owned(),
+                "This upload is a concatenation of partial uploads. Send the data to those instead.".to_owned(),
             ),
             Self::Upload(error) => (status(error.code()), error.code().name(), error.sentence()),
             Self::Project(error) => (error.status(), error.code(), error.detail().to_owned()),

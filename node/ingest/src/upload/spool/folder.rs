@@ -126,7 +126,7 @@ impl Folder {
         reserve(&data, &self.dir, FallocateFlags::KEEP_SIZE, 0..size_bytes)?;
         data.set_len(size_bytes)
             .and_then(|()| data.sync_all())
-            .map_err(Error::io("cannot lengthen", &self.dir))
+            .map_err(Error::io("cannot extend", &self.dir))
     }
 
     /// Reads up to `length` bytes from `offset`; fewer only at the end.
@@ -306,7 +306,7 @@ pub(super) fn reserve(
         Err(Errno::OPNOTSUPP | Errno::NOSYS) if flags.contains(FallocateFlags::KEEP_SIZE) => Ok(()),
         Err(Errno::OPNOTSUPP | Errno::NOSYS) => data
             .set_len(range.end)
-            .map_err(Error::io("cannot lengthen", path)),
-        Err(errno) => Err(Error::io("cannot reserve", path)(errno.into())),
+            .map_err(Error::io("cannot extend", path)),
+        Err(errno) => Err(Error::io("cannot reserve space for", path)(errno.into())),
     }
 }

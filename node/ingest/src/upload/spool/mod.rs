@@ -36,10 +36,10 @@ pub enum Error {
     },
     #[error("{path} cannot be used: {source}")]
     Meta { path: PathBuf, source: codec::Error },
-    #[error("{path} has an impossible file size")]
+    #[error("{path} has an invalid file size")]
     Size { path: PathBuf },
     #[error(
-        "not enough free disk space for {size_bytes} bytes; free some space or use another node"
+        "not enough free disk space for {size_bytes} bytes; free up some space or use another node"
     )]
     NoSpace { size_bytes: u64 },
 }
@@ -67,7 +67,7 @@ impl Spool {
     /// The folder cannot be created.
     pub fn open(root: impl Into<PathBuf>) -> Result<Self, Error> {
         let root = root.into();
-        fs::create_dir_all(&root).map_err(Error::io("cannot make", &root))?;
+        fs::create_dir_all(&root).map_err(Error::io("cannot create", &root))?;
         Ok(Self { root })
     }
 
@@ -84,9 +84,9 @@ impl Spool {
         let layout = meta
             .layout()
             .ok_or_else(|| Error::Size { path: dir.clone() })?;
-        fs::create_dir(&beside).map_err(Error::io("cannot make", &beside))?;
+        fs::create_dir(&beside).map_err(Error::io("cannot create", &beside))?;
         let made = fill(&beside, meta).and_then(|()| {
-            fs::rename(&beside, &dir).map_err(Error::io("cannot name", &dir))?;
+            fs::rename(&beside, &dir).map_err(Error::io("cannot rename to", &dir))?;
             sync_dir(&self.root)?;
             Ok(Folder::new(dir, meta.upload, layout, false))
         });
@@ -149,12 +149,12 @@ fn fill(dir: &Path, meta: &Meta) -> Result<(), Error> {
         .write(true)
         .create_new(true)
         .open(&path)
-        .map_err(Error::io("cannot make", &path))?;
+        .map_err(Error::io("cannot create", &path))?;
     match &meta.shape {
         // Reserve nothing: a joined file reuses the disk space of its parts as it grows.
         Shape::Joined { .. } => data
             .set_len(meta.size_bytes)
-            .map_err(Error::io("cannot lengthen", &path))?,
+            .map_err(Error::io("cannot extend", &path))?,
         Shape::Whole | Shape::Part { .. } if meta.size_bytes > 0 => {
             folder::reserve(&data, &path, FallocateFlags::empty(), 0..meta.size_bytes)?;
         }
@@ -165,7 +165,7 @@ fn fill(dir: &Path, meta: &Meta) -> Result<(), Error> {
     let path = dir.join("chunks");
     Log::open(&path, meta.upload)
         .and_then(|log| log.replay())
-        .map_err(Error::io("cannot make", &path))?;
+        .map_err(Error::io("cannot create", &path))?;
     write_meta(dir, meta)
 }
 fn write_meta(dir: &Path, meta: &Meta) -> Result<(), Error> {
@@ -213,7 +213,7 @@ fn load(dir: &Path) -> Result<(Meta, Session, Folder), Error> {
     if whole_bytes.is_some_and(|bytes| bytes < meta.size_bytes) {
         let data = OpenOptions::new().write(true).open(&path);
         data.and_then(|data| data.set_len(meta.size_bytes))
-            .map_err(Error::io("cannot lengthen", &path))?;
+            .map_err(Error::io("cannot extend", &path))?;
     }
 
     let path = dir.join("chunks");
@@ -234,7 +234,7 @@ fn load(dir: &Path) -> Result<(Meta, Session, Folder), Error> {
             Record::Lost { .. } => true,
         };
         if holds && !session.apply(record) {
-            warn!(upload = %meta.upload, ?record, "ignored an impossible record about a chunk");
+            warn!(upload = %meta.upload, ?record, "ignored an invalid chunk record");
         }
     }
     let is_adopted = whole_bytes.is_none() || matches!(meta.stage, Stage::Finished(_));

@@ -77,10 +77,7 @@ async fn a_draining_node_refuses_new_uploads_and_finishes_current_ones() {
         .await
         .unwrap_err();
     let sentence = refused.sentence();
-    assert!(
-        sentence.contains("send the file to node \"n2\""),
-        "{sentence}"
-    );
+    assert!(sentence.contains("upload to node \"n2\""), "{sentence}");
     // A QUIC client is redirected to the other node, unless that node redirected it here.
     let hash = ChunkHash::from_bytes([0; 32]);
     let by_key = |is_here| Begin {

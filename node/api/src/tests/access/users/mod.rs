@@ -702,7 +702,10 @@ async fn the_first_administrator_signs_in_by_the_link() {
     };
     let short = choose("short").await;
     assert_eq!(short.status, StatusCode::UNPROCESSABLE_ENTITY);
-    assert!(String::from_utf8_lossy(&short.body).contains("A password has 10 to 200 characters."));
+    assert!(
+        String::from_utf8_lossy(&short.body)
+            .contains("The password must be 10 to 200 characters long.")
+    );
     let chosen = choose("correct+horse").await;
     assert_eq!(chosen.status, StatusCode::SEE_OTHER);
     let cookie = chosen
