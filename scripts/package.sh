@@ -82,10 +82,11 @@ Maintainer: Reelmesh developers <packages@reelmesh.invalid>
 Installed-Size: $installed_kib
 Depends: $depends
 Recommends: va-driver-all
-Description: Render cluster for video on ordinary machines
- Each machine is a node: it takes resumable uploads, renders renditions with
- GStreamer and publishes HLS. Nodes replicate the catalogue and originals.
- A page, an HTTP API and a command line come with it.
+Description: Self-hosted render cluster for video proxies, subclips and review
+ Reelmesh turns ordinary machines into a video render cluster. Each node accepts
+ resumable uploads, transcodes them with GStreamer and publishes HLS. The
+ catalogue and originals are replicated across nodes. Includes a web UI, an
+ HTTP API and a CLI.
 TEXT
 # Several threads would cut the archive into other blocks.
 dpkg-deb --root-owner-group --threads-max=1 -Zxz --build "$deb" "$out/reelmesh_${version}_amd64.deb"

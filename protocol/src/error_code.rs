@@ -40,7 +40,7 @@ macro_rules! codes {
 codes! {
     /// The request is malformed.
     InvalidRequest = 1, "invalid_request", false,
-        "Use a client of the same version as the node.";
+        "Correct the request and try again.";
     /// This node does not know the upload.
     UploadNotFound = 2, "upload_not_found", false,
         "Start the upload again; it may have expired or been cancelled.";

@@ -108,7 +108,7 @@ const watch = async (by, upload, hertz, filter) => {
   const logs = await Promise.all(
     items.map(async ({ id }) => (await fetch(`${node.url}/api/v1/jobs/${id}/log`)).text()),
   );
-  const taken = logs.filter((log) => log.includes("was rendered while the video was uploaded")).length;
+  const taken = logs.filter((log) => log.includes("was already rendered during the upload")).length;
   console.log(`early-test: by ${by}: ${taken} of ${items.length} jobs were done early`);
   assert.ok(taken > 0);
   await until("it plays on", async () => (await place()) > atEnd + 3, 30);

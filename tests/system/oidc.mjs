@@ -117,7 +117,7 @@ try {
 
   const ben = await open();
   await ben.goto(`${page}/jobs`);
-  await ben.getByRole("link", { name: "Sign in with your company account" }).click();
+  await ben.getByRole("link", { name: "Continue with single sign-on" }).click();
   await atProvider(ben, "ben");
   await ben.waitForURL(`${page}/jobs`);
   const me = (await ask(ben, "/me")).body;
@@ -134,18 +134,18 @@ try {
 
   const ida = await open();
   await ida.goto(page);
-  await ida.getByRole("link", { name: "Sign in with your company account" }).click();
+  await ida.getByRole("link", { name: "Continue with single sign-on" }).click();
   await atProvider(ida, "ida");
   await library(ida);
   assert.equal((await ask(ida, "/me")).body.is_admin, true, "a group of the directory makes administrators");
 
   for (const [name, why] of [
-    ["eve", /in none of the groups/],
-    ["ana", /not connected with the company's directory/],
+    ["eve", /a member of any group/],
+    ["ana", /connected to single sign-on/],
   ]) {
     const other = await open();
     await other.goto(page);
-    await other.getByRole("link", { name: "Sign in with your company account" }).click();
+    await other.getByRole("link", { name: "Continue with single sign-on" }).click();
     await atProvider(other, name);
     assert.match(await other.getByRole("alert").textContent(), why);
   }
@@ -175,7 +175,7 @@ try {
     const { stdout } = await run(node.program, ["doctor", "--config", other, "--node", "company"], { env }).catch((error) => error);
     return stdout.split("\n").filter((line) => line.includes("oidc") || line.includes("sign in with")).join("\n");
   };
-  assert.match(await doctor("", ""), /people can sign in with/);
+  assert.match(await doctor("", ""), /users can sign in with/);
   assert.match(await doctor('client_id = "reelmesh"', 'client_id = "reel"'), /oidc\.client_id: /);
   writeFileSync(secretFile, "wrong\n");
   assert.match(await doctor("", ""), /oidc\.client_secret_file: /);

@@ -11,9 +11,12 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use std::borrow::Cow;
+
 use catalog::Catalog;
 use catalog::notify::event::{Event, EventDetail};
 use catalog::playback::Secret;
+use catalog::wording::reword;
 use protocol::id::{MarkerId, MessageId, ProjectId, ShareId, VideoId};
 use protocol::review_link::Decision;
 use protocol::time::Timestamp;
@@ -55,7 +58,7 @@ struct Data<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     frame: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    text: Option<&'a str>,
+    text: Option<Cow<'a, str>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     verdict: Option<Decision>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -122,12 +125,12 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
     };
     match &event.what {
         EventDetail::VideoReady | EventDetail::VersionAdded | EventDetail::Test => {}
-        EventDetail::VideoFailed { why } => data.text = Some(why),
+        EventDetail::VideoFailed { why } => data.text = Some(reword(why)),
         EventDetail::CommentCreated { marker, text }
         | EventDetail::CommentResolved { marker, text } => {
             data.marker = Some(*marker);
             data.frame = catalog.marker(*marker).map(|marker| marker.frames.start);
-            data.text = Some(text);
+            data.text = Some(text.into());
         }
         EventDetail::VerdictSet { decision } => data.verdict = Some(*decision),
         EventDetail::ShareOpened { share } => {
@@ -153,7 +156,7 @@ fn slack_text(event: &Event, data: &Data<'_>) -> String {
     match &event.what {
         EventDetail::VideoReady => format!("{subject} is ready."),
         EventDetail::VideoFailed { why } => {
-            format!("{subject} failed to render: {}", escaped(why))
+            format!("{subject} failed to render: {}", escaped(&reword(why)))
         }
         EventDetail::CommentCreated { text, .. } => {
             format!("{author} commented on {subject}: {}", escaped(text))

@@ -5,7 +5,7 @@ import { sha256 } from "../files.mjs";
 import { pause } from "../wait.mjs";
 
 /** Texts for users, and values that depend on the time or the machine. */
-const MAY_DIFFER = new Set(["made_by", "how", "at_work", "load", "sole_originals", "free_bytes", "last_at"]);
+const MAY_DIFFER = new Set(["made_by", "how", "encoded_because", "message", "detail", "at_work", "load", "sole_originals", "free_bytes", "last_at"]);
 
 /** The path of an item by the name of its collection in a snapshot. */
 const ITEM_PATHS = {

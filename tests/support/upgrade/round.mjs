@@ -207,7 +207,7 @@ export class Round {
       if (level === this.olderLevel) await backup;
       else {
         const message = await backup.then(() => "it succeeded", String);
-        if (!/the record (has version|is of level) \d/.test(message)) throw new Error(`the older backup: ${message}`);
+        if (!/the record (has version|is of level|uses format level) \d/.test(message)) throw new Error(`the older backup: ${message}`);
       }
       // Commands that the first release does not have.
       const later = [

@@ -272,7 +272,7 @@ pub(crate) async fn remove(
         return Err(Rejection::WrongState {
             what: format!("node {name}"),
             state: format!(
-                "holding the only copy of some originals ({sole} in total; drain it and wait for them to be copied)"
+                "the only one that holds the originals of {sole} videos (drain it and wait until they are copied)"
             ),
         }
         .into());

@@ -139,7 +139,9 @@ pub(crate) async fn add_lut(
     let size_max = super::lut::size_max(&api.catalog);
     let lut = blocking(move || cube::parse(&body, &name, size_max)).await;
     let lut = lut.map_err(|error| {
-        let detail = format!("This .cube file cannot be used: {error}.");
+        let why = error.to_string();
+        let why = catalog::wording::reword(&why);
+        let detail = format!("This .cube file cannot be used: {why}.");
         Error::bad_request("bad_lut", detail)
     })?;
     let answer = known(lut.hash(), &lut);

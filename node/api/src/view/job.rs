@@ -6,7 +6,9 @@ use catalog::Catalog;
 use catalog::render::generation::UnitState;
 use catalog::render::job::{Job, Kind, Phase, State};
 use catalog::render::scheduler::{self, Forecast, View};
+use catalog::wording::reword;
 use coordinator::raft::scheduling::date;
+use protocol::failure::Failure;
 use protocol::http as body;
 use protocol::time::Timestamp;
 
@@ -40,8 +42,17 @@ pub(crate) fn job(catalog: &Catalog, figures: &LiveStats, job: &Job) -> body::jo
         started_at: job.started_at,
         finished_at: job.finished_at,
         waiting_because: unpublished(catalog, job).into_iter().collect(),
-        failure: job.failure.clone(),
+        failure: job.failure.as_ref().map(reworded),
         priority: job.priority,
+    }
+}
+
+/// A stored failure with the texts that users see.
+pub(super) fn reworded(failure: &Failure) -> Failure {
+    Failure {
+        message: reword(&failure.message).into_owned(),
+        detail: reword(&failure.detail).into_owned(),
+        ..failure.clone()
     }
 }
 

@@ -92,7 +92,7 @@ pub(crate) fn video(
             .map(|generation| renditions(generation))
             .unwrap_or_default(),
         encoded_because: shown
-            .map(|generation| generation.encoded_because.clone())
+            .map(|generation| catalog::wording::reword(&generation.encoded_because).into_owned())
             .filter(|reason| !reason.is_empty()),
         hls_url: hls_url(catalog, figures, video, plays, early),
         private: catalog.is_playback_private(),
@@ -255,10 +255,11 @@ fn copies(catalog: &Catalog, video: &Video) -> Vec<body::library::video::Copy> {
 }
 
 pub(super) fn error(failure: &Failure) -> body::library::video::VideoError {
+    let failure = super::job::reworded(failure);
     body::library::video::VideoError {
-        code: failure.code.clone(),
-        message: failure.message.clone(),
-        detail: failure.detail.clone(),
+        code: failure.code,
+        message: failure.message,
+        detail: failure.detail,
         retryable: failure.class.is_retryable(),
     }
 }

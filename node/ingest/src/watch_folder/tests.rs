@@ -398,7 +398,7 @@ async fn a_file_that_fails_its_checksum_is_reported() {
     let bad = said("A001/clips/bad.mov was not imported");
     assert!(bad.contains("0001_A001.mhl says 44bc2cf5ad770999"), "{bad}");
     assert!(said("clips/short.mov was not imported").contains("size"));
-    assert!(said("do not exist").contains("clips/gone.mov"));
+    assert!(said("that are missing").contains("clips/gone.mov"));
     assert!(said("cannot be used").contains("A002.mhl"));
     assert_eq!(problems.len(), 4);
     // The file was copied again.

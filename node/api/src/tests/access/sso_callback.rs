@@ -93,7 +93,7 @@ async fn several_tabs_sign_in_at_once() {
         );
         let back = node.get_with(&path, &[("cookie", &cookies)]).await;
         let text = String::from_utf8_lossy(&back.body).into_owned();
-        assert!(text.contains("refused this sign-in: told"), "{text}");
+        assert!(text.contains("rejected the sign-in: told"), "{text}");
     }
     let answer = node.get("/api/v1/sign-in/oidc/callback?state=x").await;
     let text = String::from_utf8_lossy(&answer.body).into_owned();

@@ -23,7 +23,7 @@ async fn exports_include_media_paths_and_warnings() {
         (answer.header("reelmesh-remarks").to_owned(), text)
     };
     let (remarks, list) = export("format=edl").await;
-    assert!(remarks.starts_with("One marker is outside all subclips"));
+    assert!(remarks.starts_with("1 comment is outside the subclips"));
     // The reel name is too long for an EDL, so a comment line records its replacement.
     assert!(list.contains("FINAL CUT PRO REEL: Reel é REPLACED BY: REE"));
     let (remarks, document) = export("format=fcp7xml&media_folder=/Volumes/SAN/%7Bcard%7D").await;
@@ -92,7 +92,7 @@ async fn a_timeline_import_is_idempotent() {
         assert_eq!(result.cuts[0].in_frame, Some(10));
         assert_eq!(result.cuts[1].outcome, CutOutcome::Missed);
         let reason = result.cuts[1].reason.as_deref().unwrap();
-        assert!(reason.contains("does not have these timecodes"), "{reason}");
+        assert!(reason.contains("the timecodes are outside"), "{reason}");
     }
     let markers: Page<protocol::http::review::Marker> = node
         .get(&format!("/api/v1/videos/{video}/markers"))

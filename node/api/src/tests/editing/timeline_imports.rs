@@ -64,14 +64,17 @@ async fn a_preview_matches_events_to_videos() {
     );
     assert_eq!(second.matched, ImportMatch::Missing);
     let reason = second.reason.as_deref().unwrap();
-    assert_eq!(reason, "No video has the name \"other.mov\".");
+    assert_eq!(reason, "No video is named \"other.mov\".");
     let shown: Video = node.get(&format!("/api/v1/videos/{video}")).await.json();
     assert!(shown.clips.is_empty(), "nothing is made");
 
     let nonsense = node.call(Method::POST, "/api/v1/imports", &[], "nonsense");
     nonsense.await.check_problem(422, "bad_cut_list");
     let empty = node.import("", "TITLE: nothing\n").await;
-    assert_eq!(empty.remarks, ["The list has no cuts of media files."]);
+    assert_eq!(
+        empty.remarks,
+        ["The file has no events that refer to media files."]
+    );
     let chosen = node
         .import(&format!("?video={video}"), "0.5,1,Intro\n")
         .await;

@@ -650,8 +650,8 @@ async fn restoring_a_video_is_recorded_in_the_audit_log() {
     assert_eq!(
         told,
         [
-            "editor restored from the trash: Reel é.mov",
-            "editor moved to the trash: Reel é.mov",
+            "editor restored Reel é.mov from the trash",
+            "editor moved Reel é.mov to the trash",
         ]
     );
     let none: Page<HistoryEntry> = node.by("editor", "GET", "/api/v1/trail", "").await.json();
