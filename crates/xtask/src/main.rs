@@ -1,5 +1,9 @@
-//! `cargo xtask tidy`: checks rules of this repository that the compiler and clippy do not cover.
+//! Repository tasks, whose checks also run as tests.
+//!
+//! - `cargo xtask tidy` checks rules that the compiler and clippy do not cover.
+//! - `cargo xtask docs` regenerates the reference pages and checks the manual.
 
+mod docs;
 mod headers;
 mod layout;
 mod numbers;
@@ -11,11 +15,14 @@ use std::process::ExitCode;
 use tree::{Complaint, Tree};
 
 fn main() -> ExitCode {
-    if std::env::args().nth(1).as_deref() == Some("tidy") {
-        return report(&check(&Tree::of_workspace()));
+    match std::env::args().nth(1).as_deref() {
+        Some("tidy") => report(&check(&Tree::of_workspace())),
+        Some("docs") => report(&docs::update()),
+        _ => {
+            complain("usage: cargo xtask tidy|docs");
+            ExitCode::from(2)
+        }
     }
-    complain("usage: cargo xtask tidy");
-    ExitCode::from(2)
 }
 
 /// All complaints about the sources, sorted by path.
@@ -28,7 +35,7 @@ fn check(tree: &Tree) -> Vec<Complaint> {
     complaints
 }
 
-fn report(complaints: &[Complaint]) -> ExitCode {
+fn report(complaints: &[impl ToString]) -> ExitCode {
     for complaint in complaints {
         complain(&complaint.to_string());
     }

@@ -5,6 +5,12 @@ use std::fmt;
 use std::fs;
 use std::path::Path;
 
+/// The root of the workspace in which this program was built.
+pub(crate) fn root() -> &'static Path {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2);
+    root.expect("xtask is in the workspace")
+}
+
 /// The text of every source file, by its path from the workspace root with `/` separators.
 #[derive(Debug)]
 pub(crate) struct Tree {
@@ -14,10 +20,7 @@ pub(crate) struct Tree {
 impl Tree {
     /// Reads the workspace in which this program was built.
     pub(crate) fn of_workspace() -> Self {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR"))
-            .ancestors()
-            .nth(2)
-            .expect("xtask lies in the workspace");
+        let root = root();
         let mut tree = Self {
             files: BTreeMap::new(),
         };

@@ -6,8 +6,9 @@ use std::path::Path;
 use super::facts::option;
 use super::sample::TestVideo;
 use super::table;
+use crate::cases::{Expect, cases};
 
-const PAGE: &str = "../../docs/reference/rendering.md";
+const PAGE: &str = "../../docs/reference/formats.md";
 const BEGIN: &str = "<!-- formats: written by the tests of the worker, REELMESH_BLESS=1 -->\n";
 const END: &str = "<!-- end of formats -->\n";
 
@@ -78,36 +79,74 @@ fn encoders<'a>(
         .into_iter()
 }
 
-/// A table of codecs, with the file extensions of the test videos that use them.
-fn codecs(title: &str, videos: &[TestVideo], flags: &[&str]) -> String {
-    let mut rows: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
-    for video in videos {
-        let ending = video.name.rsplit('.').next().unwrap_or_default();
-        let mut named: Vec<&str> = encoders(video, flags).collect();
-        if title == "video" && video.make.contains("$AVC") {
-            named.push("H.264");
-        }
-        for codec in named {
-            rows.entry(codec).or_default().insert(ending);
-        }
+/// The format name for a codec in a probe result.
+fn probed_name(codec: &str) -> &'static str {
+    match codec {
+        "av1" => "AV1",
+        "ffv1" => "FFV1",
+        "h264" => "H.264",
+        "hevc" => "HEVC",
+        "mp3" => "MP3",
+        "mpeg2" => "MPEG-2",
+        "opus" => "Opus",
+        "pcm" => "PCM",
+        "prores" => "ProRes",
+        "theora" => "Theora",
+        "vorbis" => "Vorbis",
+        "vp8" => "VP8",
+        "vp9" => "VP9",
+        _ => name(codec).unwrap_or_else(|| panic!("add a format name for {codec}")),
     }
-    let rows = rows.into_iter().map(|(codec, endings)| {
-        let endings: Vec<&str> = endings.into_iter().collect();
-        format!("| {codec} | {} |\n", endings.join(", "))
-    });
-    format!("| {title} | in |\n|---|---|\n{}", rows.collect::<String>())
+}
+
+/// A table of codecs, with the extensions of the test files that use them.
+#[derive(Default)]
+struct CodecTable(BTreeMap<&'static str, BTreeSet<String>>);
+
+impl CodecTable {
+    fn add(&mut self, codec: &'static str, filename: &str) {
+        let extension = filename.rsplit('.').next().unwrap_or_default();
+        let extensions = self.0.entry(codec).or_default();
+        extensions.insert(extension.to_owned());
+    }
+
+    fn into_markdown(self, title: &str) -> String {
+        let mut lines = vec![format!("| {title} | Tested in |\n|---|---|\n")];
+        for (codec, extensions) in self.0 {
+            let extensions: Vec<String> = extensions.into_iter().collect();
+            lines.push(format!("| {codec} | {} |\n", extensions.join(", ")));
+        }
+        lines.concat()
+    }
 }
 
 #[test]
-fn the_manual_lists_the_formats_of_the_films() {
-    let videos = table::films().into_iter();
-    let videos: Vec<TestVideo> = videos
-        .filter(|video| option(&video.expect, "refused").is_none())
-        .collect();
+fn the_manual_lists_the_tested_formats() {
+    let (mut video, mut audio) = (CodecTable::default(), CodecTable::default());
+    for file in table::films() {
+        if option(&file.expect, "refused").is_some() {
+            continue;
+        }
+        let default = file.make.contains("$AVC").then_some("H.264");
+        for codec in encoders(&file, &["-c:v", "-c:v:1", "-target"]).chain(default) {
+            video.add(codec, &file.name);
+        }
+        for codec in encoders(&file, &["-c:a"]) {
+            audio.add(codec, &file.name);
+        }
+    }
+    for case in cases() {
+        if let Expect::Probe(facts) = &case.expect {
+            video.add(probed_name(facts.codec), case.name);
+            for (codec, ..) in &facts.audio {
+                audio.add(probed_name(codec), case.name);
+            }
+        }
+    }
     let tables = format!(
         "{BEGIN}\n{}\n{}\n{END}",
-        codecs("video", &videos, &["-c:v", "-c:v:1", "-target"]),
-        codecs("sound", &videos, &["-c:a"])
+        video.into_markdown("Video codec"),
+        audio.into_markdown("Audio codec")
     );
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(PAGE);
     let page = std::fs::read_to_string(&path).expect("the manual");
