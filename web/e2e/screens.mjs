@@ -124,7 +124,7 @@ async function capturePages() {
       "jobs-menu",
       "/jobs?state=waiting",
       (page) =>
-        button(page, /^More: /)
+        button(page, /^More actions for /)
           .first()
           .click(),
     ],
@@ -155,14 +155,14 @@ async function capturePages() {
 
 async function openRelinkReport(page) {
   await button(page, "Download").click();
-  await button(page, /^Will it relink/).click();
+  await button(page, /^Relink check/).click();
 }
 
 async function openJobLog(page) {
   await button(page, /^Show parts.*Pickup/)
     .first()
     .click();
-  await button(page.locator(".job"), /^More: /)
+  await button(page.locator(".job"), /^More actions for /)
     .first()
     .click();
   await menuItem(page, /log/).press("Enter");

@@ -25,10 +25,10 @@ test(
     await page.goto("/projects");
     const library = section(page, "Library");
     await library.getByText("Storage and rendering").click();
-    await library.getByLabel("Space for originals, in GB").fill("2500");
+    await library.getByLabel("Storage quota (GB)").fill("2500");
     await library.getByLabel("Copies of each original").fill("3");
-    await library.getByLabel("Preset for edit proxies").selectOption("prores-lt");
-    await library.getByLabel("Originals locked until").fill("2099-12-31");
+    await library.getByLabel("Default proxy preset").selectOption("prores-lt");
+    await library.getByLabel("Lock originals until").fill("2099-12-31");
     await button(library, "Save").click();
     await expectText(library, "MB of 2.5 TB");
     expect(await project(api, "Library")).toMatchObject({
@@ -41,10 +41,10 @@ test(
 
     await page.goto(`/videos/${videos.main.id}`);
     await button(page, "Download").click();
-    await button(page, "Create edit proxy").press("Enter");
+    await button(page, "Create proxy").press("Enter");
     await expect(menuItem(page, /project default/)).toBeFocused();
     await press(page, "Enter");
-    await expectText(page, "Creating an edit proxy with prores-lt.");
+    await expectText(page, "Creating ProRes 422 LT proxy.");
   },
 );
 
@@ -83,7 +83,7 @@ test("warns an administrator who would lose access to a sealed project", async (
   await expectAccessible(page, "seal dialog");
   await button(dialog, "Cancel").click();
 
-  await coast.getByLabel("Add a person or group").selectOption({ label: "Ana Sá (ana@studio.example)" });
+  await coast.getByLabel("Add a user or group").selectOption({ label: "Ana Sá (ana@studio.example)" });
   await button(coast, "Add").click();
   const leave = button(coast, "Remove ana@studio.example");
   await expect(leave).toBeVisible();
@@ -108,13 +108,13 @@ test("changes and removes a member with the keyboard", { tag: "@long" }, async (
   const manager = [{ name: "ben@studio.example", level: "manager" }];
   await page.goto("/projects");
   const coast = section(page, "Coast");
-  const role = coast.getByLabel("What ben@studio.example may do");
+  const role = coast.getByLabel("Role of ben@studio.example");
   await role.press("ArrowDown");
   await members.toMatchObject(manager);
   await expect(role).toBeFocused();
 
   // Moving through this list must not add a member.
-  await coast.getByLabel("Add a person or group").press("ArrowDown");
+  await coast.getByLabel("Add a user or group").press("ArrowDown");
   await button(coast, "Remove ben@studio.example").press("Enter");
   await expectText(page, "ben@studio.example removed from Coast.");
   await members.toEqual([]);

@@ -39,17 +39,17 @@ test("the first administrator invites an editor, who works in one project until 
   });
 
   await ana.goto("/people");
-  await ana.getByLabel("E-mail address or user name").fill("ben@studio.example");
+  await ana.getByLabel("Email or username").fill("ben@studio.example");
   await ana.getByLabel("Full name").fill("Ben Ito");
-  await button(ana, "Invite a person").click();
+  await button(ana, "Invite").click();
   const invitation = await ana.locator(".team-link pre").textContent();
   await ana.getByRole("link", { name: "Projects" }).first().click();
   await ana.getByLabel("Name", { exact: true }).fill("Coast");
   await button(ana, "New project").click();
   const coast = section(ana, "Coast");
-  await coast.getByLabel("Add a person").selectOption({ label: "Ben Ito (ben@studio.example)" });
+  await coast.getByLabel("Add a user").selectOption({ label: "Ben Ito (ben@studio.example)" });
   await button(coast, "Add").click();
-  await coast.getByLabel("What ben@studio.example may do").selectOption("editor");
+  await coast.getByLabel("Role of ben@studio.example").selectOption("editor");
 
   const ben = await newPage();
   await acceptInvitation(ben, invitation);

@@ -46,12 +46,12 @@ test("creates a group, gives it a role, and removes it with undo", async ({ page
   await button(page, "New group").click();
   await dialog.getByLabel("Name", { exact: true }).fill("Colour");
   await dialog.getByLabel("Ben Ito").check();
-  await dialog.getByLabel("Group in the company’s directory").fill("reels-colour");
+  await dialog.getByLabel("Identity provider group").fill("reels-colour");
   await button(dialog, "Save").click();
   await expectText(row("Colour"), "Ben Ito");
-  await expectText(row("Colour"), "reels-colour in the company’s directory");
+  await expectText(row("Colour"), "Synced with SSO group reels-colour");
 
-  await chooseFromMenu(page, "Actions for Colour", "Name and members");
+  await chooseFromMenu(page, "Actions for Colour", "Edit group");
   await dialog.getByLabel("Name", { exact: true }).fill("Grading");
   await dialog.getByLabel("Ana Sá").check();
   await expectAccessible(page, "group dialog");
@@ -60,14 +60,14 @@ test("creates a group, gives it a role, and removes it with undo", async ({ page
 
   await page.getByRole("link", { name: "Projects", exact: true }).click();
   const library = page.getByRole("region", { name: "Library" });
-  await library.getByLabel("Add a person or group").selectOption({ label: "Grading" });
+  await library.getByLabel("Add a user or group").selectOption({ label: "Grading" });
   await button(library, "Add").click();
-  await library.getByLabel("What Grading may do").selectOption("editor");
+  await library.getByLabel("Role of Grading").selectOption("editor");
   await poll(async () => (await api.list("/projects")).flatMap(({ members }) => members)).toContainEqual(
     expect.objectContaining({ name: "Grading", level: "editor" }),
   );
 
-  await page.getByRole("link", { name: "People", exact: true }).click();
+  await page.getByRole("link", { name: "Users", exact: true }).click();
   await chooseFromMenu(page, "Actions for Grading", /^Remove/);
   await expect(row("Grading")).toHaveCount(0);
   await press(page, "Control+z");
@@ -92,8 +92,8 @@ test("offers to connect an account to single sign-on", async ({ page }) => {
     return route.fulfill({ status: 303, headers: { location: "/account" } });
   });
   await page.goto("/account");
-  await button(page, "Connect your company account").click();
-  await expectText(page, "Your company account is connected: you can sign in with it.");
+  await button(page, "Connect to single sign-on").click();
+  await expectText(page, "Your account is connected to single sign-on.");
 });
 
 inEachLayout(() => {

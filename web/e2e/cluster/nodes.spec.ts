@@ -65,17 +65,17 @@ test("shows the progress of a rolling upgrade", async ({ page }) => {
   await fakeCluster(page, state);
 
   await show([UPGRADED, {}, {}], waitingFor(OLD_VERSION));
-  await expectText(progress, /1 node runs 9\.0\.0, 2 nodes run/);
-  await expectText(progress, `Level 99 waits: ${OLD_VERSION}`);
+  await expectText(progress, /1 node is running 9\.0\.0, 2 nodes are running/);
+  await expectText(progress, `can’t move to level 99 yet: ${OLD_VERSION}`);
   await expectText(page.locator(".node").first(), "version 9.0.0");
 
   await show([UPGRADED, { state: "away" }, {}], waitingFor("studio-2 does not answer"));
-  await expectText(alerts(page), "waits for studio-2, which does not answer");
+  await expectText(alerts(page), "is waiting for studio-2, which is not responding");
   await expect(progress).toHaveCount(0);
 
   const at = (ms) => new Date(Date.now() + ms).toISOString();
   await show([UPGRADED, UPGRADED, UPGRADED], { next: 99, possible_since: at(0), begins_at: at(3_600_000) });
-  await expectText(progress, "From then on, nodes cannot go back to an older version.");
+  await expectText(progress, "After that, nodes can’t be downgraded.");
 
   await show([UPGRADED, UPGRADED, UPGRADED], { level: 99 });
   await expect(progress).toHaveCount(0);

@@ -108,7 +108,7 @@ test(
       await button(page, /^Show parts/)
         .first()
         .press("Enter");
-      await button(page.locator(".job"), /^More: /)
+      await button(page.locator(".job"), /^More actions for /)
         .first()
         .press("Enter");
       await menuItem(page, /log/).press("Enter");

@@ -33,7 +33,7 @@ test(
 
     await openVideo(page, videos.take1);
     await page.getByRole("tab", { name: "Info" }).click();
-    const section = page.getByRole("region", { name: "Sound", exact: true });
+    const section = page.getByRole("region", { name: "Audio sync", exact: true });
     const recording = (name) => section.getByRole("link", { name });
     await recording("T01.WAV").scrollIntoViewIfNeeded();
     await expectAccessible(page);
@@ -41,7 +41,7 @@ test(
     await test.step("two clicks make one change, and the player keeps its position", async () => {
       await press(page, "Home", "Shift+ArrowRight", "Shift+ArrowRight", "ArrowRight");
       await button(section, "One frame later").dblclick();
-      await expectText(section, /begins 00:00:00\.9\d\d before the video/);
+      await expectText(section, /starts 00:00:00\.9\d\d before the video/);
       await expectLoads(2);
       expect((await used()).start_ns).toBe(slipped);
       await poll(() => page.$eval("video", ({ currentTime }) => Math.floor(currentTime * 25))).toBe(51);
@@ -50,12 +50,12 @@ test(
 
     await test.step("playback continues with the camera's audio", async () => {
       await press(page, "p");
-      await button(section, "Use the camera’s sound").click();
+      await button(section, "Use camera audio").click();
       await expectLoads(3);
       await pollVideo(page, "paused").toBe(false);
       await pollVideo(page, "currentTime").toBeGreaterThan(2);
       await press(page, "k");
-      await expectText(section, "Sound of the camera");
+      await expectText(section, /^Camera audio$/);
       await press(page, "Control+z");
       await expect(recording("T01.WAV")).toBeVisible();
       await poll(used).toMatchObject({ start_ns: slipped });
@@ -68,13 +68,13 @@ test(
     await expect(button(dialog, /^T03/)).toHaveCount(0);
     await expectAccessible(page, "recording dialog");
     await button(dialog, /^T02/).click();
-    await expect(button(section, "Use the sound of T01.WAV")).toBeVisible();
+    await expect(button(section, "Use audio from T01.WAV")).toBeVisible();
     await poll(used).toMatchObject({ recording: { filename: "T02.WAV" } });
 
     await recording("T02.WAV").click();
     await expect(heading(page, "T02.WAV")).toBeVisible();
     await page.getByRole("tab", { name: "Info" }).click();
-    await expectText(page.getByRole("region", { name: "Videos with this sound" }), videos.take1.filename);
+    await expectText(page.getByRole("region", { name: "Videos with this audio" }), videos.take1.filename);
     await expectAccessible(page);
   },
 );
@@ -87,7 +87,7 @@ test("confirms and rejects uncertain matches", { tag: "@long" }, async ({ page, 
     ).toBe(true);
 
   await page.goto(`/videos/${videos.take5.id}`);
-  const question = page.getByRole("group", { name: "Is T05.WAV the sound of this video?" });
+  const question = page.getByRole("group", { name: "Sync T05.WAV to this video?" });
   await button(question, "Listen").press("Enter");
   const dialog = page.getByRole("dialog", { name: "Listen" });
   await expectPreviewToPlay(dialog);
@@ -97,8 +97,8 @@ test("confirms and rejects uncertain matches", { tag: "@long" }, async ({ page, 
   await expect(question).toHaveCount(0);
   await uncertain.toBe(3);
 
-  await runCommand(page, "doubtful sound");
-  await expectText(page, "3 recordings to check");
+  await runCommand(page, "audio sync");
+  await expectText(page, "3 matches to review");
   await expectAccessible(page);
   const match = (name) => page.locator(".doubt", { hasText: name });
   await button(match("T04.WAV"), /^Listen/).press("Enter");
@@ -110,13 +110,13 @@ test("confirms and rejects uncertain matches", { tag: "@long" }, async ({ page, 
   await expect(match("T02.WAV")).toBeVisible();
   await press(page, "Control+z");
   await button(match("T03.WAV"), /^No/).click();
-  await expectText(page, "1 recording to check");
+  await expectText(page, "1 match to review");
 
   // Take 2 is log footage.
   await page.reload();
   await paintedCanvas(page.locator(".doubt-listen"));
   await button(match("T02.WAV"), /^Yes/).click();
-  await expectText(page, "No doubtful sound");
+  await expectText(page, "Nothing to review");
   // Answers are sent once they can no longer be undone.
   await page.reload();
   await uncertain.toBe(0);

@@ -54,7 +54,7 @@ test("creates, renames, renders, deletes and exports subclips with the keyboard"
   await press(page, "F2");
   await enter(page, "Harbour at dawn");
   await poll(clips).toContainEqual(expect.objectContaining({ name: "Harbour at dawn" }));
-  await tabTo(page, "Create file from Harbour at dawn");
+  await tabTo(page, "Render Harbour at dawn");
   await press(page, "Enter");
   await expect(page.getByRole("link", { name: /^Download Harbour at dawn/ })).toBeVisible();
 
@@ -128,7 +128,7 @@ test("reorders subclips and zooms the timeline", { tag: "@long" }, async ({ page
   await order.toBe("123");
   await button(page, /^Play .*03$/).press("Alt+ArrowUp");
   await order.toBe("132");
-  await expect(page.getByText("is now 2 of 3")).toBeAttached();
+  await expect(page.getByText("moved to position 2 of 3")).toBeAttached();
   await page.locator(".clip-grip").first().dragTo(page.locator(".clip").nth(2));
   await order.toBe("321");
   await button(page, "Sort by time").click();

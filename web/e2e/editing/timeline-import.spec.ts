@@ -37,7 +37,7 @@ function edl(count) {
 }
 
 const summary = (page) => page.locator(".cut-views");
-const event = (page, number) => page.getByRole("checkbox", { name: new RegExp(`^Line ${number}:`) });
+const event = (page, number) => page.getByRole("checkbox", { name: new RegExp(`^Event ${number}:`) });
 const chooseFile = (page, name, text) =>
   page.setInputFiles(".drop input", { name, mimeType: "", buffer: Buffer.from(text) });
 
@@ -54,13 +54,13 @@ test("resolves an EDL's events, then makes subclips, files and a new timeline", 
   await openLibrary(page);
   await dropFiles(page, [["cut_v4.edl", edl(30)]]);
   await expect(heading(page, /^cut_v4\.edl/)).toBeVisible();
-  await expectText(summary(page), "6 of 30 lines need a look.");
+  await expectText(summary(page), "6 of 30 events need checking.");
 
   await test.step("an event without a video says why and can't be selected", async () => {
-    await button(page, "No video 6").click();
+    await button(page, "No match 6").click();
     await expect(event(page, 8)).toHaveAccessibleName(/<b>Lost & found\.mov/);
     await tabTo(page, await event(page, 8).getAttribute("aria-label"));
-    await expect(event(page, 8)).toHaveAccessibleDescription(/No video/);
+    await expect(event(page, 8)).toHaveAccessibleDescription(/No match/);
     await press(page, "Space");
     await expect(event(page, 8)).not.toBeChecked();
     await press(page, "ArrowDown");
@@ -68,42 +68,42 @@ test("resolves an EDL's events, then makes subclips, files and a new timeline", 
   });
 
   await test.step("choose among the candidates of uncertain events", async () => {
-    await button(page, "Doubtful 6").click();
+    await button(page, "To check 6").click();
     await event(page, 4).focus();
     await press(page, "Tab", "Space", "ArrowDown");
-    await expectText(page.getByRole("status"), "5 of 30 lines need a look.");
-    const second = page.getByRole("radiogroup", { name: "Video for line 4" }).getByRole("radio").nth(1);
+    await expectText(page.getByRole("status"), "5 of 30 events need checking.");
+    const second = page.getByRole("radiogroup", { name: "Video for event 4" }).getByRole("radio").nth(1);
     await expect(second).toBeChecked();
     await press(page, "Shift+Tab", "ArrowDown");
     await expect(event(page, 12)).toBeFocused();
-    await button(page, "Take the first suggestion for 5").click();
-    await expectText(summary(page), "6 of 30 lines have no video.");
+    await button(page, "Accept 5 suggestions").click();
+    await expectText(summary(page), "6 of 30 events have no matching video.");
 
     await page
-      .getByRole("link", { name: /^Watch this part of/ })
+      .getByRole("link", { name: /^Preview this range of/ })
       .first()
       .click();
     await expect(page).toHaveURL(/videos.*in=\d+&out=\d+/);
     await page.goBack();
-    await expect(button(page, "Doubtful 6")).toHaveAttribute("aria-pressed", "true");
+    await expect(button(page, "To check 6")).toHaveAttribute("aria-pressed", "true");
     await expect(second).toBeChecked();
   });
 
-  const bar = page.getByRole("region", { name: "Use the chosen lines" });
+  const bar = page.getByRole("region", { name: "Actions for selected events" });
   await page.getByLabel("Handles").fill("2");
-  await button(page, "Make subclips").click();
-  await expectText(bar, /^\d+ subclips made/);
+  await button(page, "Create subclips").click();
+  await expectText(bar, /^\d+ subclips created/);
   const [first] = (await api.get(`/videos/${videos.main.id}`)).clips;
   expect(first).toMatchObject({ in_frame: 0, out_frame: 102 });
 
   await test.step("rendering reuses the subclips", async () => {
     await button(page, "All 30").click();
-    await page.getByRole("checkbox", { name: "Include all lines that are shown" }).click();
+    await page.getByRole("checkbox", { name: "Select all events shown" }).click();
     for (const number of [1, 2]) await event(page, number).check();
-    await expectText(bar, "2 chosen");
+    await expectText(bar, "2 selected");
     await button(bar, "Render as files").press("Enter");
     await menuItem(page, /^Frame-accurate/).press("Enter");
-    await expectText(bar, "2 subclips existed already.");
+    await expectText(bar, "2 subclips already existed.");
     await expectText(bar.getByRole("status"), "2 of 2 files ready");
     await expect(page.getByRole("link", { name: /^Download / })).toHaveCount(2);
     const names = [];
@@ -113,19 +113,19 @@ test("resolves an EDL's events, then makes subclips, files and a new timeline", 
     await poll(() => names).toHaveLength(2);
   });
 
-  await button(bar, "Save as list…").click();
-  const dialog = page.getByRole("dialog", { name: "Save as list" });
+  await button(bar, "Save timeline…").click();
+  const dialog = page.getByRole("dialog", { name: "Save timeline" });
   await expect(dialog.getByLabel("Format")).toHaveValue("edl");
   await dialog.getByLabel("Format").selectOption("otio");
-  await dialog.getByLabel("Files it points to").selectOption("proxies");
-  await dialog.getByLabel("Folder of the files").fill("/Volumes/SAN/");
+  await dialog.getByLabel("Link to").selectOption("proxies");
+  await dialog.getByLabel("Media folder").fill("/Volumes/SAN/");
   const request = page.waitForRequest(/imports\/list.*media=proxies/);
   const { name, text } = await download(page, () => press(page, "Enter"));
   await request;
   expect(name).toMatch(/\.otio$/);
   expect(JSON.parse(text).name).toBe("Reel 3");
   expect(text).toContain("/Volumes/SAN/A003_C012");
-  await expectText(page, "List with 2 cuts saved.");
+  await expectText(page, "Timeline saved with 2 events.");
 
   await bar.getByRole("link", { name: "Go to the first subclip" }).click();
   await expect(page).toHaveURL(`/videos/${videos.main.id}?clip=${first.id}`);
@@ -142,14 +142,14 @@ test("a mixed drop uploads the media and opens the timelines", { tag: "@long" },
     ["reel 2.edl", "nothing"],
   ]);
   await expect(heading(page, /^reel 1\.edl/)).toBeVisible();
-  await expectText(summary(page), "1 of 3 lines needs a look.");
+  await expectText(summary(page), "1 of 3 events needs checking.");
   const uploads = page.getByRole("region", { name: "Uploads" });
   await uploads.getByRole("button", { name: /2/, expanded: false }).click();
   await expect(uploads.getByText("C0001M01.XML").first()).toBeAttached();
 
-  await page.getByLabel("Open lists").selectOption("reel 2.edl");
+  await page.getByLabel("Open timelines").selectOption("reel 2.edl");
   await expectText(page, "cannot be read");
-  await button(page, "Close list").click();
+  await button(page, "Close timeline").click();
   await expect(heading(page, /^reel 1\.edl/)).toBeVisible();
 });
 
@@ -163,7 +163,7 @@ test(
     const search = page.getByRole("searchbox", { name: "Search videos" });
     await search.fill("A003_C011");
     await page.getByRole("button", { name: videos.second.filename }).click();
-    await expectText(summary(page), "1 line, nothing to decide.");
+    await expectText(summary(page), "1 event matched.");
     await expect(page.getByRole("link", { name: videos.second.filename }).first()).toBeVisible();
     await expect(search).toHaveCount(0);
 
@@ -177,12 +177,12 @@ test(
 test("renders only the visible part of 10,000 events", { tag: "@long" }, async ({ page }) => {
   await page.goto("/import");
   await chooseFile(page, "season.edl", edl(10_000));
-  await expectText(summary(page), "2,000 of 10,000 lines need a look.");
+  await expectText(summary(page), "2,000 of 10,000 events need checking.");
   await event(page, 1).press("End");
   await expect(event(page, 10_000)).toBeFocused();
   expect(await page.locator(".cuts > .cut").count()).toBeLessThan(60);
   await press(page, "ArrowUp", "Space");
-  await expectText(page, "5,999 chosen");
+  await expectText(page, "5,999 selected");
   await press(page, "Home");
   await expect(event(page, 1)).toBeFocused();
 });
@@ -196,7 +196,7 @@ inEachLayout(() => {
     await expectAccessibleWith(page, ".drop");
     await dropFiles(page, [["cut_v4.edl", edl(10)]]);
     await expectAccessibleWith(page, ".cut-picture svg");
-    await button(page, "Doubtful 2").click();
+    await button(page, "To check 2").click();
     await page.getByRole("radio").nth(1).check();
     await expectAccessibleWith(page, "[role=radiogroup]");
     await button(page, "All 10").click();
@@ -204,7 +204,7 @@ inEachLayout(() => {
     await expectAccessibleWith(page, "[role=menu]");
     await menuItem(page, /^Instant/).press("Enter");
     await expectAccessibleWith(page, String.raw`text=/^(\d+) of \1 files ready/`);
-    await button(page, "Save as list…").click();
+    await button(page, "Save timeline…").click();
     await expectAccessibleWith(page, "dialog");
   });
 }, PHONE_WIDTH);

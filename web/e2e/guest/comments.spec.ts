@@ -3,7 +3,7 @@ import { expect, PHONE, poll, test } from "../support/fixtures.mjs";
 import { createLink, giveName, openLink } from "../support/guest.mjs";
 import { button, enter, expectText, press } from "../support/ui.mjs";
 
-const field = (page) => page.getByRole("textbox", { name: /^Note at/ });
+const field = (page) => page.getByRole("textbox", { name: /^Comment at/ });
 const thread = (page, text) => page.locator(".note", { hasText: text });
 const commentsOn = (api, { id }) => api.list(`/videos/${id}/markers`);
 const expectPosition = (page, timecode) =>
@@ -58,12 +58,12 @@ test.describe("on a phone", () => {
     await openLink(page, url);
     await seek(page, 100);
     await expectPosition(page, "01:00:04:00");
-    await page.getByRole("textbox", { name: "Note at 01:00:04:00" }).fill("The left side is too bright");
+    await page.getByRole("textbox", { name: "Comment at 01:00:04:00" }).fill("The left side is too bright");
 
     // The draft stays on the frame where it was started.
     await seek(page, 150);
     await expect(button(page, "Move to 01:00:06:00")).toBeVisible();
-    await button(page, "Draw on the picture").click();
+    await button(page, "Draw on frame").click();
     await expectPosition(page, "01:00:04:00");
 
     const draw = async (tool, from, to) => {
@@ -76,7 +76,7 @@ test.describe("on a phone", () => {
     };
     await draw("Box", [0.1, 0.2], [0.4, 0.6]);
     await draw("Arrow", [0.9, 0.9], [0.5, 0.5]);
-    await button(page, "Undo the last stroke").click();
+    await button(page, "Undo last stroke").click();
 
     await page.reload();
     await expect(field(page)).toHaveValue("The left side is too bright");
@@ -129,9 +129,9 @@ test.describe("on a phone", () => {
     await giveName(ann, "Ann");
     await expectText(ben, "I agree");
 
-    await button(ann, "Lead").click();
+    await button(ann, "Present").click();
     await seek(ann, 120);
-    await expectText(ben, "Ann shows the film.");
+    await expectText(ben, "Ann is presenting.");
     await button(ben, "Follow").click();
     await expectPosition(ben, "01:00:04:20");
     await seek(ann, 175);
@@ -147,7 +147,7 @@ test.describe("on a phone", () => {
     await button(ann, "Play").first().click();
     await expectPosition(ben, "01:00:07:24");
     await button(ann, "Stop").click();
-    await expect(button(ben, "Lead")).toBeVisible();
+    await expect(button(ben, "Present")).toBeVisible();
   });
 
   test(
@@ -158,7 +158,7 @@ test.describe("on a phone", () => {
       await openLink(page, (await createLink(api, [videos.main])).url);
       await button(page, "Approve").click();
       await giveName(page, "Ann");
-      await expectText(page, "You approved this film.");
+      await expectText(page, "You approved this video.");
       await expect(button(page, "Approve")).toHaveAttribute("aria-pressed", "true");
       await approvals.toMatchObject([{ name: "Ann", decision: "approved" }]);
       await button(page, "Undo").click();
@@ -187,8 +187,8 @@ test.describe("on a phone", () => {
     await context.setOffline(true);
     await send(page, "From the tunnel");
     await giveName(page, "Ann");
-    await expectText(page, "No connection.");
-    await expect(page.getByRole("img", { name: "Is sent as soon as there is a connection" })).toBeVisible();
+    await expectText(page, "You’re offline.");
+    await expect(page.getByRole("img", { name: "Will send when you are back online" })).toBeVisible();
     await context.setOffline(false);
     await texts.toEqual(["From the tunnel"]);
 

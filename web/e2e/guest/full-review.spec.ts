@@ -42,7 +42,7 @@ test("guests and the team review two versions through one link", async ({
   mia.on("request", (request) => requests.push(request.url()));
   for (const guest of [mia, jon]) {
     await guest.goto(link.url);
-    await guest.getByLabel("Passphrase").fill("open sesame");
+    await guest.getByLabel("Password").fill("open sesame");
     expect(await guest.content(), "the password page reveals nothing").not.toContain("cut_v3");
     await button(guest, "Open").click();
     await expectText(guest, "cut_v3.mov");
@@ -58,12 +58,12 @@ test("guests and the team review two versions through one link", async ({
     expect(Math.max(...expiries) * 1000 - Date.now()).toBeLessThan(600_000);
   });
 
-  const field = mia.getByRole("textbox", { name: /^Note at/ });
+  const field = mia.getByRole("textbox", { name: /^Comment at/ });
   await test.step("a guest comments with a drawing", async () => {
     await field.click();
     await pollVideo(mia, "paused").toBe(true);
     await field.fill(TEXT);
-    await button(mia, "Draw on the picture").click();
+    await button(mia, "Draw on frame").click();
     const { x, y } = await mia.locator("video").boundingBox();
     await mia.mouse.move(x + 60, y + 60);
     await mia.mouse.down();
@@ -82,7 +82,7 @@ test("guests and the team review two versions through one link", async ({
     await reply(ana, TEXT, "darker in the next cut", { isShared: true });
     await expectText(jon, "darker in the next cut");
     await expect(jon.getByText("between us")).toHaveCount(0);
-    await expectText(ana, /^Internal$/);
+    await expectText(ana.locator(".thread"), /^Internal$/);
     await expect(button(ana, /^Edit (too bright|between us)/), "only the author can edit").toHaveCount(0);
     for (const count of [1, 0]) {
       await button(ben, "Visible to guests: between us").click();
@@ -142,11 +142,11 @@ test("guests and the team review two versions through one link", async ({
     expect(await listed("waits_for=Spot")).toEqual([]);
     for (const page of [ana, ben]) await page.goto(`/videos/${newer.id}`);
     await button(ben, "Approve").click();
-    await expectText(ana, "Ben Ito: Approved");
+    await expectText(ana, "Ben Ito approved");
   });
 
   expect(node.command(["export", "cut_v3.mov", "--format", "resolve-markers"])).toContain("too bright");
   node.command(["share", "end", "Spot"]);
-  for (const guest of [mia, jon]) await expectText(guest, "This link has ended.");
+  for (const guest of [mia, jon]) await expectText(guest, "This link has expired or been disabled.");
   expect((await fetch(`${link.url}/review`)).status).toBe(404);
 });

@@ -21,10 +21,10 @@ test.describe("on a phone", () => {
   test("asks for the link's password once", { tag: "@long" }, async ({ page, api, videos, errors }) => {
     errors.allow(/40[13]/);
     await page.goto((await createLink(api, [videos.main], { passphrase: "open sesame" })).url);
-    const field = page.getByLabel("Passphrase", { exact: true });
+    const field = page.getByLabel("Password", { exact: true });
     await field.fill("wrong");
     await field.press("Enter");
-    await expectText(page, "This is not the passphrase.");
+    await expectText(page, "Incorrect password.");
     await field.fill("open sesame");
     await field.press("Enter");
     await expect(title(page, "Harbour, cut 3")).toBeVisible();
@@ -40,10 +40,10 @@ test.describe("on a phone", () => {
       const link = await createLink(api, [videos.main]);
       await openLink(page, link.url);
       await api.patch(`/shares/${link.id}`, { ended: true });
-      await expect(title(page, "This link has ended.")).toBeVisible();
+      await expect(title(page, "This link has expired or been disabled.")).toBeVisible();
       await expect(page.locator("video")).toHaveCount(0);
       await page.reload();
-      await expect(title(page, "This link has ended.")).toBeVisible();
+      await expect(title(page, "This link has expired or been disabled.")).toBeVisible();
     },
   );
 
@@ -53,14 +53,14 @@ test.describe("on a phone", () => {
     const choose = ({ filename }) => page.getByRole("link", { name: filename }).click();
     await openLink(page, url);
     await choose(videos.silent);
-    await expectText(page, "This film has no sound.");
+    await expectText(page, "This video has no audio.");
     const { hash } = new URL(page.url());
     await choose(uploading);
-    await expectText(page, "This film is still being uploaded.");
+    await expectText(page, "This video is still uploading.");
     await choose(videos.failed);
-    await expectText(page, "This film cannot be played.");
+    await expectText(page, "This video can’t be played.");
     await page.goto(`${url}?from=mail${hash}`);
-    await expectText(page, "This film has no sound.");
+    await expectText(page, "This video has no audio.");
   });
 });
 
@@ -70,7 +70,7 @@ test(
   async ({ page, api, videos }) => {
     await page.setViewportSize({ width: 1100, height: 700 });
     const [toggle, canvas, video] = [
-      button(page, "Natural colours"),
+      button(page, "Apply LUT"),
       page.locator("canvas.look"),
       page.locator("video"),
     ];

@@ -13,7 +13,7 @@ import {
   selectVideos,
 } from "../support/ui.mjs";
 
-const places = (page) => page.getByRole("navigation", { name: "Places" });
+const sidebar = (page) => page.getByRole("navigation", { name: "Sidebar" });
 
 test("adds tags and bins to several videos and filters by them", async ({ page, api }) => {
   const dialog = page.getByRole("dialog", { name: /^Edit tags and bins/ });
@@ -70,9 +70,9 @@ test("adds tags and bins to several videos and filters by them", async ({ page, 
 
 test("fills a bin by dragging and finds it by name", { tag: "@long" }, async ({ page }) => {
   await openLibrary(page);
-  await button(places(page), "New bin").click();
+  await button(sidebar(page), "New bin").click();
   await enter(page, "Harbour");
-  const bin = places(page).getByRole("link", { name: "Harbour" });
+  const bin = sidebar(page).getByRole("link", { name: "Harbour" });
   await expect(bin).toBeVisible();
   await selectVideos(page, 0, 3);
   await page.locator("a.card").first().dragTo(bin);
@@ -81,7 +81,7 @@ test("fills a bin by dragging and finds it by name", { tag: "@long" }, async ({ 
   await bin.click();
   await expectVideoCount(page, 2);
 
-  await places(page).getByRole("link", { name: "All videos" }).click();
+  await sidebar(page).getByRole("link", { name: "All videos" }).click();
   await expectVideoCount(page, VIDEO_COUNT);
   await press(page, "/");
   await page.keyboard.type("harb");
@@ -93,19 +93,19 @@ test("fills a bin by dragging and finds it by name", { tag: "@long" }, async ({ 
 });
 
 test("nests, collapses, moves and deletes bins", { tag: "@long" }, async ({ page }) => {
-  const bin = (name) => places(page).getByRole("link", { name: new RegExp(`^${name}`) });
+  const bin = (name) => sidebar(page).getByRole("link", { name: new RegExp(`^${name}`) });
   const binsInside = (name) =>
-    places(page)
+    sidebar(page)
       .getByRole("list", { name: `Bins inside ${name}`, exact: true })
       .getByRole("link");
   await openLibrary(page);
   for (const day of ["Day 2", "Day 1"]) {
-    await button(places(page), "New bin").click();
+    await button(sidebar(page), "New bin").click();
     await enter(page, day);
     await expect(bin(day)).toBeVisible();
   }
   for (const day of ["Day 1", "Day 2"]) {
-    await chooseFromMenu(page, `Actions for ${day}`, "New bin inside");
+    await chooseFromMenu(page, `Actions for ${day}`, "New sub-bin");
     await enter(page, "A cam");
     await expect(binsInside(day)).toContainText("A cam");
   }
@@ -119,7 +119,7 @@ test("nests, collapses, moves and deletes bins", { tag: "@long" }, async ({ page
   await expect(button(page, "Remove filter Bin Day 1 / A cam")).toBeVisible();
 
   await test.step("a collapsed bin stays collapsed after a reload", async () => {
-    await button(places(page), "Bins inside Day 2").press("Enter");
+    await button(sidebar(page), "Bins inside Day 2").press("Enter");
     await expect(binsInside("Day 2")).toHaveCount(0);
     await page.reload();
     await expect(binsInside("Day 1")).toBeVisible();
@@ -131,9 +131,9 @@ test("nests, collapses, moves and deletes bins", { tag: "@long" }, async ({ page
     await button(page.getByRole("dialog", { name: "Move Day 1" }), "Day 2").press("Enter");
     await expectText(page, "Day 1 moved into Day 2.");
     await expect(bin("Day 1")).toHaveCount(0);
-    await button(places(page), "Bins inside Day 2").press("Enter");
-    await bin("Day 1").dragTo(places(page).getByRole("heading", { name: "Bins" }));
-    await expectText(page, "Day 1 is no longer in another bin.");
+    await button(sidebar(page), "Bins inside Day 2").press("Enter");
+    await bin("Day 1").dragTo(sidebar(page).getByRole("heading", { name: "Bins" }));
+    await expectText(page, "Day 1 moved to the top level.");
     await expect(binsInside("Day 2")).toHaveCount(1);
     await bin("Day 2").dragTo(bin("Day 1"));
     await expectText(page, "Day 2 moved into Day 1.");
@@ -143,7 +143,7 @@ test("nests, collapses, moves and deletes bins", { tag: "@long" }, async ({ page
     await binsInside("Day 1").first().click();
     await chooseFromMenu(page, "Actions for Day 1", /^Delete$/);
     await expectVideoCount(page, VIDEO_COUNT);
-    await expect(places(page).getByRole("link", { name: /A cam|Day/ })).toHaveCount(0);
+    await expect(sidebar(page).getByRole("link", { name: /A cam|Day/ })).toHaveCount(0);
     await press(page, "Control+z");
     await expectVideoCount(page, 1);
   });

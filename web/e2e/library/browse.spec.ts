@@ -18,7 +18,7 @@ test("the view, sort order and filters are kept in the URL", async ({ page }) =>
   await button(page, "Name").click();
   await expect(page).toHaveURL("/?sort=filename&view=list");
   await button(page, "Filters").click();
-  await page.getByRole("combobox", { name: "Status" }).selectOption("failed");
+  await page.getByRole("combobox", { name: /^Status/ }).selectOption("failed");
   await expectVideoCount(page, 2);
 
   const url = page.url();
@@ -60,24 +60,24 @@ test("pressing Enter twice before the results arrive opens the first result", as
 
 test("saves a search, deletes it and undoes the deletion", { tag: "@long" }, async ({ page }) => {
   await openLibrary(page);
-  const places = page.getByRole("navigation", { name: "Places" });
-  const save = button(places, "Save this search");
+  const sidebar = page.getByRole("navigation", { name: "Sidebar" });
+  const save = button(sidebar, "Save this search");
   await expect(save).toHaveCount(0);
 
   await page.goto("/?status=failed&q=card");
   await save.press("Enter");
   await enter(page, "To check");
-  const saved = places.getByRole("link", { name: "To check" });
+  const saved = sidebar.getByRole("link", { name: "To check" });
   await expect(saved).toBeVisible();
   await expect(save).toHaveCount(0);
 
-  await places.getByRole("link", { name: "All videos" }).click();
+  await sidebar.getByRole("link", { name: "All videos" }).click();
   await expectVideoCount(page, VIDEO_COUNT);
   await saved.click();
   await expect(button(page, "Remove filter Status Failed")).toBeVisible();
   await expect(page.getByRole("searchbox", { name: "Search videos" })).toHaveValue("card");
 
-  await button(places, "Delete To check").press("Enter");
+  await button(sidebar, "Delete To check").press("Enter");
   await expect(saved).toHaveCount(0);
   await press(page, "Control+z");
   await expect(saved).toBeVisible();
@@ -124,7 +124,7 @@ test("keeps the library while offline and catches up afterwards", async ({
   errors.allow(/ERR_INTERNET_DISCONNECTED/);
   await openLibrary(page);
   await context.setOffline(true);
-  const notice = page.getByText("This computer is offline");
+  const notice = page.getByText("You’re offline");
   await expect(notice).toBeVisible();
   await expect(page.locator("a.card").first()).toBeVisible();
   await api.delete(`/videos/${videos.main.id}`);

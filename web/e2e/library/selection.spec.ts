@@ -29,7 +29,7 @@ test("selects with mouse and keyboard, and deletes with undo", async ({ page, ap
   await press(page, "Home", "Space", "Shift+ArrowRight", "Shift+ArrowRight");
   await expect(selected).toHaveCount(3);
   await press(page, "Delete");
-  await expectText(page, "3 videos deleted.");
+  await expectText(page, "3 videos moved to Trash.");
   await expectVideoCount(page, VIDEO_COUNT - 3);
   expect(await api.countVideos(), "the deletion is not sent while it can be undone").toBe(VIDEO_COUNT);
   await button(page, "Undo").click();
@@ -77,11 +77,11 @@ test(
     await choose("Download", /^As a ZIP archive/);
     await poll(() => names[2]).toBe("videos.zip");
 
-    await choose("Edit proxies", /^Create h264-intra/);
-    await expectText(page, "Creating edit proxies of 2 videos with h264-intra.");
+    await choose("Proxies", /^H\.264 All-Intra/);
+    await expectText(page, "Creating H.264 All-Intra proxies for 2 videos.");
     for (const { id } of selected)
       await poll(() => api.list(`/videos/${id}/proxies`)).toMatchObject([{ status: "ready" }]);
-    await choose("Edit proxies", "Download finished proxies");
+    await choose("Proxies", "Download finished proxies");
     await poll(() => names[3]).toBe("videos edit proxies.zip");
   },
 );

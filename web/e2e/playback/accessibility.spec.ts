@@ -28,7 +28,7 @@ inEachLayout(() => {
     await button(page, "Download").click();
     await expectAccessibleWith(page, ".proxy");
     await breakRelinkReport(page);
-    await button(page, /^Will it relink/).click();
+    await button(page, /^Relink check/).click();
     await expectAccessibleWith(page, "dialog .report");
   });
 

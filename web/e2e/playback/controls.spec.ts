@@ -95,7 +95,7 @@ test(
     await press(page, "t");
     await enter(page, "99:00:00:00");
     await expect(page.getByLabel(/^Timecode/)).toHaveAttribute("aria-invalid", "true");
-    await expectText(page, /^Type a position from 01:00:00:00 to/);
+    await expectText(page, /^Enter a timecode between 01:00:00:00 and/);
   },
 );
 
@@ -230,7 +230,7 @@ test.describe("with the clipboard", () => {
 
       await api.delete(`/markers/${comment.id}`);
       await page.goto(commentLink);
-      await expectText(page, "This link leads to a comment that was deleted.");
+      await expectText(page, "The linked comment has been deleted.");
     },
   );
 });

@@ -35,7 +35,7 @@ const card = (page, video) => page.locator("a.card, a.row").filter({ hasText: vi
 
 async function openLutMenu(page) {
   await button(page, /^Quality: /).press("Enter");
-  await menuItem(page, /^Look/).press("Enter");
+  await menuItem(page, /^LUT/).press("Enter");
 }
 
 /** Chooses a LUT. Users who can edit also choose the `scope` that it applies to. */
@@ -67,7 +67,7 @@ test("log footage is shown through its colour transform", { tag: "@long" }, asyn
 
   // Both videos have the same frames.
   await openVideo(page, videos.silent);
-  await expect(button(page, /^Look: /)).toHaveCount(0);
+  await expect(button(page, /^LUT: /)).toHaveCount(0);
   const originals = new Map();
   for (const frame of [20, 21, 160]) {
     await seek(frame);
@@ -76,7 +76,7 @@ test("log footage is shown through its colour transform", { tag: "@long" }, asyn
   expect(await draws()).toBe(0);
 
   await openVideo(page, videos.log);
-  await expect(button(page, /^Look: /)).toHaveAttribute("aria-pressed", "true");
+  await expect(button(page, /^LUT: /)).toHaveAttribute("aria-pressed", "true");
   for (const [frame, original] of originals) {
     await seek(frame);
     await expectTransformed(video, original, logC3);
@@ -113,7 +113,7 @@ test("an editor chooses a LUT for a video, a camera and a project", async ({ pag
   const chosen = ({ id }) => poll(async () => (await api.get(`/videos/${id}`)).look);
   await openVideo(page, videos.silent);
   await press(page, "d");
-  await expectText(page, "This video has no look yet.");
+  await expectText(page, "This video has no LUT.");
 
   await test.step("a LUT is previewed until its scope is chosen", async () => {
     await openLutMenu(page);
@@ -121,7 +121,7 @@ test("an editor chooses a LUT for a video, a camera and a project", async ({ pag
     await expectAccessible(page, "LUT menu");
     await option(page, "V-Log").press("Enter");
     await expect(canvas(page)).toBeVisible();
-    await expect(option(page, "This clip")).toBeVisible();
+    await expect(option(page, "This video")).toBeVisible();
     await expectAccessible(page, "scope menu");
     await press(page, "ArrowLeft");
     await expect(canvas(page)).toHaveCount(0);
@@ -129,9 +129,9 @@ test("an editor chooses a LUT for a video, a camera and a project", async ({ pag
     await chosen(videos.silent).toBeNull();
   });
 
-  await chooseLut(page, "V-Log", "This clip");
+  await chooseLut(page, "V-Log", "This video");
   await chosen(videos.silent).toEqual({ look: "v-log", chosen_for: "video" });
-  await expect(button(page, "Look: V-Log")).toBeVisible();
+  await expect(button(page, "LUT: V-Log")).toBeVisible();
   await chosen(videos.sameCamera).toBeNull();
 
   await test.step("subtitles are shown above the canvas", async () => {
@@ -146,31 +146,31 @@ test("an editor chooses a LUT for a video, a camera and a project", async ({ pag
     await expect(page.getByText("Where is the harbour?")).toHaveCount(0);
   });
 
-  await chooseLut(page, "Amber", /^All clips of /);
+  await chooseLut(page, "Amber", /^All videos from /);
   for (const video of [videos.silent, videos.sameCamera])
     await chosen(video).toEqual({ look: hash, chosen_for: "camera" });
   await openVideo(page, videos.sameCamera);
-  await expect(button(page, "Look: Amber")).toBeVisible();
+  await expect(button(page, "LUT: Amber")).toBeVisible();
   await openLutMenu(page);
-  await expectText(page, /^Chosen for: All clips of /);
+  await expectText(page, /^Applies to: All videos from /);
   const { name } = await download(page, () => menuItem(page, "Download as .cube").press("Enter"));
   expect(name).toMatch(/\.cube$/);
 
   await chooseLut(page, "Off", /project/);
-  await expectText(page, /^This clip keeps its look/);
+  await expectText(page, /^This video keeps its LUT/);
   await openLutMenu(page);
-  await menuItem(page, "Take back this choice").press("Enter");
+  await menuItem(page, "Reset").press("Enter");
   await chosen(videos.sameCamera).toMatchObject({ chosen_for: "project" });
   await expect(canvas(page)).toHaveCount(0);
 
   await test.step("upload a LUT", async () => {
     await openLutMenu(page);
     const chooser = page.waitForEvent("filechooser");
-    await menuItem(page, /^Add a LUT/).press("Enter");
+    await menuItem(page, /^Upload LUT/).press("Enter");
     const buffer = Buffer.from(makeCube((colour) => amber(colour).reverse()));
     await (await chooser).setFiles({ name: "Night.cube", mimeType: "text/plain", buffer });
-    await option(page, "This clip").press("Enter");
-    await expect(button(page, "Look: Night")).toBeVisible();
+    await option(page, "This video").press("Enter");
+    await expect(button(page, "LUT: Night")).toBeVisible();
   });
 });
 
@@ -181,7 +181,6 @@ test.describe("with users", () => {
     "a reviewer's LUT applies only in that browser, until the team chooses one",
     { tag: "@long" },
     async ({ newPage, node, api, videos }) => {
-      const look = await addAmberLut(api);
       const page = await newPage({ session: node.seed.sessions.kim });
       await openVideo(page, videos.silent);
       await chooseLut(page, "V-Log");
@@ -190,12 +189,14 @@ test.describe("with users", () => {
       await playable(page);
       await expect(canvas(page)).toBeVisible();
       await openLutMenu(page);
-      await expectText(page, /^Only you see/);
+      await expectText(page, /^Your choice here applies only to you/);
       await press(page, "Escape");
       expect((await api.get(`/videos/${videos.silent.id}`)).look).toBeNull();
 
+      // The page has already loaded the list of LUTs, which lacks this one.
+      const look = await addAmberLut(api);
       await api.put(`/videos/${videos.silent.id}/look`, { look });
-      await expect(button(page, "Look: Amber")).toBeVisible();
+      await expect(button(page, "LUT: Amber")).toBeVisible();
     },
   );
 });
@@ -219,14 +220,14 @@ test(
       element.getContext("webgl2").getExtension("WEBGL_lose_context"),
     );
     await extension.evaluate((extension) => extension.loseContext());
-    await expect(button(page, /^Look: /)).toBeDisabled();
-    await expectFallback(/^The graphics card stopped/);
+    await expect(button(page, /^LUT: /)).toBeDisabled();
+    await expectFallback(/^The GPU stopped/);
     await extension.evaluate((extension) => extension.restoreContext());
     await expect(canvas(page)).toBeVisible();
-    await expect(button(page, /^Look: /)).toBeEnabled();
+    await expect(button(page, /^LUT: /)).toBeEnabled();
 
     await page.route("**/api/v1/luts/*", (route) => route.fulfill({ status: 503 }));
-    await chooseLut(page, "Amber", "This clip");
+    await chooseLut(page, "Amber", "This video");
     await expectFallback(/^The LUT could not be loaded/);
     await page.unroute("**/api/v1/luts/*");
     await press(page, "d", "d");
@@ -237,7 +238,7 @@ test(
     });
     await page.reload();
     await playable(page);
-    await expectFallback(/^This browser cannot show looks/);
+    await expectFallback(/^This browser can’t apply LUTs/);
   },
 );
 

@@ -19,12 +19,12 @@ const drain = (api, draining = true) => api.post(`/nodes/${NODE_NAME}/drain`, { 
 
 test("renders a finished video again", { tag: "@long" }, async ({ page, api, videos }) => {
   await openVideo(page, videos.main);
-  await chooseFromMenu(page, "More actions", /^Render missing files/);
-  await expectText(page, "Nothing is missing: the origin has every file of this video.");
+  await chooseFromMenu(page, "More actions", /^Repair playback/);
+  await expectText(page, "Nothing to repair: no files are missing.");
 
   await drain(api);
-  await chooseFromMenu(page, "More actions", /^Render again/);
-  await expectText(page, "Rendering again: the video.");
+  await chooseFromMenu(page, "More actions", /^Re-render/);
+  await expectText(page, "Re-rendering the video.");
   await expectText(page.locator(".page-bar"), "Rendering");
   await drain(api, false);
   await expectText(page.locator(".page-bar"), "Ready");
@@ -97,7 +97,7 @@ inEachLayout(() => {
     await drain(api);
     await api.post(`/videos/${videos.main.id}/proxies`, { preset: "h264-intra" });
     await page.goto("/jobs?state=waiting");
-    await button(page, /^More: /)
+    await button(page, /^More actions for /)
       .first()
       .press("Enter");
     await expectAccessibleWith(page, "[role=menu]");
@@ -108,7 +108,7 @@ inEachLayout(() => {
       .first()
       .click();
     await expectAccessibleWith(page, ".job");
-    await button(page.locator(".job"), /^More: /)
+    await button(page.locator(".job"), /^More actions for /)
       .first()
       .press("Enter");
     await menuItem(page, /log/).press("Enter");

@@ -20,26 +20,26 @@ test(
     await openVideo(page, videos.main);
     await button(page, "Download").press("Enter");
     await expect(page.getByRole("link", { name: /^Original/ })).toBeVisible();
-    await tabTo(page, "Create edit proxy");
+    await tabTo(page, "Create proxy");
     await press(page, "Enter");
-    await expect(menuItem(page, /^dailies.* with the look of the video/)).toBeFocused();
+    await expect(menuItem(page, /^dailies.* video’s LUT baked in/)).toBeFocused();
     await press(page, "ArrowDown", "Enter");
     await expect(page.locator(".proxy")).toContainText("DNxHR LB");
-    await expect(page.getByRole("link", { name: /^Download edit proxy dnxhr-lb, / })).toBeVisible();
+    await expect(page.getByRole("link", { name: /^Download DNxHR LB proxy, / })).toBeVisible();
 
-    await runCommand(page, "edit proxy: dnxhr");
-    await expectText(page, "An edit proxy with dnxhr-lb already exists.");
+    await runCommand(page, "proxy: dnxhr");
+    await expectText(page, "The DNxHR LB proxy already exists.");
     await proxies.toHaveLength(1);
 
-    await tabTo(page, "Will it relink? Edit proxy dnxhr-lb", "Shift+Tab");
+    await tabTo(page, "Relink check for DNxHR LB proxy", "Shift+Tab");
     await press(page, "Enter");
     const report = page.getByRole("dialog");
-    await expectText(report, "Relinks in all programs below.");
+    await expectText(report, "This proxy will relink in all the NLEs below.");
     await expect(report.getByRole("rowheader", { name: "Matches: File name" })).toBeVisible();
     await press(page, "Escape");
     await expect(report).toHaveCount(0);
 
-    await button(page, "Delete edit proxy dnxhr-lb").press("Enter");
+    await button(page, "Delete DNxHR LB proxy").press("Enter");
     await expect(page.locator(".proxy")).toHaveCount(0);
     await press(page, "Control+z");
     await expect(page.locator(".proxy")).toBeVisible();
@@ -48,8 +48,8 @@ test(
     await breakRelinkReport(page);
     await page.reload();
     await button(page, "Download").press("Enter");
-    await button(page, /^Will it relink/).press("Enter");
-    await expectText(report, "Some programs will not relink it: Avid");
+    await button(page, /^Relink check/).press("Enter");
+    await expectText(report, "This proxy won’t relink in: Avid");
     await expectText(report, "Must match: reel name.");
   },
 );
@@ -64,25 +64,25 @@ test.describe("with users", () => {
       await api.post("/labels", { videos: [videos.main.id, videos.second.id], add_tags: ["Take 1"] });
       const filter = poll(async () => (await api.list("/rules"))[0]?.filter);
       await page.goto("/?tag=Take+1&hdr=false");
-      await page.getByRole("link", { name: "Edit proxies by rule…" }).click();
+      await page.getByRole("link", { name: "Create proxy rule…" }).click();
       const form = page.locator("form.rule-form");
       await expect(form.getByLabel("Tag")).toHaveValue("Take 1");
       await form.getByLabel("Name").fill("Selects");
-      await form.getByRole("combobox", { name: "Edit proxy" }).selectOption("dnxhr-lb");
-      await form.getByLabel("Also for videos that are here already").check();
-      await expectText(form, "Makes 2 edit proxies now");
+      await form.getByRole("combobox", { name: "Preset" }).selectOption("dnxhr-lb");
+      await form.getByLabel("Also apply to existing videos").check();
+      await expectText(form, "Will create 2 proxies now");
       await form.getByLabel("Card").fill("A*");
       await button(form, "Add rule").click();
       const rule = page.getByRole("region", { name: "Selects" });
-      await expectText(rule, "Card A* · Tag Take 1 · Dynamic range SDR → dnxhr-lb");
+      await expectText(rule, "Card A* · Tag Take 1 · Dynamic range SDR → DNxHR LB");
       await filter.toEqual({ card: "A*", tags: "Take 1", hdr: "false" });
 
-      await chooseFromMenu(page, "Actions for Selects", "Turn off");
-      await expectText(rule, /^Off$/);
-      await chooseFromMenu(page, "Actions for Selects", "Change");
+      await chooseFromMenu(page, "Actions for Selects", "Disable");
+      await expectText(rule, /^Disabled$/);
+      await chooseFromMenu(page, "Actions for Selects", "Edit");
       await form.getByLabel("Card").fill("");
       await button(form, "Save").click();
-      await expectText(rule, /^Tag Take 1 · Dynamic range SDR → dnxhr-lb/);
+      await expectText(rule, /^Tag Take 1 · Dynamic range SDR → DNxHR LB/);
       await filter.toEqual({ tags: "Take 1", hdr: "false" });
 
       await chooseFromMenu(page, "Actions for Selects", "Remove");

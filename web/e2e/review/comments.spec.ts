@@ -133,7 +133,7 @@ test(
     await openVideo(page, videos.main);
     await edit("Too dark (Mia)");
     await api.patch(`/markers/${id}`, { text: "Too dark (Ben)" });
-    await expectText(page, "Somebody else has changed this in the meantime to: Too dark (Ben)");
+    await expectText(page, "While you were editing, this comment was changed to: Too dark (Ben)");
     await field.fill("Too dark (Mia and Ben)");
     await field.press("Enter");
     await expect(comment(page, "Too dark (Mia and Ben)")).toBeVisible();
@@ -149,7 +149,7 @@ test(
     await field.press("Enter");
     await conflict;
     await expect(field).toHaveValue("Too dark for me");
-    await expectText(page, /changed this/);
+    await expectText(page, /this comment was changed/);
     await field.press("Enter");
     await expect(comment(page, "Too dark for me")).toBeVisible();
   },
@@ -221,8 +221,8 @@ test(
     await expectText(thread, /^Guest$/);
     await expect(button(thread, "Edit Wrong logo")).toHaveCount(0);
 
-    const audience = page.getByRole("combobox", { name: "Who can see them" });
-    await audience.selectOption("Only for the team");
+    const audience = page.getByRole("combobox", { name: "Visibility" });
+    await audience.selectOption("Internal");
     await expect(page.locator(".thread-text")).toHaveText(["For the team"]);
     await audience.selectOption("Visible to guests");
     await expect(page.locator(".thread-text")).toHaveText(["Wrong logo"]);
@@ -272,7 +272,7 @@ test(
     await openVideo(page, videos.main);
     await expectText(page, "Is this the right frame?");
     await press(page, "Shift+ArrowRight");
-    await button(page, "Move to the frame shown").press("Enter");
+    await button(page, "Move to current frame").press("Enter");
     await expect(page.getByText("Is this the right frame?")).toHaveCount(0);
     await poll(() => commentsOn(api, videos.main)).toMatchObject([{ in_frame: 25 }]);
   },
@@ -308,7 +308,7 @@ test("prints comments with their frames and drawings", async ({ page, api, video
   }
   await page.goto(`/videos/${id}`);
   await button(page, "More actions").click();
-  await menuItem(page, "Print notes").click();
+  await menuItem(page, "Print comments").click();
   await expect(button(page, "Print or save as PDF")).toBeEnabled();
   await expect(page.locator(".note-picture img")).toHaveCount(9);
   await expect(page.locator(".note-picture .drawings")).toHaveCount(3);

@@ -20,15 +20,15 @@ test("creates, edits and revokes a review link with the keyboard", async ({ page
   const stored = async () => (await api.list("/shares"))[0];
   const dialog = page.getByRole("dialog");
   await openVideo(page, videos.main);
-  await chooseFromMenu(page, "Share", /^Share with guests/);
+  await chooseFromMenu(page, "Share", /^Create review link/);
   await dialog.getByLabel("Title").fill("Cut 3");
-  await dialog.getByLabel("Always the newest version").check();
-  await dialog.getByLabel("Download edit proxies").check();
-  await dialog.getByLabel("Passphrase").fill("open sesame");
-  await dialog.getByLabel("Last day").fill("2099-03-31");
+  await dialog.getByLabel("Always the latest version").check();
+  await dialog.getByLabel("Download proxies").check();
+  await dialog.getByLabel("Password").fill("open sesame");
+  await dialog.getByLabel("Expires").fill("2099-03-31");
   await expectAccessible(page, "share dialog");
   await dialog.getByLabel("Title").press("Enter");
-  await expectText(dialog, "The link is copied.");
+  await expectText(dialog, "Link copied to the clipboard.");
   const link = await stored();
   expect(await page.evaluate(() => navigator.clipboard.readText())).toBe(link.url);
   expect(link).toMatchObject({
@@ -48,22 +48,22 @@ test("creates, edits and revokes a review link with the keyboard", async ({ page
       ...list,
       items: list.items.map((item) => ({ ...item, visits })),
     }));
-    await dialog.getByRole("link", { name: "All links" }).press("Enter");
-    await page.getByText("Opened by 1 person").click();
+    await dialog.getByRole("link", { name: "All review links" }).press("Enter");
+    await page.getByText("Opened by 1 guest").click();
     await expectText(page, /60\s?% watched/);
     await expectAccessible(page);
   });
 
-  await chooseFromMenu(page, "Actions for Cut 3", "Change");
-  await expect(dialog.getByLabel("Last day")).toHaveValue("2099-03-31");
-  await dialog.getByLabel("Remove the passphrase").check();
+  await chooseFromMenu(page, "Actions for Cut 3", "Edit");
+  await expect(dialog.getByLabel("Expires")).toHaveValue("2099-03-31");
+  await dialog.getByLabel("Remove password").check();
   await dialog.getByLabel("Comment and draw").uncheck();
   await dialog.getByLabel("Title").press("Enter");
   await expect(dialog).toHaveCount(0);
   expect(await stored()).toMatchObject({ has_passphrase: false, comments: false, ends_at: link.ends_at });
 
-  await button(page, "End link: Cut 3").press("Enter");
-  await expectText(page, "Link “Cut 3” ended.");
+  await button(page, "Disable link: Cut 3").press("Enter");
+  await expectText(page, "Link “Cut 3” disabled.");
   expect(await stored()).toMatchObject({ is_open: false });
   await press(page, "Control+z");
   await poll(stored).toMatchObject({ is_open: true });
@@ -73,7 +73,7 @@ test("shares a selection, a bin and a subclip", { tag: "@long" }, async ({ page,
   const dialog = page.getByRole("dialog");
   const submit = async () => {
     await button(dialog, "Create link").click();
-    await expectText(dialog, "The link is copied.");
+    await expectText(dialog, "Link copied to the clipboard.");
     await button(dialog, "Done").click();
     await expect(dialog).toHaveCount(0);
     return (await api.list("/shares"))[0];
@@ -91,12 +91,12 @@ test("shares a selection, a bin and a subclip", { tag: "@long" }, async ({ page,
   expect(await submit()).toMatchObject({ title: "2 videos", videos: 2 });
   await press(page, "Escape");
 
-  await chooseFromMenu(page, "Actions for Day 4", "Share with guests");
+  await chooseFromMenu(page, "Actions for Day 4", "Create review link");
   expect(await submit()).toMatchObject({ items: [{ bin: bin.id }] });
 
   await openVideo(page, videos.main);
   await page.getByRole("tab", { name: /^Subclips/ }).click();
-  await button(page, "Share Harbour with guests").click();
+  await button(page, "Create review link for Harbour").click();
   expect(await submit()).toMatchObject({ items: [{ clip: clip.id }] });
 });
 
@@ -113,14 +113,14 @@ test.describe("with users", () => {
     await api.patch(`/projects/${videos.main.project}`, { editors_download_originals: false });
     const page = await newPage({ session: node.seed.sessions.ben });
     await page.goto("/links");
-    await expectText(page, "This link offers originals");
+    await expectText(page, "This link allows downloading originals");
     await button(page, "Actions for Masters").click();
     await expect(menuItem(page, /./)).toHaveText([/^Delete/]);
     await press(page, "Escape");
-    const forbidden = button(page, /^(Copy link|Open again|Undo)/);
+    const forbidden = button(page, /^(Copy link|Enable|Undo)/);
     await expect(forbidden).toHaveCount(0);
-    await button(page, "End link: Masters").click();
-    await expect(page.getByRole("heading", { name: "Ended" })).toBeVisible();
+    await button(page, "Disable link: Masters").click();
+    await expect(page.getByRole("heading", { name: "Inactive" })).toBeVisible();
     await expect(forbidden).toHaveCount(0);
   });
 });

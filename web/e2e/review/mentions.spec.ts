@@ -8,7 +8,7 @@ test.use({ seed: "team" });
 test("mentions users and shows a notification when mentioned", async ({ page, node, videos }) => {
   await openVideo(page, videos.main);
   const field = page.getByLabel(/^Comment at/);
-  const suggestions = page.getByRole("listbox", { name: "People to mention" });
+  const suggestions = page.getByRole("listbox", { name: "Users to mention" });
   await field.pressSequentially("Check this, @");
   await expect(suggestions.getByRole("option").nth(1)).toBeVisible();
   await expectAccessible(page);

@@ -24,7 +24,7 @@ test(
     const versions = poll(async () => (await api.get(`/videos/${newer.id}`)).versions);
 
     await page.goto(`/videos/${newer.id}`);
-    const question = page.getByRole("group", { name: "Is this the next version of cut_v3.mov?" });
+    const question = page.getByRole("group", { name: "Is this a new version of cut_v3.mov?" });
     await button(question, "No").click();
     await expect(question).toHaveCount(0);
     await page.reload();
@@ -36,7 +36,7 @@ test(
     await expect(question).toBeVisible();
     await expectAccessible(page);
     await button(question, "Yes").press("Enter");
-    await chooseFromMenu(page, "Version 2 of 2", /^Take this video out/);
+    await chooseFromMenu(page, "Version 2 of 2", /^Remove from version stack/);
     await expect(button(page, "Version 2 of 2")).toHaveCount(0);
     await press(page, "Control+z");
     await chooseFromMenu(page, "Version 2 of 2", /^Version 1/);
@@ -68,7 +68,7 @@ test(
         .getByTestId("file-picker")
         .setInputFiles(await makeVideo(`${node.folder}/cut_v5.mov`, { seconds: 1 }));
       const row = page.locator(".upload-row", { hasText: "cut_v5.mov" });
-      await expectText(row, "Is this the next version of cut_v4.mov?");
+      await expectText(row, "Is this a new version of cut_v4.mov?");
       await button(row, "Yes").click();
       await expectText(page, "cut_v5.mov is now the next version of cut_v4.mov.");
     });
@@ -78,27 +78,27 @@ test(
 test("approves, requests changes and asks for approval", async ({ page, api, videos }) => {
   const path = `/videos/${videos.main.id}`;
   const approvals = poll(async () => (await api.get(path)).verdicts);
-  const section = page.getByRole("region", { name: "Verdicts" });
+  const section = page.getByRole("region", { name: "Approvals" });
   await openVideo(page, videos.main);
   await button(section, "Approve").press("Enter");
   await enter(page, "Ana");
-  await expectText(section, "Ana: Approved");
+  await expectText(section, "Ana approved");
   await approvals.toMatchObject([{ name: "Ana", decision: "approved" }]);
   await button(section, "Request changes").press("Enter");
-  await expectText(section, "Ana: Needs changes");
+  await expectText(section, "Ana requested changes");
   await approvals.toMatchObject([{ name: "Ana", decision: "needs_changes" }]);
   await expectAccessible(page);
 
   await openLibrary(page, "?q=A003");
-  await expectText(page.locator("a.card").first(), "Needs changes");
+  await expectText(page.locator("a.card").first(), "Changes requested");
   await expectAccessible(page);
 
   await page.goto(path);
   await section.getByRole("button", { name: "Request changes", pressed: true }).press("Enter");
   await approvals.toEqual([]);
-  await button(section, "Ask for a verdict").press("Enter");
+  await button(section, "Request approval").press("Enter");
   await enter(page, "Ruth");
-  const stopWaiting = button(section, "Stop waiting for Ruth");
+  const stopWaiting = button(section, "Cancel approval request for Ruth");
   await expect(stopWaiting).toBeVisible();
   await expectAccessible(page);
 
@@ -135,7 +135,7 @@ test("compares two versions frame by frame", async ({ page, api, videos }) => {
   await expectAccessible(page, "side by side");
 
   await button(bar, "Wipe").press("Enter");
-  const divider = page.getByRole("slider", { name: "Border between the versions" });
+  const divider = page.getByRole("slider", { name: "Wipe position" });
   await divider.press("ArrowLeft");
   await expect(divider).toHaveValue("49");
   await expectAccessible(page, "wipe");
@@ -151,7 +151,7 @@ test("compares two versions frame by frame", async ({ page, api, videos }) => {
   await both("paused").toEqual([true, true]);
   await poll(async () => (await otherFrame()) - Math.min((await shownFrame(page)) + 10, 199)).toBe(0);
 
-  await button(bar, "End comparison").press("Enter");
+  await button(bar, "Close comparison").press("Enter");
   await expect(other).toHaveCount(0);
   await page.goto(path);
   await expect(bar).toBeVisible();

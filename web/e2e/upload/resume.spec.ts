@@ -31,7 +31,7 @@ test("resumes an upload after the page was closed", { tag: "@long" }, async ({ p
 
   const unfinished = page.getByRole("heading", { name: "Unfinished uploads" });
   await expect(unfinished).toBeVisible();
-  await expectText(page, "stored on the node");
+  await expectText(page, /^\d+% uploaded$/);
   const picker = page.locator(".upload-row", { hasText: "reel.mov" }).locator("input[type=file]");
   await picker.setInputFiles({
     name: "other.mov",

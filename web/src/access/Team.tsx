@@ -10,10 +10,10 @@ import { ACCESS } from "./strings";
 const PAGES = [
   ["/account", "account"],
   ["/projects", "projects"],
-  ["/people", "people"],
+  ["/people", "users"],
   ["/links", "links"],
   ["/trash", "trash"],
-  ["/history", "history"],
+  ["/history", "activity"],
   ["/rules", "rules"],
   ["/webhooks", "webhooks"],
 ] as const;
@@ -29,7 +29,7 @@ export function Team({ title, children }: { title: string; children: ReactNode }
     if (name === "webhooks") return me?.is_admin || isManager;
     if (!me?.has_people) return name === "links" || name === "rules";
     if (name === "links" || name === "rules") return me.is_admin || canShare;
-    return name === "projects" || me.is_admin || (name === "history" && isManager);
+    return name === "projects" || me.is_admin || (name === "activity" && isManager);
   };
   return (
     <section className="page team">

@@ -213,7 +213,7 @@ export function applyEvents(client: QueryClient) {
     },
     told({ reason, author, video_id, filename, marker_id, verdict }: EventData["told"]) {
       const place = marker_id ? ({ kind: "comment", id: marker_id } as const) : null;
-      notify(SHELL.told[verdict ?? reason](author || SHELL.somebody, filename), {
+      notify(SHELL.told[verdict ?? reason](author || SHELL.someone, filename), {
         link: { name: SHELL.show, to: placeUrl(video_id, place) },
       });
     },

@@ -10,7 +10,7 @@ import {
   ReelmeshReplicationLag,
   ReelmeshUpgradeUnfinished,
 } from "../../../monitoring/alerts.json";
-import { count } from "../lib/format";
+import { count, plural } from "../lib/format";
 
 export const NODES = texts("NODES", {
   title: "Nodes",
@@ -23,12 +23,12 @@ export const NODES = texts("NODES", {
   offline: "Offline",
   leader: "Leader",
   draining: "Draining",
-  leaderNote: "Schedules jobs and records changes. Any voter can take over.",
+  leaderNote: "Schedules jobs and commits changes. Any voter can take over.",
   roles: { voter: "Voter", learner: "Learner", worker: "Worker" } as Record<string, string>,
   roleNotes: {
-    voter: "Stores the catalogue and votes for the leader.",
+    voter: "Stores the catalogue and votes in leader elections.",
     learner: "Stores the catalogue, but does not vote.",
-    worker: "Renders, but stores no originals.",
+    worker: "Renders, but does not store originals.",
   } as Record<string, string>,
   version: (version: string) => `version ${version}`,
   seen: (ago: string) => `last seen ${ago}`,
@@ -41,15 +41,16 @@ export const NODES = texts("NODES", {
   disk: "Disk",
   free: (free: string, whole: string) => `${free} free of ${whole}`,
   encoders: "Encoders",
-  noEncoders: "None: this node does not render",
+  noEncoders: "None (this node does not render)",
   sandbox: "Sandbox",
   sandboxFull: "Full",
   gpu: "GPU",
-  renders: (number: number) => count(number, "render"),
+  renders: (number: number) => count(number, "encode session"),
   scratch: "Temporary files",
   cache: "Segment cache",
   links: "Connections between sites",
-  linksHint: "Nodes check each other every ten seconds. Throughput is measured while originals are copied.",
+  linksHint:
+    "Nodes ping each other every 10 seconds. Throughput is measured while originals are being copied.",
   within: (site: string) => `within ${site}`,
   between: (a: string, b: string) => `${a}\u00a0– ${b}`,
   linkColumns: { sites: "Sites", roundTrip: "Round trip", throughput: "Throughput", state: "Status" },
@@ -59,13 +60,13 @@ export const NODES = texts("NODES", {
   brokenLinks: (links: readonly (readonly [string, string])[]) =>
     `No response: ${links.map(([from, to]) => `${from} to ${to}`).join(", ")}`,
   lag: "Replication lag",
-  entries: (number: number) => (number === 1 ? "1 entry" : `${number} entries`),
+  entries: (number: number) => count(number, "entry", "entries"),
 } as const);
 
 export const ALERTS = texts("ALERTS", {
   noMajority: (up: number, voters: number, needed: number) =>
-    `Only ${up} of ${voters} voters ${up === 1 ? "is" : "are"} up, and a majority needs ${needed}. Until then, no changes can be saved and no jobs start.`,
-  noLeader: "The cluster has no leader. The voters elect one within seconds.",
+    `Only ${up} of ${count(voters, "voter")} ${plural(up, "is", "are")} up, and a majority needs ${needed}. Changes can’t be saved and jobs can’t start until more voters are back.`,
+  noLeader: "The cluster has no leader. An election normally takes a few seconds.",
   noLeaderAdvice: ReelmeshNoLeader.advice,
   offline: (name: string, ago: string) => `${name} is offline. Last seen ${ago}.`,
   offlineUnseen: (name: string) => `${name} is offline and has not been seen since this node started.`,
@@ -76,55 +77,56 @@ export const ALERTS = texts("ALERTS", {
   disk: (name: string, free: string, percent: string) =>
     `${name} has ${free} of disk space left (${percent}).`,
   diskAdvice: ReelmeshDiskNearlyFull.advice,
-  noEncoder: (name: string) => `${name} cannot render: none of its encoders passed the test.`,
-  noEncoderAdvice: "Install GStreamer's x264 or openh264 plugin there and restart it, or set its slots to 0.",
+  noEncoder: (name: string) => `${name} can’t render, because none of its encoders passed the startup test.`,
+  noEncoderAdvice:
+    "Install GStreamer’s x264 or openh264 plugin on the node and restart it, or set its slots to 0.",
   barred: (name: string, work: string, until: string, reason: string) =>
-    `${name} failed at ${work} several times in a row, so other nodes are preferred until ${until}. Last error: ${reason}`,
+    `${name} failed several jobs in a row (${work}), so other nodes are preferred until ${until}. Last error: ${reason}`,
   barredAdvice:
-    "Check its log, its disk and its GStreamer installation. It still gets an occasional job, and its full share again once one succeeds.",
-  damaged: (name: string, video: string) => `The original of ${video} is damaged on the disk of ${name}.`,
+    "Check the node’s log, disk and GStreamer installation. It still gets an occasional job, and returns to normal once one succeeds.",
+  damaged: (name: string, video: string) => `The copy of ${video} on ${name} is corrupt.`,
   damagedAdvice: ReelmeshOriginalDamaged.advice,
   sandbox: (name: string, missing: string) =>
     `The sandbox for media workers on ${name} is incomplete: ${missing}.`,
-  sandboxAdvice: "Install a newer kernel. Until then, render only files you trust there.",
-  draining: (name: string) => `${name} is draining and gets no new jobs.`,
+  sandboxAdvice: "Upgrade the node’s kernel. Until then, render only trusted files on it.",
+  draining: (name: string) => `${name} is draining and is not accepting new jobs.`,
   drainingAdvice: (name: string) =>
-    `You can remove it once it is empty. To give it jobs again, run reelmesh nodes drain --undo ${name}`,
+    `You can remove the node once it is empty. To put it back in service, choose Stop draining or run: reelmesh nodes drain --undo ${name}`,
   lag: (name: string, entries: number) =>
-    `${name} is ${count(entries, "entry").replace("entrys", "entries")} behind.`,
+    `${name} is ${count(entries, "log entry", "log entries")} behind the leader.`,
   lagAdvice: ReelmeshReplicationLag.advice,
-  link: (from: string, to: string) => `${from} cannot reach ${to}, although both are up.`,
+  link: (from: string, to: string) => `${from} can’t reach ${to}, although both are up.`,
   linkAdvice: (to: string) =>
     `Check the network and the firewall between them: the QUIC port of ${to} must be reachable over UDP. Until then, originals are copied through other nodes.`,
   upgradeAdvice: (progress: string) => `${progress} ${ReelmeshUpgradeUnfinished.advice}`,
 } as const);
 
-/** The sentences about levels are those of `reelmesh nodes`. */
 export const UPGRADE = texts("UPGRADE", {
   versions: (versions: readonly (readonly [version: string, nodes: number])[]) =>
-    `${versions.map(([version, nodes]) => `${count(nodes, "node")} ${nodes === 1 ? "runs" : "run"} ${version}`).join(", ")}.`,
+    `${versions.map(([version, nodes]) => `${count(nodes, "node is", "nodes are")} running ${version}`).join(", ")}.`,
   waits: (level: number, next: number, why: readonly string[]) =>
-    `The cluster is at level ${level}. Level ${next} waits: ${why.join("; ")}.`,
+    `The cluster is at format level ${level} and can’t move to level ${next} yet: ${why.join("; ")}.`,
   begins: (level: number, next: number, time: string) =>
-    `The cluster is at level ${level}, and level ${next} begins at ${time}. From then on, nodes cannot go back to an older version.`,
+    `The cluster will move from format level ${level} to ${next} at ${time}. After that, nodes can’t be downgraded.`,
   soon: (level: number, next: number) =>
-    `The cluster is at level ${level}, and level ${next} is about to begin.`,
+    `The cluster is about to move from format level ${level} to ${next}.`,
   byCommand: (level: number, next: number) =>
-    `The cluster is at level ${level}. All nodes support level ${next}, which begins with reelmesh cluster raise. From then on, nodes cannot go back to an older version.`,
+    `The cluster is at format level ${level}, and all nodes support level ${next}. Run “reelmesh cluster finalise” to finish the upgrade. After that, nodes can’t be downgraded.`,
   silent: (names: readonly string[]) =>
-    `An upgrade of the cluster waits for ${names.join(", ")}, which ${names.length === 1 ? "does" : "do"} not answer.`,
+    `The upgrade is waiting for ${names.join(", ")}, which ${plural(names.length, "is", "are")} not responding.`,
   stalled: ReelmeshUpgradeUnfinished.summary,
 } as const);
 
 export const NODE_ACTIONS = texts("NODE_ACTIONS", {
   drain: "Drain",
   drainLabel: (name: string) => `Drain ${name}`,
-  drainNote: "Give it no new jobs, let it finish the ones it has, and copy its originals to other nodes",
-  drained: (name: string) => `${name} gets no new jobs and finishes the ones it has.`,
+  drainNote:
+    "Stop assigning jobs to this node, let running jobs finish, and copy its originals to other nodes",
+  drained: (name: string) => `Draining ${name}. Its running jobs will finish first.`,
   undrain: "Stop draining",
   undrainLabel: (name: string) => `Stop draining ${name}`,
-  undrainNote: "Give it jobs again, like the other nodes",
-  undrained: (name: string) => `${name} gets jobs again.`,
+  undrainNote: "Start assigning jobs to this node again",
+  undrained: (name: string) => `${name} is accepting jobs again.`,
   remove: "Remove",
   removeLabel: (name: string) => `Remove ${name}`,
   removeTitle: (name: string) => `Remove ${name} from the cluster?`,
@@ -132,26 +134,26 @@ export const NODE_ACTIONS = texts("NODE_ACTIONS", {
   cancel: "Cancel",
   removed: (name: string) => `${name} was removed from the cluster.`,
   permanent:
-    "This cannot be undone. To come back, the machine must join again with an empty data folder and a new token.",
-  checking: "Checking for originals that are stored only on this node.",
+    "This can’t be undone. To rejoin, the machine will need an empty data folder and a new join token.",
+  checking: "Checking for originals that are stored only on this node…",
   soleOriginals: (number: number) =>
-    `${count(number, "original")} ${number === 1 ? "is" : "are"} stored only on this node. Drain it, and wait until they are copied.`,
+    `${count(number, "original is", "originals are")} stored only on this node. Drain the node and wait for copying to finish.`,
   noSoleOriginals: "All its originals are also stored on other nodes.",
   voters: (voters: number, spare: number) =>
-    `${count(voters, "voter")} will remain, and the cluster ${spare === 0 ? "cannot lose any of them" : `can lose ${spare} of them`}.`,
+    `${count(voters, "voter")} will remain, so the cluster ${spare === 0 ? "won’t tolerate a voter failure" : `will tolerate ${count(spare, "voter failure")}`}.`,
   noMajority: (up: number, needed: number) =>
-    `Only ${up} of the remaining voters ${up === 1 ? "is" : "are"} up, and a majority needs ${needed}. No changes could be saved any more.`,
+    `Only ${up} of the remaining voters ${plural(up, "is", "are")} up, and a majority needs ${needed}. The cluster would be unable to save changes.`,
   runningJobs: (jobs: number) => `${count(jobs, "running job")} will restart on other nodes.`,
 } as const);
 
 export const ADD_NODE = texts("ADD_NODE", {
   title: "Add a node",
-  hint: "Every machine runs the same program with the same cluster.toml.",
+  hint: "Every machine runs the same binary with the same cluster.toml.",
   steps: [
-    "Add a block to cluster.toml, and copy the file to every machine:",
-    "Create a join token, valid for one machine:",
-    "Start the new machine with this token:",
-    "Apply the file, on any machine in the cluster:",
+    "Add this block to cluster.toml, then copy the file to every machine:",
+    "Create a single-use join token:",
+    "Start the new node with the token:",
+    "Apply the configuration from any machine in the cluster:",
   ],
   after: "The node appears on this page once it has joined.",
   copy: "Copy",
@@ -159,8 +161,8 @@ export const ADD_NODE = texts("ADD_NODE", {
   snippet: (site: string) =>
     `[[node]]\nname = "new-node"\nsite = "${site}"\nhttp = "127.0.0.1:8080"\nquic = "10.0.0.4:7443" # must be reachable by the other nodes\nrole = "worker"`,
   createToken: "Create token",
-  orCommand: "or, on a machine in the cluster:",
-  valid: (time: string) => `Valid for one machine until ${time}. It is not shown again.`,
+  orCommand: "Or run this on a machine in the cluster:",
+  valid: (time: string) => `This token can be used once and expires at ${time}. It won’t be shown again.`,
   start: "REELMESH_JOIN_TOKEN=rmj-… reelmesh serve --config cluster.toml --node new-node",
   apply: "reelmesh apply cluster.toml",
 } as const);

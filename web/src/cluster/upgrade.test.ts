@@ -35,7 +35,7 @@ it("says nothing when all nodes run one version at its newest level", () => {
 
 it("counts the nodes of each version, newest first", () => {
   expect(progress(nodes("a 0.9.0", "b 0.10.0", "c 0.9.0"), null)).toBe(
-    "1 node runs 0.10.0, 2 nodes run 0.9.0.",
+    "1 node is running 0.10.0, 2 nodes are running 0.9.0.",
   );
   // It has joined, but never started.
   expect(progress(nodes("a 0.2.0", "b"), null)).toBeUndefined();
@@ -43,7 +43,7 @@ it("counts the nodes of each version, newest first", () => {
 
 it("says what the next level waits for", () => {
   expect(progress(nodes("a 0.2.0", "b 0.1.0", "c 0.1.0"), level({ waits_for: [old("b"), old("c")] }))).toBe(
-    "1 node runs 0.2.0, 2 nodes run 0.1.0. The cluster is at level 1. Level 2 waits: b runs 0.1.0, which does not support it; c runs 0.1.0, which does not support it.",
+    "1 node is running 0.2.0, 2 nodes are running 0.1.0. The cluster is at format level 1 and can’t move to level 2 yet: b runs 0.1.0, which does not support it; c runs 0.1.0, which does not support it.",
   );
 });
 
@@ -51,12 +51,12 @@ it("says when the next level begins, and that there is no way back", () => {
   const all = nodes("a 0.2.0", "b 0.2.0");
   const begins = (afterMs: number) => progress(all, level({ possible_since: at(0), begins_at: at(afterMs) }));
   expect(begins(60_000)).toBe(
-    `The cluster is at level 1, and level 2 begins at ${timeOfDay(at(60_000))}. From then on, nodes cannot go back to an older version.`,
+    `The cluster will move from format level 1 to 2 at ${timeOfDay(at(60_000))}. After that, nodes can’t be downgraded.`,
   );
-  expect(begins(48 * HOUR)).toContain(`begins at 2026-11-26 ${timeOfDay(at(0))}.`);
-  expect(begins(0)).toBe("The cluster is at level 1, and level 2 is about to begin.");
+  expect(begins(48 * HOUR)).toContain(`to 2 at 2026-11-26 ${timeOfDay(at(0))}.`);
+  expect(begins(0)).toBe("The cluster is about to move from format level 1 to 2.");
   expect(progress(all, level({ possible_since: at(0) }))).toBe(
-    "The cluster is at level 1. All nodes support level 2, which begins with reelmesh cluster raise. From then on, nodes cannot go back to an older version.",
+    "The cluster is at format level 1, and all nodes support level 2. Run “reelmesh cluster finalise” to finish the upgrade. After that, nodes can’t be downgraded.",
   );
 });
 
@@ -79,12 +79,12 @@ it("has a problem when an upgrade stands still for a day", () => {
 
 it("has a problem when a node that delays an upgrade does not answer", () => {
   expect(problem(nodes("a 0.2.0", "b 0.1.0 away"), null)).toBe(
-    "An upgrade of the cluster waits for b, which does not answer.",
+    "The upgrade is waiting for b, which is not responding.",
   );
   const waits_for = ["b", "c"].map((node) => ({ node, why: `${node} does not answer` }));
   const due = level({ possible_since: at(0), begins_at: at(HOUR), waits_for });
   expect(problem(nodes("a 0.2.0", "b 0.2.0 away", "c 0.2.0 away"), due)).toBe(
-    "An upgrade of the cluster waits for b, c, which do not answer.",
+    "The upgrade is waiting for b, c, which are not responding.",
   );
 });
 

@@ -19,7 +19,7 @@ export function Verdict({ session, video: { id, verdicts } }: VerdictProps) {
       session.change({ kind: "verdict", video: id, decision, name });
       if (isUndo) return;
       const text =
-        decision === null ? W.verdictTaken : decision === "approved" ? W.approved : W.changesRequested;
+        decision === null ? W.approvalRemoved : decision === "approved" ? W.approved : W.changesRequested;
       tell(text, () => decide(mine, true));
     });
   const button = (decision: Decision, text: string) => (
@@ -34,7 +34,7 @@ export function Verdict({ session, video: { id, verdicts } }: VerdictProps) {
     </button>
   );
   return (
-    <section className="verdict" aria-label={W.yourVerdict}>
+    <section className="verdict" aria-label={W.approval}>
       <div className="verdict-buttons">
         {button("approved", W.approve)}
         {button("needs_changes", W.requestChanges)}

@@ -14,27 +14,27 @@ export function PassphraseForm({ session }: { session: Session }) {
       await session.unlock(passphrase);
     } catch (error) {
       const status = error instanceof Refusal ? error.status : 0;
-      setProblem(status === 403 ? W.passphraseWrong : status === 429 ? W.tooManyTries : W.failedOnce);
+      setProblem(status === 403 ? W.passwordWrong : status === 429 ? W.tooManyTries : W.failedOnce);
     }
     setBusy(false);
   };
   return (
     <main className="gate">
-      <h1>{W.passphraseTitle}</h1>
+      <h1>{W.passwordTitle}</h1>
       <form
         onSubmit={(event) => {
           event.preventDefault();
           if (!isBusy) void open();
         }}
       >
-        <p id="passphrase-hint">{W.passphraseHint}</p>
+        <p id="passphrase-hint">{W.passwordHint}</p>
         <input
           className="field"
           type="password"
           autoComplete="off"
           required
           value={passphrase}
-          aria-label={W.passphrase}
+          aria-label={W.password}
           aria-describedby="passphrase-hint passphrase-problem"
           aria-invalid={problem !== ""}
           onInput={({ currentTarget }) => setPassphrase(currentTarget.value)}
@@ -56,8 +56,8 @@ export function Ended({ pending }: Pick<State, "pending">) {
   );
   return (
     <main className="gate">
-      <h1>{W.ended}</h1>
-      <p>{W.endedHint}</p>
+      <h1>{W.expired}</h1>
+      <p>{W.expiredHint}</p>
       {texts.length > 0 && (
         <>
           <p>{W.unsentTitle}</p>

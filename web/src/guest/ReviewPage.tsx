@@ -223,7 +223,7 @@ function FilmView({ session, state, review, video, film, player, together, visit
           </p>
         )}
         {parts.welcome && <p className="welcome">{parts.welcome}</p>}
-        {!film.hasSound && film.url && <p className="hint">{W.noSound}</p>}
+        {!film.hasSound && film.url && <p className="hint">{W.noAudio}</p>}
         {review.verdicts && film.url && <Verdict session={session} video={video} />}
         <Notes
           session={session}

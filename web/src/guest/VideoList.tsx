@@ -15,7 +15,7 @@ interface FilmsProps {
 
 export function Films({ link, videos, chosen, onChoose }: FilmsProps) {
   return (
-    <nav className="films" aria-label={W.films}>
+    <nav className="films" aria-label={W.videos}>
       {videos.map((video) => {
         const { id, thumbnails } = video;
         const { title, look } = filmOf(video);

@@ -1,10 +1,10 @@
 // German texts.
 
-import { grouped, bytes } from "../lib/format";
+import { bytes } from "../lib/format";
+import { numbersFor } from "./numbers";
 import type { Translation } from "./translation";
 
-/** Such as `1 Video` and `3 Videos`. */
-const n = (value: number, one: string, many: string) => `${grouped(value)} ${value === 1 ? one : many}`;
+const { count: n, grouped, plural } = numbersFor("de");
 const videos = (value: number) => n(value, "Video", "Videos");
 const files = (value: number) => n(value, "Datei", "Dateien");
 const frames = (value: number) => n(value, "Frame", "Frames");
@@ -28,7 +28,7 @@ const JOB_WORDS = {
   cancelled: "Abgebrochen",
 };
 
-const RULES: Record<string, string> = {
+const RELINK_RULES: Record<string, string> = {
   name: "Dateiname",
   timecode: "Start-Timecode",
   duration: "Dauer",
@@ -41,7 +41,7 @@ const RULES: Record<string, string> = {
   colour: "Farbraum",
   pictures: "Bildinhalt",
 };
-const named = (rules: readonly string[]) => rules.map((rule) => RULES[rule] ?? rule).join(", ");
+const named = (rules: readonly string[]) => rules.map((rule) => RELINK_RULES[rule] ?? rule).join(", ");
 
 export default {
   TIME: {
@@ -50,12 +50,12 @@ export default {
     hoursAgo: (hours) => `vor ${hours} Std.`,
     yesterday: "gestern",
     fewSeconds: "wenige Sekunden",
-    days: (days) => `${days} Tage`,
-    thousands: ".",
+    days: (days) => n(days, "Tag", "Tage"),
+    locale: "de",
     decimal: ",",
     mono: "Mono",
     stereo: "Stereo",
-    channels: (number) => `${number} Kanäle`,
+    channels: (number) => n(number, "Kanal", "Kanäle"),
   },
   COMPARE: {
     title: "Vergleich",
@@ -63,19 +63,20 @@ export default {
     wipe: "Blende",
     border: "Grenze zwischen den Versionen",
     view: "Ansicht",
-    sound: "Ton",
+    audio: "Ton",
     offset: "Versatz in Frames",
     earlier: "Ein Frame früher",
     later: "Ein Frame später",
     close: "Vergleich beenden",
     missing: "Die andere Version kann noch nicht abgespielt werden.",
   },
-  VERDICTS: {
+  APPROVALS: {
     title: "Urteile",
     approve: "Freigeben",
     requestChanges: "Änderungen verlangen",
-    by: (name, decision, link) =>
-      link === null ? `${name}: ${decision}` : `${name}, über den Link „${link}“: ${decision}`,
+    approvedBy: (name) => `${name} hat freigegeben`,
+    changesBy: (name) => `${name} hat Änderungen angefordert`,
+    guest: (name) => `${name} (Gast)`,
     anonymous: "Jemand",
     name: "Dein Name",
   },
@@ -87,7 +88,7 @@ export default {
     remove: (name) => `Nicht mehr auf ${name} warten`,
     byLink: (link) => `Über den Link „${link}“`,
   },
-  VERDICT_WORDS: {
+  APPROVAL_WORDS: {
     approved: "Freigegeben",
     needs_changes: "Änderungen nötig",
     waiting: "Wartet auf ein Urteil",
@@ -103,30 +104,32 @@ export default {
     place: (version, versions) => `Version ${version} von ${versions}`,
     short: (version) => `Version ${version}`,
     compareWith: (version) => `Mit Version ${version} vergleichen`,
-    takeOut: "Dieses Video aus den Versionen nehmen",
-    takeOutNote: "Es wird ein eigener Film",
-    awaitsNotes: "Offene Kommentare der letzten Version werden übernommen.",
-    leftNotes: (number) =>
-      number === 1
-        ? "1 offener Kommentar zu einem Bild, das diese Version nicht mehr hat:"
-        : `${number} offene Kommentare zu Bildern, die diese Version nicht mehr hat:`,
-    takenOut: (name) => `${name} ist keine Version dieses Films mehr.`,
+    unstack: "Dieses Video aus den Versionen nehmen",
+    unstackNote: "Es wird ein eigener Film",
+    carryingOver: () => "Offene Kommentare der letzten Version werden übernommen.",
+    cutComments: (number) =>
+      plural(
+        number,
+        "1 offener Kommentar zu einem Bild, das diese Version nicht mehr hat:",
+        `${grouped(number)} offene Kommentare zu Bildern, die diese Version nicht mehr hat:`,
+      ),
+    unstacked: (name) => `${name} ist keine Version dieses Films mehr.`,
     question: (name) => `Ist das die nächste Version von ${name}?`,
     yes: "Ja",
     no: "Nein",
     stacked: (name, older) => `${name} ist jetzt die nächste Version von ${older}.`,
   },
-  SYNCED: {
+  AUDIO_SYNC: {
     title: "Ton",
     videos: "Videos mit diesem Ton",
     camera: "Ton der Kamera",
     useCamera: "Ton der Kamera verwenden",
     cameraUsed: (name) => `${name} läuft wieder mit dem Ton der Kamera.`,
     use: "Verwenden",
-    soundOf: (name) => `Ton von ${name} verwenden`,
+    syncLabel: (name) => `Ton von ${name} verwenden`,
     used: (name, recording) => `${name} läuft mit dem Ton von ${recording}.`,
     others: "Auch gefunden",
-    doubtful: "unsicher",
+    unconfirmed: "unsicher",
     unused: "nicht verwendet",
     foundBy: {
       timecode: "Am Timecode gefunden",
@@ -140,8 +143,8 @@ export default {
     choose: "Aufnahme wählen",
     chooseHint: "Sie beginnt dort, wo sich die Timecodes treffen, sonst am Anfang des Videos.",
     search: "Aufnahmen suchen",
-    meets: "zur selben Zeit",
-    picture: "Video",
+    overlaps: "zur selben Zeit",
+    video: "Video",
     question: "Ist das der Ton des Videos?",
     questionHere: (recording) => `Ist ${recording} der Ton dieses Videos?`,
     questionOf: (video) => `Ist das der Ton von ${video}?`,
@@ -150,22 +153,22 @@ export default {
     rejected: (name, recording) => `${recording} ist nicht der Ton von ${name}.`,
     notSaved: "Ihre Antwort wurde nicht gespeichert.",
     listen: "Anhören",
-    heard: "Was zu hören ist",
-    sounds: { recording: "Aufnahme", now: "Bisheriger Ton", both: "Beides" },
+    source: "Was zu hören ist",
+    sources: { recording: "Aufnahme", now: "Bisheriger Ton", both: "Beides" },
     play: "Abspielen",
     pause: "Pause",
     position: "Position",
-    noSound: "Die Aufnahme konnte nicht geladen werden.",
-    silent: "Eines von beiden kann noch nicht abgespielt werden.",
-    doubts: "Unsicherer Ton",
-    allDoubts: "Aller unsichere Ton",
-    doubtsHint:
+    loadFailed: "Die Aufnahme konnte nicht geladen werden.",
+    notReady: "Eines von beiden kann noch nicht abgespielt werden.",
+    review: "Unsicherer Ton",
+    reviewAll: "Aller unsichere Ton",
+    reviewHint:
       "Diese Aufnahmen wurden zu Videos gefunden, aber jemand muss sagen, ob sie stimmen. Sobald Sie eine anhören, spielt die nächste von selbst.",
     left: (number) => `${n(number, "Aufnahme", "Aufnahmen")} zu prüfen`,
     none: "Kein unsicherer Ton",
     noneHint: "Jede gefundene Aufnahme wird verwendet oder wurde abgelehnt.",
   },
-  SHARES: {
+  REVIEW_LINKS: {
     title: "Links",
     share: "Mit Gästen teilen",
     shareNote: "Ein Link, für den niemand ein Konto braucht",
@@ -177,17 +180,17 @@ export default {
     newest: "Immer die neueste Version",
     allowed: "Gäste dürfen",
     comments: "Kommentieren und zeichnen",
-    verdicts: "Freigeben oder Änderungen verlangen",
+    approvals: "Freigeben oder Änderungen verlangen",
     downloads: {
       proxy: "Schnitt-Proxys herunterladen",
       subclip: "Subclips herunterladen",
       original: "Originale herunterladen",
     },
-    passphrase: "Passwort",
+    password: "Passwort",
     none: "Keines",
     unchanged: "Unverändert",
-    removePassphrase: "Passwort entfernen",
-    lastDay: "Letzter Tag",
+    removePassword: "Passwort entfernen",
+    expires: "Letzter Tag",
     message: "Nachricht an deine Gäste",
     create: "Link erstellen",
     creating: "Link wird erstellt",
@@ -205,27 +208,27 @@ export default {
     hint: "Wer einen Link hat, kann ohne Konto zuschauen, bis du ihn beendest.",
     empty: "Noch keine Links",
     emptyHint: "Öffne ein Video und wähle Teilen, dann Mit Gästen teilen.",
-    ended: "Beendet",
+    inactive: "Beendet",
     madeBy: (when, by) => (by ? `Erstellt ${when} von ${by}` : `Erstellt ${when}`),
-    hasPassphrase: "Passwort",
+    hasPassword: "Passwort",
     until: (day) => `Bis ${day}`,
-    endedWhen: (when) => `Beendet ${when}`,
-    lapsed: (day) => `Abgelaufen nach dem ${day}`,
-    projectClosed: "Mit seinem Projekt geschlossen",
+    disabledWhen: (when) => `Beendet ${when}`,
+    expired: (day) => `Abgelaufen nach dem ${day}`,
+    projectArchived: "Mit seinem Projekt geschlossen",
     notOpened: "Noch niemand hat ihn geöffnet.",
-    opened: (people, when) =>
-      `Von ${people === 1 ? "einer Person" : `${people} Personen`} geöffnet, zuletzt ${when}`,
+    opened: (guests, when) =>
+      `Von ${plural(guests, "einer Person", `${guests} Personen`)} geöffnet, zuletzt ${when}`,
     anonymous: "Gast ohne Namen",
     watched: (video, share) => `${video}: ${share} gesehen`,
     notWatched: "Hat nichts abgespielt",
-    end: "Link beenden",
-    endLabel: (title) => `Link beenden: ${title}`,
-    endedNow: (title) => `Link „${title}“ beendet.`,
-    reopen: "Wieder öffnen",
-    reopenLabel: (title) => `Wieder öffnen: ${title}`,
+    disable: "Link beenden",
+    disableLabel: (title) => `Link beenden: ${title}`,
+    disabled: (title) => `Link „${title}“ beendet.`,
+    enable: "Wieder öffnen",
+    enableLabel: (title) => `Wieder öffnen: ${title}`,
     actions: (title) => `Aktionen für ${title}`,
-    change: "Ändern",
-    changeTitle: (title) => `${title} ändern`,
+    edit: "Ändern",
+    editTitle: (title) => `${title} ändern`,
     delete: "Löschen",
     deleteNote: "Was Gäste geschrieben haben, bleibt",
     deleted: (title) => `Link „${title}“ gelöscht.`,
@@ -253,7 +256,7 @@ export default {
       approved: (author, film) => `${author} hat ${film} freigegeben.`,
       needs_changes: (author, film) => `${author} wünscht Änderungen an ${film}.`,
     },
-    somebody: "Jemand",
+    someone: "Jemand",
     show: "Zeigen",
     undo: "Rückgängig",
     search: "Suchen oder Befehl ausführen",
@@ -340,17 +343,17 @@ export default {
       label: "Videos zum Hochladen",
       terminal: "oder im Terminal, über QUIC",
     },
-    deleted: (number, name) => (number === 1 ? `${name} gelöscht.` : `${videos(number)} gelöscht.`),
+    deleted: (number, name) => plural(number, `${name} gelöscht.`, `${videos(number)} gelöscht.`),
     deleteFailed: "Löschen fehlgeschlagen.",
   },
-  PLACES: {
+  SIDEBAR: {
     label: "Sammlungen",
     browse: "Sammlungen",
     all: "Alle Videos",
     week: "Diese Woche hinzugefügt",
     waiting: "Wartet auf dich",
     failed: FAILED,
-    cutList: "Schnittliste…",
+    importTimeline: "Schnittliste…",
     bins: "Ablagen",
     noBins: "Zieh Videos auf eine Ablage, um sie zu sammeln.",
     cards: "Karten",
@@ -424,8 +427,8 @@ export default {
     depth: "Farbtiefe",
     allDepths: "Alle Farbtiefen",
     bits: (number) => `${number} Bit`,
-    review: "Urteil",
-    anyVerdict: "Jedes Urteil",
+    approval: "Urteil",
+    anyApproval: "Jedes Urteil",
     waitsFor: "Wartet auf",
     me: "dich",
     versions: "Versionen",
@@ -439,7 +442,7 @@ export default {
     counted: (name, number) => `${name} (${grouped(number)})`,
   },
   LABELS: {
-    title: (number, name) => `Tags und Ablagen bearbeiten (${number === 1 ? name : videos(number)})`,
+    title: (number, name) => `Tags und Ablagen bearbeiten (${plural(number, name, videos(number))})`,
     tags: "Tags",
     bins: "Ablagen",
     noBins: "Noch keine Ablagen.",
@@ -461,19 +464,20 @@ export default {
     download: "Herunterladen",
     asArchive: "Als ZIP-Archiv",
     archive: "Videos",
-    archiveDownloading: (number, size) => `${files(number)} (${size}) werden heruntergeladen.`,
+    archiveDownloading: (number, size) =>
+      `${files(number)} (${size}) ${plural(number, "wird", "werden")} heruntergeladen.`,
     asFiles: "Als Dateien, nacheinander",
     asFolder: "In einen Ordner",
     asFolderNote: "Karten behalten ihre Ordner",
     progress: (number, all) => `${grouped(number)} von ${grouped(all)}`,
-    downloading: (number) => `${files(number)} werden heruntergeladen. Vielleicht fragt der Browser nach.`,
+    downloading: (number) =>
+      `${files(number)} ${plural(number, "wird", "werden")} heruntergeladen. Vielleicht fragt der Browser nach.`,
     conflicts: (paths) =>
       `Es wurde nichts heruntergeladen, weil der Ordner andere Dateien mit diesen Namen enthält: ${paths.join(", ")}. Bitte einen anderen Ordner wählen.`,
     exists: (path) =>
       `Der Download wurde abgebrochen, weil ${path} bereits existiert. Bitte einen anderen Ordner wählen.`,
     downloaded: (number) => `${files(number)} heruntergeladen.`,
     proxies: "Schnitt-Proxys",
-    create: (preset) => `${preset} erstellen`,
     downloadProxies: "Fertige Proxys herunterladen",
     proxiesRequested: (number, preset) =>
       `Schnitt-Proxys von ${videos(number)} mit ${preset} werden erstellt.`,
@@ -489,7 +493,7 @@ export default {
     exportNone: "Keines der ausgewählten Videos hat Subclips.",
     exported: (number) => `Subclips von ${videos(number)} exportiert.`,
     retry: "Wiederholen",
-    retried: (number) => `${jobs(number)} werden wiederholt.`,
+    retried: (number) => `${jobs(number)} ${plural(number, "wird", "werden")} wiederholt.`,
     retryNone: "Die ausgewählten Videos haben keine fehlgeschlagenen Aufträge.",
     project: "Projekt",
     moveLabel: "In ein anderes Projekt verschieben",
@@ -503,7 +507,7 @@ export default {
     "premiere-markers": { name: "Marker", note: "Premiere" },
     "avid-markers": { name: "Marker", note: "Media Composer" },
   },
-  NOTES: {
+  PRINT: {
     title: (video) => `Notizen zu ${video}`,
     print: "Drucken oder als PDF sichern",
     back: "Zurück zum Video",
@@ -511,11 +515,11 @@ export default {
     none: "Zu diesem Video gibt es keine Notizen.",
     resolved: "Mit erledigten Notizen",
     collecting: (done, all) => `Bilder werden aufgenommen: ${done} von ${all}`,
-    noPicture: "Kein Bild von diesem Frame",
-    picture: (place) => `Frame bei ${place}`,
+    noFrame: "Kein Bild von diesem Frame",
+    frame: (place) => `Frame bei ${place}`,
     count: (number) => n(number, "Notiz", "Notizen"),
     state: (when) => `Stand: ${when}`,
-    verdicts: "Urteile",
+    approvals: "Urteile",
     approved: (name, when) => `Freigegeben von ${name}, ${when}`,
     needsChanges: (name, when) => `Änderungen verlangt von ${name}, ${when}`,
     sharedOnly: "Nur für Gäste sichtbare Kommentare",
@@ -558,7 +562,7 @@ export default {
     restore: "Wiederherstellen",
     loadFailed: "Das Video konnte nicht geladen werden",
     loading: "Das Video wird geladen",
-    remarks: "Hinweise",
+    notices: "Hinweise",
     pending: {
       uploading: "Das Video wird noch hochgeladen.",
       probing: "Die Datei wird analysiert.",
@@ -572,14 +576,14 @@ export default {
     notRetryable: "Wiederholen hilft nicht. Das Original bleibt unverändert erhalten.",
     download: "Herunterladen",
     original: "Original",
-    hashList: "Prüfsummen",
-    hashListNote: "ASC MHL",
+    checksums: "Prüfsummen",
+    checksumsNote: "ASC MHL",
     more: "Weitere Aktionen",
     delete: "Löschen",
     name: "Name des Videos",
     rename: "Umbenennen",
     labels: "Tags und Ablagen bearbeiten",
-    printNotes: "Notizen drucken",
+    printComments: "Notizen drucken",
     copy: "Kopieren",
     copied: "Kopiert",
     jobs: "Aufträge",
@@ -609,7 +613,7 @@ export default {
     noClip: "Dieser Link führt zu einem Subclip, der gelöscht wurde.",
     noComment: "Dieser Link führt zu einem Kommentar, der gelöscht wurde.",
   },
-  WALK: {
+  NEIGHBOURS: {
     previous: "Vorheriges Video",
     next: "Nächstes Video",
     position: (position, total) => `${grouped(position)} von ${grouped(total)}`,
@@ -648,6 +652,7 @@ export default {
     format: "Format",
     colour: "Farbe",
     bits: (bits) => `${bits} Bit`,
+    bytes: (size) => n(size, "Byte", "Byte"),
     added: "Hinzugefügt",
     audio: "Ton",
     none: "Keiner",
@@ -701,25 +706,26 @@ export default {
     decode: "Dieser Browser konnte das Video nicht decodieren.",
     player: "Der Player konnte nicht geladen werden.",
   },
-  LOOK: {
+  LUTS: {
     label: "Look",
     button: (look) => `Look: ${look}`,
     off: "Aus",
-    lut: "LUT",
+    unnamed: "LUT",
     none: "Dieses Video hat noch keinen Look. Wähle einen unter Qualität, Look.",
     hdr: "HDR-Videos und Ton haben keinen Look.",
-    countsFor: (look) => `${look} für`,
+    applyTo: (name) => `${name} für`,
+    turnOffFor: "LUT ausschalten für",
     video: "Dieser Clip",
     camera: (camera) => `Alle Clips von ${camera}`,
     project: (project) => (project ? `Projekt ${project}` : "Das ganze Projekt"),
-    forEverybody: "Alle sehen diese Wahl, auch Gäste.",
-    chosenFor: (what) => `Gewählt für: ${what}.`,
-    byFile: "Die Datei nennt diese Kurve.",
-    byNobody: "Noch ist kein Look gewählt.",
+    sharedHint: "Alle sehen diese Wahl, auch Gäste.",
+    appliesTo: (what) => `Gewählt für: ${what}.`,
+    detected: "Die Datei nennt diese Kurve.",
+    notSet: "Noch ist kein Look gewählt.",
     own: "Was du hier wählst, siehst nur du.",
-    everybodys: "für alle",
+    teamDefault: "für alle",
     originals: "Originale bleiben wie aufgenommen.",
-    takeBack: "Diese Wahl zurücknehmen",
+    reset: "Diese Wahl zurücknehmen",
     cube: "Als .cube herunterladen",
     add: "LUT hinzufügen…",
     narrower: (what) => `Dieser Clip behält seinen Look. Er wurde gewählt für: ${what}.`,
@@ -735,7 +741,7 @@ export default {
     outNote: "Zeigt den ersten Frame nach dem Bereich, wie eine EDL",
     loop: "In bis Out wiederholen",
     clear: "In und Out löschen",
-    markerAdded: "Kommentar hinzugefügt.",
+    commentAdded: "Kommentar hinzugefügt.",
     hint: "Markiere In mit I und Out mit O",
     save: "Subclip speichern",
     saving: "Speichert",
@@ -763,7 +769,7 @@ export default {
     muteSign: "M",
   },
   TIMELINE: { zoomIn: "Vergrößern", zoomOut: "Verkleinern" },
-  CLIPS: {
+  SUBCLIPS: {
     title: "Subclips",
     none: "Noch keine Subclips. Markiere In mit I und Out mit O, dann benenne und speichere mit Enter.",
     export: "Exportieren",
@@ -795,10 +801,10 @@ export default {
     loop: "In bis Out wiederholen",
     clear: "In und Out löschen",
     timecode: "Zu Timecode springen",
-    marker: "Kommentar hinzufügen",
+    comment: "Kommentar hinzufügen",
     link: "Link zu diesem Frame oder zum markierten Bereich kopieren",
     export: "Subclips und Kommentare exportieren",
-    look: "Look ein- oder ausschalten",
+    lut: "Look ein- oder ausschalten",
     tracks: "Tonspuren ein- oder ausblenden",
     fullscreen: "Vollbild",
     shortcuts: "Tastenkürzel zeigen",
@@ -831,7 +837,7 @@ export default {
     viewing: "Ton und Ansicht",
     mute: "Ton aus, ein",
     tracks: "Tonspuren mit Solo und Stumm zeigen",
-    look: "Look von Log-Material ein- oder ausschalten",
+    lut: "Look von Log-Material ein- oder ausschalten",
     zoom: "Timeline vergrößern, verkleinern; auch Strg und Mausrad",
     fullscreen: "Vollbild",
     help: "Diese Kürzel zeigen",
@@ -850,9 +856,11 @@ export default {
     placeholder: "Kommentar schreiben",
     mention: "Personen zum Erwähnen",
     offered: (number) =>
-      number === 1
-        ? "1 Person. Die Eingabetaste fügt den Namen ein."
-        : `${number} Personen. Mit den Pfeiltasten wählen, mit der Eingabetaste einfügen.`,
+      plural(
+        number,
+        "1 Person. Die Eingabetaste fügt den Namen ein.",
+        `${grouped(number)} Personen. Mit den Pfeiltasten wählen, mit der Eingabetaste einfügen.`,
+      ),
     at: (place) => `Kommentar bei ${place}`,
     author: "Dein Name",
     changeName: "Deinen Namen ändern",
@@ -894,7 +902,7 @@ export default {
       undo: "Letzte Linie zurücknehmen",
       discard: "Zeichnung verwerfen",
     },
-    doubtful: "Aus einer älteren Version übernommen. Ist das der richtige Frame?",
+    unconfirmed: "Aus einer älteren Version übernommen. Ist das der richtige Frame?",
     isRight: "Ja",
     moveHere: "Zum gezeigten Frame verschieben",
     anonymous: "Anonym",
@@ -926,8 +934,8 @@ export default {
         : "",
     ofProject: "üblich in diesem Projekt",
     lut: "mit einem LUT",
-    look: "mit dem Look des Videos",
-    syncedSound: "mit dem Ton des Recorders",
+    videoLut: "mit dem Look des Videos",
+    syncedAudio: "mit dem Ton des Recorders",
     states: { queued: QUEUED, rendering: RENDERING, ready: READY, failed: FAILED },
     progress: (name) => `Fortschritt: ${name}`,
     downloadLabel: (name, size) => `Schnitt-Proxy ${name} herunterladen, ${size}`,
@@ -939,20 +947,20 @@ export default {
     report: "Lässt er sich verknüpfen?",
     reportLabel: (name) => `Lässt er sich verknüpfen? Schnitt-Proxy ${name}`,
   },
-  RULES,
+  RELINK_RULES,
   REPORT: {
     title: (name) => `Lässt sich ${name} verknüpfen?`,
     loading: "Die beiden Dateien werden verglichen.",
     loadFailed: "Der Bericht konnte nicht geladen werden.",
     allRelink: "Lässt sich in allen Programmen unten verknüpfen.",
     someRefuse: (names) => `Einige Programme verknüpfen ihn nicht: ${names.join(", ")}.`,
-    rule: (rule) => RULES[rule] ?? rule,
+    rule: (rule) => RELINK_RULES[rule] ?? rule,
     rules: "Verglichene Eigenschaften",
     columns: { rule: "Eigenschaft", original: "Original", proxy: "Proxy" },
     matches: "Stimmt überein",
-    notGiven: "nicht angegeben",
+    untagged: "nicht angegeben",
     differs: "Unterscheidet sich",
-    programs: "Ergebnis je Programm",
+    nles: "Ergebnis je Programm",
     relinks: "Verknüpft",
     refuses: "Verknüpft nicht",
     required: (rules) => `Muss übereinstimmen: ${named(rules)}.`,
@@ -1043,12 +1051,12 @@ export default {
     again: "Neu zuordnen",
     againHint: "Sucht auch nach Videos, die inzwischen hochgeladen wurden",
     empty: "In dieser Liste sind keine Schnitte.",
-    needLook: (open, all) =>
+    summary: (open, all) =>
       open === 0
         ? `${lines(all)}, nichts zu prüfen.`
-        : `${grouped(open)} von ${lines(all)} ${open === 1 ? "ist" : "sind"} zu prüfen.`,
+        : `${grouped(open)} von ${lines(all)} ${plural(open, "ist", "sind")} zu prüfen.`,
     noVideos: (missing, all) =>
-      `${grouped(missing)} von ${lines(all)} ${missing === 1 ? "hat" : "haben"} kein Video.`,
+      `${grouped(missing)} von ${lines(all)} ${plural(missing, "hat", "haben")} kein Video.`,
     whichVideo: "Gehört die ganze Liste zu einem Video? Wähle es",
     searchVideo: "Videos suchen",
     view: "Zeilen",
@@ -1057,7 +1065,7 @@ export default {
     suggestions: (number) => `Für ${grouped(number)} den ersten Vorschlag nehmen`,
     includeAll: "Alle gezeigten Zeilen einbeziehen",
     columns: { list: "In der Liste", video: "Video", match: "Zuordnung" },
-    line: (number, name, start, end) => `Zeile ${number}: ${name}, ${start} bis ${end}`,
+    event: (number, name, start, end) => `Zeile ${number}: ${name}, ${start} bis ${end}`,
     unnamed: "Ohne Namen",
     candidates: (number) => `Video für Zeile ${number}`,
     watch: (name) => `Diese Stelle von ${name} ansehen`,
@@ -1098,9 +1106,11 @@ export default {
     save: "Als Liste speichern…",
     saveTitle: "Als Liste speichern",
     saveHint: (number) =>
-      number === 1
-        ? "Eine neue Liste mit dem gewählten Schnitt."
-        : `Eine neue Liste mit den ${grouped(number)} gewählten Schnitten, in dieser Reihenfolge.`,
+      plural(
+        number,
+        "Eine neue Liste mit dem gewählten Schnitt.",
+        `Eine neue Liste mit den ${grouped(number)} gewählten Schnitten, in dieser Reihenfolge.`,
+      ),
     format: "Format",
     media: "Dateien, auf die sie zeigt",
     originals: "Originale",
@@ -1283,7 +1293,7 @@ export default {
     byCommand: (level, next) =>
       `Der Cluster ist auf Stufe ${level}. Alle Knoten unterstützen Stufe ${next}, die mit reelmesh cluster raise beginnt. Danach können Knoten nicht mehr zu einer älteren Version zurück.`,
     silent: (names) =>
-      `Eine Aktualisierung des Clusters wartet auf ${names.join(", ")}, ${names.length === 1 ? "der nicht antwortet" : "die nicht antworten"}.`,
+      `Eine Aktualisierung des Clusters wartet auf ${names.join(", ")}, ${plural(names.length, "der nicht antwortet", "die nicht antworten")}.`,
     stalled: "Eine Aktualisierung des Clusters ist seit einem Tag nicht abgeschlossen.",
   },
   NODE_ACTIONS: {
@@ -1338,11 +1348,11 @@ export default {
   ACCESS: {
     menu: "Team",
     account: "Dein Konto",
-    people: "Personen",
+    users: "Personen",
     links: "Links",
     projects: "Projekte",
     trash: "Papierkorb",
-    history: "Aktivität",
+    activity: "Aktivität",
     webhooks: "Webhooks",
     rules: "Regeln",
     loadFailed: "Diese Liste konnte nicht geladen werden",
@@ -1356,15 +1366,15 @@ export default {
   },
   ACCOUNT: {
     signedInAs: (name) => `Angemeldet als ${name}`,
-    noPerson: "Hier muss sich niemand anmelden.",
-    noPersonHint:
+    signInOff: "Hier muss sich niemand anmelden.",
+    signInOffHint:
       "Um dein Team einzuladen, führe dies auf einer Maschine des Clusters aus. Von da an melden sich alle an, und jeder sieht die eigenen Projekte.",
     fullNameHint: "Steht neben deinen Kommentaren und Änderungen.",
     password: "Passwort ändern",
     oldPassword: "Bisheriges Passwort",
     newPassword: "Neues Passwort (mindestens 10 Zeichen)",
     passwordChanged: "Passwort geändert. Alle anderen Browser und Programme sind abgemeldet.",
-    company: "Firmenkonto",
+    sso: "Firmenkonto",
     connect: "Firmenkonto verbinden",
     connectHint: "Danach kannst du dich hier ohne eigenes Passwort anmelden.",
     connected: "Dein Firmenkonto ist verbunden: Du kannst dich damit anmelden.",
@@ -1379,14 +1389,14 @@ export default {
       "Wenn dich jemand mit @ und deinem Namen erwähnt, dir antwortet oder über einen Link von dir kommentiert.",
     mailChoices: { soon: "Innerhalb von zehn Minuten", daily: "Einmal am Tag", never: "Nie" },
     yourProjects: "Deine Projekte",
-    levels: {
+    roles: {
       viewer: "Du kannst ansehen",
       reviewer: "Du kannst kommentieren",
       editor: "Du kannst bearbeiten",
       manager: "Du verwaltest es",
     },
   },
-  PEOPLE: {
+  USERS: {
     add: "Person einladen",
     nameHint: "E-Mail-Adresse oder Benutzername",
     admin: "Administrator",
@@ -1403,7 +1413,7 @@ export default {
     disableNote: "Meldet die Person überall ab. Ihre Kommentare und Uploads bleiben.",
     enable: "Entsperren",
     makeAdmin: "Zum Administrator machen",
-    makePerson: "Administratorrechte entziehen",
+    removeAdmin: "Administratorrechte entziehen",
     actions: (name) => `Aktionen für ${name}`,
   },
   GROUPS: {
@@ -1418,9 +1428,9 @@ export default {
     removeNote: "Ihre Mitglieder verlieren die Projekte, die sie nur durch sie sehen",
     removed: (name) => `Gruppe ${name} entfernt.`,
     removeFailed: "Die Gruppe konnte nicht entfernt werden.",
-    directory: "Gruppe im Verzeichnis der Firma",
-    directoryHint: "Ihre Mitglieder werden übernommen, sobald sie sich mit dem Firmenkonto anmelden.",
-    fromDirectory: (name) => `${name} im Verzeichnis der Firma`,
+    ssoGroup: "Gruppe im Verzeichnis der Firma",
+    ssoGroupHint: "Ihre Mitglieder werden übernommen, sobald sie sich mit dem Firmenkonto anmelden.",
+    fromSso: (name) => `${name} im Verzeichnis der Firma`,
   },
   PROJECTS: {
     add: "Neues Projekt",
@@ -1428,25 +1438,25 @@ export default {
     space: (used, quota) => `${used} von ${quota}`,
     noMembers: "Noch keine Mitglieder: Nur Administratoren sehen dieses Projekt.",
     addMember: "Person oder Gruppe hinzufügen",
-    level: (name) => `Was ${name} darf`,
+    role: (name) => `Was ${name} darf`,
     removeMember: (name) => `${name} entfernen`,
     memberRemoved: (name, project) => `${name} aus ${project} entfernt.`,
-    levels: {
+    roles: {
       viewer: "Ansehen",
       reviewer: "Kommentieren",
       editor: "Bearbeiten",
       manager: "Verwalten",
     },
-    notes: {
+    roleHints: {
       viewer: "Ansehen und Kommentare lesen",
       reviewer: "Auch kommentieren",
       editor: "Auch hochladen, schneiden, verschlagworten und löschen",
       manager: "Auch Mitglieder und Einstellungen verwalten",
     },
-    closed: "Geschlossen",
-    close: "Projekt schließen",
-    closeNote: "Niemand sieht seine Videos, bis du es wieder öffnest.",
-    open: "Projekt öffnen",
+    archived: "Geschlossen",
+    archive: "Projekt schließen",
+    archiveNote: "Niemand sieht seine Videos, bis du es wieder öffnest.",
+    unarchive: "Projekt öffnen",
     viewersDownload: "Wer ansehen darf, darf auch Subclips und Schnitt-Proxys herunterladen",
     editorsDownload: "Wer bearbeiten darf, darf auch Originale herunterladen",
     editorsShare: "Wer bearbeiten darf, darf auch Links für Gäste erstellen",
@@ -1461,8 +1471,8 @@ export default {
     copies: "Kopien jedes Originals",
     copiesHint: "Jede liegt auf einer anderen Maschine.",
     asCluster: "Wie im übrigen Cluster",
-    share: "Anteil am Rendern",
-    shareHint:
+    priority: "Anteil am Rendern",
+    priorityHint:
       "Üblich ist 10. Warten mehrere Projekte aufs Rendern, kommen sie im Verhältnis ihrer Anteile an die Reihe.",
     preset: "Preset für Schnitt-Proxys",
     presetHint: "Steht an erster Stelle, wo Schnitt-Proxys erstellt werden.",
@@ -1510,19 +1520,19 @@ export default {
     restore: "Wiederherstellen",
     restoreLabel: (name) => `Wiederherstellen: ${name}`,
     restored: (name) => `${name} ist wiederhergestellt`,
-    forever: "Endgültig löschen",
-    foreverLabel: (name) => `Endgültig löschen: ${name}`,
-    foreverTitle: (name) => `${name} endgültig löschen?`,
-    foreverHint:
+    purge: "Endgültig löschen",
+    purgeLabel: (name) => `Endgültig löschen: ${name}`,
+    purgeTitle: (name) => `${name} endgültig löschen?`,
+    purgeHint:
       "Das Original und alles, was daraus gemacht wurde, wird entfernt. Das lässt sich nicht rückgängig machen.",
     videos: "Videos",
     quoted: (text) => `„${text}“`,
     moreComments: "Weitere Kommentare anzeigen",
     commentRestored: (video) => `Kommentar zu ${video} wiederhergestellt`,
-    commentForeverHint:
+    commentPurgeHint:
       "Der Kommentar wird mit seinen Antworten und Zeichnungen entfernt. Das lässt sich nicht rückgängig machen.",
   },
-  HISTORY: {
+  ACTIVITY: {
     empty: "Noch keine Änderungen",
     emptyHint: "Sobald sich Personen anmelden, stehen ihre Änderungen hier.",
     more: "Ältere Änderungen zeigen",
@@ -1550,14 +1560,14 @@ export default {
     estimate: (proxies, length, size) =>
       proxies === 0
         ? "Kein Video, das hier ist, braucht einen."
-        : `Erstellt jetzt ${proxies} ${proxies === 1 ? "Schnitt-Proxy" : "Schnitt-Proxys"}: ${length} Video, etwa ${size}.`,
+        : `Erstellt jetzt ${n(proxies, "Schnitt-Proxy", "Schnitt-Proxys")}: ${length} Video, etwa ${size}.`,
     add: "Regel anlegen",
     edit: "Ändern",
     makes: (which, preset) => `${which} → ${preset}`,
-    videos: (number) => `${number} ${number === 1 ? "Video" : "Videos"}`,
-    ready: (number) => `${number} fertig`,
-    waiting: (number) => `${number} in Arbeit`,
-    failed: (number) => `${number} fehlgeschlagen`,
+    videos: (number) => n(number, "Video", "Videos"),
+    ready: (number) => `${grouped(number)} fertig`,
+    waiting: (number) => `${grouped(number)} in Arbeit`,
+    failed: (number) => `${grouped(number)} fehlgeschlagen`,
     off: "Aus",
     turnOn: "Einschalten",
     turnOnNote: "Erstellt auch die der Videos, die inzwischen kamen.",
@@ -1605,8 +1615,8 @@ export default {
     dropped: (number) => `${grouped(number)} nie gesendet`,
     removed: (host) => `Webhook für ${host} entfernt.`,
     removeFailed: "Der Webhook konnte nicht entfernt werden.",
-    messages: "Nachrichten",
-    noMessages: "Noch keine Nachrichten",
+    deliveries: "Nachrichten",
+    noDeliveries: "Noch keine Nachrichten",
     state: { waiting: "Wartet", sent: "Gesendet", dropped: "Nicht gesendet" },
     again: "Noch einmal senden",
     againLabel: (name) => `Noch einmal senden: ${name}`,

@@ -1,10 +1,10 @@
 // French texts.
 
-import { bytes, grouped } from "../lib/format";
+import { bytes } from "../lib/format";
+import { numbersFor } from "./numbers";
 import type { Translation } from "./translation";
 
-/** Such as `1 vidéo` and `3 vidéos`. In French, zero is singular. */
-const n = (value: number, one: string, many: string) => `${grouped(value)} ${value < 2 ? one : many}`;
+const { count: n, grouped, plural } = numbersFor("fr");
 const videos = (value: number) => n(value, "vidéo", "vidéos");
 const files = (value: number) => n(value, "fichier", "fichiers");
 const frames = (value: number) => n(value, "image", "images");
@@ -26,7 +26,7 @@ const JOB_WORDS = {
   failed: FAILED,
   cancelled: "Annulé",
 };
-const RULES: Record<string, string> = {
+const RELINK_RULES: Record<string, string> = {
   name: "Nom du fichier",
   timecode: "Timecode de départ",
   duration: "Durée",
@@ -40,7 +40,7 @@ const RULES: Record<string, string> = {
   pictures: "Contenu des images",
 };
 const named = (rules: readonly string[]) =>
-  rules.map((rule) => (RULES[rule] ?? rule).toLowerCase()).join(", ");
+  rules.map((rule) => (RELINK_RULES[rule] ?? rule).toLowerCase()).join(", ");
 
 export default {
   TIME: {
@@ -49,12 +49,12 @@ export default {
     hoursAgo: (hours) => `il y a ${hours} h`,
     yesterday: "hier",
     fewSeconds: "quelques secondes",
-    days: (days) => `${days} jours`,
-    thousands: "\u202f",
+    days: (days) => n(days, "jour", "jours"),
+    locale: "fr",
     decimal: ",",
     mono: "mono",
     stereo: "stéréo",
-    channels: (number) => `${number} canaux`,
+    channels: (number) => n(number, "canal", "canaux"),
   },
   COMPARE: {
     title: "Comparaison",
@@ -62,19 +62,20 @@ export default {
     wipe: "Volet",
     border: "Limite entre les versions",
     view: "Vue",
-    sound: "Son",
+    audio: "Son",
     offset: "Décalage en images",
     earlier: "Une image plus tôt",
     later: "Une image plus tard",
     close: "Terminer la comparaison",
     missing: "L’autre version ne peut pas encore être lue.",
   },
-  VERDICTS: {
+  APPROVALS: {
     title: "Avis",
     approve: "Approuver",
     requestChanges: "Demander des modifications",
-    by: (name, decision, link) =>
-      link === null ? `${name} : ${decision}` : `${name}, par le lien « ${link} » : ${decision}`,
+    approvedBy: (name) => `${name} a validé`,
+    changesBy: (name) => `${name} a demandé des modifications`,
+    guest: (name) => `${name} (invité)`,
     anonymous: "Quelqu’un",
     name: "Votre nom",
   },
@@ -86,7 +87,7 @@ export default {
     remove: (name) => `Ne plus attendre ${name}`,
     byLink: (link) => `Par le lien « ${link} »`,
   },
-  VERDICT_WORDS: {
+  APPROVAL_WORDS: {
     approved: "Approuvé",
     needs_changes: "À modifier",
     waiting: "En attente d’un avis",
@@ -102,30 +103,32 @@ export default {
     place: (version, versions) => `Version ${version} sur ${versions}`,
     short: (version) => `Version ${version}`,
     compareWith: (version) => `Comparer avec la version ${version}`,
-    takeOut: "Retirer cette vidéo des versions",
-    takeOutNote: "Elle devient un film à part",
-    awaitsNotes: "Les commentaires ouverts de la dernière version sont en cours de reprise.",
-    leftNotes: (number) =>
-      number === 1
-        ? "1 commentaire ouvert sur une image que cette version n’a plus :"
-        : `${number} commentaires ouverts sur des images que cette version n’a plus :`,
-    takenOut: (name) => `${name} n’est plus une version de ce film.`,
+    unstack: "Retirer cette vidéo des versions",
+    unstackNote: "Elle devient un film à part",
+    carryingOver: () => "Les commentaires ouverts de la dernière version sont en cours de reprise.",
+    cutComments: (number) =>
+      plural(
+        number,
+        "1 commentaire ouvert sur une image que cette version n’a plus :",
+        `${grouped(number)} commentaires ouverts sur des images que cette version n’a plus :`,
+      ),
+    unstacked: (name) => `${name} n’est plus une version de ce film.`,
     question: (name) => `Est-ce la version suivante de ${name} ?`,
     yes: "Oui",
     no: "Non",
     stacked: (name, older) => `${name} est maintenant la version suivante de ${older}.`,
   },
-  SYNCED: {
+  AUDIO_SYNC: {
     title: "Son",
     videos: "Vidéos avec ce son",
     camera: "Son de la caméra",
     useCamera: "Utiliser le son de la caméra",
     cameraUsed: (name) => `${name} est de nouveau lu avec le son de la caméra.`,
     use: "Utiliser",
-    soundOf: (name) => `Utiliser le son de ${name}`,
+    syncLabel: (name) => `Utiliser le son de ${name}`,
     used: (name, recording) => `${name} est lu avec le son de ${recording}.`,
     others: "Aussi trouvés",
-    doubtful: "incertain",
+    unconfirmed: "incertain",
     unused: "non utilisé",
     foundBy: {
       timecode: "Trouvé par le timecode",
@@ -139,8 +142,8 @@ export default {
     choose: "Choisir un enregistrement",
     chooseHint: "Il commence là où les timecodes se rejoignent, sinon au début de la vidéo.",
     search: "Rechercher des enregistrements",
-    meets: "à la même heure",
-    picture: "Vidéo",
+    overlaps: "à la même heure",
+    video: "Vidéo",
     question: "Est-ce le son de la vidéo ?",
     questionHere: (recording) => `${recording} est-il le son de cette vidéo ?`,
     questionOf: (video) => `Est-ce le son de ${video} ?`,
@@ -149,22 +152,22 @@ export default {
     rejected: (name, recording) => `${recording} n'est pas le son de ${name}.`,
     notSaved: "Votre réponse n'a pas été enregistrée.",
     listen: "Écouter",
-    heard: "Ce que vous entendez",
-    sounds: { recording: "Enregistrement", now: "Son actuel", both: "Les deux" },
+    source: "Ce que vous entendez",
+    sources: { recording: "Enregistrement", now: "Son actuel", both: "Les deux" },
     play: "Lire",
     pause: "Pause",
     position: "Position",
-    noSound: "L'enregistrement n'a pas pu être chargé.",
-    silent: "L'un des deux ne peut pas encore être lu.",
-    doubts: "Sons incertains",
-    allDoubts: "Tous les sons incertains",
-    doubtsHint:
+    loadFailed: "L'enregistrement n'a pas pu être chargé.",
+    notReady: "L'un des deux ne peut pas encore être lu.",
+    review: "Sons incertains",
+    reviewAll: "Tous les sons incertains",
+    reviewHint:
       "Ces enregistrements ont été trouvés pour des vidéos, mais quelqu'un doit dire s'ils sont les bons. Dès que vous en écoutez un, le suivant est lu tout seul.",
     left: (number) => `${n(number, "enregistrement", "enregistrements")} à vérifier`,
     none: "Aucun son incertain",
     noneHint: "Chaque enregistrement trouvé est utilisé ou a été refusé.",
   },
-  SHARES: {
+  REVIEW_LINKS: {
     title: "Liens",
     share: "Partager avec des invités",
     shareNote: "Un lien qui ne demande pas de compte",
@@ -176,17 +179,17 @@ export default {
     newest: "Toujours la version la plus récente",
     allowed: "Les invités peuvent",
     comments: "Commenter et dessiner",
-    verdicts: "Approuver ou demander des modifications",
+    approvals: "Approuver ou demander des modifications",
     downloads: {
       proxy: "Télécharger les proxys de montage",
       subclip: "Télécharger les sous-clips",
       original: "Télécharger les originaux",
     },
-    passphrase: "Mot de passe",
+    password: "Mot de passe",
     none: "Aucun",
     unchanged: "Inchangé",
-    removePassphrase: "Supprimer le mot de passe",
-    lastDay: "Dernier jour",
+    removePassword: "Supprimer le mot de passe",
+    expires: "Dernier jour",
     message: "Message à vos invités",
     create: "Créer le lien",
     creating: "Création du lien",
@@ -204,27 +207,27 @@ export default {
     hint: "Toute personne qui a un lien peut regarder sans compte, jusqu’à ce que vous y mettiez fin.",
     empty: "Aucun lien pour l’instant",
     emptyHint: "Ouvrez une vidéo et choisissez Partager, puis Partager avec des invités.",
-    ended: "Terminés",
+    inactive: "Terminés",
     madeBy: (when, by) => (by ? `Créé ${when} par ${by}` : `Créé ${when}`),
-    hasPassphrase: "Mot de passe",
+    hasPassword: "Mot de passe",
     until: (day) => `Jusqu’au ${day}`,
-    endedWhen: (when) => `Terminé ${when}`,
-    lapsed: (day) => `Expiré après le ${day}`,
-    projectClosed: "Fermé avec son projet",
+    disabledWhen: (when) => `Terminé ${when}`,
+    expired: (day) => `Expiré après le ${day}`,
+    projectArchived: "Fermé avec son projet",
     notOpened: "Personne ne l’a encore ouvert.",
-    opened: (people, when) =>
-      `Ouvert par ${people === 1 ? "1 personne" : `${people} personnes`}, la dernière fois ${when}`,
+    opened: (guests, when) =>
+      `Ouvert par ${plural(guests, "1 personne", `${guests} personnes`)}, la dernière fois ${when}`,
     anonymous: "Invité sans nom",
     watched: (video, share) => `${video} : ${share} vus`,
     notWatched: "N’a rien lu",
-    end: "Mettre fin au lien",
-    endLabel: (title) => `Mettre fin au lien : ${title}`,
-    endedNow: (title) => `Lien « ${title} » terminé.`,
-    reopen: "Rouvrir",
-    reopenLabel: (title) => `Rouvrir : ${title}`,
+    disable: "Mettre fin au lien",
+    disableLabel: (title) => `Mettre fin au lien : ${title}`,
+    disabled: (title) => `Lien « ${title} » terminé.`,
+    enable: "Rouvrir",
+    enableLabel: (title) => `Rouvrir : ${title}`,
     actions: (title) => `Actions pour ${title}`,
-    change: "Modifier",
-    changeTitle: (title) => `Modifier ${title}`,
+    edit: "Modifier",
+    editTitle: (title) => `Modifier ${title}`,
     delete: "Supprimer",
     deleteNote: "Ce que les invités ont écrit reste",
     deleted: (title) => `Lien « ${title} » supprimé.`,
@@ -252,7 +255,7 @@ export default {
       approved: (author, film) => `${author} a approuvé ${film}.`,
       needs_changes: (author, film) => `${author} demande des modifications sur ${film}.`,
     },
-    somebody: "Quelqu'un",
+    someone: "Quelqu'un",
     show: "Afficher",
     undo: "Annuler",
     search: "Rechercher ou exécuter une commande",
@@ -337,17 +340,17 @@ export default {
       label: "Vidéos à envoyer",
       terminal: "ou depuis un terminal, via QUIC",
     },
-    deleted: (number, name) => (number === 1 ? `${name} supprimée.` : `${videos(number)} supprimées.`),
+    deleted: (number, name) => plural(number, `${name} supprimée.`, `${videos(number)} supprimées.`),
     deleteFailed: "Suppression impossible.",
   },
-  PLACES: {
+  SIDEBAR: {
     label: "Emplacements",
     browse: "Explorer",
     all: "Toutes les vidéos",
     week: "Ajoutées cette semaine",
     waiting: "En attente de votre avis",
     failed: "En échec",
-    cutList: "Liste de montage…",
+    importTimeline: "Liste de montage…",
     bins: "Chutiers",
     noBins: "Glissez des vidéos sur un chutier pour les réunir.",
     cards: "Cartes",
@@ -421,8 +424,8 @@ export default {
     depth: "Profondeur de couleur",
     allDepths: "Toutes les profondeurs",
     bits: (number) => `${number} bits`,
-    review: "Avis",
-    anyVerdict: "Tous les avis",
+    approval: "Avis",
+    anyApproval: "Tous les avis",
     waitsFor: "En attente de",
     me: "vous",
     versions: "Versions",
@@ -436,7 +439,7 @@ export default {
     counted: (name, number) => `${name} (${grouped(number)})`,
   },
   LABELS: {
-    title: (number, name) => `Modifier les tags et chutiers (${number === 1 ? name : videos(number)})`,
+    title: (number, name) => `Modifier les tags et chutiers (${plural(number, name, videos(number))})`,
     tags: "Tags",
     bins: "Chutiers",
     noBins: "Pas encore de chutier.",
@@ -470,7 +473,6 @@ export default {
     exists: (path) => `Le téléchargement s’est arrêté, car ${path} existe déjà. Choisissez un autre dossier.`,
     downloaded: (number) => `${n(number, "fichier téléchargé", "fichiers téléchargés")}.`,
     proxies: "Proxys de montage",
-    create: (preset) => `Créer ${preset}`,
     downloadProxies: "Télécharger ceux qui sont prêts",
     proxiesRequested: (number, preset) =>
       `Création des proxys de montage de ${videos(number)} avec ${preset}.`,
@@ -500,7 +502,7 @@ export default {
     "premiere-markers": { name: "Marqueurs", note: "Premiere" },
     "avid-markers": { name: "Marqueurs", note: "Media Composer" },
   },
-  NOTES: {
+  PRINT: {
     title: (video) => `Notes sur ${video}`,
     print: "Imprimer ou enregistrer en PDF",
     back: "Retour à la vidéo",
@@ -508,11 +510,11 @@ export default {
     none: "Il n’y a pas de notes sur cette vidéo.",
     resolved: "Avec les notes résolues",
     collecting: (done, all) => `Capture des images : ${done} sur ${all}`,
-    noPicture: "Pas d’image à cet endroit",
-    picture: (place) => `Image à ${place}`,
+    noFrame: "Pas d’image à cet endroit",
+    frame: (place) => `Image à ${place}`,
     count: (number) => n(number, "note", "notes"),
     state: (when) => `État au ${when}`,
-    verdicts: "Avis",
+    approvals: "Avis",
     approved: (name, when) => `Approuvé par ${name}, ${when}`,
     needsChanges: (name, when) => `Modifications demandées par ${name}, ${when}`,
     sharedOnly: "Uniquement les commentaires visibles pour les invités",
@@ -555,7 +557,7 @@ export default {
     restore: "Restaurer",
     loadFailed: "Impossible de charger la vidéo",
     loading: "Chargement de la vidéo",
-    remarks: "Remarques",
+    notices: "Remarques",
     pending: {
       uploading: "L'envoi est encore en cours.",
       probing: "Analyse du fichier.",
@@ -569,14 +571,14 @@ export default {
     notRetryable: "Relancer n'y changera rien. L'original est conservé inchangé.",
     download: "Télécharger",
     original: "Original",
-    hashList: "Sommes de contrôle",
-    hashListNote: "ASC MHL",
+    checksums: "Sommes de contrôle",
+    checksumsNote: "ASC MHL",
     more: "Autres actions",
     delete: "Supprimer",
     name: "Nom de la vidéo",
     rename: "Renommer",
     labels: "Modifier les tags et chutiers",
-    printNotes: "Imprimer les notes",
+    printComments: "Imprimer les notes",
     copy: "Copier",
     copied: "Copié",
     jobs: "Tâches",
@@ -606,7 +608,7 @@ export default {
     noClip: "Ce lien mène à un sous-clip supprimé.",
     noComment: "Ce lien mène à un commentaire supprimé.",
   },
-  WALK: {
+  NEIGHBOURS: {
     previous: "Vidéo précédente",
     next: "Vidéo suivante",
     position: (position, total) => `${grouped(position)} sur ${grouped(total)}`,
@@ -645,6 +647,7 @@ export default {
     format: "Format",
     colour: "Couleur",
     bits: (bits) => `${bits} bits`,
+    bytes: (size) => n(size, "octet", "octets"),
     added: "Ajoutée",
     audio: "Audio",
     none: "Aucun",
@@ -698,25 +701,26 @@ export default {
     decode: "Ce navigateur n'a pas pu décoder la vidéo.",
     player: "Impossible de charger le lecteur.",
   },
-  LOOK: {
+  LUTS: {
     label: "Look",
     button: (look) => `Look : ${look}`,
     off: "Désactivé",
-    lut: "LUT",
+    unnamed: "LUT",
     none: "Cette vidéo n’a pas encore de look. Choisissez-en un sous Qualité, Look.",
     hdr: "Les vidéos HDR et le son n’ont pas de look.",
-    countsFor: (look) => `${look} pour`,
+    applyTo: (name) => `${name} pour`,
+    turnOffFor: "Désactiver la LUT pour",
     video: "Ce plan",
     camera: (camera) => `Tous les plans de ${camera}`,
     project: (project) => (project ? `Projet ${project}` : "Tout le projet"),
-    forEverybody: "Tout le monde voit ce choix, les invités aussi.",
-    chosenFor: (what) => `Choisi pour : ${what}.`,
-    byFile: "Le fichier indique cette courbe.",
-    byNobody: "Aucun look n’est encore choisi.",
+    sharedHint: "Tout le monde voit ce choix, les invités aussi.",
+    appliesTo: (what) => `Choisi pour : ${what}.`,
+    detected: "Le fichier indique cette courbe.",
+    notSet: "Aucun look n’est encore choisi.",
     own: "Vous seul voyez ce que vous choisissez ici.",
-    everybodys: "pour tous",
+    teamDefault: "pour tous",
     originals: "Les originaux restent tels que tournés.",
-    takeBack: "Annuler ce choix",
+    reset: "Annuler ce choix",
     cube: "Télécharger en .cube",
     add: "Ajouter une LUT…",
     narrower: (what) => `Ce plan garde son look, qui a été choisi pour : ${what}.`,
@@ -733,7 +737,7 @@ export default {
     outNote: "Affiche la première image après la plage, comme une EDL",
     loop: "Lire en boucle de l'entrée à la sortie",
     clear: "Effacer l'entrée et la sortie",
-    markerAdded: "Commentaire ajouté.",
+    commentAdded: "Commentaire ajouté.",
     hint: "Marquez l'entrée avec I et la sortie avec O",
     save: "Enregistrer",
     saving: "Enregistrement",
@@ -761,7 +765,7 @@ export default {
     muteSign: "M",
   },
   TIMELINE: { zoomIn: "Zoom avant", zoomOut: "Zoom arrière" },
-  CLIPS: {
+  SUBCLIPS: {
     title: "Sous-clips",
     none: "Pas encore de sous-clip. Marquez l'entrée avec I et la sortie avec O, puis nommez et enregistrez avec Entrée.",
     export: "Exporter",
@@ -793,10 +797,10 @@ export default {
     loop: "Lire en boucle de l'entrée à la sortie",
     clear: "Effacer l'entrée et la sortie",
     timecode: "Aller au timecode",
-    marker: "Ajouter un commentaire",
+    comment: "Ajouter un commentaire",
     link: "Copier le lien vers cette image ou la plage marquée",
     export: "Exporter les sous-clips et commentaires",
-    look: "Activer ou désactiver le look",
+    lut: "Activer ou désactiver le look",
     tracks: "Afficher ou masquer les pistes audio",
     fullscreen: "Plein écran",
     shortcuts: "Afficher les raccourcis clavier",
@@ -829,7 +833,7 @@ export default {
     viewing: "Son et affichage",
     mute: "Couper, rétablir le son",
     tracks: "Afficher les pistes audio, avec solo et muet",
-    look: "Activer ou désactiver le look des rushes en log",
+    lut: "Activer ou désactiver le look des rushes en log",
     zoom: "Zoomer la timeline en avant, en arrière ; aussi Ctrl et la molette",
     fullscreen: "Plein écran",
     help: "Afficher ces raccourcis",
@@ -852,9 +856,11 @@ export default {
     placeholder: "Ajouter un commentaire",
     mention: "Personnes à mentionner",
     offered: (number) =>
-      number === 1
-        ? "1 personne. Entrée insère son nom."
-        : `${number} personnes. Haut et Bas choisissent, Entrée insère.`,
+      plural(
+        number,
+        "1 personne. Entrée insère son nom.",
+        `${grouped(number)} personnes. Haut et Bas choisissent, Entrée insère.`,
+      ),
     at: (place) => `Commentaire à ${place}`,
     author: "Votre nom",
     changeName: "Changer votre nom",
@@ -896,7 +902,7 @@ export default {
       undo: "Annuler le dernier trait",
       discard: "Abandonner le dessin",
     },
-    doubtful: "Repris d’une version antérieure. Est-ce la bonne image ?",
+    unconfirmed: "Repris d’une version antérieure. Est-ce la bonne image ?",
     isRight: "Oui",
     moveHere: "Déplacer vers l’image affichée",
     anonymous: "Anonyme",
@@ -929,8 +935,8 @@ export default {
         : "",
     ofProject: "habituel dans ce projet",
     lut: "avec une LUT",
-    look: "avec le look de la vidéo",
-    syncedSound: "avec le son de l'enregistreur",
+    videoLut: "avec le look de la vidéo",
+    syncedAudio: "avec le son de l'enregistreur",
     states: { queued: QUEUED, rendering: RENDERING, ready: READY, failed: FAILED },
     progress: (name) => `Progression : ${name}`,
     downloadLabel: (name, size) => `Télécharger le proxy de montage ${name}, ${size}`,
@@ -942,20 +948,20 @@ export default {
     report: "Se reliera-t-il ?",
     reportLabel: (name) => `Se reliera-t-il ? Proxy de montage ${name}`,
   },
-  RULES,
+  RELINK_RULES,
   REPORT: {
     title: (name) => `${name} se reliera-t-il ?`,
     loading: "Comparaison des deux fichiers.",
     loadFailed: "Impossible de charger le rapport.",
     allRelink: "Se relie dans tous les logiciels ci-dessous.",
     someRefuse: (names) => `Certains logiciels ne le relieront pas : ${names.join(", ")}.`,
-    rule: (rule) => RULES[rule] ?? rule,
+    rule: (rule) => RELINK_RULES[rule] ?? rule,
     rules: "Propriétés comparées",
     columns: { rule: "Propriété", original: "Original", proxy: "Proxy" },
     matches: "Identique",
-    notGiven: "non indiqué",
+    untagged: "non indiqué",
     differs: "Différent",
-    programs: "Résultat par logiciel",
+    nles: "Résultat par logiciel",
     relinks: "Se relie",
     refuses: "Ne se relie pas",
     required: (rules) => `Doit être identique : ${named(rules)}.`,
@@ -1045,10 +1051,10 @@ export default {
     again: "Rechercher à nouveau",
     againHint: "Trouve aussi les vidéos envoyées entre-temps",
     empty: "Cette liste ne contient aucun plan.",
-    needLook: (open, all) =>
+    summary: (open, all) =>
       open === 0
         ? `${lines(all)}, rien à vérifier.`
-        : `${grouped(open)} ${open === 1 ? "ligne" : "lignes"} sur ${grouped(all)} à vérifier.`,
+        : `${grouped(open)} ${plural(open, "ligne", "lignes")} sur ${grouped(all)} à vérifier.`,
     noVideos: (missing, all) => `${lines(missing)} sur ${grouped(all)} sans vidéo.`,
     whichVideo: "Toute la liste concerne une seule vidéo ? Choisissez-la",
     searchVideo: "Rechercher des vidéos",
@@ -1058,7 +1064,7 @@ export default {
     suggestions: (number) => `Prendre la première proposition pour ${grouped(number)}`,
     includeAll: "Inclure toutes les lignes affichées",
     columns: { list: "Dans la liste", video: "Vidéo", match: "Correspondance" },
-    line: (number, name, start, end) => `Ligne ${number} : ${name}, de ${start} à ${end}`,
+    event: (number, name, start, end) => `Ligne ${number} : ${name}, de ${start} à ${end}`,
     unnamed: "Sans nom",
     candidates: (number) => `Vidéo pour la ligne ${number}`,
     watch: (name) => `Regarder ce passage de ${name}`,
@@ -1093,16 +1099,18 @@ export default {
     notMade: (number) => `${n(number, "ligne a échoué", "lignes ont échoué")} ; la raison est à côté.`,
     showMade: "Aller au premier sous-clip",
     files: (ready, all) =>
-      `${grouped(ready)} ${ready === 1 ? "fichier prêt" : "fichiers prêts"} sur ${grouped(all)}`,
+      `${grouped(ready)} ${plural(ready, "fichier prêt", "fichiers prêts")} sur ${grouped(all)}`,
     filesFailed: (number) => `${grouped(number)} en échec`,
     filesProgress: "Fichiers prêts",
     download: "Télécharger les fichiers",
     save: "Enregistrer comme liste…",
     saveTitle: "Enregistrer comme liste",
     saveHint: (number) =>
-      number === 1
-        ? "Une nouvelle liste avec le plan choisi."
-        : `Une nouvelle liste avec les ${grouped(number)} plans choisis, dans cet ordre.`,
+      plural(
+        number,
+        "Une nouvelle liste avec le plan choisi.",
+        `Une nouvelle liste avec les ${grouped(number)} plans choisis, dans cet ordre.`,
+      ),
     format: "Format",
     media: "Fichiers désignés",
     originals: "Originaux",
@@ -1235,7 +1243,7 @@ export default {
   },
   ALERTS: {
     noMajority: (up, all, needed) =>
-      `Seulement ${up} votants sur ${all} en ligne, et une majorité en demande ${needed}. D'ici là, aucun changement ne peut être enregistré et aucune tâche ne démarre.`,
+      `Seulement ${voters(up)} sur ${all} en ligne, et une majorité en demande ${needed}. D'ici là, aucun changement ne peut être enregistré et aucune tâche ne démarre.`,
     noLeader: "Le cluster n'a pas de leader. Les votants en élisent un en quelques secondes.",
     noLeaderAdvice:
       "Démarrez les votants hors ligne, et vérifiez les horloges de tous et le réseau entre eux. Aucune donnée n'est perdue, et les vidéos terminées restent lisibles.",
@@ -1244,7 +1252,7 @@ export default {
     offlineAdvice:
       "D'autres nœuds reprennent ses tâches. Démarrez reelmesh sur sa machine ; s'il y tourne, vérifiez son journal et son réseau.",
     bareMajority: (needed, all) =>
-      `Seulement ${needed} votants sur ${all} en ligne, juste assez pour une majorité.`,
+      `Seulement ${voters(needed)} sur ${all} en ligne, juste assez pour une majorité.`,
     bareMajorityAdvice:
       "S'il en tombe encore un, aucun changement ne pourra être enregistré. Remettez les autres en ligne.",
     disk: (name, free, percent) => `${name} n'a plus que ${free} d'espace disque (${percent}).`,
@@ -1284,7 +1292,7 @@ export default {
     byCommand: (level, next) =>
       `Le cluster est au niveau ${level}. Tous les nœuds acceptent le niveau ${next}, qui commence avec reelmesh cluster raise. Ensuite, les nœuds ne pourront plus revenir à une version antérieure.`,
     silent: (names) =>
-      `Une mise à jour du cluster attend ${names.join(", ")}, qui ne ${names.length === 1 ? "répond" : "répondent"} pas.`,
+      `Une mise à jour du cluster attend ${names.join(", ")}, qui ne ${plural(names.length, "répond", "répondent")} pas.`,
     stalled: "Une mise à jour du cluster n'est pas terminée depuis un jour.",
   },
   NODE_ACTIONS: {
@@ -1339,11 +1347,11 @@ export default {
   ACCESS: {
     menu: "Équipe",
     account: "Votre compte",
-    people: "Personnes",
+    users: "Personnes",
     links: "Liens",
     projects: "Projets",
     trash: "Corbeille",
-    history: "Activité",
+    activity: "Activité",
     webhooks: "Webhooks",
     rules: "Règles",
     loadFailed: "Impossible de charger cette liste",
@@ -1357,15 +1365,15 @@ export default {
   },
   ACCOUNT: {
     signedInAs: (name) => `Connecté en tant que ${name}`,
-    noPerson: "Personne n’a besoin de se connecter ici.",
-    noPersonHint:
+    signInOff: "Personne n’a besoin de se connecter ici.",
+    signInOffHint:
       "Pour inviter votre équipe, exécutez ceci sur une machine du cluster. Dès lors, chacun se connecte et voit ses propres projets.",
     fullNameHint: "Affiché à côté de vos commentaires et de vos modifications.",
     password: "Changer le mot de passe",
     oldPassword: "Mot de passe actuel",
     newPassword: "Nouveau mot de passe (10 caractères au moins)",
     passwordChanged: "Mot de passe changé. Tous les autres navigateurs et programmes sont déconnectés.",
-    company: "Compte d’entreprise",
+    sso: "Compte d’entreprise",
     connect: "Associer votre compte d’entreprise",
     connectHint: "Vous pourrez ensuite vous connecter ici sans mot de passe distinct.",
     connected: "Votre compte d’entreprise est associé : vous pouvez vous connecter avec.",
@@ -1380,14 +1388,14 @@ export default {
       "Quand quelqu'un vous mentionne avec @ et votre nom, vous répond ou commente par un lien que vous avez créé.",
     mailChoices: { soon: "Dans les dix minutes", daily: "Une fois par jour", never: "Jamais" },
     yourProjects: "Vos projets",
-    levels: {
+    roles: {
       viewer: "Vous pouvez regarder",
       reviewer: "Vous pouvez commenter",
       editor: "Vous pouvez modifier",
       manager: "Vous le gérez",
     },
   },
-  PEOPLE: {
+  USERS: {
     add: "Inviter une personne",
     nameHint: "Adresse e-mail ou nom d’utilisateur",
     admin: "Administrateur",
@@ -1404,7 +1412,7 @@ export default {
     disableNote: "Déconnecte la personne partout. Ses commentaires et ses envois restent.",
     enable: "Réactiver",
     makeAdmin: "Nommer administrateur",
-    makePerson: "Retirer les droits d’administrateur",
+    removeAdmin: "Retirer les droits d’administrateur",
     actions: (name) => `Actions pour ${name}`,
   },
   GROUPS: {
@@ -1419,35 +1427,35 @@ export default {
     removeNote: "Ses membres perdent les projets qu’ils ne voient que par lui",
     removed: (name) => `Groupe ${name} retiré.`,
     removeFailed: "Impossible de retirer le groupe.",
-    directory: "Groupe dans l’annuaire de l’entreprise",
-    directoryHint: "Ses membres sont repris chaque fois qu’ils se connectent avec leur compte d’entreprise.",
-    fromDirectory: (name) => `${name} dans l’annuaire de l’entreprise`,
+    ssoGroup: "Groupe dans l’annuaire de l’entreprise",
+    ssoGroupHint: "Ses membres sont repris chaque fois qu’ils se connectent avec leur compte d’entreprise.",
+    fromSso: (name) => `${name} dans l’annuaire de l’entreprise`,
   },
   PROJECTS: {
     add: "Nouveau projet",
-    videos: (number) => `${number} ${number === 1 ? "vidéo" : "vidéos"}`,
+    videos: (number) => n(number, "vidéo", "vidéos"),
     space: (used, quota) => `${used} sur ${quota}`,
     noMembers: "Pas encore de membres : seuls les administrateurs voient ce projet.",
     addMember: "Ajouter une personne ou un groupe",
-    level: (name) => `Droits de ${name}`,
+    role: (name) => `Droits de ${name}`,
     removeMember: (name) => `Retirer ${name}`,
     memberRemoved: (name, project) => `${name} retiré de ${project}.`,
-    levels: {
+    roles: {
       viewer: "Regarder",
       reviewer: "Commenter",
       editor: "Modifier",
       manager: "Gérer",
     },
-    notes: {
+    roleHints: {
       viewer: "Regarder et lire les commentaires",
       reviewer: "Commenter aussi",
       editor: "Envoyer, couper, étiqueter et supprimer aussi",
       manager: "Gérer les membres et les réglages aussi",
     },
-    closed: "Fermé",
-    close: "Fermer le projet",
-    closeNote: "Personne ne voit ses vidéos tant que vous ne le rouvrez pas.",
-    open: "Ouvrir le projet",
+    archived: "Fermé",
+    archive: "Fermer le projet",
+    archiveNote: "Personne ne voit ses vidéos tant que vous ne le rouvrez pas.",
+    unarchive: "Ouvrir le projet",
     viewersDownload: "Qui peut regarder peut télécharger les sous-clips et les proxys de montage",
     editorsDownload: "Qui peut modifier peut télécharger les originaux",
     editorsShare: "Qui peut modifier peut créer des liens pour les invités",
@@ -1462,8 +1470,8 @@ export default {
     copies: "Copies de chaque original",
     copiesHint: "Chacune est stockée sur une autre machine.",
     asCluster: "Comme dans le reste du cluster",
-    share: "Part du rendu",
-    shareHint:
+    priority: "Part du rendu",
+    priorityHint:
       "10 est la valeur habituelle. Quand plusieurs projets attendent des rendus, chacun en obtient en proportion de sa part.",
     preset: "Préréglage des proxys de montage",
     presetHint: "Il vient en premier là où l’on crée des proxys de montage.",
@@ -1513,17 +1521,17 @@ export default {
     restore: "Restaurer",
     restoreLabel: (name) => `Restaurer : ${name}`,
     restored: (name) => `${name} est restaurée`,
-    forever: "Supprimer définitivement",
-    foreverLabel: (name) => `Supprimer définitivement : ${name}`,
-    foreverTitle: (name) => `Supprimer ${name} définitivement ?`,
-    foreverHint: "L’original et tout ce qui en a été fait sont retirés. C’est irréversible.",
+    purge: "Supprimer définitivement",
+    purgeLabel: (name) => `Supprimer définitivement : ${name}`,
+    purgeTitle: (name) => `Supprimer ${name} définitivement ?`,
+    purgeHint: "L’original et tout ce qui en a été fait sont retirés. C’est irréversible.",
     videos: "Vidéos",
     quoted: (text) => `« ${text} »`,
     moreComments: "Afficher plus de commentaires",
     commentRestored: (video) => `Commentaire sur ${video} restauré`,
-    commentForeverHint: "Le commentaire est supprimé avec ses réponses et ses dessins. C’est irréversible.",
+    commentPurgeHint: "Le commentaire est supprimé avec ses réponses et ses dessins. C’est irréversible.",
   },
-  HISTORY: {
+  ACTIVITY: {
     empty: "Aucune modification pour l’instant",
     emptyHint: "Dès que des personnes se connectent, leurs modifications figurent ici.",
     more: "Afficher les modifications plus anciennes",
@@ -1551,14 +1559,14 @@ export default {
     estimate: (proxies, length, size) =>
       proxies === 0
         ? "Aucune vidéo présente n’en a besoin."
-        : `Crée maintenant ${proxies} ${proxies === 1 ? "proxy" : "proxys"} de montage : ${length} de vidéo, environ ${size}.`,
+        : `Crée maintenant ${n(proxies, "proxy", "proxys")} de montage : ${length} de vidéo, environ ${size}.`,
     add: "Ajouter la règle",
     edit: "Modifier",
     makes: (which, preset) => `${which} → ${preset}`,
-    videos: (number) => `${number} ${number === 1 ? "vidéo" : "vidéos"}`,
-    ready: (number) => `${number} ${number === 1 ? "prêt" : "prêts"}`,
-    waiting: (number) => `${number} en cours`,
-    failed: (number) => `${number} en échec`,
+    videos: (number) => n(number, "vidéo", "vidéos"),
+    ready: (number) => n(number, "prêt", "prêts"),
+    waiting: (number) => `${grouped(number)} en cours`,
+    failed: (number) => `${grouped(number)} en échec`,
     off: "Désactivée",
     turnOn: "Activer",
     turnOnNote: "Crée aussi ceux des vidéos arrivées entre-temps.",
@@ -1606,8 +1614,8 @@ export default {
     dropped: (number) => n(number, "jamais envoyé", "jamais envoyés"),
     removed: (host) => `Webhook pour ${host} supprimé.`,
     removeFailed: "Impossible de supprimer le webhook.",
-    messages: "Messages",
-    noMessages: "Pas encore de messages",
+    deliveries: "Messages",
+    noDeliveries: "Pas encore de messages",
     state: { waiting: "En attente", sent: "Envoyé", dropped: "Non envoyé" },
     again: "Renvoyer",
     againLabel: (name) => `Renvoyer : ${name}`,

@@ -1,6 +1,9 @@
 // Times and numbers in words, for `lib/format.ts`.
 
 import { texts } from "./language";
+import { numbersFor } from "./numbers";
+
+const { count } = numbersFor("en");
 
 export const TIME = texts("TIME", {
   justNow: "just now",
@@ -8,11 +11,11 @@ export const TIME = texts("TIME", {
   hoursAgo: (hours: number) => `${hours} h ago`,
   yesterday: "yesterday",
   fewSeconds: "a few seconds",
-  days: (days: number) => `${days} days`,
-  /** Between thousands, and before decimals. */
-  thousands: ",",
+  days: (days: number) => count(days, "day"),
+  /** Selects the rules for plurals and digit grouping. */
+  locale: "en",
   decimal: ".",
   mono: "mono",
   stereo: "stereo",
-  channels: (number: number) => `${number} channels`,
+  channels: (number: number) => count(number, "channel"),
 } as const);

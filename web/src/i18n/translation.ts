@@ -4,8 +4,8 @@ import type {
   ACCESS,
   ACCOUNT,
   GROUPS,
-  HISTORY,
-  PEOPLE,
+  ACTIVITY,
+  USERS,
   PROJECTS,
   SEALING,
   SETTINGS,
@@ -22,25 +22,25 @@ import type { ADVICE, JOB_NAMES, JOBS } from "../render/strings";
 import type { LIBRARY } from "../library/strings";
 import type { MOVE } from "../library/move/strings";
 import type { ADD_NODE, ALERTS, NODE_ACTIONS, NODES, UPGRADE } from "../cluster/strings";
-import type { NOTES } from "../review/print/strings";
+import type { PRINT } from "../review/print/strings";
 import type { PALETTE } from "../app/command-palette/strings";
-import type { PLACES, SEARCHES } from "../library/sidebar/strings";
-import type { CLIPS } from "../editing/subclips/strings";
+import type { SIDEBAR, SEARCHES } from "../library/sidebar/strings";
+import type { SUBCLIPS } from "../editing/subclips/strings";
 import type { COMMAND_NAMES, MARKS, PLAYER, PROBLEMS, TIMELINE, TRACKS } from "../playback/strings";
-import type { LOOK } from "../editing/luts/strings";
-import type { PROXIES, REPORT, RULES } from "../editing/edit-proxies/strings";
+import type { LUTS } from "../editing/luts/strings";
+import type { PROXIES, REPORT, RELINK_RULES } from "../editing/edit-proxies/strings";
 import type { PROXY_RULES } from "../editing/proxy-rules/strings";
 import type { FORMATS } from "../editing/timeline-export/strings";
 import type { SELECTION } from "../library/selection/strings";
-import type { SHARES } from "../review/links/strings";
+import type { REVIEW_LINKS } from "../review/links/strings";
 import type { SHELL } from "../app/strings";
-import type { JOB_WORDS, STATUS_WORDS, VERDICT_WORDS } from "../ui/statusStrings";
-import type { SYNCED } from "../editing/audio-sync/strings";
+import type { JOB_WORDS, STATUS_WORDS, APPROVAL_WORDS } from "../ui/statusStrings";
+import type { AUDIO_SYNC } from "../editing/audio-sync/strings";
 import type { TIME } from "./time";
 import type { UPLOAD } from "../upload/strings";
 import type { COMPARE, VERSIONS } from "../review/versions/strings";
-import type { REVIEWERS, VERDICTS } from "../review/approvals/strings";
-import type { FACTS, LINKS, RENDER_AGAIN, TABS, VIDEO, WALK } from "../playback/video-page/strings";
+import type { REVIEWERS, APPROVALS } from "../review/approvals/strings";
+import type { FACTS, LINKS, RENDER_AGAIN, TABS, VIDEO, NEIGHBOURS } from "../playback/video-page/strings";
 import type { WEBHOOKS } from "../notify/webhooks/strings";
 
 type Text<T> = T extends string
@@ -53,8 +53,8 @@ export interface Translation {
   ACCESS: Text<typeof ACCESS>;
   ACCOUNT: Text<typeof ACCOUNT>;
   GROUPS: Text<typeof GROUPS>;
-  HISTORY: Text<typeof HISTORY>;
-  PEOPLE: Text<typeof PEOPLE>;
+  ACTIVITY: Text<typeof ACTIVITY>;
+  USERS: Text<typeof USERS>;
   PROJECTS: Text<typeof PROJECTS>;
   SEALING: Text<typeof SEALING>;
   SETTINGS: Text<typeof SETTINGS>;
@@ -65,7 +65,7 @@ export interface Translation {
   ALERTS: Text<typeof ALERTS>;
   BINS: Text<typeof BINS>;
   CARD: Text<typeof CARD>;
-  CLIPS: Text<typeof CLIPS>;
+  SUBCLIPS: Text<typeof SUBCLIPS>;
   COMMAND_NAMES: Text<typeof COMMAND_NAMES>;
   COMMENTS: Text<typeof COMMENTS>;
   COMPARE: Text<typeof COMPARE>;
@@ -82,37 +82,37 @@ export interface Translation {
   LABELS: Text<typeof LABELS>;
   LIBRARY: Text<typeof LIBRARY>;
   LINKS: Text<typeof LINKS>;
-  LOOK: Text<typeof LOOK>;
+  LUTS: Text<typeof LUTS>;
   MARKS: Text<typeof MARKS>;
   MOVE: Text<typeof MOVE>;
   NODES: Text<typeof NODES>;
   NODE_ACTIONS: Text<typeof NODE_ACTIONS>;
-  NOTES: Text<typeof NOTES>;
+  PRINT: Text<typeof PRINT>;
   PALETTE: Text<typeof PALETTE>;
-  PLACES: Text<typeof PLACES>;
+  SIDEBAR: Text<typeof SIDEBAR>;
   PLAYER: Text<typeof PLAYER>;
   PROBLEMS: Text<typeof PROBLEMS>;
   PROXIES: Text<typeof PROXIES>;
   PROXY_RULES: Text<typeof PROXY_RULES>;
   RENDER_AGAIN: Text<typeof RENDER_AGAIN>;
   REPORT: Text<typeof REPORT>;
-  RULES: Text<typeof RULES>;
+  RELINK_RULES: Text<typeof RELINK_RULES>;
   SEARCHES: Text<typeof SEARCHES>;
   SELECTION: Text<typeof SELECTION>;
-  SHARES: Text<typeof SHARES>;
+  REVIEW_LINKS: Text<typeof REVIEW_LINKS>;
   SHELL: Text<typeof SHELL>;
   STATUS_WORDS: Text<typeof STATUS_WORDS>;
-  SYNCED: Text<typeof SYNCED>;
+  AUDIO_SYNC: Text<typeof AUDIO_SYNC>;
   TABS: Text<typeof TABS>;
   TIME: Text<typeof TIME>;
   TIMELINE: Text<typeof TIMELINE>;
   UPGRADE: Text<typeof UPGRADE>;
   UPLOAD: Text<typeof UPLOAD>;
-  VERDICTS: Text<typeof VERDICTS>;
+  APPROVALS: Text<typeof APPROVALS>;
   REVIEWERS: Text<typeof REVIEWERS>;
-  VERDICT_WORDS: Text<typeof VERDICT_WORDS>;
+  APPROVAL_WORDS: Text<typeof APPROVAL_WORDS>;
   VERSIONS: Text<typeof VERSIONS>;
   VIDEO: Text<typeof VIDEO>;
-  WALK: Text<typeof WALK>;
+  NEIGHBOURS: Text<typeof NEIGHBOURS>;
   WEBHOOKS: Text<typeof WEBHOOKS>;
 }

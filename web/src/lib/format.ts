@@ -1,6 +1,7 @@
 // Pure: formats sizes, rates, times and codec names. Times are integers, never floats.
 
 import type { FrameRate } from "../api/types";
+import { numbersFor, type Numbers } from "../i18n/numbers";
 import { TIME } from "../i18n/time";
 
 const SIZES = ["B", "kB", "MB", "GB", "TB", "PB"] as const;
@@ -59,15 +60,16 @@ export function percent(permille: number): string {
   return `${Math.floor(permille / 10)}%`;
 }
 
-/** Formats `3` and `frame` as `3 frames`. */
-export function count(value: number, noun: string): string {
-  return `${grouped(value)} ${noun}${value === 1 ? "" : "s"}`;
-}
+/** Formats `12345` as `12,345`, in the language of the page. */
+export const grouped = (value: number) => numbersFor(TIME.locale).grouped(value);
 
-/** Formats `12345` as `12,345`. */
-export function grouped(value: number): string {
-  return String(value).replace(/\B(?=(\d{3})+$)/g, TIME.thousands);
-}
+/** Formats `3` and `frame` as `3 frames`, in the language of the page. */
+export const count: Numbers["count"] = (value, one, other) =>
+  numbersFor(TIME.locale).count(value, one, other);
+
+/** Chooses the singular or the plural, in the language of the page. */
+export const plural: Numbers["plural"] = (value, one, other) =>
+  numbersFor(TIME.locale).plural(value, one, other);
 
 /** Formats a point in time as `just now`, `5 min ago`, `yesterday` or its date. */
 export function ago(time: string, nowMs: number): string {

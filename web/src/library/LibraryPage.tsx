@@ -16,7 +16,7 @@ import { Filters } from "./search/Filters";
 import { ListHead } from "./video-list/ListHead";
 import { useColumns } from "./video-list/useColumns";
 import { LIBRARY } from "./strings";
-import { PLACES } from "./sidebar/strings";
+import { SIDEBAR } from "./sidebar/strings";
 import { SHELL } from "../app/strings";
 import { Icon } from "../ui/Icon";
 import { Failed, Notice } from "../ui/states";
@@ -105,7 +105,7 @@ export function Library() {
             onClick={() => setPlacesOpen(true)}
           >
             <Icon name="list" />
-            {PLACES.browse}
+            {SIDEBAR.browse}
           </button>
           <Filters
             view={view}

@@ -1,7 +1,7 @@
 // Texts of the library.
 
 import { texts } from "../i18n/language";
-import { count } from "../lib/format";
+import { count, plural } from "../lib/format";
 
 const videos = (number: number) => count(number, "video");
 
@@ -26,14 +26,14 @@ export const LIBRARY = texts("LIBRARY", {
   list: "List",
   loadFailed: "Could not load the library",
   noMatches: "No videos match your search and filters",
-  noMatchesHint: "Try other words, or remove a filter.",
+  noMatchesHint: "Try different search terms, or remove a filter.",
   filters: "Filters",
   showAll: "Show all videos",
   progress: "Progress",
   errorCode: (code: string) => `Error code: ${code}`,
   /** The nodes that receive, check or render the video; shown beside its status. */
   activeNodes: (nodes: readonly string[]) =>
-    nodes.length > 2 ? `on ${nodes.length} nodes` : `on ${nodes.join(" and ")}`,
+    nodes.length > 2 ? `on ${count(nodes.length, "node")}` : `on ${nodes.join(" and ")}`,
   moreFailed: "Could not load more videos.",
   tryAgain: "Try again",
   openComments: (number: number) => count(number, "open comment"),
@@ -48,7 +48,7 @@ export const LIBRARY = texts("LIBRARY", {
     camera: "Camera",
     reel: "Reel",
     shot: "Recorded",
-    hdr: "HDR, bits",
+    hdr: "HDR/SDR",
     added: "Added",
   },
   chooseColumns: "Choose columns",
@@ -58,9 +58,8 @@ export const LIBRARY = texts("LIBRARY", {
     hint: "You can drop it anywhere on this page. Reelmesh keeps the original unchanged and renders a version that plays in every browser.",
     choose: "Choose files",
     label: "Videos to upload",
-    terminal: "or upload from a terminal, over QUIC",
+    terminal: "or upload from the command line",
   },
-  deleted: (number: number, name: string) =>
-    number === 1 ? `${name} deleted.` : `${videos(number)} deleted.`,
-  deleteFailed: "Could not delete.",
+  deleted: (number: number, name: string) => `${plural(number, name, videos(number))} moved to Trash.`,
+  deleteFailed: "Could not move to Trash.",
 } as const);

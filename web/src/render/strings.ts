@@ -2,7 +2,7 @@
 
 import { texts } from "../i18n/language";
 import type { Failure, Priority } from "../api/types";
-import { count } from "../lib/format";
+import { count, grouped } from "../lib/format";
 import { JOB_WORDS } from "../ui/statusStrings";
 
 export const JOBS = texts("JOBS", {
@@ -12,12 +12,12 @@ export const JOBS = texts("JOBS", {
   state: "Status",
   states: { all: "All", ...JOB_WORDS },
   onlyVideo: (name: string) => `Only ${name}`,
-  allVideos: "Show jobs of all videos",
+  allVideos: "Show jobs for all videos",
   none: "No jobs yet",
   noneHint: "Upload a video to see its jobs here.",
   noMatches: "No matching jobs",
   noMatchesHint: "No jobs have this status.",
-  waiting: (time: string) => `waiting for ${time}`,
+  waiting: (time: string) => `queued for ${time}`,
   running: (time: string) => `running for ${time}`,
   took: (time: string) => `took ${time}`,
   underASecond: "less than a second",
@@ -26,18 +26,18 @@ export const JOBS = texts("JOBS", {
   lastAttempt: (message: string) => `Last attempt: ${message}`,
   technicalDetails: "Technical details",
   progress: (job: string) => `Progress: ${job}`,
-  parts: (done: number, all: number) => `${done} of ${count(all, "part")}`,
+  parts: (done: number, all: number) => `${grouped(done)} of ${count(all, "part")}`,
   on: (nodes: readonly string[]) =>
-    nodes.length > 2 ? `on ${nodes.length} nodes` : `on ${nodes.join(" and ")}`,
+    nodes.length > 2 ? `on ${count(nodes.length, "node")}` : `on ${nodes.join(" and ")}`,
   showParts: (name: string) => `Show parts of ${name}`,
   retryVideo: (name: string) => `Retry ${name}`,
-  moreVideo: (name: string) => `More: ${name}`,
-  cancelNote: "Stop this video's jobs",
+  moreVideo: (name: string) => `More actions for ${name}`,
+  cancelNote: "Cancel this video’s jobs",
   retry: "Retry",
   retryLabel: (job: string, name: string) => `Retry: ${job}, ${name}`,
   cancel: "Cancel",
   cancelLabel: (job: string, name: string) => `Cancel: ${job}, ${name}`,
-  more: (job: string, name: string) => `More: ${job}, ${name}`,
+  more: (job: string, name: string) => `More actions for ${job}, ${name}`,
   priorities: {
     high: "High priority",
     normal: "Normal priority",
@@ -54,7 +54,7 @@ export const JOBS = texts("JOBS", {
   logTitle: (job: string, name: string) => `${job}: ${name}`,
   logNode: (node: string) => `Latest lines from ${node}.`,
   logLines: "Log",
-  logLive: "New lines appear here as they are written.",
+  logLive: "The log updates live.",
   logLoading: "Loading the log",
   logFailed: "Could not load the log",
   close: "Close",
@@ -64,9 +64,9 @@ export const JOBS = texts("JOBS", {
 
 /** What a user can do about a failure, by its class; shown after the message of the failure itself. */
 export const ADVICE: Record<Failure["class"], string> = texts("ADVICE", {
-  input: "Retrying will not help. Export or copy the file again, then upload the new one.",
+  input: "Retrying won’t help. Export or copy the file again, then upload the new copy.",
   crashed: "Try again. If it also fails on another node, the file is probably the cause.",
-  resource: "Free up space or restore what was missing, then try again.",
+  resource: "Free up disk space or restore the missing resource, then try again.",
   verification: "Try again. If it fails twice, report it with the technical details.",
   cancelled: "This job was cancelled. Retry it if you still need it.",
   internal: "This is a bug in Reelmesh. Try again, and report it with the technical details.",
@@ -76,8 +76,8 @@ export const JOB_NAMES = texts("JOB_NAMES", {
   probe: "Analyse",
   stills: "Create thumbnails",
   subtitles: "Extract subtitles",
-  proxy: "Create edit proxy",
-  clip: "Create subclip file",
+  proxy: "Render proxy",
+  clip: "Render subclip",
   audio: (part: number) => `Encode audio, part ${part}`,
   video: (part: number) => `Encode video, part ${part}`,
 } as const);

@@ -1,6 +1,7 @@
 // The status of a video and of a job in words.
 
 import { texts } from "../i18n/language";
+import { count } from "../lib/format";
 import type { JobState, VideoStatus } from "../api/types";
 
 export const STATUS_WORDS: Record<VideoStatus, string> = texts("STATUS_WORDS", {
@@ -12,20 +13,20 @@ export const STATUS_WORDS: Record<VideoStatus, string> = texts("STATUS_WORDS", {
   kept: "Stored",
 });
 
-export const VERDICT_WORDS = texts("VERDICT_WORDS", {
+export const APPROVAL_WORDS = texts("APPROVAL_WORDS", {
   approved: "Approved",
-  needs_changes: "Needs changes",
-  waiting: "Waiting for a verdict",
+  needs_changes: "Changes requested",
+  waiting: "Awaiting approval",
   waitingFor: ([first, second, ...others]: readonly (string | undefined)[]) =>
     others.length > 0
-      ? `Waiting for ${first} and ${others.length + 1} others`
+      ? `Waiting for ${first} and ${count(others.length + 1, "other")}`
       : second === undefined
         ? `Waiting for ${first}`
         : `Waiting for ${first} and ${second}`,
 });
 
 export const JOB_WORDS: Record<JobState, string> = texts("JOB_WORDS", {
-  waiting: "Waiting",
+  waiting: "Queued",
   running: "Running",
   done: "Done",
   failed: "Failed",

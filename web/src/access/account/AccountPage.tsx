@@ -24,8 +24,8 @@ export default function Account() {
       <LoadFailed query={me} />
       {me.data && !me.data.has_people && (
         <div className="team-box">
-          <h2>{A.noPerson}</h2>
-          <p>{A.noPersonHint}</p>
+          <h2>{A.signInOff}</h2>
+          <p>{A.signInOffHint}</p>
           <Snippet text="reelmesh people add you@studio.example --admin" />
         </div>
       )}
@@ -112,7 +112,7 @@ function Signed({ me }: { me: Me }) {
           {me.projects.map(({ id, name, level }) => (
             <li key={id}>
               <Link to={`/?project=${id}`}>{name}</Link>
-              <span className="hint">{A.levels[level]}</span>
+              <span className="hint">{A.roles[level]}</span>
             </li>
           ))}
         </ul>
@@ -150,7 +150,7 @@ function Signed({ me }: { me: Me }) {
       </div>
       {me.has_directory && (
         <div className="team-box">
-          <h2>{A.company}</h2>
+          <h2>{A.sso}</h2>
           {me.person?.is_by_directory ? (
             <p>{A.connected}</p>
           ) : (

@@ -5,7 +5,7 @@ import { listHistory } from "../api";
 import { ago } from "../../lib/format";
 import { useNow } from "../../lib/hooks";
 import { Link } from "../../lib/router";
-import { ACCESS, HISTORY as H } from "../strings";
+import { ACCESS, ACTIVITY as H } from "../strings";
 import { Notice } from "../../ui/states";
 import { LoadFailed } from "../../ui/LoadFailed";
 import { Team } from "../Team";
@@ -21,7 +21,7 @@ export default function History() {
   });
   const entries = query.data?.pages.flatMap((page) => page.items) ?? [];
   return (
-    <Team title={ACCESS.history}>
+    <Team title={ACCESS.activity}>
       <LoadFailed query={query} />
       {query.data && entries.length === 0 && (
         <Notice icon="clock" title={H.empty}>

@@ -36,7 +36,7 @@ export function ProjectBox({ project, isManager }: ProjectBoxProps) {
         <h2 id={title}>{project.name}</h2>
         {project.is_sealed && <span className="team-badge">{SEALING.sealed}</span>}
         <span className="hint numeric">
-          {project.is_closed ? P.closed : P.videos(project.videos)} · {space}
+          {project.is_closed ? P.archived : P.videos(project.videos)} · {space}
         </span>
         {!project.is_closed && <Link to={`/?project=${project.id}`}>{P.show}</Link>}
       </div>
@@ -62,11 +62,11 @@ export function ProjectBox({ project, isManager }: ProjectBoxProps) {
           <button
             className="button button-small"
             type="button"
-            title={project.is_closed ? undefined : P.closeNote}
+            title={project.is_closed ? undefined : P.archiveNote}
             disabled={busy}
             onClick={() => change({ is_closed: !project.is_closed })}
           >
-            {project.is_closed ? P.open : P.close}
+            {project.is_closed ? P.unarchive : P.archive}
           </button>
           <SealButton project={project} />
         </div>

@@ -68,14 +68,14 @@ export function ProjectMembers({ project, isManager }: ProjectMembersProps) {
             {isManager ? (
               <>
                 <Select
-                  aria-label={P.level(member.name)}
+                  aria-label={P.role(member.name)}
                   value={member.level}
                   disabled={busy}
                   onChange={(event) => change(member, event.currentTarget.value as AccessLevel)}
                 >
                   {LEVELS.map((level) => (
-                    <option key={level} value={level} title={P.notes[level]}>
-                      {P.levels[level]}
+                    <option key={level} value={level} title={P.roleHints[level]}>
+                      {P.roles[level]}
                     </option>
                   ))}
                 </Select>
@@ -91,7 +91,7 @@ export function ProjectMembers({ project, isManager }: ProjectMembersProps) {
                 </button>
               </>
             ) : (
-              <span className="hint">{P.levels[member.level]}</span>
+              <span className="hint">{P.roles[member.level]}</span>
             )}
           </li>
         ))}

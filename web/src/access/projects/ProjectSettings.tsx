@@ -7,6 +7,7 @@ import type { Project } from "../../api/types";
 import { dayText } from "../../lib/format";
 import { notify } from "../../ui/notify";
 import { ACCESS, SETTINGS as S } from "../strings";
+import { presetName } from "../../editing/edit-proxies/strings";
 import { Select } from "../../ui/Select";
 import { changeOf, fieldsOf, type SettingsFields } from "./settingsChange";
 import { useChange } from "../../api/useChange";
@@ -60,7 +61,7 @@ function Form({ project }: { project: Project }) {
           {...field("copies")}
         />
       </Field>
-      <Field label={S.share} hint={S.shareHint}>
+      <Field label={S.priority} hint={S.priorityHint}>
         <input className="text-field" type="number" min={1} max={1000} required {...field("share")} />
       </Field>
       <Field label={S.preset} hint={S.presetHint}>
@@ -68,7 +69,7 @@ function Form({ project }: { project: Project }) {
           <option value="">{S.noPreset}</option>
           {presets.map(({ name }) => (
             <option key={name} value={name}>
-              {name}
+              {presetName(name)}
             </option>
           ))}
         </Select>

@@ -11,7 +11,7 @@ export function WhoSees({ video }: { video: Video }) {
   const projects = useProjects(hasPeople);
   const project = projects.data?.items.find(({ id }) => id === video.project);
   if (!project) return null;
-  const levels = project.members.map(({ name, level }) => `${name} (${PROJECTS.levels[level]})`);
+  const levels = project.members.map(({ name, level }) => `${name} (${PROJECTS.roles[level]})`);
   return (
     <details className="who-sees">
       <summary>{VIDEO.whoSees}</summary>

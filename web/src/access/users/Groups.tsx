@@ -4,7 +4,7 @@ import { useState, type FormEvent } from "react";
 import { deleteGroup, putGroup, useGroups, useMe } from "../api";
 import type { Group, Person } from "../../api/types";
 import { deleteWithUndo, useDeletedIds } from "../../lib/undoableDelete";
-import { ACCESS, GROUPS as G, PEOPLE } from "../strings";
+import { ACCESS, GROUPS as G, USERS } from "../strings";
 import { SHELL } from "../../app/strings";
 import { ActionMenu } from "../../ui/ActionMenu";
 import { Dialog } from "../../ui/Dialog";
@@ -63,9 +63,9 @@ function Row({ group, people, onEdit }: RowProps) {
         {group.name}
         <span className="hint">{members.join(", ") || G.empty}</span>
       </span>
-      {group.directory_name && <span className="hint">{G.fromDirectory(group.directory_name)}</span>}
+      {group.directory_name && <span className="hint">{G.fromSso(group.directory_name)}</span>}
       <ActionMenu
-        label={PEOPLE.actions(group.name)}
+        label={USERS.actions(group.name)}
         text=""
         icon="dots"
         down
@@ -128,7 +128,7 @@ function GroupDialog({ group, people, onClose }: GroupDialogProps) {
         {hasDirectory && (
           <div>
             <label>
-              {G.directory}
+              {G.ssoGroup}
               <input
                 className="text-field"
                 name="directory"
@@ -136,7 +136,7 @@ function GroupDialog({ group, people, onClose }: GroupDialogProps) {
                 autoComplete="off"
               />
             </label>
-            <p className="hint">{G.directoryHint}</p>
+            <p className="hint">{G.ssoGroupHint}</p>
           </div>
         )}
         <div className="dialog-actions">

@@ -4,7 +4,7 @@ import { useState, type FormEvent } from "react";
 import { changePerson, invitePerson, newLink, usePeople } from "../api";
 import type { Invitation, Person } from "../../api/types";
 import { Snippet } from "../../ui/Snippet";
-import { ACCESS, PEOPLE as P } from "../strings";
+import { ACCESS, USERS as P } from "../strings";
 import { ActionMenu } from "../../ui/ActionMenu";
 import { Groups } from "./Groups";
 import { LoadFailed } from "../../ui/LoadFailed";
@@ -15,7 +15,7 @@ export default function People() {
   const people = usePeople();
   const [invitation, setInvitation] = useState<Invitation | null>(null);
   return (
-    <Team title={ACCESS.people}>
+    <Team title={ACCESS.users}>
       <Invite onInvited={setInvitation} />
       {invitation && (
         <div className="team-box team-link" role="status">
@@ -109,7 +109,7 @@ function Row({ person, onInvited }: { person: Person } & InviteProps) {
         items={[
           { key: "link", name: P.newLink, run: () => void link() },
           person.is_admin
-            ? { key: "admin", name: P.makePerson, run: change({ is_admin: false }) }
+            ? { key: "admin", name: P.removeAdmin, run: change({ is_admin: false }) }
             : { key: "admin", name: P.makeAdmin, run: change({ is_admin: true }) },
           person.is_disabled
             ? { key: "disable", name: P.enable, run: change({ is_disabled: false }) }

@@ -1,7 +1,7 @@
 // A dialog that plays a video with a recording that was found for it.
 
 import type { SyncedSound } from "../../api/types";
-import { SYNCED as S } from "./strings";
+import { AUDIO_SYNC as S } from "./strings";
 import { Dialog } from "../../ui/Dialog";
 import { Doubt } from "./UncertainMatch";
 

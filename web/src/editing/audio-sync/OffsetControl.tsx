@@ -5,7 +5,7 @@ import { useQueryClient } from "@tanstack/react-query";
 import { useChange } from "../../api/useChange";
 import { confirmSound, putSyncedSound } from "./api";
 import type { FrameRate, SyncedSound } from "../../api/types";
-import { SYNCED as S } from "./strings";
+import { AUDIO_SYNC as S } from "./strings";
 import { foundText } from "./foundText";
 import { movedBy } from "./start";
 

@@ -10,7 +10,7 @@ import { middleOf, timecodeAt } from "../../playback/timecode";
 import { useHls } from "../../playback/streaming/useHls";
 import { play } from "../../playback/player/useShuttle";
 import { useVideoState } from "../../playback/player/useVideoState";
-import { SYNCED as S } from "./strings";
+import { AUDIO_SYNC as S } from "./strings";
 import { Icon } from "../../ui/Icon";
 
 const SOUNDS = ["recording", "now", "both"] as const;
@@ -25,7 +25,7 @@ interface PreviewProps {
 export function Preview({ video, recording, startNs }: PreviewProps) {
   const { hls_url: url, duration_frames: frames, frame_rate: rate } = video;
   if (url === null || frames === null || rate === null || recording.hls_url === null)
-    return <p className="preview-silent">{S.silent}</p>;
+    return <p className="preview-silent">{S.notReady}</p>;
   return <Playing {...{ video, url, frames, rate, recording, startNs }} soundUrl={recording.hls_url} />;
 }
 
@@ -71,7 +71,7 @@ function Playing({ video, url, frames, rate, recording, soundUrl, startNs }: Pla
         poster={video.thumbnails[0] && at(video.thumbnails[0].webp_url)}
         onClick={toggle}
       />
-      {(stream.problem || isSilent) && <p role="alert">{stream.problem ?? S.noSound}</p>}
+      {(stream.problem || isSilent) && <p role="alert">{stream.problem ?? S.loadFailed}</p>}
       <div className="preview-controls">
         <button className="icon-button" type="button" aria-label={paused ? S.play : S.pause} onClick={toggle}>
           <Icon name={paused ? "play" : "pause"} />
@@ -88,10 +88,10 @@ function Playing({ video, url, frames, rate, recording, soundUrl, startNs }: Pla
             if (element.current) element.current.currentTime = to / 1_000_000;
           }}
         />
-        <fieldset className="segments" aria-label={S.heard}>
+        <fieldset className="segments" aria-label={S.source}>
           {SOUNDS.map((each) => (
             <button key={each} type="button" aria-pressed={each === sound} onClick={() => setSound(each)}>
-              {S.sounds[each]}
+              {S.sources[each]}
             </button>
           ))}
         </fieldset>

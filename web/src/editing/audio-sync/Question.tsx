@@ -11,7 +11,7 @@ import { useChange } from "../../api/useChange";
 import { Link } from "../../lib/router";
 import { notify } from "../../ui/notify";
 import { useDeletedIds } from "../../lib/undoableDelete";
-import { SYNCED as S } from "./strings";
+import { AUDIO_SYNC as S } from "./strings";
 import { pairOf, settle } from "./settle";
 
 const ListenDialog = lazy(() => import("./ListenDialog"));
@@ -71,7 +71,7 @@ function Ask({ item, question, onListen }: AskProps) {
         {S.no}
       </button>
       <Link className="hint" to="/sound">
-        {S.allDoubts}
+        {S.reviewAll}
       </Link>
       {isOpen && (
         <Suspense fallback={null}>

@@ -5,7 +5,7 @@ import { probeQuery } from "../../library/video-info/useProbe";
 import type { Video } from "../../api/types";
 import { VideoFinder } from "../../library/search/VideoFinder";
 import { clock, durationSeconds } from "../../lib/format";
-import { SYNCED as S } from "./strings";
+import { AUDIO_SYNC as S } from "./strings";
 import { Dialog } from "../../ui/Dialog";
 import { firstSampleNs, startByTimecode } from "./start";
 
@@ -41,7 +41,7 @@ export default function RecordingDialog({ video, onChoose, onClose }: RecordingD
           <span className="synced-found">
             <span>{recording.filename}</span>
             <span className="hint numeric">
-              {[recording.start_timecode, lengthOf(recording), meets(recording) && S.meets]
+              {[recording.start_timecode, lengthOf(recording), meets(recording) && S.overlaps]
                 .filter(Boolean)
                 .join(" · ")}
             </span>

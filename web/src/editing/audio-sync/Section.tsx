@@ -10,7 +10,7 @@ import { Link } from "../../lib/router";
 import { notify } from "../../ui/notify";
 import { keep } from "../../lib/undoableDelete";
 import { SHELL } from "../../app/strings";
-import { SYNCED as S } from "./strings";
+import { AUDIO_SYNC as S } from "./strings";
 import { Icon } from "../../ui/Icon";
 import { foundText } from "./foundText";
 import { Mover } from "./OffsetControl";
@@ -35,7 +35,7 @@ function Videos({ items }: { items: readonly SyncedSound[] }) {
             <Link to={`/videos/${item.video.id}`}>{item.video.filename}</Link>
             <span className="hint">
               {foundText(item)}
-              {!item.is_used && ` · ${item.is_doubtful ? S.doubtful : S.unused}`}
+              {!item.is_used && ` · ${item.is_doubtful ? S.unconfirmed : S.unused}`}
             </span>
           </li>
         ))}
@@ -96,14 +96,14 @@ function SoundOf({ video, items }: { video: Video; items: readonly SyncedSound[]
                 <Link to={`/videos/${item.recording.id}`}>{item.recording.filename}</Link>
                 <span className="hint">
                   {foundText(item)}
-                  {item.is_doubtful && ` · ${S.doubtful}`}
+                  {item.is_doubtful && ` · ${S.unconfirmed}`}
                 </span>
                 {mayEdit && (
                   <button
                     className="button button-small"
                     type="button"
                     disabled={busy}
-                    aria-label={S.soundOf(item.recording.filename)}
+                    aria-label={S.syncLabel(item.recording.filename)}
                     onClick={() => void use(item.recording)}
                   >
                     {S.use}

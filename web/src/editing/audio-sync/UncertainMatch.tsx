@@ -8,7 +8,7 @@ import { useVideo } from "../../library/useVideo";
 import { Poster } from "../../library/video-list/Poster";
 import { takeFocus } from "../../lib/hooks";
 import { Link } from "../../lib/router";
-import { SYNCED as S } from "./strings";
+import { AUDIO_SYNC as S } from "./strings";
 import { Icon } from "../../ui/Icon";
 import { Preview } from "./Preview";
 import { foundText } from "./foundText";
@@ -43,7 +43,7 @@ export function Doubt({ item, isListening, isFocused, onListen, onAnswer }: Doub
       </div>
       <div className="doubt-text">
         <dl>
-          <dt>{S.picture}</dt>
+          <dt>{S.video}</dt>
           <dd>
             <Link to={`/videos/${item.video.id}`}>{item.video.filename}</Link>
           </dd>

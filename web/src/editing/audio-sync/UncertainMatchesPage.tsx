@@ -8,13 +8,13 @@ import { useDoubtfulSound } from "./api";
 import { videoQuery } from "../../library/useVideo";
 import { usePageTitle } from "../../lib/hooks";
 import { useDeletedIds } from "../../lib/undoableDelete";
-import { SYNCED as S } from "./strings";
+import { AUDIO_SYNC as S } from "./strings";
 import { Notice } from "../../ui/states";
 import { Doubt } from "./UncertainMatch";
 import { pairOf, settle } from "./settle";
 
 export default function Doubts() {
-  const heading = usePageTitle(S.doubts);
+  const heading = usePageTitle(S.review);
   const client = useQueryClient();
   const query = useDoubtfulSound();
   const hidden = useDeletedIds();
@@ -34,7 +34,7 @@ export default function Doubts() {
     <section className="page doubts">
       <div className="library-head">
         <h1 ref={heading} tabIndex={-1}>
-          {S.doubts}
+          {S.review}
         </h1>
         {items.length > 0 && (
           <span className="hint numeric" role="status">
@@ -48,7 +48,7 @@ export default function Doubts() {
           <p>{S.noneHint}</p>
         </Notice>
       )}
-      {items.length > 0 && <p className="hint">{S.doubtsHint}</p>}
+      {items.length > 0 && <p className="hint">{S.reviewHint}</p>}
       <ul>
         {items.map((item, index) => {
           const pair = pairOf(item);

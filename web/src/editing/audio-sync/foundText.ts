@@ -1,7 +1,7 @@
 // Says how a recording was found, and where it begins.
 
 import type { SyncedSound } from "../../api/types";
-import { SYNCED as S } from "./strings";
+import { AUDIO_SYNC as S } from "./strings";
 import { exactTime } from "./start";
 
 export function foundText({ found_by, start_ns }: SyncedSound, startNs = start_ns): string {

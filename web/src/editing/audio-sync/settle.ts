@@ -4,7 +4,7 @@ import { confirmSound, rejectSound } from "./api";
 import type { SyncedSound } from "../../api/types";
 import { deleteWithUndo } from "../../lib/undoableDelete";
 import { SHELL } from "../../app/strings";
-import { SYNCED as S } from "./strings";
+import { AUDIO_SYNC as S } from "./strings";
 
 /** The id under which an answered question is hidden. */
 export const pairOf = ({ video, recording }: Pick<SyncedSound, "video" | "recording">) =>

@@ -8,7 +8,7 @@ import { ProgressBar } from "../../ui/ProgressBar";
 import { Chip, type Tone } from "../../ui/StateChip";
 import { bytes, percent } from "../../lib/format";
 import { deleteWithUndo } from "../../lib/undoableDelete";
-import { PROXIES } from "./strings";
+import { codecNote, presetName, PROXIES } from "./strings";
 import { SHELL } from "../../app/strings";
 import { ActionMenu } from "../../ui/ActionMenu";
 import { Icon, type IconName } from "../../ui/Icon";
@@ -40,7 +40,7 @@ export default function Proxies(props: EditProxies) {
             down
             items={presets.map((preset) => ({
               key: preset.name,
-              name: preset.name,
+              name: presetName(preset.name),
               note: describe(preset, preset.name === usual),
               run: () => void create(preset.name),
             }))}
@@ -71,11 +71,11 @@ function describe(preset: Preset, isUsual: boolean): string {
   const { codec, lines, burn_in, lut, look, synced_sound } = preset;
   return [
     isUsual && PROXIES.ofProject,
-    PROXIES.codec(codec),
+    codecNote(preset.name, codec),
     PROXIES.lines(lines),
     PROXIES.burnIn(burn_in),
-    look && PROXIES.look,
-    synced_sound && PROXIES.syncedSound,
+    look && PROXIES.videoLut,
+    synced_sound && PROXIES.syncedAudio,
     lut === null ? "" : PROXIES.lut,
   ]
     .filter(Boolean)
@@ -84,7 +84,8 @@ function describe(preset: Preset, isUsual: boolean): string {
 
 function ProxyRow({ proxy, onRetry }: { proxy: EditProxy; onRetry: () => Promise<boolean> }) {
   const [reportOpen, setReportOpen] = useState(false);
-  const { id, preset, status, resolution, error } = proxy;
+  const { id, status, resolution, error } = proxy;
+  const preset = presetName(proxy.preset);
   const [tone, icon] = STATUS_STYLES[status];
   const remove = () =>
     deleteWithUndo({
@@ -99,7 +100,7 @@ function ProxyRow({ proxy, onRetry }: { proxy: EditProxy; onRetry: () => Promise
     if (await onRetry()) await deleteProxy(id).catch(() => undefined);
   };
   const facts = [
-    PROXIES.codec(proxy.codec),
+    codecNote(proxy.preset, proxy.codec),
     resolution && `${resolution.width} × ${resolution.height}`,
     PROXIES.burnIn(proxy.burn_in),
   ];

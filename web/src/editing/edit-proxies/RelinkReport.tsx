@@ -33,7 +33,7 @@ export default function Report({ id, name, onClose }: { id: string; name: string
 
 /** The value of a rule; nodes give colours as code points. */
 const shown = (rule: string, value: string) =>
-  rule === "colour" ? (colourSpace(value) ?? REPORT.notGiven) : value;
+  rule === "colour" ? (colourSpace(value) ?? REPORT.untagged) : value;
 
 function Findings({ report }: { report: ReportBody }) {
   const refusing = report.editors.filter(({ relinks }) => !relinks).map(({ editor }) => editor);
@@ -70,7 +70,7 @@ function Findings({ report }: { report: ReportBody }) {
           ))}
         </tbody>
       </table>
-      <h3>{REPORT.programs}</h3>
+      <h3>{REPORT.nles}</h3>
       <ul className="report-programs">
         {report.editors.map(({ editor, relinks, blocked_by, warnings, how }) => (
           <li key={editor}>

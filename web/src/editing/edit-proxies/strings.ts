@@ -7,18 +7,36 @@ const CODECS: Record<EditCodec, string> = texts("CODECS", {
   prores_proxy: "ProRes 422 Proxy",
   prores_lt: "ProRes 422 LT",
   dnxhr_lb: "DNxHR LB",
-  h264_intra: "H.264 all-intra (every frame a keyframe)",
+  h264_intra: "H.264 All-Intra",
 });
 
+const BUILT_IN_PRESETS = new Map<string, EditCodec>([
+  ["prores-proxy", "prores_proxy"],
+  ["prores-lt", "prores_lt"],
+  ["dnxhr-lb", "dnxhr_lb"],
+  ["h264-intra", "h264_intra"],
+]);
+
+/** A built-in preset is shown as its codec, such as `DNxHR LB`. Other presets keep their names. */
+export function presetName(preset: string): string {
+  const codec = BUILT_IN_PRESETS.get(preset);
+  return codec ? CODECS[codec] : preset;
+}
+
+/** The codec of a preset, or an empty string if `presetName` already gives it. */
+export function codecNote(preset: string, codec: EditCodec): string {
+  return BUILT_IN_PRESETS.has(preset) ? "" : PROXIES.codec(codec);
+}
+
 export const PROXIES = texts("PROXIES", {
-  title: "Edit proxies",
-  hint: "Lightweight files for editing. Relink to the originals when you finish.",
-  create: "Create edit proxy",
-  createAs: (preset: string) => `Create edit proxy: ${preset}`,
-  creating: (preset: string) => `Creating an edit proxy with ${preset}.`,
-  exists: (preset: string) => `An edit proxy with ${preset} already exists.`,
-  none: "No edit proxies yet. You can create one at any time, without uploading again.",
-  loadFailed: "Could not load the edit proxies.",
+  title: "Proxies",
+  hint: "Proxies are lightweight files for editing. Relink to the originals for finishing.",
+  create: "Create proxy",
+  createAs: (preset: string) => `Create proxy: ${preset}`,
+  creating: (preset: string) => `Creating ${preset} proxy.`,
+  exists: (preset: string) => `The ${preset} proxy already exists.`,
+  none: "This video has none yet.",
+  loadFailed: "Could not load the proxies.",
   codec: (codec: EditCodec) => CODECS[codec],
   lines: (lines: number) => `up to ${lines}p`,
   burnIn: ({ timecode, name }: BurnIn) =>
@@ -29,9 +47,9 @@ export const PROXIES = texts("PROXIES", {
         : name
           ? "burned-in name"
           : "",
-  lut: "with a LUT",
-  look: "with the look of the video",
-  syncedSound: "with the sound of the recorder",
+  lut: "preset LUT baked in",
+  videoLut: "video’s LUT baked in",
+  syncedAudio: "synced audio",
   ofProject: "project default",
   states: {
     queued: "Queued",
@@ -40,18 +58,18 @@ export const PROXIES = texts("PROXIES", {
     failed: "Failed",
   } satisfies Record<ProxyStatus, string>,
   progress: (name: string) => `Progress: ${name}`,
-  downloadLabel: (name: string, size: string) => `Download edit proxy ${name}, ${size}`,
-  delete: (name: string) => `Delete edit proxy ${name}`,
-  deleted: (name: string) => `Edit proxy ${name} deleted.`,
-  deleteFailed: "Could not delete.",
+  downloadLabel: (name: string, size: string) => `Download ${name} proxy, ${size}`,
+  delete: (name: string) => `Delete ${name} proxy`,
+  deleted: (name: string) => `${name} proxy deleted.`,
+  deleteFailed: "Could not delete the proxy.",
   retry: "Retry",
-  retryLabel: (name: string) => `Retry: edit proxy ${name}`,
-  report: "Will it relink?",
-  reportLabel: (name: string) => `Will it relink? Edit proxy ${name}`,
+  retryLabel: (name: string) => `Retry ${name} proxy`,
+  report: "Relink check",
+  reportLabel: (name: string) => `Relink check for ${name} proxy`,
 } as const);
 
 /** The property that each rule of the report compares. */
-export const RULES: Record<string, string> = texts("RULES", {
+export const RELINK_RULES: Record<string, string> = texts("RELINK_RULES", {
   name: "File name",
   timecode: "Start timecode",
   duration: "Duration",
@@ -66,25 +84,25 @@ export const RULES: Record<string, string> = texts("RULES", {
 });
 
 const listed = (rules: readonly string[]) =>
-  rules.map((rule) => (RULES[rule] ?? rule).toLowerCase()).join(", ");
+  rules.map((rule) => (RELINK_RULES[rule] ?? rule).toLowerCase()).join(", ");
 
 export const REPORT = texts("REPORT", {
-  title: (name: string) => `Will ${name} relink?`,
-  loading: "Comparing the two files.",
+  title: (name: string) => `Relink check: ${name}`,
+  loading: "Comparing the proxy with the original…",
   loadFailed: "Could not load the report.",
-  allRelink: "Relinks in all programs below.",
-  someRefuse: (names: readonly string[]) => `Some programs will not relink it: ${names.join(", ")}.`,
-  rule: (rule: string) => RULES[rule] ?? rule,
+  allRelink: "This proxy will relink in all the NLEs below.",
+  someRefuse: (names: readonly string[]) => `This proxy won’t relink in: ${names.join(", ")}.`,
+  rule: (rule: string) => RELINK_RULES[rule] ?? rule,
   rules: "Compared properties",
   columns: { rule: "Property", original: "Original", proxy: "Proxy" },
   matches: "Matches",
   differs: "Differs",
-  notGiven: "not given",
-  programs: "Result by program",
+  untagged: "untagged",
+  nles: "Results by NLE",
   relinks: "Relinks",
-  refuses: "Does not relink",
+  refuses: "Won’t relink",
   required: (rules: readonly string[]) => `Must match: ${listed(rules)}.`,
-  ignored: (rules: readonly string[]) => `Relinks even if these differ: ${listed(rules)}.`,
-  method: "Based on a frame-by-frame check of the proxy. The programs themselves were not run.",
+  ignored: (rules: readonly string[]) => `Relinks despite differences in: ${listed(rules)}.`,
+  method: "Based on a frame-by-frame check of the proxy, not on a test in each NLE.",
   close: "Close",
 } as const);

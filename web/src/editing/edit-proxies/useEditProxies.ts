@@ -7,7 +7,7 @@ import { createProxy, useProxies } from "./api";
 import type { EditProxy, Preset, Video } from "../../api/types";
 import { useDeletedIds } from "../../lib/undoableDelete";
 import { notify } from "../../ui/notify";
-import { PROXIES } from "./strings";
+import { presetName, PROXIES } from "./strings";
 import { usePresetsFor } from "./usePresetsFor";
 
 export interface EditProxies {
@@ -35,7 +35,7 @@ export function useEditProxies({ id: video, project }: Video, enabled: boolean):
       const known = new Set(query.data?.items.map(({ id }) => id));
       const proxy = await createProxy(video, preset);
       changeProxies(client, video, (all) => withProxy(all, proxy));
-      notify(known.has(proxy.id) ? PROXIES.exists(preset) : PROXIES.creating(preset));
+      notify((known.has(proxy.id) ? PROXIES.exists : PROXIES.creating)(presetName(preset)));
       return true;
     } catch (error) {
       notify(error instanceof Error ? error.message : String(error), { tone: "bad" });

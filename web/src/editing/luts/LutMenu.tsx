@@ -6,7 +6,7 @@ import { useMe } from "../../access/api";
 import { addLut, chooseLook, cubeUrl, useLuts } from "./api";
 import type { ChosenFor } from "../../api/types";
 import { notify } from "../../ui/notify";
-import { LOOK } from "./strings";
+import { LUTS } from "./strings";
 import { Icon } from "../../ui/Icon";
 import { focusChosen, Options, type MenuControls } from "../../ui/Menu";
 import { CURVES, isCurve, OFF, type Footage } from "./selection";
@@ -42,14 +42,14 @@ export function LookMenu({ look, footage, ...controls }: LookMenuProps) {
   const everybodys = footage.look?.look ?? OFF;
   const chosenFor = footage.look?.chosen_for ?? null;
   const nameOf = (value: string) => {
-    if (value === OFF) return LOOK.off;
+    if (value === OFF) return LUTS.off;
     if (isCurve(value)) return CURVES[value];
-    return luts.data?.find(({ blake3 }) => blake3 === value)?.name ?? LOOK.lut;
+    return luts.data?.find(({ blake3 }) => blake3 === value)?.name ?? LUTS.unnamed;
   };
   const clipsOf = (scope: ChosenFor) => {
-    if (scope === "video") return LOOK.video;
-    if (scope === "camera") return LOOK.camera(footage.camera ?? "");
-    return LOOK.project(me?.projects.find((project) => project.id === footage.project)?.name ?? "");
+    if (scope === "video") return LUTS.video;
+    if (scope === "camera") return LUTS.camera(footage.camera ?? "");
+    return LUTS.project(me?.projects.find((project) => project.id === footage.project)?.name ?? "");
   };
 
   const pick = (value: string) => {
@@ -66,7 +66,7 @@ export function LookMenu({ look, footage, ...controls }: LookMenuProps) {
     try {
       const counts = await chooseLook(client, footage.id, value, scope);
       if (value !== null && counts?.chosen_for && counts.chosen_for !== scope)
-        notify(LOOK.narrower(clipsOf(counts.chosen_for)));
+        notify(LUTS.narrower(clipsOf(counts.chosen_for)));
     } catch (error) {
       complain(error);
     }
@@ -88,7 +88,7 @@ export function LookMenu({ look, footage, ...controls }: LookMenuProps) {
     return (
       <ScopeMenu
         {...controls}
-        look={nameOf(picked)}
+        title={picked === OFF ? LUTS.turnOffFor : LUTS.applyTo(nameOf(picked))}
         hasCamera={footage.camera !== null}
         chosen={picked === everybodys ? chosenFor : null}
         nameOf={clipsOf}
@@ -101,9 +101,9 @@ export function LookMenu({ look, footage, ...controls }: LookMenuProps) {
     );
 
   const reason = () => {
-    if (own !== null || !mayEdit) return LOOK.own;
-    if (chosenFor) return LOOK.chosenFor(clipsOf(chosenFor));
-    return footage.look ? LOOK.byFile : LOOK.byNobody;
+    if (own !== null || !mayEdit) return LUTS.own;
+    if (chosenFor) return LUTS.appliesTo(clipsOf(chosenFor));
+    return footage.look ? LUTS.detected : LUTS.notSet;
   };
   const choices = [OFF, ...(luts.data ?? []).map(({ blake3 }) => blake3), ...Object.keys(CURVES)];
   return (
@@ -113,7 +113,7 @@ export function LookMenu({ look, footage, ...controls }: LookMenuProps) {
         className="menu-parts"
         role="menu"
         id={id}
-        aria-label={LOOK.label}
+        aria-label={LUTS.label}
         aria-describedby={`${id}-hint`}
         onKeyDown={onKeyDown}
       >
@@ -122,7 +122,7 @@ export function LookMenu({ look, footage, ...controls }: LookMenuProps) {
             options={choices.map((value) => ({
               value,
               name: nameOf(value),
-              ...(own !== null && value === everybodys ? { note: LOOK.everybodys } : {}),
+              ...(own !== null && value === everybodys ? { note: LUTS.teamDefault } : {}),
             }))}
             chosen={own ?? everybodys}
             onChoose={pick}
@@ -137,7 +137,7 @@ export function LookMenu({ look, footage, ...controls }: LookMenuProps) {
             onClick={() => void send(null, chosenFor)}
           >
             <Icon name="cancel" />
-            {LOOK.takeBack}
+            {LUTS.reset}
           </button>
         )}
         {look.look !== null && (
@@ -150,7 +150,7 @@ export function LookMenu({ look, footage, ...controls }: LookMenuProps) {
             onClick={close}
           >
             <Icon name="download" />
-            {LOOK.cube}
+            {LUTS.cube}
           </a>
         )}
         {(me?.is_admin || me?.has_people === false) && (
@@ -162,7 +162,7 @@ export function LookMenu({ look, footage, ...controls }: LookMenuProps) {
             onClick={() => upload.current?.click()}
           >
             <Icon name="plus" />
-            {LOOK.add}
+            {LUTS.add}
           </button>
         )}
       </div>
@@ -179,7 +179,7 @@ export function LookMenu({ look, footage, ...controls }: LookMenuProps) {
         }}
       />
       <p className="menu-hint hint" id={`${id}-hint`}>
-        {look.problem ? LOOK.problems[look.problem] : `${reason()} ${LOOK.originals}`}
+        {look.problem ? LUTS.problems[look.problem] : `${reason()} ${LUTS.originals}`}
       </p>
     </>
   );

@@ -2,12 +2,11 @@
 
 import { useLayoutEffect, useRef } from "react";
 import type { ChosenFor } from "../../api/types";
-import { LOOK } from "./strings";
+import { LUTS } from "./strings";
 import { focusChosen, Options, type MenuControls } from "../../ui/Menu";
 
 interface ScopeMenuProps extends MenuControls {
-  /** Its name. */
-  look: string;
+  title: string;
   /** Whether the file names its camera. */
   hasCamera: boolean;
   /** For which the look counts already. */
@@ -17,19 +16,19 @@ interface ScopeMenuProps extends MenuControls {
   onBack: () => void;
 }
 
-export function ScopeMenu({ look, hasCamera, chosen, nameOf, id, ...on }: ScopeMenuProps) {
+export function ScopeMenu({ title, hasCamera, chosen, nameOf, id, ...on }: ScopeMenuProps) {
   const menu = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => focusChosen(menu.current), []);
   const scopes: readonly ChosenFor[] = hasCamera ? ["video", "camera", "project"] : ["video", "project"];
   return (
     <>
-      <p className="menu-title">{LOOK.countsFor(look)}</p>
+      <p className="menu-title">{title}</p>
       <div
         ref={menu}
         className="menu-items"
         role="menu"
         id={id}
-        aria-label={LOOK.countsFor(look)}
+        aria-label={title}
         aria-describedby={`${id}-hint`}
         onKeyDown={(event) => {
           if (event.key !== "ArrowLeft") return on.onKeyDown(event);
@@ -44,7 +43,7 @@ export function ScopeMenu({ look, hasCamera, chosen, nameOf, id, ...on }: ScopeM
         />
       </div>
       <p className="menu-hint hint" id={`${id}-hint`}>
-        {LOOK.forEverybody}
+        {LUTS.sharedHint}
       </p>
     </>
   );

@@ -1,6 +1,7 @@
 // Requests for the looks of videos, and for LUTs.
 
 import { useQuery, type QueryClient } from "@tanstack/react-query";
+import { useEffect } from "react";
 import { BASE, encode, request, send } from "../../api/client";
 import { changeVideo } from "../../api/events";
 import type { ChosenFor, ChosenLook, Lut } from "../../api/types";
@@ -22,6 +23,20 @@ export function useLuts(enabled: boolean) {
     queryFn: ({ signal }) => request<Lut[]>("GET", "/luts", { signal }),
     staleTime: 60_000,
   });
+}
+
+/**
+ * The name of an uploaded LUT. No event announces new LUTs, so the list is fetched again, once per hash, if it lacks
+ * this one.
+ */
+export function useLutName(hash: string | null): string | undefined {
+  const { data, refetch } = useLuts(hash !== null);
+  const name = data?.find(({ blake3 }) => blake3 === hash)?.name;
+  const unlisted = data && name === undefined ? hash : null;
+  useEffect(() => {
+    if (unlisted !== null) void refetch();
+  }, [unlisted, refetch]);
+  return name;
 }
 
 /** Adds a `.cube` file. */

@@ -10,7 +10,7 @@ export function parseCube(text: string): Table {
     .filter((line) => /^[-\d.]/.test(line))
     .flatMap((line) => line.split(" ").map(Number));
   if (!(points >= 2) || values.length !== points ** 3 * 3 || !values.every(Number.isFinite))
-    throw new Error("this is no whole LUT");
+    throw new Error("the LUT is incomplete");
   const colours = new Float32Array(points ** 3 * 4).fill(1);
   for (const [at, value] of values.entries()) colours[Math.floor(at / 3) * 4 + (at % 3)] = value;
   return { points, black: 0, colours };

@@ -2,34 +2,35 @@
 
 import { texts } from "../../i18n/language";
 
-/** The look of log footage. */
-export const LOOK = texts("LOOK", {
-  label: "Look",
-  button: (look: string) => `Look: ${look}`,
+export const LUTS = texts("LUTS", {
+  label: "LUT",
+  button: (name: string) => `LUT: ${name}`,
   off: "Off",
-  lut: "LUT",
-  none: "This video has no look yet. Choose one under Quality, Look.",
-  hdr: "HDR videos and sound have no look.",
-  /** Above the clips for which a look can be chosen. */
-  countsFor: (look: string) => `${look} for`,
-  video: "This clip",
-  camera: (camera: string) => `All clips of ${camera}`,
-  project: (project: string) => (project ? `Project ${project}` : "The whole project"),
-  forEverybody: "Everybody sees this choice, guests too.",
-  chosenFor: (what: string) => `Chosen for: ${what}.`,
-  byFile: "The file names this curve.",
-  byNobody: "No look has been chosen yet.",
-  own: "Only you see what you choose here.",
-  everybodys: "for everybody",
-  originals: "Originals stay as recorded.",
-  takeBack: "Take back this choice",
+  /** Shown until the name of an uploaded LUT has loaded. */
+  unnamed: "Custom",
+  none: "This video has no LUT. Choose one under Quality → LUT.",
+  hdr: "LUTs can’t be applied to HDR videos or audio files.",
+  /** Headings above the scopes that a setting can apply to. */
+  applyTo: (name: string) => `Apply ${name} to`,
+  turnOffFor: "Turn off the LUT for",
+  video: "This video",
+  camera: (camera: string) => `All videos from ${camera}`,
+  project: (project: string) => (project ? `All videos in project ${project}` : "All videos in this project"),
+  sharedHint: "All users and guests will see this setting.",
+  appliesTo: (scope: string) => `Applies to: ${scope}.`,
+  detected: "Detected from metadata.",
+  notSet: "No LUT is set.",
+  own: "Your choice here applies only to you.",
+  teamDefault: "team default",
+  originals: "Originals are not modified.",
+  reset: "Reset",
   cube: "Download as .cube",
-  add: "Add a LUT…",
-  /** When a look for more clips leaves this one as it is. */
-  narrower: (what: string) => `This clip keeps its look, which was chosen for: ${what}.`,
+  add: "Upload LUT…",
+  /** Shown when a wider setting does not affect this video. */
+  narrower: (scope: string) => `This video keeps its LUT, because a more specific setting applies: ${scope}.`,
   problems: {
-    unsupported: "This browser cannot show looks, so you see the picture as it was recorded.",
-    lost: "The graphics card stopped, so you see the picture as it was recorded. Reload the page to try again.",
-    missing: "The LUT could not be loaded. Choose it again to try once more.",
+    unsupported: "This browser can’t apply LUTs, so the video is shown as recorded.",
+    lost: "The GPU stopped responding, so the video is shown as recorded. Reload the page to try again.",
+    missing: "The LUT could not be loaded. Select it again to retry.",
   },
 } as const);

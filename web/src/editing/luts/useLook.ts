@@ -2,8 +2,8 @@
 
 import { useCallback, useMemo, useState } from "react";
 import { useHasLevel } from "../../access/projectRole";
-import { useLuts } from "./api";
-import { LOOK } from "./strings";
+import { useLutName } from "./api";
+import { LUTS } from "./strings";
 import { CURVES, isCurve, shownWith, type Footage, type Shown } from "./selection";
 import type { Problem } from "./LutView";
 import { recall, remember } from "./preferences";
@@ -42,14 +42,14 @@ export function useLook(footage: Footage | null): Look {
   const [problem, report] = useState<Problem | null>(null);
   const wanted = tried?.id === id ? tried.look : own;
   const { look, isOn } = footage ? shownWith(footage, wanted) : { look: null, isOn: false };
-  const luts = useLuts(look !== null && !isCurve(look)).data;
+  const lutName = useLutName(isCurve(look) ? null : look);
   const key = `${id}:${look}:${isOn}`;
   const toggle = useCallback(() => setSwitched((old) => (old === key ? null : key)), [key]);
   return {
     footage,
     look,
     isOn: look !== null && isOn !== (switched === key),
-    name: isCurve(look) ? CURVES[look] : (luts?.find(({ blake3 }) => blake3 === look)?.name ?? LOOK.lut),
+    name: isCurve(look) ? CURVES[look] : (lutName ?? LUTS.unnamed),
     mayEdit,
     own,
     problem,

@@ -7,6 +7,7 @@ import type { ProxyRule } from "../../api/types";
 import { useChange } from "../../api/useChange";
 import { deleteWithUndo } from "../../lib/undoableDelete";
 import { ACCESS } from "../../access/strings";
+import { presetName } from "../edit-proxies/strings";
 import { PROXY_RULES as R } from "./strings";
 import { SHELL } from "../../app/strings";
 import { ActionMenu } from "../../ui/ActionMenu";
@@ -62,7 +63,7 @@ export function RuleBox({ rule, onEdit }: { rule: ProxyRule; onEdit: () => void 
           ]}
         />
       </div>
-      <p>{R.makes(which.length > 0 ? which.join(" · ") : R.anything, preset)}</p>
+      <p>{R.makes(which.length > 0 ? which.join(" · ") : R.anything, presetName(preset))}</p>
       {problem && <p className="bad">{problem}</p>}
       <p className="hint numeric">{counts.filter(Boolean).join(" · ")}</p>
     </section>

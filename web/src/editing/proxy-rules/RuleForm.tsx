@@ -10,6 +10,7 @@ import { useDebounced } from "../../lib/hooks";
 import { bytes, span } from "../../lib/format";
 import { usePresetsFor } from "../edit-proxies/usePresetsFor";
 import { ACCESS } from "../../access/strings";
+import { presetName } from "../edit-proxies/strings";
 import { PROXY_RULES as R } from "./strings";
 import { Select } from "../../ui/Select";
 import { FIELDS, nameOfFilter, valueOfFilter, type Field, type RuleFilter } from "./filter";
@@ -103,7 +104,7 @@ export function RuleForm({ id, draft, onDone, onCancel }: RuleFormProps) {
           >
             {presets.map(({ name }) => (
               <option key={name} value={name}>
-                {name}
+                {presetName(name)}
               </option>
             ))}
           </Select>

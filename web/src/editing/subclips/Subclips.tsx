@@ -11,7 +11,7 @@ import { bytes, percent } from "../../lib/format";
 import { deleteWithUndo } from "../../lib/undoableDelete";
 import { notify } from "../../ui/notify";
 import { LazyShareDialog } from "../../review/links/LazyShareDialog";
-import { CLIPS } from "./strings";
+import { SUBCLIPS } from "./strings";
 import { PLAYER } from "../../playback/strings";
 import { SHELL } from "../../app/strings";
 import { LINKS } from "../../playback/video-page/strings";
@@ -57,7 +57,7 @@ export function Subclips({ video, editor, player, label }: SubclipsProps) {
       changeVideo(client, video.id, (cached) => ({ ...cached, clips: items }));
     } catch (error) {
       changeVideo(client, video.id, (cached) => ({ ...cached, clips: [...old] }));
-      notify(`${CLIPS.orderFailed} ${error instanceof Error ? error.message : ""}`, { tone: "bad" });
+      notify(`${SUBCLIPS.orderFailed} ${error instanceof Error ? error.message : ""}`, { tone: "bad" });
     }
   };
   const move = (id: string, to: number) => {
@@ -65,7 +65,7 @@ export function Subclips({ video, editor, player, label }: SubclipsProps) {
     const clip = clips[from];
     if (!clip || to < 0 || to >= clips.length || to === from) return;
     const order = clips.toSpliced(from, 1).toSpliced(to, 0, clip);
-    setAnnouncement(CLIPS.moved(clip.name, to + 1, clips.length));
+    setAnnouncement(SUBCLIPS.moved(clip.name, to + 1, clips.length));
     void saveOrder(
       order,
       order.map((each) => each.id),
@@ -89,7 +89,7 @@ export function Subclips({ video, editor, player, label }: SubclipsProps) {
     },
   });
   return (
-    <section className="subclips" aria-label={CLIPS.title}>
+    <section className="subclips" aria-label={SUBCLIPS.title}>
       <span className="sr-only" role="status">
         {announcement}
       </span>
@@ -99,15 +99,15 @@ export function Subclips({ video, editor, player, label }: SubclipsProps) {
             className="button button-small button-quiet"
             type="button"
             onClick={() => {
-              setAnnouncement(CLIPS.sorted);
+              setAnnouncement(SUBCLIPS.sorted);
               void saveOrder(byTime, []);
             }}
           >
-            {CLIPS.sortByTime}
+            {SUBCLIPS.sortByTime}
           </button>
         )}
         {clips.length === 0 ? (
-          <p className="panel-empty hint">{CLIPS.none}</p>
+          <p className="panel-empty hint">{SUBCLIPS.none}</p>
         ) : (
           <ul>
             {clips.map((clip, index) => (
@@ -186,9 +186,9 @@ function ClipRow({ clip, chosen, drag, onPlay }: ClipRowProps) {
     deleteWithUndo({
       ids: [clip.id],
       send: deleteClip,
-      text: CLIPS.deleted(clip.name),
+      text: SUBCLIPS.deleted(clip.name),
       undo: SHELL.undo,
-      failed: CLIPS.deleteFailed,
+      failed: SUBCLIPS.deleteFailed,
     });
   const onKeyDown = (event: KeyboardEvent) => {
     if ((event.target as HTMLElement).closest("input")) return;
@@ -222,8 +222,8 @@ function ClipRow({ clip, chosen, drag, onPlay }: ClipRowProps) {
           className="clip-grip"
           type="button"
           draggable
-          aria-label={CLIPS.move(clip.name)}
-          title={CLIPS.move(clip.name)}
+          aria-label={SUBCLIPS.move(clip.name)}
+          title={SUBCLIPS.move(clip.name)}
           onDragStart={(event) => {
             event.dataTransfer.effectAllowed = "move";
             event.dataTransfer.setData("text/plain", clip.name);
@@ -239,8 +239,8 @@ function ClipRow({ clip, chosen, drag, onPlay }: ClipRowProps) {
       <button
         className="control clip-play"
         type="button"
-        aria-label={CLIPS.play(clip.name)}
-        title={CLIPS.play(clip.name)}
+        aria-label={SUBCLIPS.play(clip.name)}
+        title={SUBCLIPS.play(clip.name)}
         onClick={() => onPlay(clip)}
       >
         <Icon name="play" />
@@ -249,7 +249,7 @@ function ClipRow({ clip, chosen, drag, onPlay }: ClipRowProps) {
         {renaming ? (
           <NameField
             className="clip-field"
-            label={CLIPS.nameLabel}
+            label={SUBCLIPS.nameLabel}
             name={clip.name}
             onDone={(name) => void rename(name)}
           />
@@ -259,14 +259,14 @@ function ClipRow({ clip, chosen, drag, onPlay }: ClipRowProps) {
           </span>
         )}
         <span className="clip-range hint numeric">
-          {clip.in ?? CLIPS.frame(clip.in_frame)}
-          <span className="clip-out"> – {clip.out ?? CLIPS.frame(clip.out_frame)}</span> ·{" "}
+          {clip.in ?? SUBCLIPS.frame(clip.in_frame)}
+          <span className="clip-out"> – {clip.out ?? SUBCLIPS.frame(clip.out_frame)}</span> ·{" "}
           {PLAYER.frames(clip.duration_frames)}
         </span>
         {clip.error && <span className="bad">{clip.error.message}</span>}
       </div>
       <Chip tone={tone} icon={icon}>
-        {CLIPS.states[clip.status]}
+        {SUBCLIPS.states[clip.status]}
         {clip.status === "rendering" && clip.progress_permille !== undefined && (
           <span className="numeric"> {percent(clip.progress_permille)}</span>
         )}
@@ -277,10 +277,10 @@ function ClipRow({ clip, chosen, drag, onPlay }: ClipRowProps) {
             className="button button-small"
             href={clipUrl(clip.id)}
             download
-            aria-label={CLIPS.downloadLabel(clip.name, clip.size_bytes)}
+            aria-label={SUBCLIPS.downloadLabel(clip.name, clip.size_bytes)}
           >
             <Icon name="download" />
-            {clip.size_bytes === null ? CLIPS.download : bytes(clip.size_bytes)}
+            {clip.size_bytes === null ? SUBCLIPS.download : bytes(clip.size_bytes)}
           </a>
         ) : (
           (clip.status === "virtual" || clip.status === "failed") && (
@@ -288,10 +288,10 @@ function ClipRow({ clip, chosen, drag, onPlay }: ClipRowProps) {
               className="button button-small"
               type="button"
               disabled={busy}
-              aria-label={CLIPS.renderLabel(clip.name)}
+              aria-label={SUBCLIPS.renderLabel(clip.name)}
               onClick={() => void render()}
             >
-              {CLIPS.render}
+              {SUBCLIPS.render}
             </button>
           )
         )}
@@ -319,8 +319,8 @@ function ClipRow({ clip, chosen, drag, onPlay }: ClipRowProps) {
         <button
           className="icon-button"
           type="button"
-          aria-label={CLIPS.rename(clip.name)}
-          title={`${CLIPS.rename(clip.name)} (F2)`}
+          aria-label={SUBCLIPS.rename(clip.name)}
+          title={`${SUBCLIPS.rename(clip.name)} (F2)`}
           onClick={() => setRenaming(true)}
         >
           <Icon name="pencil" />
@@ -328,8 +328,8 @@ function ClipRow({ clip, chosen, drag, onPlay }: ClipRowProps) {
         <button
           className="icon-button"
           type="button"
-          aria-label={CLIPS.delete(clip.name)}
-          title={`${CLIPS.delete(clip.name)} (Delete)`}
+          aria-label={SUBCLIPS.delete(clip.name)}
+          title={`${SUBCLIPS.delete(clip.name)} (Delete)`}
           onClick={remove}
         >
           <Icon name="trash" />

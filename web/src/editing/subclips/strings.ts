@@ -3,27 +3,27 @@
 import { texts } from "../../i18n/language";
 import { bytes } from "../../lib/format";
 
-export const CLIPS = texts("CLIPS", {
+export const SUBCLIPS = texts("SUBCLIPS", {
   title: "Subclips",
-  none: "No subclips yet. Mark in with I and out with O, then press Enter to name and save.",
+  none: "No subclips yet. Press I and O to mark in and out, then Enter to name and save a subclip.",
   export: "Export",
   exportLabel: "Export subclips and comments",
   exportNone: "Nothing to export yet. Save a subclip or add a comment first.",
-  move: (name: string) => `Move ${name}: drag it, or press Alt and an arrow key`,
-  moved: (name: string, place: number, total: number) => `${name} is now ${place} of ${total}.`,
+  move: (name: string) => `Reorder ${name}: drag, or press Alt and the up or down arrow`,
+  moved: (name: string, place: number, total: number) => `${name} moved to position ${place} of ${total}.`,
   orderFailed: "Could not save the order.",
   sortByTime: "Sort by time",
   sorted: "Subclips sorted by in point.",
   play: (name: string) => `Play ${name}`,
-  render: "Create file",
-  renderLabel: (name: string) => `Create file from ${name}`,
+  render: "Render",
+  renderLabel: (name: string) => `Render ${name}`,
   download: "Download",
   downloadLabel: (name: string, size: number | null) =>
     size === null ? `Download ${name}` : `Download ${name}, ${bytes(size)}`,
   rename: (name: string) => `Rename ${name}`,
   delete: (name: string) => `Delete ${name}`,
   deleted: (name: string) => `${name} deleted.`,
-  deleteFailed: "Could not delete.",
+  deleteFailed: "Could not delete the subclip.",
   nameLabel: "New name",
   frame: (frame: number) => `frame ${frame}`,
   states: {

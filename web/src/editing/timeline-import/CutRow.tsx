@@ -56,7 +56,7 @@ export const CutRow = memo(function CutRow(props: CutRowProps) {
           type="checkbox"
           checked={chosen !== null}
           tabIndex={tabIndex}
-          aria-label={I.line(line.line, title, start, end)}
+          aria-label={I.event(line.line, title, start, end)}
           aria-describedby={about}
           // Not `disabled`, which would keep the arrow keys from the reason.
           aria-disabled={isNone}

@@ -105,7 +105,7 @@ export function Lines({ list }: { list: OpenList }) {
 export function summaryOf(lines: readonly CutLine[], choices: Choices): string {
   const { open } = countsOf(lines, choices);
   const missing = open > 0 ? 0 : shownIn("missing", lines).length;
-  return missing > 0 ? I.noVideos(missing, lines.length) : I.needLook(open, lines.length);
+  return missing > 0 ? I.noVideos(missing, lines.length) : I.summary(open, lines.length);
 }
 
 /** When the button that was pressed goes away, keys go on from here. */

@@ -7,7 +7,7 @@ import { bytes, percent } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { placeUrl } from "../../playback/video-page/deepLink";
 import { IMPORT as I } from "./strings";
-import { CLIPS } from "../subclips/strings";
+import { SUBCLIPS } from "../subclips/strings";
 import { Icon } from "../../ui/Icon";
 import type { Made } from "./lists";
 
@@ -44,15 +44,15 @@ export function MadeState({ made, tabIndex }: { made: Made; tabIndex: number }) 
           href={clipUrl(clip.id)}
           download
           tabIndex={tabIndex}
-          aria-label={CLIPS.downloadLabel(clip.name, clip.size_bytes)}
+          aria-label={SUBCLIPS.downloadLabel(clip.name, clip.size_bytes)}
         >
           <Icon name="download" />
-          {clip.size_bytes === null ? CLIPS.download : bytes(clip.size_bytes)}
+          {clip.size_bytes === null ? SUBCLIPS.download : bytes(clip.size_bytes)}
         </a>
       )}
       {(clip?.status === "queued" || clip?.status === "rendering") && (
         <Chip tone="busy" icon="progress">
-          {CLIPS.states[clip.status]}
+          {SUBCLIPS.states[clip.status]}
           {clip.status === "rendering" && (
             <span className="numeric"> {percent(clip.progress_permille ?? 0)}</span>
           )}

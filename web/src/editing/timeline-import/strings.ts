@@ -1,91 +1,96 @@
-// Texts of the page that imports cut lists.
+// Texts of the timeline import page.
 
-import { count, grouped } from "../../lib/format";
+import { count, grouped, plural } from "../../lib/format";
 import { texts } from "../../i18n/language";
 
 const subclips = (number: number) => count(number, "subclip");
 
 export const IMPORT = texts("IMPORT", {
-  title: "Cut list",
-  drop: "Drop a cut list here, or choose a file",
+  title: "Import timeline",
+  drop: "Drop a timeline here, or choose a file",
   dropHint:
-    "EDL, ALE, CSV, FCPXML, Premiere XML or OTIO, as your edit software saves it. You see which video each line means before anything is made.",
+    "Export an EDL, ALE, CSV, FCPXML, Premiere XML or OTIO file from your NLE. You can check the matches before any subclips are created.",
   choose: "Choose file",
-  another: "Open another",
-  lists: "Open lists",
-  close: "Close list",
-  tooLarge: (size: string) => `This file has ${size}. A cut list has at most 32 MB.`,
+  another: "Import another",
+  lists: "Open timelines",
+  close: "Close timeline",
+  tooLarge: (size: string) => `This file is ${size}. The limit for timelines is 32 MB.`,
   reading: (name: string) => `Reading ${name}`,
   readFailed: (name: string) => `Could not read ${name}`,
   again: "Match again",
-  againHint: "Looks for videos that were uploaded in the meantime",
-  empty: "There are no cuts in this list.",
-  needLook: (open: number, all: number) =>
+  againHint: "Check for newly uploaded videos",
+  empty: "This timeline has no events.",
+  summary: (open: number, all: number) =>
     open === 0
-      ? `${count(all, "line")}, nothing to decide.`
-      : `${grouped(open)} of ${count(all, "line")} ${open === 1 ? "needs" : "need"} a look.`,
+      ? plural(all, "1 event matched.", `All ${grouped(all)} events matched.`)
+      : `${grouped(open)} of ${count(all, "event")} ${plural(open, "needs", "need")} checking.`,
   noVideos: (missing: number, all: number) =>
-    `${grouped(missing)} of ${count(all, "line")} ${missing === 1 ? "has" : "have"} no video.`,
-  whichVideo: "Is the whole list for one video? Choose it",
+    `${grouped(missing)} of ${count(all, "event")} ${plural(missing, "has", "have")} no matching video.`,
+  whichVideo: "If all events come from one video, choose it here",
   searchVideo: "Search videos",
-  view: "Lines",
-  views: { all: "All", doubtful: "Doubtful", missing: "No video", failed: "Not made" },
+  view: "Filter events",
+  views: { all: "All", doubtful: "To check", missing: "No match", failed: "Failed" },
   counted: (name: string, number: number) => `${name} ${grouped(number)}`,
-  suggestions: (number: number) => `Take the first suggestion for ${grouped(number)}`,
-  includeAll: "Include all lines that are shown",
-  columns: { list: "In the list", video: "Video", match: "Match" },
-  /** A line for screen readers. */
-  line: (number: number, name: string, start: string, end: string) =>
-    `Line ${number}: ${name}, ${start} to ${end}`,
+  suggestions: (number: number) => `Accept ${count(number, "suggestion")}`,
+  includeAll: "Select all events shown",
+  columns: { list: "Event", video: "Video", match: "Match" },
+  /** An event’s label for screen readers. */
+  event: (number: number, name: string, start: string, end: string) =>
+    `Event ${number}: ${name}, ${start} to ${end}`,
   unnamed: "Unnamed",
-  candidates: (number: number) => `Video for line ${number}`,
-  watch: (name: string) => `Watch this part of ${name}`,
+  candidates: (number: number) => `Video for event ${number}`,
+  watch: (name: string) => `Preview this range of ${name}`,
   onCard: (card: string) => `card ${card}`,
   states: {
-    sure: "Sure",
-    doubtful: "Doubtful",
-    missing: "No video",
+    sure: "Matched",
+    doubtful: "Check",
+    missing: "No match",
     marker: "Markers",
-    chosen: "Chosen",
-    out: "Left out",
+    chosen: "Selected",
+    out: "Skipped",
   },
   subclip: "Subclip",
-  subclipLabel: (name: string) => `Open subclip of ${name}`,
-  failed: "Not made",
-  marked: "Markers added",
-  bar: "Use the chosen lines",
-  chosen: (number: number) => `${grouped(number)} chosen`,
+  subclipLabel: (name: string) => `Open subclip ${name}`,
+  failed: "Failed",
+  marked: "Markers imported",
+  bar: "Actions for selected events",
+  chosen: (number: number) => `${grouped(number)} selected`,
   handles: "Handles",
-  handlesHint: "Frames added before and after each cut, as far as the video has them",
+  handlesHint: "Extra frames before and after each event, where the source has them",
   frames: "frames",
-  make: "Make subclips",
+  make: "Create subclips",
   making: (done: number, all: number) => `${grouped(done)} of ${grouped(all)}`,
   render: "Render as files",
   made: (fresh: number, known: number) =>
     known === 0
-      ? `${subclips(fresh)} made.`
+      ? `${subclips(fresh)} created.`
       : fresh === 0
-        ? `${subclips(known)} existed already.`
-        : `${subclips(fresh)} made, ${grouped(known)} existed already.`,
-  markers: (number: number) => `Markers of ${count(number, "line")} added.`,
-  notMade: (number: number) => `${count(number, "line")} failed, with the reason beside it.`,
+        ? `${subclips(known)} already existed.`
+        : `${subclips(fresh)} created, ${grouped(known)} already existed.`,
+  markers: (number: number) => `Markers imported from ${count(number, "event")}.`,
+  notMade: (number: number) => `${count(number, "event")} failed. See the Match column for details.`,
   showMade: "Go to the first subclip",
   files: (ready: number, all: number) => `${grouped(ready)} of ${count(all, "file")} ready`,
   filesFailed: (number: number) => `${grouped(number)} failed`,
-  filesProgress: "Files that are ready",
+  filesProgress: "Render progress",
   download: "Download files",
-  save: "Save as list…",
-  saveTitle: "Save as list",
-  saveHint: (number: number) => `A new list with the ${count(number, "chosen cut")}, in this order.`,
+  save: "Save timeline…",
+  saveTitle: "Save timeline",
+  saveHint: (number: number) =>
+    plural(
+      number,
+      "Saves the selected event as a new timeline.",
+      `Saves the ${grouped(number)} selected events as a new timeline, in this order.`,
+    ),
   format: "Format",
-  media: "Files it points to",
+  media: "Link to",
   originals: "Originals",
-  proxies: "Edit proxies",
-  folder: "Folder of the files",
+  proxies: "Proxies",
+  folder: "Media folder",
   folderHint:
-    "Leave it empty for the paths that this node knows; other files are named alone. {card} stands for the name of the card.",
+    "{card} is replaced with the card’s name. If you leave this empty, in-place media keeps its path and other files are referenced by name only.",
   saving: "Saving",
   saveButton: "Save",
   cancel: "Cancel",
-  saved: (number: number) => `List with ${count(number, "cut")} saved.`,
+  saved: (number: number) => `Timeline saved with ${count(number, "event")}.`,
 } as const);

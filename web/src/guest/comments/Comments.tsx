@@ -29,10 +29,10 @@ export function Notes({ notes, rest, film, mayWrite, ...more }: NotesProps) {
   const frame = useValue(rest);
   const here = new Set(notesAt(notes, frame).filter((note) => !isOnWhole(film, note)));
   return (
-    <section className="notes" aria-label={W.notes}>
+    <section className="notes" aria-label={W.comments}>
       {notes.length === 0 && (
         <p className="hint empty">
-          {W.noNotes} {mayWrite && W.howToNote}
+          {W.noComments} {mayWrite && W.howToComment}
         </p>
       )}
       <ul>
@@ -63,7 +63,7 @@ function Note({ session, visit, film, note, pending, mayWrite, onShow }: NotePro
     <>
       <Written session={session} visit={visit} of="notes" item={note} pending={pending} mayWrite={mayWrite}>
         {isOnWhole(film, note) ? (
-          <span className="note-place">{W.wholeFilm}</span>
+          <span className="note-place">{W.wholeVideo}</span>
         ) : (
           <button
             className="note-place numeric"
@@ -78,7 +78,7 @@ function Note({ session, visit, film, note, pending, mayWrite, onShow }: NotePro
         {note.resolved_at && (
           <span className="note-done">
             <Icon name="check" />
-            {W.done}
+            {W.resolved}
           </span>
         )}
       </Written>
@@ -137,7 +137,7 @@ function Written({ session, visit, of, item, pending, mayWrite, children }: Writ
   const isUnsent = pending.some(({ key }) => key === id);
   const remove = () => {
     const key = session.change({ kind: "delete", of, id }, UNDO_MS);
-    tell(of === "notes" ? W.noteDeleted : W.replyDeleted, () => session.cancel(key));
+    tell(of === "notes" ? W.commentDeleted : W.replyDeleted, () => session.cancel(key));
   };
   return (
     <>

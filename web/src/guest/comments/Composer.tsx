@@ -26,7 +26,7 @@ export function Composer({ film, draft, rest, field, onChange, ...props }: Compo
   const isWhole = isOnWhole(film, { in_frame: pin.in, out_frame: pin.out });
   const here = placeOf(film, frame);
   const place = isWhole
-    ? W.wholeFilm
+    ? W.wholeVideo
     : pin.out > pin.in + 1
       ? `${placeOf(film, pin.in)} – ${placeOf(film, pin.out - 1)}`
       : placeOf(film, pin.in);
@@ -55,7 +55,7 @@ export function Composer({ film, draft, rest, field, onChange, ...props }: Compo
         <button
           className="pin-place numeric"
           type="button"
-          aria-label={isWhole ? W.wholeFilm : W.goTo(place)}
+          aria-label={isWhole ? W.wholeVideo : W.goTo(place)}
           onClick={() => props.onShow(isWhole ? film.first : pin.in)}
         >
           {place}
@@ -97,7 +97,7 @@ export function Composer({ film, draft, rest, field, onChange, ...props }: Compo
           maxLength={4000}
           value={draft.text}
           placeholder={W.write}
-          aria-label={W.noteAt(place)}
+          aria-label={W.commentAt(place)}
           onFocus={props.onPause}
           onInput={({ currentTarget: { value } }) =>
             onChange({ text: value, pin: value || draft.strokes.length > 0 ? pin : null })

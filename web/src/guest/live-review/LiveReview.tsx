@@ -14,13 +14,13 @@ export function Together({ leading, together }: TogetherProps) {
   const { isLeading, isFollowing } = together;
   const isLed = leading !== null && !leading.is_me;
   return (
-    <section className="together" aria-label={W.together} data-on={isLeading || isLed || undefined}>
+    <section className="together" aria-label={W.liveReview} data-on={isLeading || isLed || undefined}>
       <p role="status">
         {isLeading
-          ? W.youLead
+          ? W.youArePresenting
           : isLed
-            ? (isFollowing ? W.following : W.isLeading)(leading.name)
-            : `${W.together}: ${W.leadHint}`}
+            ? (isFollowing ? W.following : W.isPresenting)(leading.name)
+            : `${W.liveReview}: ${W.presentHint}`}
       </p>
       {isLeading ? (
         <button className="button" type="button" onClick={together.stop}>
@@ -36,7 +36,7 @@ export function Together({ leading, together }: TogetherProps) {
         </button>
       ) : (
         <button className="button" type="button" onClick={() => withName(together.lead)}>
-          {W.lead}
+          {W.present}
         </button>
       )}
     </section>

@@ -147,7 +147,7 @@ export function Player({ link, notes, board, onPlayed, ...options }: PlayerProps
               onPress={() => act({ kind: "mute" })}
             />
           )}
-          {look?.works && <Control icon="look" label={W.look} isPressed={look.isOn} onPress={look.toggle} />}
+          {look?.works && <Control icon="look" label={W.lut} isPressed={look.isOn} onPress={look.toggle} />}
           <Control
             icon={fullscreen.on ? "fullscreenExit" : "fullscreen"}
             label={fullscreen.on ? W.exitFullscreen : W.fullscreen}

@@ -2,7 +2,7 @@
 
 import { useId, useRef, useState, type RefObject } from "react";
 import { BINS as B } from "./strings";
-import { PLACES as P } from "../sidebar/strings";
+import { SIDEBAR as P } from "../sidebar/strings";
 import { Icon } from "../../ui/Icon";
 import { NameField } from "../../ui/NameField";
 import { BinMenu } from "./BinMenu";

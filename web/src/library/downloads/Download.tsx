@@ -6,7 +6,7 @@ import { originalUrl } from "../api";
 import { bytes } from "../../lib/format";
 import { useCommands } from "../../app/command-palette/commands";
 import { useEditProxies } from "../../editing/edit-proxies/useEditProxies";
-import { PROXIES } from "../../editing/edit-proxies/strings";
+import { presetName, PROXIES } from "../../editing/edit-proxies/strings";
 import { VIDEO } from "../../playback/video-page/strings";
 import { Icon } from "../../ui/Icon";
 import { Popover } from "../../ui/Popover";
@@ -18,7 +18,7 @@ export function Download({ video }: { video: Video }) {
   const editProxies = useEditProxies(video, hasFrames);
   useCommands(
     editProxies.presets.map(({ name }) => ({
-      name: PROXIES.createAs(name),
+      name: PROXIES.createAs(presetName(name)),
       run: () => void editProxies.create(name),
     })),
   );
@@ -35,8 +35,8 @@ export function Download({ video }: { video: Video }) {
       <a className="download" href={`${originalUrl(video.id)}.mhl`} download>
         <Icon name="download" />
         <span>
-          {VIDEO.hashList}
-          <span className="hint">{VIDEO.hashListNote}</span>
+          {VIDEO.checksums}
+          <span className="hint">{VIDEO.checksumsNote}</span>
         </span>
       </a>
       {hasFrames && (

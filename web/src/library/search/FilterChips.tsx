@@ -9,7 +9,7 @@ import { frameRate } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { ruleUrl } from "../../editing/proxy-rules/filter";
 import { FILTERS as F } from "./strings";
-import { STATUS_WORDS, VERDICT_WORDS } from "../../ui/statusStrings";
+import { STATUS_WORDS, APPROVAL_WORDS } from "../../ui/statusStrings";
 import { Icon } from "../../ui/Icon";
 import { useBins } from "../bins/useBins";
 import { NO_FILTERS, type View } from "./viewUrl";
@@ -47,7 +47,7 @@ export default function Chips({ view, onChange }: ChipsProps) {
   if (shot) chips.push([F.shot, shot, { shot: null }]);
   if (hdr !== null) chips.push([F.range, hdr ? F.hdr : F.sdr, { hdr: null }]);
   if (bits !== null) chips.push([F.depth, F.bits(bits), { bits: null }]);
-  if (review) chips.push([F.review, VERDICT_WORDS[review], { review: null }]);
+  if (review) chips.push([F.approval, APPROVAL_WORDS[review], { review: null }]);
   if (waits_for) chips.push([F.waitsFor, waits_for === "me" ? F.me : waits_for, { waits_for: null }]);
   if (versions) chips.push([F.versions, F.allVersions, { versions: null }]);
   if (from) chips.push([F.from, from, { from: null }]);

@@ -9,7 +9,7 @@ import { useFacets } from "../tags/queries";
 import { frameRate } from "../../lib/format";
 import { BINS } from "../bins/strings";
 import { FILTERS as F } from "./strings";
-import { STATUS_WORDS, VERDICT_WORDS } from "../../ui/statusStrings";
+import { STATUS_WORDS, APPROVAL_WORDS } from "../../ui/statusStrings";
 import { Icon } from "../../ui/Icon";
 import { BinMenu } from "../bins/BinMenu";
 import type { PlacedBin } from "../bins/binTree";
@@ -116,10 +116,10 @@ export default function FilterPanel({ view, onChange }: FilterPanelProps) {
         />
       )}
       <Select
-        label={F.review}
-        all={F.anyVerdict}
+        label={F.approval}
+        all={F.anyApproval}
         value={view.review}
-        options={REVIEW_STATES.map((state) => [state, VERDICT_WORDS[state]])}
+        options={REVIEW_STATES.map((state) => [state, APPROVAL_WORDS[state]])}
         onChoose={(review) => onChange({ review: review as ReviewState | null })}
       />
       <Select

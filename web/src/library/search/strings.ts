@@ -1,6 +1,7 @@
 // Texts of the filter panel.
 
 import { texts } from "../../i18n/language";
+import { grouped } from "../../lib/format";
 
 export const FILTERS = texts("FILTERS", {
   label: "Filters",
@@ -13,7 +14,7 @@ export const FILTERS = texts("FILTERS", {
   status: "Status",
   allStatuses: "All statuses",
   suggestions: "Filter by",
-  searchHelp: "Finds words in any order, also in bins, cards, reels, subclips and comments.",
+  searchHelp: "Matches words in any order. Also searches bins, cards, reels, subclips and comments.",
   card: "Card",
   folder: "Folder",
   allCards: "All cards",
@@ -34,18 +35,18 @@ export const FILTERS = texts("FILTERS", {
   sdr: "SDR",
   depth: "Bit depth",
   allDepths: "All bit depths",
-  bits: (number: number) => `${number} bits`,
-  review: "Verdict",
-  anyVerdict: "Any verdict",
+  bits: (number: number) => `${number}-bit`,
+  approval: "Approval",
+  anyApproval: "Any approval status",
   waitsFor: "Waiting for",
   me: "you",
   versions: "Versions",
-  newest: "Newest versions",
+  newest: "Latest versions",
   allVersions: "All versions",
   from: "Added from",
   to: "to",
   until: "Added until",
   clear: "Clear filters",
-  rule: "Edit proxies by rule…",
-  counted: (name: string, number: number) => `${name} (${number})`,
+  rule: "Create proxy rule…",
+  counted: (name: string, number: number) => `${name} (${grouped(number)})`,
 } as const);

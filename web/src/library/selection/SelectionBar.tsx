@@ -6,12 +6,12 @@ import { useQueryClient } from "@tanstack/react-query";
 import { useMe } from "../../access/api";
 import { EXPORT_FORMATS, type ExportFormat, type Video } from "../../api/types";
 import { downloadArchive, originalUrl } from "../api";
-import { bytes } from "../../lib/format";
+import { bytes, plural } from "../../lib/format";
 import { useShown } from "../../app/shown";
 import { keysEverywhere } from "../../lib/singleKeys";
 import { notify } from "../../ui/notify";
 import { usePresetsFor } from "../../editing/edit-proxies/usePresetsFor";
-import { PROXIES } from "../../editing/edit-proxies/strings";
+import { codecNote, presetName } from "../../editing/edit-proxies/strings";
 import { LazyShareDialog } from "../../review/links/LazyShareDialog";
 import { FORMATS } from "../../editing/timeline-export/strings";
 import { SELECTION } from "./strings";
@@ -118,7 +118,7 @@ export default function SelectionBar({ videos, total, onAll, onClear, onDelete }
   const makeProxies = (preset: string) =>
     run("proxies", async () => {
       const { requested, problem } = await createProxies(analysed, preset);
-      return [requested > 0 && SELECTION.proxiesRequested(requested, preset), problem]
+      return [requested > 0 && SELECTION.proxiesRequested(requested, presetName(preset)), problem]
         .filter(Boolean)
         .join(" ");
     });
@@ -189,8 +189,8 @@ export default function SelectionBar({ videos, total, onAll, onClear, onDelete }
           items={[
             ...presets.map(({ name, codec }) => ({
               key: name,
-              name: SELECTION.create(name),
-              note: PROXIES.codec(codec),
+              name: presetName(name),
+              note: codecNote(name, codec),
               run: () => void makeProxies(name),
             })),
             { key: "", name: SELECTION.downloadProxies, run: () => void saveProxies() },
@@ -214,7 +214,7 @@ export default function SelectionBar({ videos, total, onAll, onClear, onDelete }
       )}
       {isSharing && (
         <LazyShareDialog
-          name={videos.length === 1 ? (videos[0]?.filename ?? "") : SELECTION.videos(videos.length)}
+          name={plural(videos.length, videos[0]?.filename ?? "", SELECTION.videos(videos.length))}
           items={videos.map(({ id }) => ({ video: id }))}
           onClose={() => setSharing(false)}
         />

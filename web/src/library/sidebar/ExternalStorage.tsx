@@ -4,7 +4,7 @@ import { useId, useState } from "react";
 import { useQuery } from "@tanstack/react-query";
 import { listFolders } from "./folders";
 import type { FolderCount } from "../../api/types";
-import { PLACES as P } from "./strings";
+import { SIDEBAR as P } from "./strings";
 import { Icon } from "../../ui/Icon";
 import { PlaceLink } from "./SidebarLink";
 

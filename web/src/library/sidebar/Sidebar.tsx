@@ -8,7 +8,7 @@ import type { Video } from "../../api/types";
 import { useFacets } from "../tags/queries";
 import { ACCESS } from "../../access/strings";
 import { LABELS } from "../tags/strings";
-import { PLACES as P } from "./strings";
+import { SIDEBAR as P } from "./strings";
 import { Bins } from "../bins/Bins";
 import { DRAGGED_VIDEOS } from "./drag";
 import { changeLabels } from "../tags/labels";
@@ -54,7 +54,7 @@ export default function Places({ view, videos, onChange }: PlacesProps) {
           <PlaceLink to={at({ status: "failed" })} here={here} icon="alert" name={P.failed} />
         </li>
         <li>
-          <PlaceLink to="/import" here={here} icon="queue" name={P.cutList} />
+          <PlaceLink to="/import" here={here} icon="queue" name={P.importTimeline} />
         </li>
         <li>
           <PlaceLink to="/trash" here={here} icon="trash" name={ACCESS.trash} />

@@ -1,30 +1,30 @@
-// Texts of the library's column with places.
+// Texts of the library's sidebar.
 
 import { texts } from "../../i18n/language";
 
-export const PLACES = texts("PLACES", {
-  label: "Places",
+export const SIDEBAR = texts("SIDEBAR", {
+  label: "Sidebar",
   /** The button that shows them on small screens. */
   browse: "Browse",
   all: "All videos",
   week: "Added this week",
-  waiting: "Waiting for you",
+  waiting: "Awaiting your approval",
   failed: "Failed",
-  cutList: "Cut list…",
+  importTimeline: "Import timeline…",
   bins: "Bins",
-  noBins: "Drag videos onto a bin to collect them.",
+  noBins: "Create a bin, then drag videos onto it.",
   cards: "Cards",
-  storages: "Storage",
+  storages: "External storage",
   inside: (folder: string) => `Folders in ${folder}`,
-  away: (folder: string) => `${folder}: no running node can read this storage.`,
+  away: (folder: string) => `${folder} is offline: no running node can read it.`,
 } as const);
 
 export const SEARCHES = texts("SEARCHES", {
   title: "Saved searches",
   saveThis: "Save this search",
-  name: "Name of the search",
+  name: "Search name",
   save: "Save",
   delete: (name: string) => `Delete ${name}`,
-  deleted: (name: string) => `Search ${name} deleted.`,
-  deleteFailed: "The search could not be deleted.",
+  deleted: (name: string) => `Saved search ${name} deleted.`,
+  deleteFailed: "Could not delete the saved search.",
 } as const);

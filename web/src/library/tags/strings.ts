@@ -1,19 +1,19 @@
 // Texts of the dialog for tags and bins.
 
 import { texts } from "../../i18n/language";
-import { count } from "../../lib/format";
+import { count, grouped, plural } from "../../lib/format";
 
 const videos = (number: number) => count(number, "video");
 
 export const LABELS = texts("LABELS", {
-  title: (number: number, name: string) => `Edit tags and bins (${number === 1 ? name : videos(number)})`,
+  title: (number: number, name: string) => `Edit tags and bins (${plural(number, name, videos(number))})`,
   tags: "Tags",
   bins: "Bins",
   noBins: "No bins yet.",
   add: "Add",
   addTag: "Add a tag",
   newBin: "New bin",
-  some: (number: number, total: number) => `${number} of ${total}`,
+  some: (number: number, total: number) => `${grouped(number)} of ${grouped(total)}`,
   done: "Done",
   tagAdded: (number: number, tag: string) => `Tag ${tag} added to ${videos(number)}.`,
   tagRemoved: (number: number, tag: string) => `Tag ${tag} removed from ${videos(number)}.`,

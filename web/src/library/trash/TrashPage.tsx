@@ -56,7 +56,7 @@ export default function Trash() {
                 name={video.filename}
                 amount={bytes(video.size_bytes)}
                 restoredText={T.restored(video.filename)}
-                purgeHint={T.foreverHint}
+                purgeHint={T.purgeHint}
                 restore={restoreVideo}
                 purge={deleteForGood}
               />
@@ -103,7 +103,7 @@ function CommentRow({ comment }: { comment: TrashedComment }) {
       }
       amount={replies > 0 ? COMMENTS.replies(replies) : ""}
       restoredText={T.commentRestored(filename)}
-      purgeHint={T.commentForeverHint}
+      purgeHint={T.commentPurgeHint}
       restore={restoreComment}
       purge={purgeComment}
     />

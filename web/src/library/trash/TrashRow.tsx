@@ -60,14 +60,14 @@ export function TrashRow(props: TrashRowProps) {
           className="button button-small button-quiet"
           type="button"
           disabled={busy}
-          aria-label={T.foreverLabel(name)}
+          aria-label={T.purgeLabel(name)}
           onClick={() => setAsking(true)}
         >
-          {T.forever}
+          {T.purge}
         </button>
       )}
       {asking && (
-        <Dialog title={T.foreverTitle(name)} onClose={() => setAsking(false)}>
+        <Dialog title={T.purgeTitle(name)} onClose={() => setAsking(false)}>
           <p>{purgeHint}</p>
           <div className="dialog-actions">
             <button className="button" type="button" autoFocus onClick={() => setAsking(false)}>
@@ -79,7 +79,7 @@ export function TrashRow(props: TrashRowProps) {
               disabled={busy}
               onClick={() => void run(() => purge(item.id)).then(() => setAsking(false))}
             >
-              {T.forever}
+              {T.purge}
             </button>
           </div>
         </Dialog>

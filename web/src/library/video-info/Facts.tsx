@@ -6,17 +6,7 @@ import { UNNAMED_SITE, type AudioTrack, type Probe, type Video } from "../../api
 import { OnCard } from "./OnCard";
 import { OnStorage } from "./OnStorage";
 import { copyText } from "../../lib/copy";
-import {
-  ago,
-  bytes,
-  channels,
-  clock,
-  codec,
-  dayAndTime,
-  durationSeconds,
-  frameRate,
-  grouped,
-} from "../../lib/format";
+import { ago, bytes, channels, clock, codec, dayAndTime, durationSeconds, frameRate } from "../../lib/format";
 import { useNow } from "../../lib/hooks";
 import { CARD } from "./cardStrings";
 import { PLAYER } from "../../playback/strings";
@@ -42,8 +32,9 @@ export function Facts({ video }: { video: Video }) {
   if (slate) facts.push([F.slate, video.circled ? F.circled(slate) : slate]);
   if (video.note) facts.push([F.note, video.note]);
   if (video.video_codec !== null) {
-    const format = isSound ? [video.container] : [codec(video.video_codec), video.container];
-    facts.push([F.format, format.filter(Boolean).join(" in ")]);
+    const container = video.container?.toUpperCase() ?? "";
+    const name = isSound ? "" : codec(video.video_codec);
+    facts.push([F.format, name && container ? `${name} (${container})` : name || container]);
   }
   if (probe && !isSound) facts.push([F.colour, describeColour(probe.video)]);
   if (video.width !== null) {
@@ -59,7 +50,7 @@ export function Facts({ video }: { video: Video }) {
     ]);
   }
   facts.push([F.added, <Added key="added" time={video.created_at} />]);
-  facts.push([F.size, `${bytes(video.size_bytes)} · ${grouped(video.size_bytes)} bytes`]);
+  facts.push([F.size, `${bytes(video.size_bytes)} · ${F.bytes(video.size_bytes)}`]);
   if (video.renditions.length > 0) {
     facts.push([
       F.renditions,

@@ -20,7 +20,7 @@ export default function Info({ video }: { video: Video }) {
     <div className="panel-scroll info">
       {video.status === "failed" && video.hls_url !== null && <FailureNote video={video} />}
       {video.remarks.length > 0 && (
-        <ul className="remarks" aria-label={VIDEO.remarks}>
+        <ul className="remarks" aria-label={VIDEO.notices}>
           {video.remarks.map((remark) => (
             <li key={remark}>
               <Icon name="info" />

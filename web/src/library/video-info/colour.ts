@@ -12,13 +12,13 @@ const PRIMARIES: Record<number, string> = {
 };
 const TRANSFERS: Record<number, string> = { 16: "PQ", 18: "HLG" };
 
-/** Such as `HDR (HLG), BT.2020, 10 bits, 4:2:2`. */
+/** Such as `HDR (HLG), BT.2020, 10-bit, 4:2:2`. */
 export function describeColour({ hdr, colour, bit_depth, chroma }: Probe["video"]): string {
   const transfer = TRANSFERS[colour.transfer];
   const parts = [
     hdr ? (transfer ? `HDR (${transfer})` : "HDR") : "SDR",
     PRIMARIES[colour.primaries],
-    bit_depth > 0 && `${bit_depth} bits`,
+    bit_depth > 0 && `${bit_depth}-bit`,
     chroma,
     colour.full_range && "full range",
   ];

@@ -80,7 +80,7 @@ export function WebhookBox({ webhook, onSecret }: WebhookBoxProps) {
       {!off && failing_since && <p>{W.failing(dayAndTime(failing_since))}</p>}
       <p className="hint">{webhook.kinds.map((kind) => W.kind[kind]).join(" · ")}</p>
       <details open={isOpen} onToggle={(event) => setOpen(event.currentTarget.open)}>
-        <summary>{W.messages}</summary>
+        <summary>{W.deliveries}</summary>
         {isOpen && <Messages webhook={webhook} />}
       </details>
     </section>
@@ -93,7 +93,7 @@ function Messages({ webhook }: { webhook: Webhook }) {
   return (
     <>
       <LoadFailed query={messages} />
-      {messages.data?.items.length === 0 && <p className="hint">{W.noMessages}</p>}
+      {messages.data?.items.length === 0 && <p className="hint">{W.noDeliveries}</p>}
       <ul className="team-rows">
         {messages.data?.items.map(({ id, kind, at, subject, state, status, error }) => (
           <li key={id}>

@@ -4,7 +4,7 @@ import type { FrameRate } from "../../api/types";
 import { clock, durationSeconds, grouped } from "../../lib/format";
 import { LookMenu } from "../../editing/luts/LutMenu";
 import type { Look } from "../../editing/luts/useLook";
-import { LOOK } from "../../editing/luts/strings";
+import { LUTS } from "../../editing/luts/strings";
 import { MARKS, PLAYER, TIMELINE, TRACKS } from "../strings";
 import { Icon, type IconName } from "../../ui/Icon";
 import { Menu, type More } from "../../ui/Menu";
@@ -141,8 +141,8 @@ export function Controls({ playback, frames, rate, hasAudio, trackList, refocus 
             type="button"
             aria-pressed={look.isOn && !look.problem}
             disabled={look.problem !== null}
-            aria-label={LOOK.button(look.name)}
-            title={`${LOOK.button(look.name)} (D)`}
+            aria-label={LUTS.button(look.name)}
+            title={`${LUTS.button(look.name)} (D)`}
             onClick={() => act({ kind: "look" })}
           >
             <Icon name="look" />
@@ -215,8 +215,8 @@ function lookMenu(look: Look): More | null {
   const { footage } = look;
   return (
     footage && {
-      label: LOOK.label,
-      value: look.isOn ? look.name : LOOK.off,
+      label: LUTS.label,
+      value: look.isOn ? look.name : LUTS.off,
       render: (controls) => <LookMenu look={look} footage={footage} {...controls} />,
     }
   );

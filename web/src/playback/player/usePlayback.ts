@@ -6,7 +6,7 @@ import { prioritiseFrame } from "../../library/api";
 import { notify } from "../../ui/notify";
 import type { Footage } from "../../editing/luts/selection";
 import { useLook } from "../../editing/luts/useLook";
-import { LOOK } from "../../editing/luts/strings";
+import { LUTS } from "../../editing/luts/strings";
 import { MARKS } from "../strings";
 import { copyLink } from "../video-page/copyLink";
 import { useFullscreen, useIdle, useKeys } from "./hooks";
@@ -267,7 +267,7 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
       case "mute":
         return tracks.mute(!tracks.muted);
       case "look":
-        return look.look === null ? notify(look.footage ? LOOK.none : LOOK.hdr) : look.toggle();
+        return look.look === null ? notify(look.footage ? LUTS.none : LUTS.hdr) : look.toggle();
       case "tracks":
         return setTracksOpen((open) => !open);
       case "volume":

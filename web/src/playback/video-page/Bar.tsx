@@ -2,6 +2,7 @@
 
 import { lazy, Suspense, useState, type RefObject } from "react";
 import { deleteVideo } from "../../api/client";
+import { useMe } from "../../access/api";
 import { useHasLevel } from "../../access/projectRole";
 import type { Video } from "../../api/types";
 import { useRenderVideo } from "../../render/queries";
@@ -113,6 +114,8 @@ function Actions({ video, onRename, onLabels }: ActionsProps) {
     navigate("/");
   };
   const mayEdit = useHasLevel(video.project, "editor");
+  const me = useMe().data;
+  const canRepair = me?.is_admin || me?.has_people === false;
   const { missing, missingNote, all, allNote } = RENDER_AGAIN;
   return (
     <ActionMenu
@@ -127,10 +130,12 @@ function Actions({ video, onRename, onLabels }: ActionsProps) {
               { key: "labels", name: VIDEO.labels, run: onLabels },
             ]
           : []),
-        { key: "notes", name: VIDEO.printNotes, run: () => navigate(`/videos/${video.id}/notes`) },
+        { key: "notes", name: VIDEO.printComments, run: () => navigate(`/videos/${video.id}/notes`) },
         ...(mayEdit && video.status === "ready"
           ? [
-              { key: "missing", name: missing, note: missingNote, run: () => renderAgain(true) },
+              ...(canRepair
+                ? [{ key: "missing", name: missing, note: missingNote, run: () => renderAgain(true) }]
+                : []),
               { key: "all", name: all, note: allNote, run: () => renderAgain(false) },
             ]
           : []),

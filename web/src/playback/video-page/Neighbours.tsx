@@ -3,7 +3,7 @@
 import { useLayoutEffect, useRef } from "react";
 import { keysEverywhere } from "../../lib/singleKeys";
 import { useCommands } from "../../app/command-palette/commands";
-import { WALK } from "./strings";
+import { NEIGHBOURS } from "./strings";
 import { Icon } from "../../ui/Icon";
 import { useNeighbours } from "./useNeighbours";
 
@@ -31,8 +31,8 @@ export function Neighbours({ video }: { video: string }) {
     return () => removeEventListener("keydown", onKeyDown);
   }, []);
   useCommands([
-    { name: WALK.previous, key: "Shift B", run: () => go(previous) },
-    { name: WALK.next, key: "Shift N", run: () => go(next) },
+    { name: NEIGHBOURS.previous, key: "Shift B", run: () => go(previous) },
+    { name: NEIGHBOURS.next, key: "Shift N", run: () => go(next) },
   ]);
   return (
     <div className="walk">
@@ -40,21 +40,21 @@ export function Neighbours({ video }: { video: string }) {
         className="icon-button"
         type="button"
         disabled={!previous}
-        aria-label={WALK.previous}
-        title={previous ? `${WALK.previous} (Shift B): ${previous.filename}` : WALK.previous}
+        aria-label={NEIGHBOURS.previous}
+        title={previous ? `${NEIGHBOURS.previous} (Shift B): ${previous.filename}` : NEIGHBOURS.previous}
         onClick={() => go(previous)}
       >
         <Icon name="chevronLeft" />
       </button>
       <span className="walk-position hint numeric">
-        {position !== null && WALK.position(position, total)}
+        {position !== null && NEIGHBOURS.position(position, total)}
       </span>
       <button
         className="icon-button"
         type="button"
         disabled={!next}
-        aria-label={WALK.next}
-        title={next ? `${WALK.next} (Shift N): ${next.filename}` : WALK.next}
+        aria-label={NEIGHBOURS.next}
+        title={next ? `${NEIGHBOURS.next} (Shift N): ${next.filename}` : NEIGHBOURS.next}
         onClick={() => go(next)}
       >
         <Icon name="chevronRight" />

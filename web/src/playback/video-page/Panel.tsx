@@ -13,7 +13,7 @@ import type { PlayerHandle } from "../player/Player";
 import { Subclips } from "../../editing/subclips/Subclips";
 import { timecodeAt } from "../timecode";
 import type { Editor, Tab } from "./useEditor";
-import { CLIPS } from "../../editing/subclips/strings";
+import { SUBCLIPS } from "../../editing/subclips/strings";
 import { FORMATS } from "../../editing/timeline-export/strings";
 import { TABS } from "./strings";
 import { ActionMenu } from "../../ui/ActionMenu";
@@ -100,7 +100,7 @@ export function Panel({ video, editor, player }: PanelProps) {
 function Export({ video, editor }: { video: Video; editor: Editor }) {
   const exportAs = async (format: ExportFormat) => {
     if (editor.clips.length + editor.markers.length + (video.verdicts ?? []).length === 0)
-      return notify(CLIPS.exportNone);
+      return notify(SUBCLIPS.exportNone);
     try {
       const { name, blob, remarks } = await exportVideo(video.id, format);
       download(blob, name ?? `${video.filename.replace(/\.[^.]+$/, "")}.${format}`);
@@ -111,8 +111,8 @@ function Export({ video, editor }: { video: Video; editor: Editor }) {
   };
   return (
     <ActionMenu
-      label={CLIPS.exportLabel}
-      text={CLIPS.export}
+      label={SUBCLIPS.exportLabel}
+      text={SUBCLIPS.export}
       icon="export"
       buttonRef={editor.exportButton}
       down

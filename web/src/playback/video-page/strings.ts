@@ -5,56 +5,56 @@ import type { RenderedAgain } from "../../api/types";
 import { count, grouped } from "../../lib/format";
 
 export const VIDEO = texts("VIDEO", {
-  whoSees: "Who can see this",
-  inProject: "It is in the project",
+  whoSees: "Who has access",
+  inProject: "Project:",
   administrators: "All administrators",
-  sealed: "Administrators only if they are members",
+  sealed: "Sealed: administrators have access only if they are members",
   title: "Video",
   notFound: "Video not found",
-  notFoundHint: "It may have been deleted, or the address may be wrong.",
+  notFoundHint: "It may have been deleted, or the link may be incorrect.",
   deletedTitle: (name: string) => `${name} was deleted`,
-  deletedHint: "Somebody deleted it while you had it open.",
+  deletedHint: "The video was deleted while you had it open.",
   trashed: (by: string | null, when: string) =>
     by ? `${by} moved it to the trash ${when}.` : `It was moved to the trash ${when}.`,
   restore: "Restore",
   loadFailed: "Could not load the video",
   loading: "Loading the video",
-  remarks: "Notes",
+  notices: "Notices about the source file",
   pending: {
     uploading: "The upload is still in progress.",
-    probing: "Analysing the file.",
-    rendering: "Rendering. You can play it here as soon as the first seconds are ready.",
+    probing: "Analysing the file…",
+    rendering: "Rendering. You can start watching as soon as the first few seconds are ready.",
   },
   progress: "Progress",
   renderFailed: "This video could not be rendered.",
   technicalDetails: "Technical details",
   retrying: "Retrying",
   retry: "Retry",
-  notRetryable: "Retrying will not help. The original is kept unchanged.",
+  notRetryable: "Retrying won’t help. The original file is unchanged.",
   download: "Download",
   original: "Original",
-  hashList: "Hash list",
-  hashListNote: "ASC MHL",
+  checksums: "Checksums (MHL)",
+  checksumsNote: "ASC MHL format",
   more: "More actions",
   delete: "Delete",
   name: "Video name",
   rename: "Rename",
   labels: "Edit tags and bins",
-  printNotes: "Print notes",
+  printComments: "Print comments",
   copy: "Copy",
   copied: "Copied",
   jobs: "Jobs",
   jobCount: (number: number) => count(number, "job"),
-  jobsDone: (done: number, total: number) => `${done} of ${total} done`,
+  jobsDone: (done: number, total: number) => `${grouped(done)} of ${grouped(total)} done`,
   finishedJobs: (number: number) => count(number, "finished job"),
   showMore: "Show more",
 } as const);
 
 export const LINKS = texts("LINKS", {
   share: "Share",
-  guests: "Share with guests",
-  guestsNote: "Needs no account",
-  shareLabel: (name: string) => `Share ${name} with guests`,
+  guests: "Create review link",
+  guestsNote: "Guests don’t need an account",
+  shareLabel: (name: string) => `Create review link for ${name}`,
   frame: "Copy link to this frame",
   range: "Copy link to the marked range",
   video: "Copy link to the video",
@@ -67,37 +67,37 @@ export const LINKS = texts("LINKS", {
     clip: "Link to the subclip copied.",
     comment: "Link to the comment copied.",
   },
-  notCopied: (url: string) => `The browser did not allow copying. The link is ${url}`,
-  noClip: "This link leads to a subclip that was deleted.",
-  noComment: "This link leads to a comment that was deleted.",
+  notCopied: (url: string) => `Could not copy to the clipboard. The link is ${url}`,
+  noClip: "The linked subclip has been deleted.",
+  noComment: "The linked comment has been deleted.",
 } as const);
 
-export const WALK = texts("WALK", {
+export const NEIGHBOURS = texts("NEIGHBOURS", {
   previous: "Previous video",
   next: "Next video",
   position: (position: number, total: number) => `${grouped(position)} of ${grouped(total)}`,
 } as const);
 
 export const TABS = texts("TABS", {
-  label: "Comments, subclips and information",
+  label: "Comments, subclips and info",
   comments: "Comments",
   subclips: "Subclips",
   info: "Info",
 } as const);
 
 export const RENDER_AGAIN = texts("RENDER_AGAIN", {
-  missing: "Render missing files",
-  missingNote: "Only files that the origin lacks",
-  all: "Render again",
+  missing: "Repair playback",
+  missingNote: "Re-renders missing files",
+  all: "Re-render",
   allNote: "All renditions",
   started: ({ renditions, clips, proxies }: RenderedAgain) => {
     const parts = [
       renditions && "the video",
       clips > 0 && count(clips, "subclip"),
-      proxies > 0 && (proxies === 1 ? "1 edit proxy" : `${proxies} edit proxies`),
+      proxies > 0 && count(proxies, "proxy", "proxies"),
     ].filter(Boolean);
-    if (parts.length === 0) return "Nothing is missing: the origin has every file of this video.";
-    return `Rendering again: ${parts.join(", ")}.`;
+    if (parts.length === 0) return "Nothing to repair: no files are missing.";
+    return `Re-rendering ${parts.join(", ")}.`;
   },
 } as const);
 
@@ -113,7 +113,8 @@ export const FACTS = texts("FACTS", {
   note: "Note",
   format: "Format",
   colour: "Colour",
-  bits: (bits: number) => `${bits} bits`,
+  bits: (bits: number) => `${bits}-bit`,
+  bytes: (size: number) => count(size, "byte"),
   added: "Added",
   audio: "Audio",
   none: "None",
@@ -122,8 +123,10 @@ export const FACTS = texts("FACTS", {
   copies: "Stored on",
   site: (site: string) => `site ${site}`,
   storage: "Original",
-  storageAway: "No running node can read this storage.",
-  fileListed: "The file has not been read yet. Its turn comes after other videos, or when it may be read.",
-  fileMissing: (since: string) => `The file has been missing since ${since}. The video still plays.`,
-  fileReplaced: (since: string) => `Another file has taken its place since ${since}. The video still plays.`,
+  storageAway: "This storage is offline: no running node can read it.",
+  fileListed: "This file is on external storage and is waiting to be analysed.",
+  fileMissing: (since: string) =>
+    `The original has been missing since ${since}. You can still play the video.`,
+  fileReplaced: (since: string) =>
+    `A different file has been at this path since ${since}. You can still play the video.`,
 } as const);

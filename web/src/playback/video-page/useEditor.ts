@@ -154,7 +154,7 @@ export function useEditor(video: Video): Editor {
         });
         changeMarkers(client, video.id, (all) => withMarker(all, marker));
         setShownComment(marker.id);
-        notify(MARKS.markerAdded);
+        notify(MARKS.commentAdded);
         return null;
       } catch (error) {
         return error instanceof Error ? error.message : String(error);

@@ -11,8 +11,7 @@ import { author, setAuthor } from "../comments/author";
 import { dayAndTime } from "../../lib/format";
 import { takeFocus } from "../../lib/hooks";
 import { notify } from "../../ui/notify";
-import { VERDICT_WORDS } from "../../ui/statusStrings";
-import { VERDICTS as V } from "./strings";
+import { APPROVALS as V, REVIEWERS } from "./strings";
 import { Icon } from "../../ui/Icon";
 import { Reviewers } from "./Reviewers";
 import { decide } from "../versions/versions";
@@ -94,7 +93,9 @@ export function Verdicts({ video }: { video: Video }) {
           {verdicts.map(({ name, decision, link, at }) => (
             <li key={`${name} ${link} ${at}`} data-decision={decision} title={dayAndTime(at)}>
               <Icon name={decision === "approved" ? "check" : "pencil"} />
-              <span>{V.by(name || V.anonymous, VERDICT_WORDS[decision], link)}</span>
+              <span title={link === null ? undefined : `${REVIEWERS.byLink(link)}, ${dayAndTime(at)}`}>
+                {approvalText({ name, decision, link })}
+              </span>
             </li>
           ))}
         </ul>
@@ -102,4 +103,9 @@ export function Verdicts({ video }: { video: Video }) {
       <Reviewers video={video} />
     </section>
   );
+}
+
+function approvalText({ name, decision, link }: Pick<Verdict, "name" | "decision" | "link">): string {
+  const reviewer = name || V.anonymous;
+  return (decision === "approved" ? V.approvedBy : V.changesBy)(link === null ? reviewer : V.guest(reviewer));
 }

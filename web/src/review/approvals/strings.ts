@@ -2,21 +2,22 @@
 
 import { texts } from "../../i18n/language";
 
-export const VERDICTS = texts("VERDICTS", {
-  title: "Verdicts",
+export const APPROVALS = texts("APPROVALS", {
+  title: "Approvals",
   approve: "Approve",
   requestChanges: "Request changes",
-  by: (name: string, decision: string, link: string | null) =>
-    link === null ? `${name}: ${decision}` : `${name}, by the link “${link}”: ${decision}`,
-  anonymous: "Somebody",
+  approvedBy: (name: string) => `${name} approved`,
+  changesBy: (name: string) => `${name} requested changes`,
+  guest: (name: string) => `${name} (guest)`,
+  anonymous: "Anonymous",
   name: "Your name",
 } as const);
 
 export const REVIEWERS = texts("REVIEWERS", {
   waitsFor: "Waiting for",
-  ask: "Ask for a verdict",
-  askThem: "Ask",
-  name: "Name of the reviewer",
-  remove: (name: string) => `Stop waiting for ${name}`,
-  byLink: (link: string) => `By the link “${link}”`,
+  ask: "Request approval",
+  askThem: "Request",
+  name: "Reviewer’s name",
+  remove: (name: string) => `Cancel approval request for ${name}`,
+  byLink: (link: string) => `Via review link “${link}”`,
 } as const);

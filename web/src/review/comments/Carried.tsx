@@ -19,7 +19,7 @@ export function Carried({ marker, playhead, onSettle }: CarriedProps) {
     <div className="thread-carried">
       <p className="warn">
         <Icon name="info" />
-        {M.doubtful}
+        {M.unconfirmed}
       </p>
       <button className="button button-small" type="button" onClick={() => onSettle(marker.in_frame)}>
         {M.isRight}

@@ -1,7 +1,7 @@
 // Texts of comments and their replies. The API calls a comment a marker, and a reply a comment.
 
 import { texts } from "../../i18n/language";
-import { count } from "../../lib/format";
+import { count, grouped, plural } from "../../lib/format";
 import type { Colour } from "../../api/types";
 
 export const COMMENTS = texts("COMMENTS", {
@@ -10,16 +10,18 @@ export const COMMENTS = texts("COMMENTS", {
   hideResolved: "Hide resolved comments",
   allResolved: "All comments are resolved.",
   noneOfThese: "No matching comments.",
-  readersLabel: "Who can see them",
-  readers: { all: "All comments", team: "Only for the team", guests: "Visible to guests" },
+  readersLabel: "Visibility",
+  readers: { all: "All comments", team: "Internal", guests: "Visible to guests" },
   goTo: (place: string) => `Go to ${place}`,
   frame: (frame: number) => `frame ${frame}`,
   placeholder: "Add a comment",
-  mention: "People to mention",
+  mention: "Users to mention",
   offered: (number: number) =>
-    number === 1
-      ? "1 person. Enter inserts the name."
-      : `${number} people. Up and Down choose, Enter inserts.`,
+    plural(
+      number,
+      "1 user. Press Enter to mention them.",
+      `${grouped(number)} users. Use the arrow keys to choose one, then press Enter.`,
+    ),
   at: (place: string) => `Comment at ${place}`,
   author: "Your name",
   changeName: "Change your name",
@@ -36,7 +38,7 @@ export const COMMENTS = texts("COMMENTS", {
   saving: "Saving",
   untitled: "Comment",
   edited: "edited",
-  changedTo: (text: string) => `Somebody else has changed this in the meantime to: ${text}`,
+  changedTo: (text: string) => `While you were editing, this comment was changed to: ${text}`,
   resolve: "Resolve",
   reopen: "Reopen",
   resolvedBy: (name: string) => (name ? `Resolved by ${name}` : "Resolved"),
@@ -45,13 +47,13 @@ export const COMMENTS = texts("COMMENTS", {
   send: "Send",
   sendShared: "Send to guests",
   sendInternal: "Send internally",
-  replies: (number: number) => (number === 1 ? "1 reply" : `${number} replies`),
+  replies: (number: number) => count(number, "reply", "replies"),
   edit: (text: string) => `Edit ${text}`,
   delete: (text: string) => `Delete ${text}`,
   deleted: "Comment deleted.",
-  deletedKeepingReplies: "Comment deleted. The thread will stay, because other users have replied.",
+  deletedKeepingReplies: "Comment deleted. Replies from other users are kept.",
   replyDeleted: "Reply deleted.",
-  deleteFailed: "Could not delete.",
+  deleteFailed: "Could not delete the comment.",
   frames: (number: number) => count(number, "frame"),
   anonymous: "Anonymous",
   guest: "Guest",
@@ -63,10 +65,10 @@ export const COMMENTS = texts("COMMENTS", {
     board: "Drawing on this frame",
     tools: "Drawing tools",
     shapes: { pen: "Pen", arrow: "Arrow", box: "Box" },
-    undo: "Undo last line",
+    undo: "Undo last stroke",
     discard: "Discard drawing",
   },
-  doubtful: "Carried over from an older version. Is this the right frame?",
+  unconfirmed: "Carried over from an earlier version. Is this the right frame?",
   isRight: "Yes",
-  moveHere: "Move to the frame shown",
+  moveHere: "Move to current frame",
 } as const);

@@ -4,7 +4,7 @@ import "./share.css";
 import { LoadFailed } from "../../ui/LoadFailed";
 import { Team } from "../../access/Team";
 import { useDeletedIds } from "../../lib/undoableDelete";
-import { SHARES as S } from "./strings";
+import { REVIEW_LINKS as S } from "./strings";
 import { Notice } from "../../ui/states";
 import { ShareRow } from "./ShareRow";
 import { useShares } from "./api";
@@ -34,7 +34,7 @@ export default function Links() {
       )}
       {ended.length > 0 && (
         <section className="team-box" aria-labelledby="ended-links">
-          <h2 id="ended-links">{S.ended}</h2>
+          <h2 id="ended-links">{S.inactive}</h2>
           <ul className="team-rows">
             {ended.map((share) => (
               <ShareRow key={share.id} share={share} />

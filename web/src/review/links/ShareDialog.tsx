@@ -6,7 +6,7 @@ import { useChange } from "../../api/useChange";
 import type { Share, ShareItem } from "../../api/types";
 import { copyText } from "../../lib/copy";
 import { Link } from "../../lib/router";
-import { SHARES as S } from "./strings";
+import { REVIEW_LINKS as S } from "./strings";
 import { Dialog } from "../../ui/Dialog";
 import { copyShare } from "./copyShare";
 import { enteredShare, ShareFields } from "./ShareFields";

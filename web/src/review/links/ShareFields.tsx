@@ -1,7 +1,7 @@
 // The fields of a link, for a new one and for one that is changed.
 
 import type { NewShare, Share, ShareDownload, ShareItem } from "../../api/types";
-import { SHARES as S } from "./strings";
+import { REVIEW_LINKS as S } from "./strings";
 import { endOf, lastDay } from "./endDay";
 
 const DOWNLOADS: readonly ShareDownload[] = ["proxy", "subclip", "original"];
@@ -49,7 +49,7 @@ export function ShareFields({ title, items, share }: ShareFieldsProps) {
       <fieldset>
         <legend>{S.allowed}</legend>
         {allowed("comments", S.comments, share?.comments ?? true)}
-        {allowed("verdicts", S.verdicts, share?.verdicts ?? true)}
+        {allowed("verdicts", S.approvals, share?.verdicts ?? true)}
         {DOWNLOADS.map((kind) => (
           <span key={kind}>
             {allowed("download", S.downloads[kind], share?.download.includes(kind) ?? false, kind)}
@@ -58,7 +58,7 @@ export function ShareFields({ title, items, share }: ShareFieldsProps) {
       </fieldset>
       <div className="share-pair">
         <label>
-          {S.passphrase}
+          {S.password}
           <input
             className="text-field"
             name="passphrase"
@@ -70,7 +70,7 @@ export function ShareFields({ title, items, share }: ShareFieldsProps) {
           />
         </label>
         <label>
-          {S.lastDay}
+          {S.expires}
           <input
             className="text-field"
             name="day"
@@ -80,7 +80,7 @@ export function ShareFields({ title, items, share }: ShareFieldsProps) {
           />
         </label>
       </div>
-      {share?.has_passphrase && allowed("open", S.removePassphrase, false)}
+      {share?.has_passphrase && allowed("open", S.removePassword, false)}
       <label>
         {S.message}
         <textarea

@@ -7,7 +7,7 @@ import { ago, percent } from "../../lib/format";
 import { useNow } from "../../lib/hooks";
 import { notify } from "../../ui/notify";
 import { deleteWithUndo } from "../../lib/undoableDelete";
-import { SHARES as S } from "./strings";
+import { REVIEW_LINKS as S } from "./strings";
 import { SHELL } from "../../app/strings";
 import { ActionMenu } from "../../ui/ActionMenu";
 import { Dialog } from "../../ui/Dialog";
@@ -26,7 +26,7 @@ export function ShareRow({ share }: { share: Share }) {
   const setEnded = (ended: boolean) => run(() => changeShare(id, { ended }));
   const end = async () => {
     const undo = { name: SHELL.undo, run: () => void setEnded(false) };
-    if (await setEnded(true)) notify(S.endedNow(title), { action: isRestricted ? null : undo });
+    if (await setEnded(true)) notify(S.disabled(title), { action: isRestricted ? null : undo });
   };
   const remove = () =>
     deleteWithUndo({
@@ -40,9 +40,9 @@ export function ShareRow({ share }: { share: Share }) {
     S.videos(share.videos),
     share.items.some(({ newest_of }) => newest_of) && S.newest,
     share.comments && S.comments,
-    share.verdicts && S.verdicts,
+    share.verdicts && S.approvals,
     ...share.download.map((kind) => S.downloads[kind]),
-    share.has_passphrase && S.hasPassphrase,
+    share.has_passphrase && S.hasPassword,
     is_open && share.ends_at && S.until(lastDay(share.ends_at)),
   ].filter(Boolean);
   return (
@@ -71,10 +71,10 @@ export function ShareRow({ share }: { share: Share }) {
             className="button button-small button-quiet"
             type="button"
             disabled={busy}
-            aria-label={S.endLabel(title)}
+            aria-label={S.disableLabel(title)}
             onClick={() => void end()}
           >
-            {S.end}
+            {S.disable}
           </button>
         </>
       )}
@@ -83,10 +83,10 @@ export function ShareRow({ share }: { share: Share }) {
           className="button button-small"
           type="button"
           disabled={busy}
-          aria-label={S.reopenLabel(title)}
+          aria-label={S.enableLabel(title)}
           onClick={() => void setEnded(false)}
         >
-          {S.reopen}
+          {S.enable}
         </button>
       )}
       <ActionMenu
@@ -95,7 +95,7 @@ export function ShareRow({ share }: { share: Share }) {
         icon="dots"
         down
         items={[
-          ...(isRestricted ? [] : [{ key: "change", name: S.change, run: () => setChanging(true) }]),
+          ...(isRestricted ? [] : [{ key: "change", name: S.edit, run: () => setChanging(true) }]),
           { key: "delete", name: S.delete, note: S.deleteNote, run: remove },
         ]}
       />
@@ -105,8 +105,8 @@ export function ShareRow({ share }: { share: Share }) {
 }
 
 function whyClosed({ ended_at, ends_at }: Share, now: number): string {
-  if (ended_at !== null) return S.endedWhen(ago(ended_at, now));
-  return ends_at !== null && Date.parse(ends_at) <= now ? S.lapsed(lastDay(ends_at)) : S.projectClosed;
+  if (ended_at !== null) return S.disabledWhen(ago(ended_at, now));
+  return ends_at !== null && Date.parse(ends_at) <= now ? S.expired(lastDay(ends_at)) : S.projectArchived;
 }
 
 function Visits({ share: { visits }, now }: { share: Share; now: number }) {
@@ -149,7 +149,7 @@ function ChangeDialog({ share, onClose }: { share: Share; onClose: () => void })
     if (await run(() => changeShare(share.id, change))) onClose();
   };
   return (
-    <Dialog title={S.changeTitle(share.title)} onClose={onClose}>
+    <Dialog title={S.editTitle(share.title)} onClose={onClose}>
       <form className="share-form" onSubmit={(event) => void save(event)}>
         <ShareFields title={share.title} items={share.items} share={share} />
         <div className="dialog-actions">

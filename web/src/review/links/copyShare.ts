@@ -3,7 +3,7 @@
 import type { Share } from "../../api/types";
 import { copyText } from "../../lib/copy";
 import { notify } from "../../ui/notify";
-import { SHARES as S } from "./strings";
+import { REVIEW_LINKS as S } from "./strings";
 
 export async function copyShare({ url }: Share) {
   if (await copyText(url)) notify(S.copied);

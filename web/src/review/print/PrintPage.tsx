@@ -10,7 +10,7 @@ import { dayAndTime, frameRate } from "../../lib/format";
 import { usePageTitle } from "../../lib/hooks";
 import { Link } from "../../lib/router";
 import { COMMENTS } from "../comments/strings";
-import { NOTES } from "./strings";
+import { PRINT } from "./strings";
 import { Icon } from "../../ui/Icon";
 import { Failed, Notice } from "../../ui/states";
 import { Camera } from "./FrameGrabber";
@@ -21,14 +21,14 @@ import { usePictures } from "./usePictures";
 export default function NotesPage({ id }: { id: string }) {
   const video = useVideo(id);
   const notes = useMarkers(id);
-  const heading = usePageTitle(NOTES.title(video.data?.filename ?? "…"));
+  const heading = usePageTitle(PRINT.title(video.data?.filename ?? "…"));
   const error = video.error ?? notes.error;
   if (video.data && notes.data) {
     return <Sheet video={video.data} notes={notes.data.items} heading={heading} />;
   }
   if (!error) return null;
   const retry = () => void Promise.all([video.refetch(), notes.refetch()]);
-  return <Failed what={NOTES.loadFailed} error={error} onRetry={retry} />;
+  return <Failed what={PRINT.loadFailed} error={error} onRetry={retry} />;
 }
 
 interface SheetProps {
@@ -51,7 +51,7 @@ function Sheet({ video, notes, heading }: SheetProps) {
       <div className="notes-tools">
         <Link className="button" to={`/videos/${video.id}`}>
           <Icon name="arrowLeft" />
-          {NOTES.back}
+          {PRINT.back}
         </Link>
         {notes.some((note) => note.resolved_at !== null) && (
           <label className="notes-choice">
@@ -60,7 +60,7 @@ function Sheet({ video, notes, heading }: SheetProps) {
               checked={withResolved}
               onChange={(event) => setWithResolved(event.currentTarget.checked)}
             />
-            {NOTES.resolved}
+            {PRINT.resolved}
           </label>
         )}
         {notes.length > 0 && (
@@ -70,11 +70,11 @@ function Sheet({ video, notes, heading }: SheetProps) {
               checked={sharedOnly}
               onChange={(event) => setSharedOnly(event.currentTarget.checked)}
             />
-            {NOTES.sharedOnly}
+            {PRINT.sharedOnly}
           </label>
         )}
         <span className="notes-state hint numeric" role="status">
-          {isTaking && NOTES.collecting(pictures.done, pictures.all)}
+          {isTaking && PRINT.collecting(pictures.done, pictures.all)}
         </span>
         {isTaking && pictures.next !== null && (
           <Camera
@@ -87,7 +87,7 @@ function Sheet({ video, notes, heading }: SheetProps) {
           />
         )}
         <button className="button button-primary" type="button" disabled={isTaking} onClick={() => print()}>
-          {NOTES.print}
+          {PRINT.print}
         </button>
       </div>
       <header className="notes-head">
@@ -95,23 +95,23 @@ function Sheet({ video, notes, heading }: SheetProps) {
           {video.filename}
         </h1>
         <p className="hint numeric">
-          {NOTES.count(shown.length)}
+          {PRINT.count(shown.length)}
           {frame_rate && ` · ${frameRate(frame_rate)} fps`}
-          {` · ${NOTES.state(dayAndTime(new Date().toISOString()))}`}
+          {` · ${PRINT.state(dayAndTime(new Date().toISOString()))}`}
         </p>
         {verdicts.length > 0 && (
-          <ul className="notes-verdicts" aria-label={NOTES.verdicts}>
+          <ul className="notes-verdicts" aria-label={PRINT.approvals}>
             {verdicts.map(({ name, decision, at }) => (
               <li key={`${name} ${at}`} data-decision={decision}>
                 <Icon name={decision === "approved" ? "check" : "alert"} />
-                {(decision === "approved" ? NOTES.approved : NOTES.needsChanges)(name, dayAndTime(at))}
+                {(decision === "approved" ? PRINT.approved : PRINT.needsChanges)(name, dayAndTime(at))}
               </li>
             ))}
           </ul>
         )}
       </header>
       {shown.length === 0 ? (
-        <Notice icon="film" title={notes.length === 0 ? NOTES.none : COMMENTS.noneOfThese} />
+        <Notice icon="film" title={notes.length === 0 ? PRINT.none : COMMENTS.noneOfThese} />
       ) : (
         <ol className="notes-list">
           {shown.map((note, index) => (

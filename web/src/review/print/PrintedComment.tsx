@@ -4,7 +4,7 @@ import type { Marker, Video } from "../../api/types";
 import { Drawings } from "../drawings/Drawings";
 import { dayAndTime } from "../../lib/format";
 import { COMMENTS } from "../comments/strings";
-import { NOTES } from "./strings";
+import { PRINT } from "./strings";
 import { Icon } from "../../ui/Icon";
 
 interface NoteProps {
@@ -26,11 +26,11 @@ export function Note({ note, number, video, picture }: NoteProps) {
       <figure className="note-picture" style={{ aspectRatio: `${aspect.width} / ${aspect.height}` }}>
         {picture && (
           <>
-            <img src={picture} alt={NOTES.picture(place)} />
+            <img src={picture} alt={PRINT.frame(place)} />
             {strokes.length > 0 && <Drawings strokes={strokes} aspect={aspect} />}
           </>
         )}
-        {picture === null && <span className="hint">{NOTES.noPicture}</span>}
+        {picture === null && <span className="hint">{PRINT.noFrame}</span>}
       </figure>
       <div className="note-words">
         <h2 className="numeric">

@@ -121,7 +121,7 @@ function Comparison({ here, other, frames, rate, main, isPlain, onChoose }: Comp
             </button>
           ))}
         </fieldset>
-        <fieldset className="compare-group" aria-label={C.sound}>
+        <fieldset className="compare-group" aria-label={C.audio}>
           <Icon name="volume" />
           {[here, other].map((video) => (
             <button

@@ -14,10 +14,10 @@ export function LeftNotes({ video }: { video: Video }) {
   return (
     <p className="left-notes hint" role="status">
       {own.awaits_notes ? (
-        V.awaitsNotes
+        V.carryingOver(at)
       ) : (
         <>
-          {V.leftNotes(own.gone_notes.length)} <Link to={`/videos/${older.video}`}>{V.short(at)}</Link>
+          {V.cutComments(own.gone_notes.length)} <Link to={`/videos/${older.video}`}>{V.short(at)}</Link>
         </>
       )}
     </p>

@@ -47,7 +47,7 @@ export function VersionMenu({ video, onCompare }: VersionMenuProps) {
             .reverse(),
           ...(compare ? [{ key: "compare", ...compare }] : []),
           ...(mayEdit
-            ? [{ key: "out", name: V.takeOut, note: V.takeOutNote, run: () => void takeOut(client, video) }]
+            ? [{ key: "out", name: V.unstack, note: V.unstackNote, run: () => void takeOut(client, video) }]
             : []),
         ]}
       />

@@ -59,7 +59,7 @@ export function takeOut(client: QueryClient, video: Named) {
       // The others come along behind it.
       else if (after) await addVersion(video.id, after);
     };
-    notify(V.takenOut(video.filename), {
+    notify(V.unstacked(video.filename), {
       action: { name: SHELL.undo, run: () => void run(client, undo) },
     });
   });
