@@ -39,7 +39,7 @@ impl FailureClass {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Failure {
     pub class: FailureClass,
-    /// Stable identifier in lower case, such as `not_a_video`; `docs/reference/errors.md` explains each.
+    /// Stable identifier in lower case, such as `not_media`; `docs/reference/errors.md` explains each.
     pub code: String,
     /// What went wrong and what to do about it, in full sentences.
     pub message: String,

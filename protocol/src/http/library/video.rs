@@ -269,7 +269,7 @@ pub struct Rendition {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct VideoError {
-    /// Stable identifier, such as `not_a_video`.
+    /// Stable identifier, such as `not_media`.
     pub code: String,
     /// Explanation in full sentences.
     pub message: String,
