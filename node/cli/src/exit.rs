@@ -64,6 +64,10 @@ impl Error {
         self
     }
 
+    pub(super) fn has_hint(&self, hint: &str) -> bool {
+        self.hints.iter().any(|known| known == hint)
+    }
+
     pub fn kind(&self) -> Kind {
         self.kind
     }

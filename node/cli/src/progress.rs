@@ -14,8 +14,10 @@ use super::Shared;
 const LINE_EVERY: Duration = Duration::from_millis(500);
 
 const BYTES: &str = "{prefix} {wide_bar:.cyan/dim} {decimal_bytes}/{decimal_total_bytes} {decimal_bytes_per_sec} {eta} left{msg}";
+/// Used until the first bytes are transferred, when there is no rate yet.
+const STARTING: &str = "{prefix} {wide_bar:.cyan/dim} {decimal_bytes}/{decimal_total_bytes}{msg}";
 const FILES: &str = "{wide_bar:.cyan/dim} {pos} of {len} files";
-const WORK: &str = "{prefix} {wide_bar:.cyan/dim} {percent} % {msg}";
+const WORK: &str = "{prefix} {wide_bar:.cyan/dim} {percent}% {msg}";
 
 /// The progress bars of files that are sent in parallel.
 #[derive(Debug, Clone)]
@@ -99,6 +101,7 @@ pub(crate) struct Progress {
 struct State {
     node: String,
     resumed_bytes: u64,
+    has_rate: bool,
 }
 
 impl Progress {
@@ -110,7 +113,7 @@ impl Progress {
             usize::from(!bars.whole.is_hidden()),
             ProgressBar::new(size_bytes),
         );
-        bar.set_style(style(BYTES));
+        bar.set_style(style(STARTING));
         bar.set_prefix(console::truncate_str(name, 32, "…").into_owned());
         if is_watched {
             bar.enable_steady_tick(Duration::from_millis(200));
@@ -147,7 +150,7 @@ impl Progress {
         }
         if state.resumed_bytes > 0 {
             let bytes = super::table::bytes(state.resumed_bytes);
-            message = format!("{message}, {bytes} were there");
+            message = format!("{message}, resumed at {bytes}");
         }
         self.bar.set_message(message);
     }
@@ -162,6 +165,12 @@ impl Progress {
     /// Adds bytes that are durable on the node, and returns their total.
     pub(crate) fn advance(&self, bytes: u64) -> u64 {
         self.bar.inc(bytes);
+        let mut state = self.state.lock().expect("no holder panics");
+        // The rate is estimated at a tick, so it lags behind the position.
+        if !state.has_rate && self.bar.per_sec() >= 1.0 {
+            state.has_rate = true;
+            self.bar.set_style(style(BYTES));
+        }
         self.bar.position()
     }
 
@@ -222,6 +231,13 @@ pub(crate) fn print_notice(text: &str) {
     eprintln!("{text}");
 }
 
+/// Confirms a change on a terminal, for commands that print nothing in scripts.
+pub(crate) fn confirm(shared: &Shared, text: &str) {
+    if !shared.json && super::table::is_terminal() {
+        print_notice(text);
+    }
+}
+
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 fn print_event(mut line: Value, fields: Value) {
     if let (Some(line), Value::Object(fields)) = (line.as_object_mut(), fields) {
@@ -241,6 +257,7 @@ mod tests {
     #[test]
     fn templates_are_valid() {
         style(BYTES);
+        style(STARTING);
         style(FILES);
         style(WORK);
     }

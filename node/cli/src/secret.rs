@@ -55,7 +55,9 @@ where
             let message = format!("invalid value for '{arg}': {why}\n");
             clap::Error::raw(ErrorKind::ValueValidation, message).with_cmd(command)
         };
-        let text = value.to_str().ok_or_else(|| refused(&"it is not text"))?;
+        let text = value
+            .to_str()
+            .ok_or_else(|| refused(&"it is not valid UTF-8"))?;
         if text.trim().is_empty() {
             return Ok(None);
         }

@@ -7,7 +7,7 @@ use coordinator::raft::Backup;
 use node_base::config;
 use node_cli::client::Client;
 use node_cli::output::Part;
-use node_cli::{Error, Kind, Shared};
+use node_cli::{Error, Kind, Shared, table};
 
 use super::machine;
 use crate::app;
@@ -44,7 +44,7 @@ pub(crate) async fn backup(shared: &Shared, args: BackupArgs) -> Result<(), Erro
             Kind::Usage,
             "a backup cannot be verified in a pipe or device",
         )
-        .hint("name a regular file")
+        .hint("write the backup to a regular file")
     })?;
     let path = if args.without_leader {
         "/cluster/backup?without_leader=true"
@@ -66,18 +66,19 @@ pub(crate) async fn backup(shared: &Shared, args: BackupArgs) -> Result<(), Erro
         return Ok(());
     }
     println!(
-        "{} has the catalogue: {}, {size_bytes} bytes.",
+        "Backed up the catalogue to {}: {} ({}).",
         args.file.display(),
-        in_words(holds)
+        in_words(holds),
+        table::bytes(size_bytes)
     );
     if args.without_leader {
         println!(
-            "The backup has the changes that had reached this node by {}. Later changes may exist on other nodes only.",
-            backup.catalog.at()
+            "The backup contains the changes that had reached this node by {}. Later changes may exist on other nodes only.",
+            table::time(backup.catalog.at())
         );
     }
     println!(
-        "Keep the file private: it contains the signing keys of private playback. It does not contain the originals, which are in `blobs` in the nodes' data folders."
+        "Keep the file private: it contains the signing keys for private playback. It does not contain the originals, which are in `blobs` in the nodes' data folders."
     );
     Ok(())
 }
@@ -115,12 +116,12 @@ pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Re
     }
     let data_dir = node.data_dir.display();
     println!(
-        "{data_dir} now has the catalogue: {}. Start the node with `reelmesh serve`; each other machine needs a token to join.",
+        "Restored the catalogue to {data_dir}: {}. Start the node with `reelmesh serve`. Every other machine needs a new join token.",
         in_words(restored.holds)
     );
     if restored.missing > 0 {
         println!(
-            "{} of {} originals are missing here. Copy `blobs` from the data folders of the old nodes to this or another machine before you start its node.",
+            "{} of {} originals are missing from this node. Copy `blobs` from the data folders of the old nodes to this or another machine before you start its node.",
             restored.missing, restored.originals
         );
     }
@@ -128,23 +129,23 @@ pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Re
     match &restored.gone {
         Ok(0) => {}
         Ok(gone) => println!(
-            "The files of {} are missing from the origin {origin} and will be rendered again once the node runs. If you still have them, copy them there and restore again with --replace.",
+            "The files of {} are missing from the origin {origin} and will be rendered again when the node starts. If you still have them, copy them there and restore again with --replace.",
             count(*gone, "published render", "published renders")
         ),
         Err(error) => println!(
-            "Could not check the origin {origin} for published renders ({error}). If they are lost, restore again with --replace once the origin answers, and they will be rendered again."
+            "Could not check the origin {origin} for published renders ({error}). If they are lost, restore again with --replace once the origin is reachable, and they will be rendered again."
         ),
     }
 }
 
-/// Formats the counts as text, for example "3 videos, 1 subclip, 12 other files of cards".
+/// Formats the counts as text, for example "3 videos, 1 subclip, 12 other card files".
 pub(crate) fn in_words(holds: ItemCounts) -> String {
     let videos = count(holds.videos, "video", "videos");
     let clips = count(holds.clips, "subclip", "subclips");
     if holds.kept == 0 {
         return format!("{videos}, {clips}");
     }
-    let kept = count(holds.kept, "other file of cards", "other files of cards");
+    let kept = count(holds.kept, "other card file", "other card files");
     format!("{videos}, {clips}, {kept}")
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use clap::Subcommand;
 use node_base::config::{Catalogue, Config, Role};
 use node_cli::client::Client;
-use node_cli::{Error, Kind, Shared, secret};
+use node_cli::{Error, Kind, Shared, examples, secret};
 use protocol::cluster::join::Token;
 use protocol::http::Page;
 use protocol::http::cluster::node::Node;
@@ -19,21 +19,28 @@ use crate::app;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Cluster {
-    /// Create a cluster: write its certificate authority to the data folder of the first node.
+    /// Create a cluster, and write its certificate authority to the first node's data folder.
+    #[command(after_help = examples!("cluster init --config cluster.toml --node node-1"))]
     Init(machine::Args),
-    /// Recover from the permanent loss of most nodes. This node becomes the first of a new cluster
-    /// and keeps all its data. Stop it first.
+    /// Recover a cluster that has permanently lost most of its nodes.
+    ///
+    /// This node keeps all its data and becomes the first node of a new cluster. Stop it before you
+    /// run this command.
+    #[command(after_help = examples!("cluster recover --config cluster.toml --node node-1 --confirm-nodes-lost"))]
     Recover(recover::Args),
-    /// Raise the format level to the newest that all nodes support. After that, nodes cannot be
-    /// downgraded. This happens automatically an hour after the last node is upgraded.
-    Raise,
+    /// Finalise an upgrade. Afterwards, nodes cannot be downgraded.
+    ///
+    /// This raises the format level to the newest that all nodes support. It also happens
+    /// automatically, an hour after the last node is upgraded.
+    #[command(aliases = ["finalize", "raise"], after_help = examples!("cluster finalise"))]
+    Finalise,
 }
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct JoinArgs {
     #[command(flatten)]
     machine: machine::Args,
-    /// Token printed by `reelmesh token create`.
+    /// Join token from `reelmesh tokens create`.
     #[arg(
         long,
         value_name = "TOKEN",
@@ -70,13 +77,13 @@ pub(crate) fn init(shared: &Shared, args: &machine::Args) -> Result<(), Error> {
     }
     println!("Created cluster {cluster}; its keys are in {data_dir}/tls.");
     println!(
-        "Start this node with `reelmesh serve`, then create a token for each other machine with `reelmesh token create`."
+        "Start this node with `reelmesh serve`, then create a join token for each other machine with `reelmesh tokens create`."
     );
     Ok(())
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-pub(crate) async fn raise(shared: &Shared) -> Result<(), Error> {
+pub(crate) async fn finalise(shared: &Shared) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let mut after: ClusterLevel = client.fetch("/cluster/level", &[]).await?;
     // Each request raises the format level by one. Always send the first, so that a node that
@@ -100,7 +107,7 @@ pub(crate) async fn raise(shared: &Shared) -> Result<(), Error> {
     if shared.json {
         println!("{}", serde_json::json!(after));
     } else {
-        println!("The cluster is at level {}.", after.level);
+        println!("The cluster is at format level {}.", after.level);
     }
     Ok(())
 }
@@ -110,7 +117,7 @@ pub(crate) async fn join(shared: &Shared, args: JoinArgs) -> Result<(), Error> {
     let (_, node) = args.machine.load()?;
     let token = args.token.ok_or_else(|| {
         Error::new(Kind::Usage, "a token is required to join")
-            .hint("create one with `reelmesh token create` on a node of the cluster, and pass it with --token or in REELMESH_JOIN_TOKEN")
+            .hint("create one with `reelmesh tokens create` on a node of the cluster, and pass it with --token or in REELMESH_JOIN_TOKEN")
     })?;
     super::doctor::continue_as_owner(&node.data_dir)?;
     let id = app::join_only(&node, &token)
@@ -120,7 +127,7 @@ pub(crate) async fn join(shared: &Shared, args: JoinArgs) -> Result<(), Error> {
         println!("{}", serde_json::json!({ "node": id, "name": node.name }));
     } else {
         println!(
-            "{} is node {id} of the cluster. Start it with `reelmesh serve`.",
+            "{} joined the cluster as node {id}. Start it with `reelmesh serve`.",
             node.name
         );
     }
@@ -156,7 +163,7 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
     if !applied.compared_settings {
         say(
             shared,
-            "This node runs an older version, which reads only the machines from the file. Apply the file again through a node with the new version.",
+            "This node runs an older version, which applies only the node list from the file. To apply the settings too, run this command against an upgraded node.",
         );
     }
     if args.no_wait {
@@ -195,7 +202,7 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
                 Kind::Failed,
                 "the cluster does not match the file yet; the changes continue in the background",
             )
-            .hint("`reelmesh nodes` shows the progress"));
+            .hint("run `reelmesh nodes ls` to check the progress"));
         }
         tokio::time::sleep(POLL_EVERY).await;
     };
@@ -205,7 +212,9 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
         .collect();
     if !missing.is_empty() {
         let message = format!("these nodes have not joined yet: {}", missing.join(", "));
-        return Err(Error::new(Kind::Failed, message).hint("run this again once they have joined"));
+        return Err(
+            Error::new(Kind::Failed, message).hint("run this command again once they have joined")
+        );
     }
     for sentence in &silent {
         say(shared, sentence);
@@ -224,7 +233,7 @@ fn silent(nodes: &[Node], wanted: &[Machine]) -> Vec<String> {
     silent
         .map(|node| {
             format!(
-                "Node {} does not respond at {}; start it, and allow UDP to that port.",
+                "Node {} is not responding at {}. Start it, and allow UDP traffic to that port.",
                 node.name, node.address
             )
         })
@@ -260,23 +269,23 @@ fn step(node: &Node, member: &str) -> Option<String> {
     }
     if member == "none" {
         return Some(format!(
-            "Node {name} gives up its copy of the catalogue once it is started with this file."
+            "Node {name} will drop its copy of the catalogue when it is restarted with this file."
         ));
     }
     Some(match node.member.as_str() {
-        "none" => format!("Node {name} becomes a learner and copies the catalogue."),
+        "none" => format!("Node {name} is becoming a learner and copying the catalogue."),
         "learner" if node.seen_at.is_none() => {
             format!(
-                "Node {name} has never answered at {}; start it there, and allow UDP to that port.",
+                "Node {name} has never responded at {}. Start it, and allow UDP traffic to that port.",
                 node.address
             )
         }
         "learner" if node.state == "away" => format!(
-            "Node {name} does not respond at {}; start it, and allow UDP to that port.",
+            "Node {name} is not responding at {}. Start it, and allow UDP traffic to that port.",
             node.address
         ),
-        "learner" => format!("Node {name} becomes a voter once its catalogue has caught up."),
-        _ => format!("Node {name} stops being a voter."),
+        "learner" => format!("Node {name} will become a voter once its catalogue has caught up."),
+        _ => format!("Node {name} is stepping down as a voter."),
     })
 }
 

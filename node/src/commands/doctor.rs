@@ -41,7 +41,7 @@ const VARIABLES: &str = "/etc/reelmesh/environment";
 
 pub(crate) async fn run(shared: &Shared, args: &Args) -> Result<(), Error> {
     let (config, node) = load(&args.machine)?;
-    // Check the node of this configuration, whatever `--to` says.
+    // Check the node of this configuration, whatever `--server` says.
     let mut address = node.http;
     if address.ip().is_unspecified() {
         address.set_ip(std::net::Ipv4Addr::LOCALHOST.into());
@@ -133,7 +133,7 @@ fn restart(data_dir: &Path, variables: Vec<(&str, &str)>) -> Error {
     let error = command.exec();
     let program = command.get_program().display();
     Error::new(Kind::Failed, format!("cannot start {program}: {error}"))
-        .hint("run this as the node's user")
+        .hint("run this command as the node's user")
 }
 
 /// Parses a systemd `EnvironmentFile`. Values can be quoted.
@@ -206,7 +206,7 @@ fn unanswered(kind: Kind) -> (Outcome, Option<String>) {
         return (Outcome::Failed, None);
     }
     // The node requires a token, which is not an error.
-    let mend = "to see the others, run this as the node's user or as root, or give an API token with --api-token or in REELMESH_TOKEN";
+    let mend = "to check the other nodes, run this command as the node's user or as root, or pass an API token with --api-token or REELMESH_TOKEN";
     (Outcome::Skipped, Some(mend.to_owned()))
 }
 
@@ -214,25 +214,29 @@ fn unanswered(kind: Kind) -> (Outcome, Option<String>) {
 fn check_node(node: &Node) -> (Outcome, String, Option<String>) {
     let Node { name, address, .. } = node;
     if node.state != "away" {
-        let seen = format!("node {name} is {} and runs {}", node.state, node.version);
+        let seen = format!(
+            "node {name} is {}, running version {}",
+            node.state, node.version
+        );
         return match &node.installed_version {
             None => (Outcome::Ok, seen, None),
             Some(next) => {
-                let mend =
-                    format!("it restarts by itself, or with `reelmesh nodes restart {name}`");
-                let seen = format!("{seen}; {next} is installed and waits for a restart");
+                let mend = format!(
+                    "wait for the automatic restart, or run `reelmesh nodes restart {name}`"
+                );
+                let seen = format!("{seen}; {next} is installed and needs a restart");
                 (Outcome::Warning, seen, Some(mend))
             }
         };
     }
-    let start = format!("start it, and allow UDP to {address}");
+    let start = format!("start it, and allow UDP traffic to {address}");
     if node.seen_at.is_none() {
         // Expected for a node that has just joined, and for all nodes after a leader election.
-        let mend = format!("if this does not change, {start}");
+        let mend = format!("if this persists, {start}");
         let seen = format!("node {name} has not reported yet");
         return (Outcome::Warning, seen, Some(mend));
     }
-    let mend = format!("{start}; if its disk is lost, run `reelmesh nodes remove {name}`");
+    let mend = format!("{start}; if its disk is lost, run `reelmesh nodes rm {name}`");
     (
         Outcome::Failed,
         format!("node {name} is offline"),

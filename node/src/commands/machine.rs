@@ -11,10 +11,10 @@ pub(crate) struct Args {
     /// Configuration file of the cluster. Without it, a single node runs on loopback only.
     #[arg(long, value_name = "FILE", env = "REELMESH_CONFIG")]
     pub(crate) config: Option<PathBuf>,
-    /// Name of this machine's [[node]] section in the file.
+    /// Name of this machine's [[node]] section in the configuration file.
     #[arg(long, value_name = "NAME", env = "REELMESH_NODE")]
     node: Option<String>,
-    /// Data folder of this node [default: `data_dir` of the file].
+    /// Data folder of this node [default: `data_dir` in the configuration file].
     #[arg(long, value_name = "DIR", env = "REELMESH_DATA_DIR")]
     data_dir: Option<PathBuf>,
 }

@@ -6,7 +6,11 @@ mod doctor;
 mod machine;
 mod origin;
 mod recover;
+#[cfg(test)]
+mod reference;
 mod serve;
+#[cfg(test)]
+mod tests;
 mod worker;
 
 use std::process::ExitCode;
@@ -15,7 +19,7 @@ use clap::Subcommand;
 use cluster::Cluster;
 use coordinator::raft::OpenError;
 use node_cli::output::interruptible;
-use node_cli::{Error, Kind, NodeCommands, Shared, block_on};
+use node_cli::{Error, Kind, NodeCommands, Shared, block_on, examples};
 use protocol::cluster::join::ParseTokenError;
 
 use crate::app::TooNew;
@@ -23,24 +27,30 @@ use crate::app::TooNew;
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Run a node.
-    #[command(display_order = 0)]
+    #[command(after_help = examples!("serve", "serve --config cluster.toml --node node-1"))]
     Serve(serve::Args),
-    /// Create a cluster, or recover one that has lost most of its nodes.
-    #[command(subcommand)]
+    /// Create or recover a cluster, or finalise an upgrade.
+    #[command(subcommand, after_help = examples!("cluster init --config cluster.toml --node node-1"))]
     Cluster(Cluster),
-    /// Join this machine to the cluster that issued the token.
+    /// Join this machine to a cluster.
+    #[command(after_help = examples!("join --config cluster.toml --node node-2 --token \"$TOKEN\""))]
     Join(cluster::JoinArgs),
-    /// Make the running cluster match its configuration file.
+    /// Apply a configuration file to the running cluster.
+    #[command(after_help = examples!("apply cluster.toml"))]
     Apply(cluster::ApplyArgs),
-    /// Back up the catalogue to a file while the node is running. Run it on a machine of the
-    /// cluster.
+    /// Back up the catalogue to a file.
+    ///
+    /// Run this command on a node of the cluster, while that node is running.
+    #[command(after_help = examples!("backup catalogue.backup"))]
     Backup(backup::BackupArgs),
     /// Restore a catalogue backup into an empty data folder.
+    #[command(after_help = examples!("restore catalogue.backup --config cluster.toml --node node-1"))]
     Restore(backup::RestoreArgs),
-    /// Check or clean up the origin, the store of all rendered files.
-    #[command(subcommand)]
+    /// Check or clean up the origin, which stores all rendered files.
+    #[command(subcommand, after_help = examples!("origin check --config cluster.toml"))]
     Origin(origin::Origin),
-    /// Check that this machine has everything a node needs, and explain how to fix each failure.
+    /// Check that this machine can run a node, and suggest fixes.
+    #[command(after_help = examples!("doctor", "doctor --config cluster.toml --node node-1"))]
     Doctor(doctor::Args),
     /// Media worker: reads one job from standard input. Started by the node, not by hand.
     #[command(name = "__worker", hide = true)]
@@ -60,7 +70,7 @@ impl NodeCommands for Command {
                 cluster::init(shared, &args).map(|()| ExitCode::SUCCESS)
             }
             Self::Cluster(Cluster::Recover(args)) => block_on(recover::run(shared, args)),
-            Self::Cluster(Cluster::Raise) => block_on(cluster::raise(shared)),
+            Self::Cluster(Cluster::Finalise) => block_on(cluster::finalise(shared)),
             Self::Join(args) => block_on(cluster::join(shared, args)),
             Self::Apply(args) => block_on(cluster::apply(shared, args)),
             Self::Backup(args) => block_on(interruptible(backup::backup(shared, args))),

@@ -5,7 +5,7 @@ use std::time::Duration;
 use clap::Subcommand;
 use node_base::authority::Identity;
 use node_cli::client::Client;
-use node_cli::{Error, Kind, Shared};
+use node_cli::{Error, Kind, Shared, examples};
 use node_core::origin::check;
 use node_core::origin::check::{Outcome, Report, Step};
 use node_core::origin::{Class, Origin as Store};
@@ -15,22 +15,29 @@ use super::machine;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Origin {
-    /// Try every operation that a node needs from the origin, and explain how to fix each failure.
-    /// Run it on a node's machine, with the node's environment.
+    /// Test access to the origin, and suggest fixes.
+    ///
+    /// Run this command on a node's machine, with the node's environment variables.
+    #[command(after_help = examples!("origin check --config cluster.toml"))]
     Check(CheckArgs),
-    /// Remove unreferenced objects from the origin. Run it on a machine of the cluster.
+    /// Delete unreferenced objects from the origin.
+    ///
+    /// Run this command on a node of the cluster.
+    #[command(after_help = examples!("origin sweep --dry-run"))]
     Sweep(SweepArgs),
-    /// Adopt the configured origin as it is, even if it is empty or belonged to another cluster,
-    /// and render again what is missing there. Run it on the machine of a node.
+    /// Use the configured origin even if it is empty or belonged to another cluster.
+    ///
+    /// Files that are missing from it are rendered again. Run this command on a node's machine.
+    #[command(after_help = examples!("origin accept --config cluster.toml --node node-1"))]
     Accept(machine::Args),
 }
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct SweepArgs {
-    /// Only list what would be removed.
+    /// List the unreferenced objects, without deleting them.
     #[arg(long)]
     dry_run: bool,
-    /// List at most this many objects; the others are only counted.
+    /// Maximum number of objects to list. The rest are only counted.
     #[arg(long, value_name = "N", default_value_t = 1000)]
     limit: usize,
 }
@@ -42,7 +49,7 @@ const POLL_EVERY: Duration = Duration::from_millis(300);
 pub(crate) struct CheckArgs {
     #[command(flatten)]
     machine: machine::Args,
-    /// Origin of a web page whose scripts read the store directly, to test its CORS rules.
+    /// Website to test the origin's CORS rules with, such as the site that hosts your player.
     #[arg(long, value_name = "URL", default_value = "https://player.example")]
     page: String,
 }
@@ -95,10 +102,10 @@ fn print(shared: &Shared, report: &Report) {
     if report.failures() == 0 {
         let warnings = match report.warnings() {
             0 => "no warnings".to_owned(),
-            1 => "one warning".to_owned(),
+            1 => "1 warning".to_owned(),
             count => format!("{count} warnings"),
         };
-        println!("A node can use this origin; {warnings}.");
+        println!("The origin is ready to use, with {warnings}.");
     }
 }
 
@@ -141,7 +148,7 @@ async fn accept(shared: &Shared, args: &machine::Args) -> Result<(), Error> {
         println!("{}", serde_json::json!({ "accepted": store.url() }));
     } else {
         println!(
-            "The cluster now publishes to {}. Files that are missing there are rendered again.",
+            "The cluster now publishes to {}. Files that are missing there will be rendered again.",
             store.url()
         );
     }
@@ -163,7 +170,7 @@ async fn sweep(shared: &Shared, args: &SweepArgs) -> Result<(), Error> {
     let gone = || {
         Error::new(
             Kind::Failed,
-            "the node has no result of the sweep; it was probably restarted, so run the command again",
+            "the result of the sweep was lost, probably because the node restarted; run the command again",
         )
     };
     let sweep = sweeps.last.ok_or_else(gone)?;
@@ -193,13 +200,13 @@ fn print_sweep(shared: &Shared, sweep: &Sweep) {
         println!("{remark}");
     }
     let went = if sweep.dry_run {
-        "to remove"
+        "would be removed"
     } else {
         "removed"
     };
     for reason in &sweep.gone {
         println!(
-            "{} objects with {} bytes {went} ({}): {}.",
+            "{} objects ({} bytes) {went} ({}): {}.",
             reason.objects, reason.bytes, reason.reason, reason.text
         );
     }

@@ -1,6 +1,6 @@
 //! `reelmesh cluster recover`: starts a new cluster from one node after the loss of most others.
 
-use node_cli::{Error, Kind, Shared};
+use node_cli::{Error, Kind, Shared, table};
 
 use super::backup::{count, in_words, print_restored};
 use super::machine;
@@ -13,7 +13,7 @@ pub(crate) struct Args {
     machine: machine::Args,
     /// Confirm that the other nodes are permanently lost. Without this flag, the command only
     /// reports which data this node has.
-    #[arg(long)]
+    #[arg(long = "confirm-nodes-lost", alias = "others-are-gone")]
     others_are_gone: bool,
 }
 
@@ -24,9 +24,9 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     if !args.others_are_gone {
         return Err(Error::new(
             Kind::Refused,
-            "nothing was changed: confirm first that the other nodes are lost for good",
+            "nothing was changed: you must confirm that the other nodes are permanently lost",
         )
-        .hint("if they are, run the command again with --others-are-gone; if one of them can be repaired, start that one instead"));
+        .hint("if they are, run the command again with --confirm-nodes-lost; if one of them can be repaired, start that one instead"));
     }
     let restored = left
         .start_new_cluster(&config, &node)
@@ -60,12 +60,12 @@ fn print(shared: &Shared, left: &Remaining) {
     }
     println!(
         "This node has the catalogue as of {}: {}. Changes that had reached only other nodes are missing.",
-        left.as_of,
+        table::time(left.as_of),
         in_words(left.holds)
     );
     if left.without_original.count > 0 {
         println!(
-            "{} missing here: {}. Copy `blobs` from the data folders of the other nodes if their disks are still readable.",
+            "{} missing from this node: {}. Copy `blobs` from the data folders of the other nodes if their disks are still readable.",
             count(left.without_original.count, "original is", "originals are"),
             listed(&left.without_original)
         );

@@ -14,7 +14,7 @@ use crate::app::{App, Ended, JoinToken, Start, binary_upgrade};
 pub(crate) struct Args {
     #[command(flatten)]
     machine: machine::Args,
-    /// Token printed by `reelmesh token create`, for a machine that has not joined yet. A node that
+    /// Join token from `reelmesh tokens create`, for a machine that has not joined yet. A node that
     /// has joined ignores it.
     #[arg(
         long,
@@ -45,7 +45,12 @@ pub(crate) fn run(args: Args) -> Result<ExitCode, Error> {
         .max_blocking_threads(DISK_THREADS)
         .enable_all()
         .build()
-        .map_err(|error| Error::new(Kind::Failed, format!("cannot start: {error}")))?;
+        .map_err(|error| {
+            Error::new(
+                Kind::Failed,
+                format!("cannot start the async runtime: {error}"),
+            )
+        })?;
     let start = Start {
         file: args.machine.config,
         token: args.join_token,

@@ -4,14 +4,14 @@ use protocol::http::Page;
 use protocol::http::library::trash::HistoryEntry;
 
 use crate::client::Client;
-use crate::{Error, Shared};
+use crate::{Error, Shared, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Only changes to this video: its id or file name.
+    /// Name or id of a video, to show only its entries.
     video: Option<String>,
     /// Maximum number of entries to show.
-    #[arg(long, default_value_t = 50)]
+    #[arg(long, value_name = "N", default_value_t = 50)]
     limit: usize,
 }
 
@@ -39,11 +39,13 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         if shared.json {
             println!("{}", serde_json::json!(entry));
         } else {
-            println!("{}  {}", entry.at, entry.text);
+            println!("{}  {}", table::time(entry.at), entry.text);
         }
     }
     if entries.is_empty() && !shared.json {
-        println!("There are no entries that you can see. Managers see those of their projects.");
+        println!(
+            "No audit log entries are visible to you. Managers can see the entries for their projects."
+        );
     }
     Ok(())
 }

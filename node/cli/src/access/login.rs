@@ -19,8 +19,8 @@ const BROWSER_WITHIN: Duration = Duration::from_mins(10);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// User name, to sign in with a password. The password can be piped to standard input. Without
-    /// a name, you sign in through a browser.
+    /// Username, to sign in with a password. The password can be piped to standard input. Without a
+    /// username, you sign in through a browser.
     name: Option<String>,
 }
 
@@ -58,7 +58,7 @@ fn write(tokens: &BTreeMap<String, String>) -> Result<(), Error> {
     let file = file().ok_or_else(|| {
         Error::new(
             Kind::Failed,
-            "there is no home folder to store the sign-in in",
+            "cannot save your sign-in: no home folder is set",
         )
         .hint("use --api-token or REELMESH_TOKEN")
     })?;
@@ -92,9 +92,11 @@ struct Credentials {
 }
 
 fn no_users() -> Error {
-    Error::new(Kind::Usage, "nobody has to sign in here").hint(
-        "`reelmesh people add NAME --admin` on a machine of the cluster makes the first account",
+    Error::new(
+        Kind::Usage,
+        "this cluster has no users, so sign-in is not required",
     )
+    .hint("to create the first user, run `reelmesh users create NAME --admin` on a node")
 }
 
 /// Fails if the node has no users. Called before the user is sent to a browser.
@@ -114,7 +116,7 @@ pub(crate) async fn check_has_users(anonymous: &Client) -> Result<(), Error> {
 async fn by_browser(shared: &Shared) -> Result<Credentials, Error> {
     check_has_users(&Client::new(shared)?.without_token()).await?;
     let secret = authority::random_secret()
-        .map_err(|error| Error::new(Kind::Failed, format!("cannot make a secret: {error}")))?;
+        .map_err(|error| Error::new(Kind::Failed, format!("cannot generate a token: {error}")))?;
     let secret = Secret::from_bytes(secret);
     let client = Client::new(&Shared {
         api_token: Some(secret),
@@ -146,16 +148,17 @@ async fn by_browser(shared: &Shared) -> Result<Credentials, Error> {
             is_asked = true;
             let base = client.shown().trim_end_matches('/');
             eprintln!(
-                "Open this address in a browser:\n\n  {base}/terminal?key={hash}&name={name}\n\nIt has to show the code {}.",
+                "Open this URL in a browser:\n\n  {base}/terminal?key={hash}&name={name}\n\nCheck that the page shows the code {}.",
                 protocol::api_token::device_code(&hash)
             );
         }
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
-    Err(
-        Error::new(Kind::Failed, "nobody has signed this terminal in")
-            .hint("run it again, or give your name to use a password"),
+    Err(Error::new(
+        Kind::Failed,
+        "timed out waiting for you to confirm the sign-in in a browser",
     )
+    .hint("try again, or run `reelmesh login NAME` to sign in with a password"))
 }
 
 async fn by_password(shared: &Shared, name: String) -> Result<Credentials, Error> {
@@ -192,7 +195,7 @@ pub(crate) async fn logout(shared: &Shared) -> Result<(), Error> {
             if is_known {
                 "Signed out."
             } else {
-                "Nobody was signed in here."
+                "You are not signed in."
             }
         );
     }

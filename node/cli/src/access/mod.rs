@@ -5,3 +5,4 @@ pub(crate) mod login;
 pub(crate) mod projects;
 pub(crate) mod token;
 pub(crate) mod users;
+pub(crate) mod whoami;

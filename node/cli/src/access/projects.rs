@@ -14,54 +14,93 @@ use reqwest::Method;
 use super::token::Quota;
 use super::users::{find_user, print};
 use crate::client::Client;
-use crate::{Error, Kind, Shared, table};
+use crate::{Error, Kind, Shared, examples, table};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    action: Option<Projects>,
+}
 
 #[derive(Debug, Subcommand)]
-pub(crate) enum Projects {
-    /// List projects with their members.
+enum Projects {
+    /// List projects and their members.
+    #[command(after_help = examples!("projects ls"))]
     Ls,
-    /// Create a project.
-    Add { name: String },
-    /// Add a user or group to a project, or change their role in it.
-    Member {
+    /// Show a project's members, storage and settings.
+    #[command(after_help = examples!("projects show Documentary"))]
+    Show {
+        /// Name or id of the project.
         project: String,
-        /// Name of a user or group.
-        name: String,
-        /// Role in the project. viewer: can watch; reviewer: can also comment; editor: can also
-        /// upload and edit; manager: can do everything; none: remove the member.
-        #[arg(value_parser = ["viewer", "reviewer", "editor", "manager", "none"])]
-        level: String,
     },
-    /// Change a project's quota, number of copies, render share or other settings.
+    /// Create a project.
+    #[command(after_help = examples!("projects create Documentary"))]
+    Create {
+        /// Name of the project.
+        name: String,
+    },
+    /// Change a project's quota, number of copies, scheduling weight or other settings.
+    #[command(after_help = examples!("projects set Documentary --quota 2TB --preset dnxhr-lb"))]
     Set {
+        /// Name or id of the project.
         project: String,
         #[command(flatten)]
         settings: Settings,
     },
-    /// Move videos, with all their versions, into a project.
-    ///
-    /// The videos are removed from the bins and review links of their old project, and return to
-    /// them if you move them back. The command lists the affected bins and links first. A deletion
-    /// lock moves with the videos.
-    Move {
+    /// Add a user or group to a project, change their role, or remove them.
+    #[command(after_help = examples!("projects member Documentary anna@example.com editor"))]
+    Member {
+        /// Name or id of the project.
         project: String,
-        /// Ids or file names of the videos.
+        /// Name of a user or group.
+        name: String,
+        /// Role in the project. Viewers can watch, reviewers can also comment, editors can also
+        /// upload and edit, and managers can do everything. Use `none` to remove the member.
+        #[arg(value_name = "ROLE", value_parser = ["viewer", "reviewer", "editor", "manager", "none"])]
+        level: String,
+    },
+    /// Replaced by `reelmesh mv`.
+    #[command(hide = true)]
+    Move {
+        /// Name or id of the project.
+        project: String,
+        /// Names or ids of the videos.
         #[arg(required = true)]
         videos: Vec<String>,
-        /// Only list what would change.
+        /// Show what would change, without moving anything.
         #[arg(long)]
         dry_run: bool,
     },
     /// Hide a project from administrators who are not members.
-    Seal { project: String },
+    #[command(after_help = examples!("projects seal Documentary"))]
+    Seal {
+        /// Name or id of the project.
+        project: String,
+    },
     /// Let all administrators see a sealed project again.
-    Unseal { project: String },
-    /// Close a project: its videos are hidden from all users until `open`.
-    Close { project: String },
-    /// Open a closed project.
-    Open { project: String },
-    /// Remove an empty project.
-    Remove { project: String },
+    #[command(after_help = examples!("projects unseal Documentary"))]
+    Unseal {
+        /// Name or id of the project.
+        project: String,
+    },
+    /// Archive a project, which hides its videos from all users.
+    #[command(alias = "close", after_help = examples!("projects archive Documentary"))]
+    Archive {
+        /// Name or id of the project.
+        project: String,
+    },
+    /// Restore an archived project.
+    #[command(alias = "open", after_help = examples!("projects unarchive Documentary"))]
+    Unarchive {
+        /// Name or id of the project.
+        project: String,
+    },
+    /// Delete an empty project.
+    #[command(after_help = examples!("projects rm Documentary"))]
+    Rm {
+        /// Name or id of the project.
+        project: String,
+    },
 }
 
 /// Project settings. Omitted settings are unchanged.
@@ -72,18 +111,18 @@ pub(crate) struct Settings {
     #[arg(long, value_name = "SIZE")]
     quota: Option<Quota>,
     /// Number of machines that store each original; 0 uses the cluster's setting.
-    #[arg(long, value_name = "NUMBER")]
+    #[arg(long, value_name = "N")]
     copies: Option<u32>,
     /// Scheduling weight, from 1 to 1000. Projects with queued jobs share the farm in proportion to
-    /// their weights. A new project has 10.
-    #[arg(long, value_name = "NUMBER")]
+    /// their weights. New projects have a weight of 10.
+    #[arg(long = "weight", alias = "share", value_name = "N")]
     share: Option<u32>,
     /// Default preset for edit proxies, or "none".
     #[arg(long, value_name = "NAME")]
     preset: Option<String>,
     /// Prevent originals from being permanently deleted for this long, such as 90d. A lock can only
     /// be extended.
-    #[arg(long, value_name = "SPAN")]
+    #[arg(long, value_name = "DURATION")]
     lock: Option<Span>,
 }
 
@@ -92,44 +131,30 @@ pub(crate) async fn find_project(client: &Client, name: &str) -> Result<Project,
     let is_wanted = |one: &Project| is_same(&one.name, name) || one.id.to_string() == name;
     page.items.into_iter().find(is_wanted).ok_or_else(|| {
         Error::new(Kind::NotFound, format!("there is no project {name:?}"))
-            .hint("`reelmesh projects ls` lists those that you may see")
+            .hint("run `reelmesh projects ls` to list your projects")
     })
 }
 
-pub(crate) async fn run(shared: &Shared, action: Projects) -> Result<(), Error> {
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
-    match action {
+    match args.action.unwrap_or(Projects::Ls) {
+        Projects::Show { project } => show(shared, &client, &project).await,
         Projects::Ls => list(shared, &client).await,
-        Projects::Add { name } => {
+        Projects::Create { name } => {
             let project: Project = client.post_json("/projects", &NewProject { name }).await?;
-            print(shared, &project, || format!("created {}", project.name));
+            print(shared, &project, || {
+                format!("Created project {}.", project.name)
+            });
             Ok(())
         }
         Projects::Member {
             project,
             name,
             level,
-        } => {
-            let project = find_project(&client, &project).await?;
-            let member = find_member(&client, &project, &name).await?;
-            let path = format!("/projects/{}/members/{member}", project.id);
-            let Ok(level) = level.parse::<AccessLevel>() else {
-                client.delete(&path).await?;
-                print(shared, &serde_json::json!({ "removed": member }), || {
-                    format!("{name} is no longer a member of {}", project.name)
-                });
-                return Ok(());
-            };
-            let body = MemberLevel { level };
-            let project: Project = client.send_json(Method::PUT, &path, &body).await?;
-            print(shared, &project, || {
-                format!("{name} is {} in {}", level.as_str(), project.name)
-            });
-            Ok(())
-        }
+        } => set_member(shared, &client, &project, &name, &level).await,
         Projects::Set { project, settings } => {
             let change = change(settings)?;
-            set(shared, &client, &project, &change, "changed {}").await
+            set(shared, &client, &project, &change, "Updated project {}.").await
         }
         Projects::Move {
             project,
@@ -137,38 +162,40 @@ pub(crate) async fn run(shared: &Shared, action: Projects) -> Result<(), Error> 
             dry_run,
         } => move_videos(shared, &client, &project, &videos, dry_run).await,
         Projects::Seal { project } => {
-            set(
-                shared,
-                &client,
-                &project,
-                &sealed(true),
-                "{} is sealed: administrators see it only if they are members",
-            )
-            .await
+            let done = "Sealed project {}. Administrators can see it only if they are members.";
+            set(shared, &client, &project, &sealed(true), done).await
         }
         Projects::Unseal { project } => {
+            let done = "Unsealed project {}.";
+            set(shared, &client, &project, &sealed(false), done).await
+        }
+        Projects::Archive { project } => {
             set(
                 shared,
                 &client,
                 &project,
-                &sealed(false),
-                "{} is no longer sealed",
+                &closed(true),
+                "Archived project {}.",
             )
             .await
         }
-        Projects::Close { project } => {
-            set(shared, &client, &project, &closed(true), "{} is closed").await
+        Projects::Unarchive { project } => {
+            set(
+                shared,
+                &client,
+                &project,
+                &closed(false),
+                "Unarchived project {}.",
+            )
+            .await
         }
-        Projects::Open { project } => {
-            set(shared, &client, &project, &closed(false), "{} is open").await
-        }
-        Projects::Remove { project } => {
+        Projects::Rm { project } => {
             let project = find_project(&client, &project).await?;
             client.delete(&format!("/projects/{}", project.id)).await?;
             print(
                 shared,
                 &serde_json::json!({ "removed": project.id }),
-                || format!("removed {}", project.name),
+                || format!("Deleted project {}.", project.name),
             );
             Ok(())
         }
@@ -184,27 +211,98 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
             .for_each(|one| println!("{}", serde_json::json!(one)));
         return Ok(());
     }
-    let member = |member: &Member| format!("{} ({})", member.name, member.level.as_str());
     let row = |one: &Project| {
-        let members: Vec<String> = one.members.iter().map(member).collect();
-        let states = [
-            (one.is_sealed, "sealed"),
-            (one.is_closed, "closed"),
-            (one.locked_until > Some(now()), "locked"),
-        ];
-        let states: Vec<&str> = states
-            .into_iter()
-            .filter_map(|(is, state)| is.then_some(state))
-            .collect();
         [
             one.name.clone(),
             one.videos.to_string(),
-            members.join(", "),
-            states.join(", "),
+            state(one),
+            members(one),
         ]
     };
-    let rows: Vec<[String; 4]> = page.items.iter().map(row).collect();
-    table::print(["NAME", "VIDEOS", "MEMBERS", "STATE"], &rows);
+    let rows = page.items.iter().map(row);
+    if table::is_terminal() {
+        let rows: Vec<_> = rows.collect();
+        table::print(["NAME", "VIDEOS", "STATE", "MEMBERS"], &rows);
+    } else {
+        let rows: Vec<_> = rows
+            .map(|[name, videos, _, members]| [name, videos, members])
+            .collect();
+        table::print_released(["NAME", "VIDEOS", "MEMBERS"], &rows);
+    }
+    Ok(())
+}
+
+async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
+    let project = find_project(client, name).await?;
+    let lock = project.locked_until.filter(|until| *until > now());
+    let fields = [
+        ("name", project.name.clone()),
+        ("id", project.id.to_string()),
+        ("state", state(&project)),
+        ("videos", project.videos.to_string()),
+        ("members", members(&project)),
+        ("used", table::bytes(project.used_bytes)),
+        (
+            "quota",
+            project.quota_bytes.map_or_else(String::new, table::bytes),
+        ),
+        (
+            "copies",
+            project
+                .copies
+                .map_or_else(String::new, |copies| copies.to_string()),
+        ),
+        ("weight", project.share.to_string()),
+        ("preset", project.preset.clone().unwrap_or_default()),
+        ("locked until", lock.map_or_else(String::new, table::time)),
+        ("created", table::time(project.created_at)),
+    ];
+    table::details(shared, &project, &fields);
+    Ok(())
+}
+
+fn members(project: &Project) -> String {
+    let member = |member: &Member| format!("{} ({})", member.name, member.level.as_str());
+    let members: Vec<String> = project.members.iter().map(member).collect();
+    members.join(", ")
+}
+
+fn state(project: &Project) -> String {
+    let states = [
+        (project.is_sealed, "sealed"),
+        (project.is_closed, "archived"),
+        (project.locked_until > Some(now()), "locked"),
+    ];
+    let states: Vec<&str> = states
+        .into_iter()
+        .filter_map(|(is, state)| is.then_some(state))
+        .collect();
+    states.join(", ")
+}
+
+/// Gives a user or group a role in a project. The role `none` removes them.
+async fn set_member(
+    shared: &Shared,
+    client: &Client,
+    project: &str,
+    name: &str,
+    role: &str,
+) -> Result<(), Error> {
+    let project = find_project(client, project).await?;
+    let member = find_member(client, &project, name).await?;
+    let path = format!("/projects/{}/members/{member}", project.id);
+    let Ok(level) = role.parse::<AccessLevel>() else {
+        client.delete(&path).await?;
+        print(shared, &serde_json::json!({ "removed": member }), || {
+            format!("Removed {name} from {}.", project.name)
+        });
+        return Ok(());
+    };
+    let body = MemberLevel { level };
+    let project: Project = client.send_json(Method::PUT, &path, &body).await?;
+    print(shared, &project, || {
+        format!("{name} now has the {role} role in {}.", project.name)
+    });
     Ok(())
 }
 
@@ -220,7 +318,7 @@ fn change(settings: Settings) -> Result<ProjectChange, Error> {
     if quota == Some(Quota(Some(0))) {
         return Err(
             Error::new(Kind::Usage, "a project cannot have a quota of 0").hint(
-                "`--quota none` removes the quota; `reelmesh projects close` puts a project away",
+                "use `--quota none` to remove the quota, or `reelmesh projects archive` to archive the project",
             ),
         );
     }
@@ -258,13 +356,19 @@ async fn move_videos(
     };
     if let Some(preview) = preview.as_ref().filter(|_| !shared.json) {
         for bin in &preview.bins {
-            eprintln!("The bin {:?} will lose a video.", bin.name);
+            eprintln!("Moving removes videos from the bin {:?}.", bin.name);
         }
         for link in &preview.links {
-            eprintln!("The review link {:?} will lose a video.", link.name);
+            eprintln!(
+                "Moving removes videos from the review link {:?}.",
+                link.name
+            );
         }
         if let Some(until) = preview.locked_until {
-            eprintln!("The deletion lock until {until} moves along.");
+            eprintln!(
+                "The videos stay locked against deletion until {}.",
+                table::time(until)
+            );
         }
     }
     let count = preview
@@ -273,14 +377,14 @@ async fn move_videos(
     let videos = table::count(count as u64, "video");
     if is_dry_run {
         print(shared, &preview, || {
-            format!("would move {videos} to {}", project.name)
+            format!("Would move {videos} to {}.", project.name)
         });
         return Ok(());
     }
     client.change(Method::POST, &path, &moved).await?;
     let done = serde_json::json!({ "moved": count, "preview": preview });
     print(shared, &done, || {
-        format!("moved {videos} to {}", project.name)
+        format!("Moved {videos} to {}.", project.name)
     });
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! `reelmesh token`: creates and manages join tokens and API tokens.
+//! `reelmesh tokens`: creates and manages join tokens and API tokens.
 
 use std::collections::BTreeMap;
 
@@ -15,49 +15,80 @@ use reqwest::Method;
 
 use super::projects::find_project;
 use crate::client::Client;
-use crate::table;
-use crate::{Error, Shared};
+use crate::progress::confirm;
+use crate::{Error, Shared, examples, table};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    action: Option<TokenAction>,
+}
 
 #[derive(Debug, Subcommand)]
-pub(crate) enum TokenAction {
-    /// Create a token with which one machine can join, or with `--api`, one for API access. Run it
-    /// on a node of the cluster.
-    Create(CreateArgs),
-    /// List API tokens with the storage they use.
+enum TokenAction {
+    /// List API tokens and their storage use.
+    #[command(after_help = examples!("tokens ls"))]
     Ls,
-    /// Change the quota of an API token.
+    /// Create a join token for one new node, or an API token with `--api`.
+    ///
+    /// Run this command on a node of the cluster.
+    #[command(after_help = examples!("tokens create --role worker", "tokens create --api --name ingest --project Documentary --expires 90d"))]
+    Create(CreateArgs),
+    /// Change the storage quota of an API token.
+    #[command(after_help = examples!("tokens quota ingest 500GB"))]
     Quota {
+        /// Name of the API token.
         name: String,
-        /// For example 500GB, or "none".
+        /// New quota, such as 500GB, or "none".
         quota: Quota,
     },
     /// Restrict an API token to certain projects, or set its expiry.
+    ///
+    /// This replaces the token's current restrictions and expiry.
+    #[command(after_help = examples!("tokens limit ingest --project Documentary --project-role viewer"))]
     Limit {
+        /// Name of the API token.
         name: String,
         #[command(flatten)]
         access: AccessArgs,
     },
     /// Rotate the secret of an API token and print the new one. The token keeps its quota and
     /// videos.
+    #[command(after_help = examples!("tokens renew ingest --grace-period 1h"))]
     Renew {
+        /// Name of the API token.
         name: String,
         /// How long the previous secret stays valid.
-        #[arg(long, default_value = "1d", value_name = "SPAN")]
+        #[arg(
+            long = "grace-period",
+            alias = "previous",
+            default_value = "1d",
+            value_name = "DURATION"
+        )]
         previous: Span,
     },
     /// Revoke an API token.
-    Revoke { name: String },
+    #[command(alias = "revoke", after_help = examples!("tokens rm ingest"))]
+    Rm {
+        /// Name of the API token.
+        name: String,
+    },
 }
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct CreateArgs {
-    /// Role that the machine can join with.
+    /// Role of the node that joins with the token.
     #[arg(long, default_value = "voter", value_parser = ["voter", "learner", "worker"])]
     role: String,
-    /// How long the token is valid.
-    #[arg(long, default_value = "1h", value_name = "SPAN")]
+    /// How long the join token is valid.
+    #[arg(
+        long = "valid-for",
+        alias = "valid",
+        default_value = "1h",
+        value_name = "DURATION"
+    )]
     valid: Span,
-    /// Create a token for API access and uploads.
+    /// Create an API token instead of a join token.
     #[arg(long, requires = "name", conflicts_with_all = ["role", "valid"])]
     api: bool,
     /// Name of the API token, such as the user or application that it is for.
@@ -77,10 +108,16 @@ pub(crate) struct AccessArgs {
     #[arg(long = "project", value_name = "PROJECT")]
     projects: Vec<String>,
     /// Role of the API token in these projects: viewer, reviewer, editor or manager.
-    #[arg(long, requires = "projects", default_value = "editor")]
+    #[arg(
+        long = "project-role",
+        alias = "level",
+        value_name = "ROLE",
+        requires = "projects",
+        default_value = "editor"
+    )]
     level: AccessLevel,
     /// Expire the API token after this time, such as 30d.
-    #[arg(long, value_name = "SPAN")]
+    #[arg(long, value_name = "DURATION")]
     expires: Option<Span>,
 }
 
@@ -131,9 +168,9 @@ impl std::str::FromStr for Quota {
     }
 }
 
-pub(crate) async fn run(shared: &Shared, action: TokenAction) -> Result<(), Error> {
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
-    match action {
+    match args.action.unwrap_or(TokenAction::Ls) {
         TokenAction::Create(args) if args.api => create_api(shared, &client, args).await,
         TokenAction::Create(args) => create(shared, &client, args).await,
         TokenAction::Ls => list(shared, &client).await,
@@ -141,15 +178,23 @@ pub(crate) async fn run(shared: &Shared, action: TokenAction) -> Result<(), Erro
             let change = ChangeApiToken {
                 quota_bytes: quota.0,
             };
-            client.change(Method::PATCH, &path(&name), &change).await
+            client.change(Method::PATCH, &path(&name), &change).await?;
+            confirm(shared, &format!("Updated API token {name}."));
+            Ok(())
         }
         TokenAction::Limit { name, access } => {
             let access = access.find(&client).await?;
             let path = format!("{}/access", path(&name));
-            client.change(Method::PUT, &path, &access).await
+            client.change(Method::PUT, &path, &access).await?;
+            confirm(shared, &format!("Updated API token {name}."));
+            Ok(())
         }
         TokenAction::Renew { name, previous } => renew(shared, &client, &name, previous).await,
-        TokenAction::Revoke { name } => client.delete(&path(&name)).await,
+        TokenAction::Rm { name } => {
+            client.delete(&path(&name)).await?;
+            confirm(shared, &format!("Revoked API token {name}."));
+            Ok(())
+        }
     }
 }
 
@@ -227,14 +272,14 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
                 .map_or_else(|| "none".to_owned(), table::bytes);
             let projects = match projects {
                 Some(projects) => table::count(projects.len() as u64, "project"),
-                None => "everything".to_owned(),
+                None => table::term("all projects", "everything").to_owned(),
             };
-            let until = valid_until.map_or_else(|| "never".to_owned(), |at| at.to_string());
+            let until = valid_until.map_or_else(|| "never".to_owned(), table::time);
             let used = table::bytes(token.used_bytes);
             [token.name, used, quota, projects, until]
         })
         .collect();
-    table::print(["NAME", "USED", "QUOTA", "ACCESS", "EXPIRES"], &rows);
+    table::print_released(["NAME", "USED", "QUOTA", "ACCESS", "EXPIRES"], &rows);
     Ok(())
 }
 

@@ -1,49 +1,89 @@
-//! `reelmesh people`: manages users.
+//! `reelmesh users`: manages users.
 
 use clap::Subcommand;
 use protocol::http::Page;
-use protocol::http::access::users::{Invitation, NewPerson, Person, PersonChange};
+use protocol::http::access::users::{Invitation, Me, NewPerson, Person, PersonChange};
 use protocol::name::is_same;
 use reqwest::Method;
 
 use crate::client::Client;
-use crate::{Error, Kind, Shared, table};
+use crate::{Error, Kind, Shared, examples, table};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    action: Option<Action>,
+}
 
 #[derive(Debug, Subcommand)]
-pub(crate) enum People {
+enum Action {
     /// List users.
+    #[command(after_help = examples!("users ls"))]
     Ls,
-    /// Add a user, and print the link with which they set a password. The link is also emailed if
-    /// the cluster sends mail and the name is an email address. The first user must be an
-    /// administrator; after that, sign-in is required.
-    Add {
-        /// User name for signing in, such as an email address.
+    /// Show the details of a user.
+    #[command(after_help = examples!("users show anna@example.com"))]
+    Show {
+        /// Username or id.
         name: String,
-        /// Shown beside comments and changes.
-        #[arg(long, value_name = "NAME", default_value = "")]
+    },
+    /// Create a user and print their invitation link.
+    ///
+    /// The user opens the link to set a password. It is also emailed if email is configured and the
+    /// username is an email address. The first user must be an administrator. Once a user exists,
+    /// everyone has to sign in.
+    #[command(after_help = examples!("users create anna@example.com --full-name \"Anna Berg\" --admin"))]
+    Create {
+        /// Username for signing in, such as an email address.
+        name: String,
+        /// Name shown on comments and in the audit log.
+        #[arg(
+            long,
+            value_name = "NAME",
+            default_value = "",
+            hide_default_value = true
+        )]
         full_name: String,
         /// Make the user an administrator, who can manage users, projects and nodes.
         #[arg(long)]
         admin: bool,
     },
-    /// Print a new link with which a user sets a password.
-    Link { name: String },
-    /// Grant or revoke a user's administrator role.
-    Admin {
+    /// Print a new invitation link, which lets a user set or reset their password.
+    #[command(alias = "link", after_help = examples!("users invite anna@example.com"))]
+    Invite {
+        /// Username or id.
         name: String,
+    },
+    /// Grant or revoke a user's administrator role.
+    #[command(after_help = examples!("users admin anna@example.com", "users admin anna@example.com no"))]
+    Admin {
+        /// Username or id.
+        name: String,
+        /// Whether the user is an administrator.
         #[arg(value_parser = ["yes", "no"], default_value = "yes")]
         admin: String,
     },
-    /// Disable a user: sign them out everywhere and block sign-in until `enable`.
-    Disable { name: String },
     /// Let a disabled user sign in again.
-    Enable { name: String },
-    /// Remove a user. This removes their name from the audit log; `disable` keeps it.
-    Remove { name: String },
+    #[command(after_help = examples!("users enable anna@example.com"))]
+    Enable {
+        /// Username or id.
+        name: String,
+    },
+    /// Sign a user out everywhere, and prevent them from signing in.
+    #[command(after_help = examples!("users disable anna@example.com"))]
+    Disable {
+        /// Username or id.
+        name: String,
+    },
+    /// Delete a user. This removes their name from the audit log; use `disable` to keep it.
+    #[command(after_help = examples!("users rm anna@example.com"))]
+    Rm {
+        /// Username or id.
+        name: String,
+    },
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-pub(crate) async fn run(shared: &Shared, action: People) -> Result<(), Error> {
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let change = async |name: &str, is_admin: Option<bool>, is_disabled: Option<bool>| {
         let change = PersonChange {
@@ -54,11 +94,15 @@ pub(crate) async fn run(shared: &Shared, action: People) -> Result<(), Error> {
         let user = find_user(&client, name).await?;
         let path = format!("/people/{}", user.id);
         let user: Person = client.send_json(Method::PATCH, &path, &change).await?;
-        print(shared, &user, || state(&user));
+        print(shared, &user, || match state(&user).as_str() {
+            "" => format!("Updated {}.", user.name),
+            state => format!("Updated {} ({state}).", user.name),
+        });
         Ok(())
     };
-    match action {
-        People::Ls => {
+    match args.action.unwrap_or(Action::Ls) {
+        Action::Show { name } => show(shared, &client, &name).await,
+        Action::Ls => {
             let page: Page<Person> = client.fetch("/people", &[]).await?;
             if shared.json {
                 page.items
@@ -67,16 +111,18 @@ pub(crate) async fn run(shared: &Shared, action: People) -> Result<(), Error> {
                 return Ok(());
             }
             if page.items.is_empty() {
-                println!("Nobody has to sign in. `reelmesh people add NAME --admin` changes that.");
+                println!(
+                    "No users yet. To require sign-in, run `reelmesh users create NAME --admin`."
+                );
                 return Ok(());
             }
             let rows: Vec<[String; 3]> = (page.items.iter())
                 .map(|one| [one.name.clone(), one.full_name.clone(), state(one)])
                 .collect();
-            table::print(["NAME", "FULL NAME", "STATE"], &rows);
+            table::print_released(["NAME", "FULL NAME", "STATE"], &rows);
             Ok(())
         }
-        People::Add {
+        Action::Create {
             name,
             full_name,
             admin,
@@ -86,29 +132,62 @@ pub(crate) async fn run(shared: &Shared, action: People) -> Result<(), Error> {
                 full_name,
                 is_admin: admin,
             };
-            let invitation: Invitation = client.post_json("/people", &new).await?;
+            let invitation = create(&client, &new).await?;
             show_link(shared, &client, &invitation);
             Ok(())
         }
-        People::Link { name } => {
+        Action::Invite { name } => {
             let user = find_user(&client, &name).await?;
             let path = format!("/people/{}/invitation", user.id);
             let invitation: Invitation = client.post_json(&path, &()).await?;
             show_link(shared, &client, &invitation);
             Ok(())
         }
-        People::Admin { name, admin } => change(&name, Some(admin == "yes"), None).await,
-        People::Disable { name } => change(&name, None, Some(true)).await,
-        People::Enable { name } => change(&name, None, Some(false)).await,
-        People::Remove { name } => {
+        Action::Admin { name, admin } => change(&name, Some(admin == "yes"), None).await,
+        Action::Disable { name } => change(&name, None, Some(true)).await,
+        Action::Enable { name } => change(&name, None, Some(false)).await,
+        Action::Rm { name } => {
             let user = find_user(&client, &name).await?;
             client.delete(&format!("/people/{}", user.id)).await?;
             print(shared, &serde_json::json!({ "removed": user.id }), || {
-                format!("removed {}", user.name)
+                format!("Deleted user {}.", user.name)
             });
             Ok(())
         }
     }
+}
+
+async fn create(client: &Client, new: &NewPerson) -> Result<Invitation, Error> {
+    match client.post_json("/people", new).await {
+        Err(error) if error.code() == "wrong_state" && !new.is_admin => {
+            let me = client.fetch::<Me>("/me", &[]).await;
+            if me.is_ok_and(|me| !me.has_people) {
+                let message = "the first user must be an administrator: add --admin";
+                return Err(Error::new(error.kind(), message));
+            }
+            Err(error)
+        }
+        created => created,
+    }
+}
+
+async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
+    let user = find_user(client, name).await?;
+    let method = if user.is_by_directory {
+        "single sign-on"
+    } else {
+        "password"
+    };
+    let fields = [
+        ("name", user.name.clone()),
+        ("full name", user.full_name.clone()),
+        ("id", user.id.to_string()),
+        ("state", state(&user)),
+        ("sign-in", method.to_owned()),
+        ("created", table::time(user.created_at)),
+    ];
+    table::details(shared, &user, &fields);
+    Ok(())
 }
 
 fn state(user: &Person) -> String {
@@ -116,7 +195,7 @@ fn state(user: &Person) -> String {
     if user.is_disabled {
         state.push("disabled");
     } else if user.is_invited {
-        state.push("has not chosen a password");
+        state.push(table::term("invited", "has not chosen a password"));
     }
     if user.is_admin {
         state.push("administrator");
@@ -149,11 +228,11 @@ fn show_link(shared: &Shared, client: &Client, invitation: &Invitation) {
         return;
     }
     println!("{url}");
-    let (name, until) = (&invitation.person.name, invitation.valid_until);
+    let (name, until) = (&invitation.person.name, table::time(invitation.valid_until));
     if invitation.is_mailed {
-        eprintln!("{name} was sent this link by mail. It works once, until {until}.");
+        eprintln!("This link was emailed to {name}. It can be used once, and expires at {until}.");
     } else {
-        eprintln!("Send this link to {name}. It works once, until {until}.");
+        eprintln!("Send this link to {name}. It can be used once, and expires at {until}.");
     }
 }
 
@@ -161,7 +240,7 @@ pub(crate) async fn find_user(client: &Client, name: &str) -> Result<Person, Err
     let page: Page<Person> = client.fetch("/people", &[]).await?;
     let is_wanted = |one: &Person| is_same(&one.name, name) || one.id.to_string() == name;
     page.items.into_iter().find(is_wanted).ok_or_else(|| {
-        Error::new(Kind::NotFound, format!("there is no person {name:?}"))
-            .hint("`reelmesh people ls` lists them")
+        Error::new(Kind::NotFound, format!("there is no user {name:?}"))
+            .hint("run `reelmesh users ls` to list users")
     })
 }

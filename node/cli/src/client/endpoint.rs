@@ -11,18 +11,14 @@ use reqwest::{Method, Response, StatusCode, Url, redirect};
 use rustls::CertificateError;
 
 use super::super::{Error, Kind};
+use super::{SIGN_IN_HINT, UNREACHABLE_HINT};
 
 /// Largest response body to read, in bytes.
 const BODY_MAX: usize = 64 << 20;
 
-/// Hint for a node that does not answer.
-pub(super) const START: &str = "start one with `reelmesh serve`, or choose another with --to URL";
-
 /// Hint for an untrusted certificate.
-const AUTHORITIES: &str = "add the certificate of its authority to this system's trust store, or set SSL_CERT_FILE to a file that contains it";
-
-/// Hint for a missing or unknown API token.
-const TOKEN: &str = "give an API token with --api-token or in REELMESH_TOKEN; on the node's own machine, its user and root need none";
+const AUTHORITIES: &str =
+    "add the CA certificate to this system's trust store, or set SSL_CERT_FILE to its path";
 
 /// A request that can be sent to several nodes.
 #[derive(Debug)]
@@ -104,7 +100,7 @@ impl Endpoint {
             // Do not repeat the value: it may contain a password.
             return Err(Error::new(
                 Kind::Usage,
-                "--to (or REELMESH_URL) is not a valid node address; use one such as http://127.0.0.1:8080 or https://reels.example, or several with commas between them",
+                "--server (or REELMESH_URL) is not a valid node address; use a URL such as http://127.0.0.1:8080 or https://reels.example, or several separated by commas",
             ));
         };
         let mut builder = reqwest::Client::builder()
@@ -133,7 +129,7 @@ impl Endpoint {
             let cause = error
                 .source()
                 .map_or_else(|| error.to_string(), ToString::to_string);
-            let message = format!("cannot speak TLS with {shown}: {cause}");
+            let message = format!("cannot establish a TLS connection to {shown}: {cause}");
             Error::new(Kind::Failed, message).hint(AUTHORITIES)
         })?;
         Ok(Self { base, shown, http })
@@ -158,7 +154,10 @@ impl Endpoint {
         let url = Url::parse(&self.base);
         let host = url.as_ref().ok().and_then(|url| url.host_str());
         let host = host.ok_or_else(|| {
-            Error::new(Kind::Usage, format!("--to {} has no host name", self.shown))
+            Error::new(
+                Kind::Usage,
+                format!("--server {} has no host name", self.shown),
+            )
         })?;
         // A URL has an IPv6 address in brackets.
         let host = host.trim_matches(['[', ']']);
@@ -224,14 +223,14 @@ impl Endpoint {
         let problem = serde_json::from_slice::<Problem>(&body).ok();
         let is_from_node = problem.is_some();
         let error = match problem {
-            None => Error::new(kind, format!("{} answers {status}", self.shown)),
+            None => Error::new(kind, format!("{} responded with {status}", self.shown)),
             Some(problem) => {
                 let error = match problem.code.as_str() {
                     "token_missing" => {
-                        let message = format!("{} requires an API token", self.shown);
-                        Error::new(kind, message).hint(TOKEN)
+                        let message = format!("{} requires sign-in or an API token", self.shown);
+                        Error::new(kind, message).hint(SIGN_IN_HINT)
                     }
-                    "token_unknown" => Error::new(kind, problem.detail).hint(TOKEN),
+                    "token_unknown" => Error::new(kind, problem.detail).hint(SIGN_IN_HINT),
                     _ => Error::new(kind, problem.detail),
                 };
                 error.coded(problem.code)
@@ -258,7 +257,7 @@ impl Endpoint {
             if body.len() + chunk.len() > BODY_MAX {
                 return Err(Failure::Refused(Error::new(
                     Kind::Failed,
-                    format!("the response of {} is too large", self.shown),
+                    format!("the response from {} is too large", self.shown),
                 )));
             }
             body.extend_from_slice(&chunk);
@@ -273,7 +272,10 @@ impl Endpoint {
         let error = Error::new(Kind::Usage, message);
         match place {
             // Suggest the origin only: the rest is the path of this request.
-            Some(place) => error.hint(format!("try --to {}", place.origin().ascii_serialization())),
+            Some(place) => error.hint(format!(
+                "try --server {}",
+                place.origin().ascii_serialization()
+            )),
             None => error,
         }
     }
@@ -283,12 +285,12 @@ impl Endpoint {
             return Failure::Refused(self.untrusted(tls));
         }
         let reason = if error.is_timeout() {
-            "no answer in time"
+            "timed out"
         } else {
-            "no connection"
+            "connection failed"
         };
         let message = format!("cannot reach a node at {}: {reason}", self.shown);
-        let told = Error::new(Kind::Unreachable, message).hint(START);
+        let told = Error::new(Kind::Unreachable, message).hint(UNREACHABLE_HINT);
         if error.is_connect() {
             Failure::Unserved(told)
         } else {
@@ -300,24 +302,24 @@ impl Endpoint {
         use CertificateError as Bad;
         let shown = &self.shown;
         let rustls::Error::InvalidCertificate(bad) = error else {
-            let message = format!("cannot speak TLS with {shown}: {error}");
+            let message = format!("cannot establish a TLS connection to {shown}: {error}");
             return Error::new(Kind::Unreachable, message)
-                .hint("if it speaks plain HTTP, write http:// instead of https://");
+                .hint("if the node serves plain HTTP, use http:// instead of https://");
         };
         let (what, hint) = match bad {
             Bad::UnknownIssuer => (
-                "is from an authority that this machine does not trust",
+                "was issued by a CA that this machine does not trust",
                 AUTHORITIES,
             ),
             Bad::Expired | Bad::ExpiredContext { .. } => (
                 "has expired",
-                "renew it on the server, or correct the clock of this machine if it is wrong",
+                "renew it on the server, or check this machine's clock",
             ),
             Bad::NotValidYet | Bad::NotValidYetContext { .. } => {
-                ("is not valid yet", "check the clock of this machine")
+                ("is not valid yet", "check this machine's clock")
             }
             Bad::NotValidForName | Bad::NotValidForNameContext { .. } => (
-                "is for another host name",
+                "is for a different host name",
                 "use the host name in the certificate",
             ),
             _ => {

@@ -1,6 +1,8 @@
 //! HTTP API client that fails over to another node if one does not respond.
 
 mod endpoint;
+mod lookup;
+pub(crate) mod matching;
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -8,10 +10,6 @@ use std::time::Duration;
 
 use percent_encoding::percent_decode_str;
 use protocol::api_token::Secret;
-use protocol::http::Page;
-use protocol::http::library::video::Video;
-use protocol::id::VideoId;
-use protocol::name;
 use reqwest::{Method, Response, StatusCode, header};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -44,11 +42,19 @@ const ONCE_ONLY: [&str; 9] = [
     "/tokens",
 ];
 
+/// Hint for a node that does not respond.
+pub(crate) const UNREACHABLE_HINT: &str =
+    "check that the node is running, or choose another with --server URL or REELMESH_URL";
+
+/// Hint for a missing or unknown token.
+pub(crate) const SIGN_IN_HINT: &str =
+    "run `reelmesh login`, or pass an API token with --api-token or REELMESH_TOKEN";
+
 /// Hint for a change whose response did not arrive.
 const UNKNOWN_OUTCOME_HINT: &str =
-    "it is not known whether the change was made: check before you repeat it";
+    "the change may already have been applied; check before you try again";
 
-/// Client for the nodes in `--to` or `REELMESH_URL`. It keeps using the node that served the last
+/// Client for the nodes in `--server` or `REELMESH_URL`. It keeps using the node that served the last
 /// request, and fails over to the next if that node does not respond or is temporarily unavailable.
 #[derive(Debug)]
 pub struct Client {
@@ -59,20 +65,7 @@ pub struct Client {
     token: Option<Secret>,
 }
 
-/// Longest search text that older nodes accept, in characters.
-const SEARCHED_CHARS: usize = 200;
-
-/// Returns the search text for the video called `name`, truncated if it is too long for older
-/// nodes.
-fn searched(name: &str) -> String {
-    if name.chars().count() <= SEARCHED_CHARS {
-        return name.to_owned();
-    }
-    // Normalise to NFC first, as the node does, so that no letter is cut off from its accent.
-    name::composed(name).chars().take(SEARCHED_CHARS).collect()
-}
-
-/// The addresses in `--to` or `REELMESH_URL`, which are separated by commas.
+/// The addresses in `--server` or `REELMESH_URL`, which are separated by commas.
 pub(crate) fn addresses(shared: &Shared) -> impl Iterator<Item = &str> {
     let given = shared.to.as_deref().unwrap_or(&shared.usual);
     given.split(',').map(str::trim)
@@ -185,7 +178,7 @@ impl Client {
         let value = value.and_then(|value| value.to_str().ok());
         let (_, name) = value
             .and_then(|value| value.split_once("UTF-8''"))
-            .ok_or_else(|| Error::new(Kind::Failed, "the node does not name the file"))?;
+            .ok_or_else(|| Error::new(Kind::Failed, "the node's response has no file name"))?;
         Ok(percent_decode_str(name).decode_utf8_lossy().into_owned())
     }
 
@@ -298,7 +291,7 @@ impl Client {
                 Err(cause) if cause.kind() != Kind::NotFound => {
                     let rest = paths[done..].join(", ");
                     return error.hint(format!(
-                        "the command created {rest}, and could not remove it again: {cause}"
+                        "could not clean up {rest}, which this command created: {cause}"
                     ));
                 }
                 _ => {}
@@ -373,40 +366,6 @@ impl Client {
         let response = self.open(request).await?;
         let is_rest = response.status() == StatusCode::PARTIAL_CONTENT;
         Ok(is_rest.then_some(response))
-    }
-
-    /// Finds a video by its id, or by its file name if that is unique.
-    pub(crate) async fn video(&self, name: &str) -> Result<Video, Error> {
-        if let Ok(id) = name.parse::<VideoId>() {
-            return self.fetch(&format!("/videos/{id}"), &[]).await;
-        }
-        let mut found = Vec::new();
-        let mut cursor = None;
-        loop {
-            let mut query = vec![("q", searched(name)), ("limit", "200".to_owned())];
-            query.extend(cursor.take().map(|cursor| ("cursor", cursor)));
-            let page: Page<Video> = self.fetch("/videos", &query).await?;
-            let alike = |video: &Video| name::is_same(&video.filename, name);
-            found.extend(page.items.into_iter().filter(alike));
-            cursor = page.next_cursor;
-            if cursor.is_none() {
-                break;
-            }
-        }
-        let found = name::called(found, name, |video| &video.filename);
-        let mut found = found.into_iter();
-        match (found.next(), found.next()) {
-            (Some(video), None) => Ok(video),
-            (Some(_), Some(_)) => Err(Error::new(
-                Kind::Usage,
-                format!("several videos are named {name:?}"),
-            )
-            .hint("use the id that `reelmesh ls` prints")),
-            (None, _) => Err(
-                Error::new(Kind::NotFound, format!("there is no video {name:?}"))
-                    .hint("`reelmesh ls` lists the library"),
-            ),
-        }
     }
 
     /// Builds a mutating request. If there are several nodes and the path supports it, the request
@@ -500,7 +459,7 @@ impl Client {
         serde_json::from_slice(body).map_err(|error| {
             let message = format!("unexpected response from {}: {error}", self.shown());
             Error::new(Kind::Failed, message)
-                .hint("check that this program and the node have the same version")
+                .hint("check that the CLI and the node are the same version")
         })
     }
 }
@@ -519,7 +478,7 @@ fn unserved(mut errors: Vec<Error>) -> Error {
         return errors.swap_remove(answered.unwrap_or_default());
     }
     let each: Vec<String> = errors.iter().map(ToString::to_string).collect();
-    Error::new(Kind::Unreachable, each.join("; ")).hint(endpoint::START)
+    Error::new(Kind::Unreachable, each.join("; ")).hint(UNREACHABLE_HINT)
 }
 
 #[cfg(test)]
@@ -530,14 +489,6 @@ mod tests {
     use tokio::net::{TcpListener, TcpStream};
 
     use super::*;
-
-    #[test]
-    fn a_long_name_is_searched_by_its_beginning() {
-        assert_eq!(searched("e\u{301}.mov"), "e\u{301}.mov");
-        let long = "e\u{301}".repeat(150);
-        assert_eq!(searched(&long), "\u{e9}".repeat(150));
-        assert_eq!(searched(&"a".repeat(255)), "a".repeat(200));
-    }
 
     const FINE: &str = "HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}";
     const BUSY: &str = "HTTP/1.1 503 Service Unavailable\r\ncontent-length: 88\r\n\r\n\

@@ -2,3 +2,4 @@
 
 pub(crate) mod address;
 pub mod nodes;
+pub(crate) mod status;

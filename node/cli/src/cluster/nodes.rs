@@ -11,7 +11,7 @@ use protocol::time::Timestamp;
 use reqwest::Method;
 
 use crate::client::Client;
-use crate::{Error, Shared, table};
+use crate::{Error, Shared, examples, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -21,22 +21,41 @@ pub(crate) struct Args {
 
 #[derive(Debug, Subcommand)]
 enum Action {
+    /// List the nodes of the cluster.
+    #[command(after_help = examples!("nodes ls"))]
+    Ls,
+    /// Show the details of a node.
+    #[command(after_help = examples!("nodes show node-2"))]
+    Show {
+        /// Name of the node.
+        name: String,
+    },
     /// Stop assigning jobs to a node, and wait until it is idle and its originals have copies on
     /// other nodes.
+    #[command(after_help = examples!("nodes drain node-2", "nodes drain node-2 --undo"))]
     Drain {
+        /// Name of the node.
         name: String,
-        /// Let the node take jobs again.
+        /// Let the node accept jobs again.
         #[arg(long)]
         undo: bool,
-        /// Return at once instead of waiting.
+        /// Do not wait until the node is drained.
         #[arg(long)]
         no_wait: bool,
     },
-    /// Restart a node with the installed version, if all other nodes are up. The cluster does this
-    /// automatically after an upgrade.
-    Restart { name: String },
+    /// Restart a node with the installed version. All other nodes must be online. The cluster does
+    /// this automatically after an upgrade.
+    #[command(after_help = examples!("nodes restart node-2"))]
+    Restart {
+        /// Name of the node.
+        name: String,
+    },
     /// Remove a node from the cluster permanently.
-    Remove { name: String },
+    #[command(after_help = examples!("nodes rm node-2"))]
+    Rm {
+        /// Name of the node.
+        name: String,
+    },
 }
 
 /// Time between two polls while a node drains.
@@ -45,14 +64,15 @@ const POLL_EVERY: Duration = Duration::from_secs(1);
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     match args.action {
-        None => list(shared, &client).await,
+        None | Some(Action::Ls) => list(shared, &client).await,
+        Some(Action::Show { name }) => show(shared, &client, &name).await,
         Some(Action::Drain {
             name,
             undo,
             no_wait,
         }) => drain(shared, &client, &name, !undo, no_wait).await,
         Some(Action::Restart { name }) => restart(shared, &client, &name).await,
-        Some(Action::Remove { name }) => remove(shared, &client, &name).await,
+        Some(Action::Rm { name }) => remove(shared, &client, &name).await,
     }
 }
 
@@ -74,7 +94,7 @@ async fn drain(
         }
     };
     if !draining {
-        say(&node, &format!("Node {name} takes jobs again."));
+        say(&node, &format!("Node {name} is accepting jobs again."));
         return Ok(());
     }
     let mut said = String::new();
@@ -87,7 +107,9 @@ async fn drain(
                 )
             }
             (busy, sole) => format!(
-                "Node {name} takes no new jobs; it still runs {busy} jobs and has the only copy of {sole} originals."
+                "Node {name} is draining: {} still running, {} with no other copy.",
+                table::count(busy.into(), "job"),
+                table::count(sole, "original")
             ),
         };
         if text != said {
@@ -110,7 +132,7 @@ async fn restart(shared: &Shared, client: &Client, name: &str) -> Result<(), Err
     if shared.json {
         println!("{}", serde_json::json!({ "restarting": name }));
     } else {
-        println!("Node {name} restarts.");
+        println!("Node {name} is restarting.");
     }
     Ok(())
 }
@@ -122,14 +144,14 @@ async fn remove(shared: &Shared, client: &Client, name: &str) -> Result<(), Erro
         println!("{}", serde_json::json!({ "removed": name }));
     } else {
         println!(
-            "Node {name} is removed. Stop it; its data folder is no longer needed. A new machine can join under the same name with a token from `reelmesh token create`; otherwise, remove the node from cluster.toml."
+            "Removed node {name}. You can now stop it and delete its data folder. Remove it from cluster.toml, or join a new machine under the same name with a token from `reelmesh tokens create`."
         );
         let page: Page<Node> = client.fetch("/nodes", &[]).await?;
         let voters = page.items.iter().filter(|node| node.role == "voter");
         let voters = voters.count();
         if voters % 2 == 0 {
             println!(
-                "{voters} voters are left, and cluster.toml must have 1, 3 or 5: there, make one of them a learner or add a voter before you remove the node, or the nodes will not start with that file."
+                "{voters} voters remain, but nodes only start if cluster.toml lists 1, 3 or 5. When you remove the node from the file, also add a voter or change one to a learner."
             );
         }
     }
@@ -146,25 +168,10 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
         return Ok(());
     }
     let rows: Vec<_> = page.items.iter().map(row).collect();
-    table::print(
-        [
-            "NAME",
-            "SITE",
-            "ROLE",
-            "VERSION",
-            "STATE",
-            "LAG",
-            "SLOTS",
-            "CPU",
-            "FREE DISK",
-            "ENCODERS",
-            "SANDBOX",
-        ],
-        &rows,
-    );
+    table::print_released(HEAD, &rows);
     if !page.items.iter().any(|node| node.leader) {
         println!(
-            "\nThe cluster has no leader, so nothing can be changed: a majority of the voters must be running and reach each other. If they are lost for good, run `reelmesh cluster recover` on a remaining node."
+            "\nThe cluster has no leader, so it is read-only. A majority of the voters must be running and able to reach each other. If they are permanently lost, run `reelmesh cluster recover` on a remaining node."
         );
     }
     // Older nodes do not have this route.
@@ -175,6 +182,34 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     }
     Ok(())
 }
+
+async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
+    let node: Node = client.fetch(&format!("/nodes/{name}"), &[]).await?;
+    let mut fields: Vec<_> = HEAD.into_iter().zip(row(&node)).collect();
+    fields.extend([
+        ("address", node.address.clone()),
+        (
+            "last seen",
+            node.seen_at.map_or_else(String::new, table::time),
+        ),
+    ]);
+    table::details(shared, &node, &fields);
+    Ok(())
+}
+
+const HEAD: [&str; 11] = [
+    "NAME",
+    "SITE",
+    "ROLE",
+    "VERSION",
+    "STATE",
+    "LAG",
+    "SLOTS",
+    "CPU",
+    "FREE DISK",
+    "ENCODERS",
+    "SANDBOX",
+];
 
 fn row(node: &Node) -> [String; 11] {
     let mut role = node.role.clone();
@@ -191,7 +226,12 @@ fn row(node: &Node) -> [String; 11] {
     if node.leader {
         role.push_str(", leader");
     }
-    let mut state = node.state.clone();
+    let mut state = match node.state.as_str() {
+        "up" => table::term("online", "up"),
+        "away" => table::term("offline", "away"),
+        other => other,
+    }
+    .to_owned();
     if node.draining {
         state.push_str(", draining");
     }
@@ -201,7 +241,7 @@ fn row(node: &Node) -> [String; 11] {
         None => {}
     }
     for bar in &node.barred {
-        let (work, until, why) = (&bar.work, bar.until, &bar.why);
+        let (work, until, why) = (&bar.work, table::time(bar.until), &bar.why);
         state = format!("{state}, low priority for {work} until {until} ({why})");
     }
     if !node.damaged_originals.is_empty() {
@@ -213,6 +253,9 @@ fn row(node: &Node) -> [String; 11] {
         node.site.clone(),
         role,
         match &node.installed_version {
+            Some(next) if table::is_terminal() => {
+                format!("{} ({next} after restart)", node.version)
+            }
             Some(next) => format!("{}, then {next}", node.version),
             None => node.version.clone(),
         },
@@ -239,19 +282,22 @@ pub fn describe_level(level: &ClusterLevel, now: Timestamp) -> String {
             .map(|node| node.why.as_str())
             .collect();
         return format!(
-            "The cluster is at level {current}. Level {next} waits: {}.",
+            "The cluster is at format level {current}. The upgrade to level {next} is blocked: {}.",
             why.join("; ")
         );
     }
     match level.begins_at {
         Some(at) if at > now => format!(
-            "The cluster is at level {current}, and level {next} begins at {at}. From then on, nodes cannot go back to an older version."
+            "The cluster is at format level {current}, and will move to level {next} at {}. After that, nodes cannot be downgraded.",
+            table::time(at)
         ),
         Some(_) => {
-            format!("The cluster is at level {current}, and level {next} is about to begin.")
+            format!(
+                "The cluster is at format level {current}, and is about to move to level {next}."
+            )
         }
         None => format!(
-            "The cluster is at level {current}. All nodes support level {next}, which begins with `reelmesh cluster raise`. From then on, nodes cannot go back to an older version."
+            "The cluster is at format level {current}, and all nodes support level {next}. Run `reelmesh cluster finalise` to finalise the upgrade. After that, nodes cannot be downgraded."
         ),
     }
 }

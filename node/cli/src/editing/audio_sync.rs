@@ -1,17 +1,69 @@
-//! `reelmesh sound`: shows and changes which audio recording is synced to which video.
+//! `reelmesh audio-sync`: shows and changes which audio recording is synced to which video.
 
 use protocol::http::Page;
 use protocol::http::editing::audio_sync::{FoundBy, SoundChoice, SyncedSound};
 use reqwest::Method;
 
 use crate::client::Client;
-use crate::{Error, Kind, Shared, table};
+use crate::{Error, Kind, Shared, examples, position, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Id or file name of a video or audio recording [default: all].
+    #[command(subcommand)]
+    action: Option<Action>,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Action {
+    /// List the audio recordings that were matched to videos.
+    #[command(after_help = examples!("audio-sync ls", "audio-sync ls --unconfirmed"))]
+    Ls {
+        /// Name or id of a video or audio recording [default: all].
+        video: Option<String>,
+        /// Only unconfirmed matches.
+        #[arg(long, alias = "doubtful")]
+        unconfirmed: bool,
+    },
+    /// Show the matches for one video or audio recording.
+    #[command(after_help = examples!("audio-sync show A001C003.mov"))]
+    Show {
+        /// Name or id of the video or audio recording.
+        video: String,
+    },
+    /// Sync an audio recording to a video, or confirm a match.
+    #[command(after_help = examples!("audio-sync set A001C003.mov ZOOM0007.WAV", "audio-sync set A001C003.mov ZOOM0007.WAV --offset -1.5s"))]
+    Set {
+        /// Name or id of the video.
+        video: String,
+        /// Name or id of the audio recording.
+        recording: String,
+        /// Start of the recording relative to the start of the video, such as `1.04s` or `-12s`
+        /// [default: the detected offset].
+        #[arg(long, alias = "start", value_name = "SECONDS", allow_hyphen_values = true, value_parser = nanoseconds)]
+        offset: Option<i64>,
+    },
+    /// Switch a video back to its camera audio.
+    #[command(after_help = examples!("audio-sync reset A001C003.mov"))]
+    Reset {
+        /// Name or id of the video.
+        video: String,
+    },
+    /// Reject a wrong match between a video and an audio recording.
+    #[command(after_help = examples!("audio-sync reject A001C003.mov ZOOM0007.WAV"))]
+    Reject {
+        /// Name or id of the video.
+        video: String,
+        /// Name or id of the audio recording.
+        recording: String,
+    },
+}
+
+// The released `reelmesh sound`, which can express every `audio-sync` command.
+#[derive(Debug, Default, clap::Args)]
+pub(crate) struct SoundArgs {
+    /// Name or id of a video or audio recording [default: all].
     video: Option<String>,
-    /// Only uncertain matches, which need to be confirmed.
+    /// Only unconfirmed matches.
     #[arg(long)]
     doubtful: bool,
     /// Play the video with this audio recording, given by id or file name.
@@ -34,8 +86,43 @@ pub(crate) struct Args {
     wrong: Option<String>,
 }
 
+impl From<Args> for SoundArgs {
+    fn from(args: Args) -> Self {
+        let of = |video: String| Self {
+            video: Some(video),
+            ..Self::default()
+        };
+        match args.action {
+            None => Self::default(),
+            Some(Action::Ls { video, unconfirmed }) => Self {
+                video,
+                doubtful: unconfirmed,
+                ..Self::default()
+            },
+            Some(Action::Show { video }) => of(video),
+            Some(Action::Set {
+                video,
+                recording,
+                offset,
+            }) => Self {
+                recording: Some(recording),
+                start: offset,
+                ..of(video)
+            },
+            Some(Action::Reset { video }) => Self {
+                camera: true,
+                ..of(video)
+            },
+            Some(Action::Reject { video, recording }) => Self {
+                wrong: Some(recording),
+                ..of(video)
+            },
+        }
+    }
+}
+
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+pub(crate) async fn run(shared: &Shared, args: SoundArgs) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let video = match &args.video {
         Some(name) => Some(client.video(name).await?),
@@ -72,12 +159,10 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                     .as_ref()
                     .is_some_and(|video| video.id == pair.video.id)
         };
-        let used = found.items.iter_mut().find(of_video).ok_or_else(|| {
-            Error::new(
-                Kind::NotFound,
-                "the video plays with the sound of the camera already",
-            )
-        })?;
+        let used =
+            found.items.iter_mut().find(of_video).ok_or_else(|| {
+                Error::new(Kind::NotFound, "the video already uses its camera audio")
+            })?;
         let choice = SoundChoice {
             start_ns: None,
             is_used: Some(false),
@@ -91,7 +176,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             .await?;
     }
     if found.items.is_empty() && !shared.json {
-        println!("No recordings with videos.");
+        println!("No audio matches.");
         return Ok(());
     }
     print(shared, &found.items);
@@ -108,14 +193,14 @@ fn print(shared: &Shared, pairs: &[SyncedSound]) {
     }
     let row = |pair: &SyncedSound| {
         let state = match (pair.is_doubtful, pair.is_used) {
-            (true, _) => "doubtful",
-            (false, true) => "used",
-            (false, false) => "not used",
+            (true, _) => table::term("unconfirmed", "doubtful"),
+            (false, true) => table::term("in use", "used"),
+            (false, false) => table::term("not in use", "not used"),
         };
         let found_by = match pair.found_by {
             FoundBy::Timecode => "timecode",
-            FoundBy::Listening => "listening",
-            FoundBy::Person => "a person",
+            FoundBy::Listening => table::term("waveform", "listening"),
+            FoundBy::Person => table::term("manual", "a person"),
         };
         [
             pair.video.filename.clone(),
@@ -126,7 +211,7 @@ fn print(shared: &Shared, pairs: &[SyncedSound]) {
         ]
     };
     let rows: Vec<_> = pairs.iter().map(row).collect();
-    table::print(
+    table::print_released(
         ["VIDEO", "SOUND", "BEGINS AT", "FOUND BY", "RECORDING"],
         &rows,
     );
@@ -141,20 +226,13 @@ fn seconds(ns: i64) -> String {
 
 /// Parses seconds such as `-1.04` into nanoseconds.
 fn nanoseconds(text: &str) -> Result<i64, String> {
-    let refused = || format!("{text:?} is no number of seconds, such as 1.04 or -12");
+    let refused = || format!("{text:?} is not a number of seconds, such as 1.04s or -12s");
     let (sign, number) = match text.strip_prefix('-') {
         Some(number) => (-1, number),
         None => (1, text),
     };
-    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-    let is_number = |digits: &str| digits.bytes().all(|digit| digit.is_ascii_digit());
-    if whole.is_empty() || !is_number(whole) || !is_number(fraction) || fraction.len() > 9 {
-        return Err(refused());
-    }
-    let whole: i64 = whole.parse().map_err(|_| refused())?;
-    let fraction: i64 = format!("{fraction:0<9}").parse().map_err(|_| refused())?;
-    let ns = whole.checked_mul(1_000_000_000);
-    let ns = ns.and_then(|ns| ns.checked_add(fraction));
+    let ns = position::nanoseconds(number.strip_suffix('s').unwrap_or(number));
+    let ns = ns.and_then(|ns| i64::try_from(ns).ok());
     ns.map(|ns| sign * ns).ok_or_else(refused)
 }
 
@@ -166,6 +244,7 @@ mod tests {
     fn seconds_are_read_and_written_exactly() {
         for (text, ns) in [
             ("12", 12_000_000_000),
+            ("1.5s", 1_500_000_000),
             ("-0.04", -40_000_000),
             ("1.001", 1_001_000_000),
             ("0.000000001", 1),

@@ -1,4 +1,4 @@
-//! `reelmesh look`: chooses the LUT or colour transform for log footage.
+//! `reelmesh luts`: chooses the LUT or colour transform for log footage.
 
 use std::path::PathBuf;
 
@@ -9,20 +9,67 @@ use reqwest::Method;
 
 use crate::client::Client;
 use crate::output::{self, Part};
-use crate::{Error, Kind, Shared, table};
+use crate::{Error, Kind, Shared, examples, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Id or file name of a video. Without one, all colour transforms and LUTs are listed.
+    #[command(subcommand)]
+    action: Option<Action>,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Action {
+    /// List the built-in colour transforms and the uploaded LUTs.
+    #[command(after_help = examples!("luts ls"))]
+    Ls,
+    /// Show which LUT a video uses, or download it.
+    #[command(after_help = examples!("luts show A001C003.mov", "luts show A001C003.mov -o A001.cube"))]
+    Show {
+        /// Name or id of the video.
+        video: String,
+        /// Save the LUT as a `.cube` file for an NLE.
+        #[arg(short, long, value_name = "FILE")]
+        output: Option<PathBuf>,
+    },
+    /// Apply a LUT to a video, its camera or its project.
+    #[command(after_help = examples!("luts set A001C003.mov s-log3", "luts set A001C003.mov off --for project"))]
+    Set {
+        /// Name or id of the video.
+        video: String,
+        /// A log curve such as `s-log3`, the name or hash of an uploaded LUT, or `off`.
+        lut: String,
+        #[command(flatten)]
+        scope: Scope,
+    },
+    /// Go back to the default LUT.
+    #[command(after_help = examples!("luts reset A001C003.mov --for camera"))]
+    Reset {
+        /// Name or id of the video.
+        video: String,
+        #[command(flatten)]
+        scope: Scope,
+    },
+}
+
+#[derive(Debug, Default, clap::Args)]
+struct Scope {
+    /// Apply the change to this video, to all videos from its camera in the project, or to the whole
+    /// project.
+    #[arg(long = "for", value_name = "SCOPE", default_value = "video", value_parser = ["video", "camera", "project"])]
+    chosen_for: String,
+}
+
+// The released `reelmesh look`, which can express every `luts` command.
+#[derive(Debug, Default, clap::Args)]
+pub(crate) struct LookArgs {
+    /// Name or id of a video. Without one, all colour transforms and LUTs are listed.
     video: Option<String>,
     /// Colour transform to apply: a log curve such as `s-log3`, the name or hash of a LUT, or
     /// `off`.
     #[arg(conflicts_with = "reset")]
     look: Option<String>,
-    /// Apply it to this video, to all videos from its camera in the project, or to the whole
-    /// project.
-    #[arg(long = "for", value_name = "WHAT", default_value = "video", value_parser = ["video", "camera", "project"])]
-    chosen_for: String,
+    #[command(flatten)]
+    scope: Scope,
     /// Reset the choice to the default.
     #[arg(long, requires = "video")]
     reset: bool,
@@ -31,7 +78,32 @@ pub(crate) struct Args {
     output: Option<PathBuf>,
 }
 
-pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+impl From<Args> for LookArgs {
+    fn from(args: Args) -> Self {
+        match args.action.unwrap_or(Action::Ls) {
+            Action::Ls => Self::default(),
+            Action::Show { video, output } => Self {
+                video: Some(video),
+                output,
+                ..Self::default()
+            },
+            Action::Set { video, lut, scope } => Self {
+                video: Some(video),
+                look: Some(lut),
+                scope,
+                ..Self::default()
+            },
+            Action::Reset { video, scope } => Self {
+                video: Some(video),
+                scope,
+                reset: true,
+                ..Self::default()
+            },
+        }
+    }
+}
+
+pub(crate) async fn run(shared: &Shared, args: LookArgs) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let luts: Vec<Lut> = client.fetch("/luts", &[]).await?;
     let Some(name) = &args.video else {
@@ -42,8 +114,8 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let file = args.output.as_deref();
     let part = file.map(Part::replacing).transpose()?;
     let no_look = || {
-        Error::new(Kind::NotFound, format!("{} has no look", video.filename))
-            .hint("`reelmesh look` lists those to choose from")
+        Error::new(Kind::NotFound, format!("{} has no LUT", video.filename))
+            .hint("choose one from `reelmesh luts ls`, and apply it with `reelmesh luts set`")
     };
     if part.is_some() && args.look.as_deref() == Some("off") {
         return Err(no_look());
@@ -52,7 +124,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     if args.look.is_some() || args.reset {
         let change = LookChange {
             look: args.look.map(|look| by_name(&luts, look)),
-            chosen_for: match args.chosen_for.as_str() {
+            chosen_for: match args.scope.chosen_for.as_str() {
                 "camera" => ChosenFor::Camera,
                 "project" => ChosenFor::Project,
                 _ => ChosenFor::Video,
@@ -101,20 +173,20 @@ fn list(shared: &Shared, luts: &[Lut]) {
         .iter()
         .map(|(look, name)| [(*look).to_owned(), (*name).to_owned()])
         .collect();
-    table::print(["LOOK", "NAME"], &rows);
+    table::print_released(["LOOK", "NAME"], &rows);
 }
 
 fn describe(luts: &[Lut], look: Option<&Look>) -> String {
     let Some(look) = look else {
-        return "no look".to_owned();
+        return table::term("no LUT", "no look").to_owned();
     };
     let lut = luts.iter().find(|lut| lut.blake3 == look.look);
     let name = lut.map_or(look.look.as_str(), |lut| lut.name.as_str());
     let by = match look.chosen_for {
-        None => "named by the file",
-        Some(ChosenFor::Video) => "chosen for the video",
-        Some(ChosenFor::Camera) => "chosen for its camera",
-        Some(ChosenFor::Project) => "chosen for its project",
+        None => table::term("detected from the file", "named by the file"),
+        Some(ChosenFor::Video) => table::term("set for the video", "chosen for the video"),
+        Some(ChosenFor::Camera) => table::term("set for its camera", "chosen for its camera"),
+        Some(ChosenFor::Project) => table::term("set for its project", "chosen for its project"),
     };
     format!("{name}, {by}")
 }

@@ -1,4 +1,4 @@
-//! `reelmesh export`: exports subclips in NLE interchange formats.
+//! `reelmesh subclips export`: exports subclips in NLE interchange formats.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -15,13 +15,13 @@ pub(crate) const REMARKS: &str = "reelmesh-remarks";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Ids or file names of the videos.
+    /// Names or ids of the videos.
     #[arg(required = true)]
     videos: Vec<String>,
-    /// Format to write.
+    /// Export format.
     #[arg(long, value_parser = Format::ALL.map(Format::as_str))]
     format: String,
-    /// Files to link to: the originals, or the newest edit proxy of each video.
+    /// Media to link to: the originals, or the newest edit proxy of each video.
     #[arg(long, value_parser = ["originals", "proxies"], default_value = "originals")]
     media: String,
     /// Media folder on the editing machine. Files from a card keep their paths within it, and
@@ -90,16 +90,19 @@ fn write(
             println!("{value}");
             return Ok(());
         }
-        return std::io::stdout()
-            .write_all(document)
-            .map_err(|error| Error::new(Kind::Failed, format!("cannot write: {error}")));
+        return std::io::stdout().write_all(document).map_err(|error| {
+            Error::new(
+                Kind::Failed,
+                format!("cannot write to standard output: {error}"),
+            )
+        });
     };
     output::write(path, document)?;
     if shared.json {
         let value = serde_json::json!({ "format": args.format, "file": path, "remarks": remarks });
         output::report(Some(path), value);
     } else {
-        output::report(Some(path), format!("wrote {}", path.display()));
+        output::report(Some(path), format!("Exported to {}.", path.display()));
     }
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! `reelmesh markers`: imports markers from an NLE into a video.
+//! `reelmesh comments import`: imports markers from an NLE as comments.
 
 use std::path::PathBuf;
 
@@ -9,32 +9,24 @@ use crate::client::Client;
 use crate::progress::print_notice;
 use crate::{Error, Shared, table};
 
-#[derive(Debug, clap::Subcommand)]
-pub(crate) enum Action {
-    /// Import markers from a file: an EDL of timeline markers from Resolve, a text file from Media
-    /// Composer, a CSV from Premiere, FCPXML, Final Cut Pro 7 XML, or a CSV written by `export`.
-    ///
-    /// Markers that the video already has are skipped.
-    Import(ImportArgs),
-}
-
 #[derive(Debug, clap::Args)]
-pub(crate) struct ImportArgs {
-    /// Id or file name of the video that was rendered from the timeline.
+pub(crate) struct Args {
+    /// Name or id of the video that was rendered from the timeline.
     video: String,
-    /// Marker file to import.
+    /// Marker file: a marker EDL from Resolve, a text file from Media Composer, a CSV from Premiere
+    /// or Reelmesh, FCPXML, or Final Cut Pro 7 XML. Markers that the video already has are skipped.
+    #[arg(value_name = "FILE")]
     list: PathBuf,
     /// Timeline timecode at the first frame of the video [default: inferred from the file and the
     /// video].
     #[arg(long, value_name = "TIMECODE")]
     start: Option<String>,
-    /// Only show what would be created.
+    /// Show what would be imported, without changing anything.
     #[arg(long)]
     dry_run: bool,
 }
 
-pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
-    let Action::Import(args) = action;
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let list = read_file(&args.list)?;
     let client = Client::new(shared)?;
     let video = client.video(&args.video).await?.id;
@@ -47,7 +39,7 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-fn show(shared: &Shared, args: &ImportArgs, result: &MarkerList) {
+fn show(shared: &Shared, args: &Args, result: &MarkerList) {
     if shared.json {
         println!("{}", serde_json::json!(result));
         return;
@@ -55,8 +47,8 @@ fn show(shared: &Shared, args: &ImportArgs, result: &MarkerList) {
     let row = |marker: &ListedMarker| {
         let outcome = match marker.outcome {
             MarkerOutcome::New => "new",
-            MarkerOutcome::Known => "there already",
-            MarkerOutcome::Missed => "missed",
+            MarkerOutcome::Known => table::term("exists", "there already"),
+            MarkerOutcome::Missed => table::term("skipped", "missed"),
         };
         let frame = marker.in_frame.map(|frame| frame.to_string());
         let text = marker.text.lines().next().unwrap_or_default().to_owned();
@@ -70,22 +62,22 @@ fn show(shared: &Shared, args: &ImportArgs, result: &MarkerList) {
         ]
     };
     let rows: Vec<_> = result.markers.iter().map(row).collect();
-    table::print(["MARKER", "FRAME", "TEXT"], &rows);
+    table::print_released(["MARKER", "FRAME", "TEXT"], &rows);
     for remark in &result.remarks {
         print_notice(remark);
     }
     let start = result
         .start
         .as_ref()
-        .map(|start| format!(", with the first frame of the video at {start} on the timeline"));
+        .map(|start| format!(" The video starts at {start} on the timeline."));
     println!(
-        "{} {}{}",
+        "{} {}.{}",
         if args.dry_run {
-            "would create"
+            "Would create"
         } else {
-            "created"
+            "Created"
         },
-        table::count(result.new_markers, "marker"),
+        table::count(result.new_markers, "comment"),
         start.unwrap_or_default(),
     );
 }

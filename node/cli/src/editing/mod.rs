@@ -2,6 +2,7 @@
 
 pub(crate) mod audio_sync;
 pub(crate) mod colour_transform;
+mod download;
 pub(crate) mod export;
 pub(crate) mod marker_import;
 pub(crate) mod proxy;

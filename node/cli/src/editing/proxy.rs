@@ -1,4 +1,4 @@
-//! `reelmesh proxy`: creates edit proxies, and reports whether NLEs can relink them.
+//! `reelmesh proxies`: creates edit proxies, and reports whether NLEs can relink them.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -6,112 +6,219 @@ use std::time::Duration;
 use protocol::http::editing::proxy::{NewProxy, Presets, Proxies, Proxy, ProxyStatus, Report};
 use protocol::id::{ProxyId, VideoId};
 
+use super::download::Target;
 use crate::client::Client;
-use crate::output::{self, Folder, Interrupt, Part};
-use crate::{Error, Kind, Shared, table};
+use crate::output::{self, Folder, Interrupt, Part, interruptible};
+use crate::progress::confirm;
+use crate::{Error, Kind, Shared, examples, table};
 
 /// Time between two polls while a proxy renders.
 const POLL: Duration = Duration::from_millis(200);
 
+// The released `reelmesh proxy`, which creates a proxy if it has no subcommand.
 #[derive(Debug, clap::Args)]
-#[command(
-    args_conflicts_with_subcommands = true,
-    subcommand_negates_reqs = true,
-    subcommand_value_name = "COMMAND",
-    override_usage = "reelmesh proxy VIDEO --preset NAME [-o PATH [--force]]\n       reelmesh proxy report PROXY\n       reelmesh proxy list VIDEO\n       reelmesh proxy presets"
-)]
-pub(crate) struct Args {
+#[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
+pub(crate) struct ProxyArgs {
     #[command(subcommand)]
     action: Option<Action>,
-    /// Id or file name of the video.
+    #[command(flatten)]
+    create: CreateArgs,
+}
+
+impl From<ProxyArgs> for Action {
+    fn from(args: ProxyArgs) -> Self {
+        args.action.unwrap_or(Self::Create(args.create))
+    }
+}
+
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Action {
+    /// List the edit proxies of a video.
+    #[command(after_help = examples!("proxies ls interview.mov"))]
+    Ls {
+        /// Name or id of the video.
+        video: String,
+    },
+    /// Show an edit proxy, and whether each NLE can relink it to its original.
+    #[command(after_help = examples!("proxies show 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
+    Show {
+        /// Id of the edit proxy.
+        proxy: ProxyId,
+    },
+    /// Create an edit proxy, and optionally download it.
+    #[command(after_help = examples!("proxies create interview.mov", "proxies create interview.mov --preset dnxhr-lb -o Proxies/"))]
+    Create(CreateArgs),
+    /// Download an edit proxy, waiting until it is ready.
+    #[command(after_help = examples!("proxies download 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07 -o Proxies/"))]
+    Download {
+        /// Id of the edit proxy.
+        proxy: ProxyId,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Delete an edit proxy.
+    #[command(after_help = examples!("proxies rm 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
+    Rm {
+        /// Id of the edit proxy.
+        proxy: ProxyId,
+    },
+    /// List the proxy presets.
+    #[command(after_help = examples!("proxies presets"))]
+    Presets,
+    /// Replaced by `reelmesh proxies show`.
+    #[command(hide = true)]
+    Report { proxy: ProxyId },
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct CreateArgs {
+    /// Name or id of the video.
     #[arg(required = true)]
     video: Option<String>,
-    /// Preset to render with; `reelmesh proxy presets` lists them. Defaults to the project's
-    /// preset, or else prores-proxy.
+    /// Preset from `reelmesh proxies presets` [default: the project's preset, or prores-proxy].
     #[arg(long, value_name = "NAME")]
     preset: Option<String>,
     /// Wait for the proxy and download it to this file. If the path is a folder or ends with `/`, the
     /// file gets the name that NLEs expect.
     #[arg(short, long, value_name = "PATH")]
     output: Option<PathBuf>,
-    /// Overwrite a file in the folder that has the proxy's name but different content.
+    /// Overwrite a file in the folder that has the same name but different content.
     #[arg(long, requires = "output")]
     force: bool,
 }
 
-#[derive(Debug, clap::Subcommand)]
-enum Action {
-    /// Check a proxy against each rule that NLEs apply when they relink it to its original.
-    Report {
-        /// Id of the edit proxy.
-        proxy: ProxyId,
-    },
-    /// List the edit proxies of a video.
-    List {
-        /// Id or file name of the video.
-        video: String,
-    },
-    /// Remove an edit proxy.
-    Rm {
-        /// Id of the edit proxy.
-        proxy: ProxyId,
-    },
-    /// List the presets.
-    Presets,
+pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    match action {
+        Action::Ls { video } => list(shared, &client, &video).await,
+        Action::Show { proxy } => show(shared, &client, proxy).await,
+        Action::Create(args) => Box::pin(create(shared, &client, args)).await,
+        Action::Download { proxy, target } => {
+            interruptible(Box::pin(download(shared, &client, proxy, &target))).await
+        }
+        Action::Rm { proxy } => {
+            client.delete(&format!("/proxies/{proxy}")).await?;
+            confirm(shared, &format!("Deleted edit proxy {proxy}."));
+            Ok(())
+        }
+        Action::Presets => presets(shared, &client).await,
+        Action::Report { proxy } => report(shared, &client, proxy).await,
+    }
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
-    let client = Client::new(shared)?;
-    match args.action {
-        Some(Action::Report { proxy }) => report(shared, &client, proxy).await,
-        Some(Action::List { video }) => {
-            let video = client.video(&video).await?;
-            let path = format!("/videos/{}/proxies", video.id);
-            let proxies: Proxies = client.fetch(&path, &[]).await?;
-            for proxy in &proxies.items {
-                println!("{}", describe(shared, proxy));
-            }
-            Ok(())
+async fn list(shared: &Shared, client: &Client, video: &str) -> Result<(), Error> {
+    let video = client.video(video).await?;
+    let path = format!("/videos/{}/proxies", video.id);
+    let proxies: Proxies = client.fetch(&path, &[]).await?;
+    if shared.json || !table::is_terminal() {
+        for proxy in &proxies.items {
+            println!("{}", describe(shared, proxy));
         }
-        Some(Action::Rm { proxy }) => client.delete(&format!("/proxies/{proxy}")).await,
-        Some(Action::Presets) => {
-            let presets: Presets = client.fetch("/presets", &[]).await?;
-            for preset in &presets.items {
-                if shared.json {
-                    println!("{}", serde_json::json!(preset));
-                } else {
-                    println!(
-                        "{} {} at most {} lines, version {}{}",
-                        preset.name,
-                        preset.codec,
-                        preset.lines,
-                        preset.version,
-                        if preset.built_in { ", built in" } else { "" }
-                    );
-                }
-            }
-            Ok(())
-        }
-        None => {
-            let name = args.video.unwrap_or_default();
-            let video = client.video(&name).await?.id;
-            let new = NewProxy {
-                preset: args.preset,
+    } else if proxies.items.is_empty() {
+        println!("No edit proxies yet. Create one with `reelmesh proxies create VIDEO`.");
+    } else {
+        let rows: Vec<_> = proxies.items.iter().map(row).collect();
+        table::print(HEAD, &rows);
+    }
+    Ok(())
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+async fn presets(shared: &Shared, client: &Client) -> Result<(), Error> {
+    let presets: Presets = client.fetch("/presets", &[]).await?;
+    let mut rows = Vec::new();
+    for preset in &presets.items {
+        if shared.json {
+            println!("{}", serde_json::json!(preset));
+        } else if table::is_terminal() {
+            let source = if preset.built_in {
+                "built-in"
+            } else {
+                "custom"
             };
-            let Some(path) = &args.output else {
-                let (proxy, _) = client.make_proxy(video, &new).await?;
-                println!("{}", describe(shared, &proxy));
-                return Ok(());
-            };
-            let (proxy, file) = save(&client, video, &new, path, args.force).await?;
-            output::report(Some(&file), describe(shared, &proxy));
-            if !shared.json {
-                output::report(Some(&file), format!("wrote {}", file.display()));
-            }
-            Ok(())
+            rows.push([
+                preset.name.clone(),
+                preset.codec.to_string(),
+                preset.lines.to_string(),
+                preset.version.to_string(),
+                source.to_owned(),
+            ]);
+        } else {
+            println!(
+                "{} {} at most {} lines, version {}{}",
+                preset.name,
+                preset.codec,
+                preset.lines,
+                preset.version,
+                if preset.built_in { ", built in" } else { "" }
+            );
         }
     }
+    if !rows.is_empty() {
+        table::print(["NAME", "CODEC", "MAX HEIGHT", "VERSION", "TYPE"], &rows);
+    }
+    Ok(())
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+async fn show(shared: &Shared, client: &Client, id: ProxyId) -> Result<(), Error> {
+    let proxy: Proxy = client.fetch(&format!("/proxies/{id}"), &[]).await?;
+    // Only a finished proxy can be compared with its original.
+    let mut report: Option<Report> = None;
+    if proxy.status == ProxyStatus::Ready {
+        report = Some(client.fetch(&format!("/proxies/{id}/report"), &[]).await?);
+    }
+    let mut value = serde_json::json!(proxy);
+    value["report"] = serde_json::json!(report);
+    let fields: Vec<_> = HEAD.into_iter().zip(row(&proxy)).collect();
+    table::details(shared, &value, &fields);
+    if let Some(report) = report.filter(|_| !shared.json) {
+        println!();
+        print_report(&report);
+    }
+    Ok(())
+}
+
+async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<(), Error> {
+    let name = args.video.unwrap_or_default();
+    let video = client.video(&name).await?.id;
+    let new = NewProxy {
+        preset: args.preset,
+    };
+    let Some(path) = &args.output else {
+        let (proxy, _) = client.make_proxy(video, &new).await?;
+        output::report(None, describe(shared, &proxy));
+        return Ok(());
+    };
+    let (proxy, file) = save(client, video, &new, path, args.force).await?;
+    output::report(Some(&file), describe(shared, &proxy));
+    if !shared.json {
+        // Scripts read the file name from this line.
+        let verb = table::term("Downloaded to", "wrote");
+        output::report(Some(&file), format!("{verb} {}", file.display()));
+    }
+    Ok(())
+}
+
+async fn download(
+    shared: &Shared,
+    client: &Client,
+    id: ProxyId,
+    target: &Target,
+) -> Result<(), Error> {
+    let proxy: Proxy = client.fetch(&format!("/proxies/{id}"), &[]).await?;
+    let proxy = client.wait_until_rendered(proxy).await?;
+    let source = format!("/proxies/{id}/download");
+    let name = output::plain_name(&proxy.filename);
+    let file = target.save(client, &source, &name).await?;
+    if shared.json {
+        let value = serde_json::json!({ "file": file, "proxy": proxy });
+        output::report(Some(&file), value);
+    } else {
+        output::report(Some(&file), format!("Downloaded to {}.", file.display()));
+    }
+    Ok(())
 }
 
 /// Renders and downloads a proxy. If that fails, a proxy that this call created is deleted again.
@@ -155,18 +262,27 @@ async fn save(
     }
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn report(shared: &Shared, client: &Client, proxy: ProxyId) -> Result<(), Error> {
     let report: Report = client
         .fetch(&format!("/proxies/{proxy}/report"), &[])
         .await?;
     if shared.json {
-        println!("{}", serde_json::json!(report));
-        return Ok(());
+        output::report(None, serde_json::json!(report));
+    } else {
+        print_report(&report);
     }
+    Ok(())
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+fn print_report(report: &Report) {
     println!("{} for {}", report.proxy, report.original);
     for rule in &report.rules {
-        let mark = if rule.holds { "ok  " } else { "NOT " };
+        let mark = if rule.holds {
+            "ok  "
+        } else {
+            table::term("FAIL", "NOT ")
+        };
         println!(
             "  {mark} {:<13} {} / {}",
             rule.rule, rule.original, rule.proxy
@@ -186,7 +302,6 @@ async fn report(shared: &Shared, client: &Client, proxy: ProxyId) -> Result<(), 
             println!("  warnings: {}", editor.warnings.join(", "));
         }
     }
-    Ok(())
 }
 
 /// Formats a proxy as one line of text, or as JSON.
@@ -197,9 +312,22 @@ fn describe(shared: &Shared, proxy: &Proxy) -> String {
     line(proxy)
 }
 
-/// Formats a proxy as one line of text.
-pub(crate) fn line(proxy: &Proxy) -> String {
-    let status = match proxy.status {
+const HEAD: [&str; 6] = ["NAME", "PRESET", "CODEC", "RESOLUTION", "STATUS", "ID"];
+
+fn row(proxy: &Proxy) -> [String; 6] {
+    let size = proxy.resolution;
+    [
+        proxy.filename.clone(),
+        proxy.preset.clone(),
+        proxy.codec.to_string(),
+        size.map_or_else(String::new, |size| size.to_string()),
+        status(proxy),
+        proxy.id.to_string(),
+    ]
+}
+
+fn status(proxy: &Proxy) -> String {
+    match proxy.status {
         ProxyStatus::Queued => "queued".to_owned(),
         ProxyStatus::Rendering => format!("rendering {}", table::percent(proxy.progress_permille)),
         ProxyStatus::Ready => {
@@ -211,9 +339,18 @@ pub(crate) fn line(proxy: &Proxy) -> String {
             let message = error.map_or("", |error| error.message.as_str());
             format!("failed: {message}")
         }
-    };
+    }
+}
+
+/// Formats a proxy as one line of text.
+pub(crate) fn line(proxy: &Proxy) -> String {
+    let status = status(proxy);
     let size = proxy.resolution;
     let size = size.map_or_else(String::new, |size| format!(", {size}"));
+    if table::is_terminal() {
+        let (name, preset) = (&proxy.filename, &proxy.preset);
+        return format!("{name}: {preset}{size}, {status} ({})", proxy.id);
+    }
     format!(
         "{} {} ({}{size}, {status}) {}",
         proxy.id, proxy.preset, proxy.codec, proxy.filename

@@ -14,15 +14,32 @@ use reqwest::Method;
 use crate::access::projects::find_project;
 use crate::access::users::print;
 use crate::client::Client;
-use crate::render::jobs::PriorityArg;
-use crate::{Error, Kind, Shared, table};
+use crate::render::jobs::{PriorityArg, priority_name};
+use crate::{Error, Kind, Shared, examples, table};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    action: Option<Rules>,
+}
 
 #[derive(Debug, Subcommand)]
-pub(crate) enum Rules {
-    /// List rules and their progress.
+enum Rules {
+    /// List proxy rules and their progress.
+    #[command(after_help = examples!("rules ls"))]
     Ls,
-    /// Add a rule that creates an edit proxy of every matching video from now on.
-    Add {
+    /// Show the details of a rule.
+    #[command(after_help = examples!("rules show Dailies"))]
+    Show {
+        /// Name or id of the rule.
+        rule: String,
+    },
+    /// Create a rule that renders an edit proxy for every new video that matches.
+    ///
+    /// Names in filters are case-insensitive, and `*` matches any text.
+    #[command(after_help = examples!("rules create Dailies --camera \"ARRI*\" --preset prores-proxy", "rules create Everything --project Documentary --existing"))]
+    Create {
+        /// Name of the rule.
         name: String,
         #[command(flatten)]
         which: RuleFilter,
@@ -30,26 +47,27 @@ pub(crate) enum Rules {
         /// requires an administrator.
         #[arg(long, value_name = "NAME")]
         project: Option<String>,
-        /// Preset to render with; `reelmesh proxy presets` lists them. Defaults to the project's
-        /// preset, or else prores-proxy.
+        /// Preset from `reelmesh proxies presets` [default: the project's preset, or prores-proxy].
         #[arg(long, value_name = "NAME")]
         preset: Option<String>,
         /// Also apply the rule to existing videos.
-        #[arg(long)]
+        #[arg(long = "existing", alias = "past")]
         past: bool,
-        /// Skip the confirmation that shows how much `--past` will render.
+        /// Do not ask for confirmation before rendering proxies for existing videos.
         #[arg(long, requires = "past")]
         yes: bool,
-        /// Priority of the proxy jobs: after all other jobs (low), equal to those of videos
-        /// (normal), or before them (high).
+        /// Priority of the proxy jobs, relative to the jobs that render videos for playback.
         #[arg(long, value_name = "PRIORITY", default_value = "low")]
         priority: PriorityArg,
     },
     /// Change a rule. If you give any filters, they replace all existing ones.
+    #[command(after_help = examples!("rules set Dailies --preset dnxhr-lb"))]
     Set {
+        /// Name or id of the rule.
         rule: String,
         #[command(flatten)]
         which: RuleFilter,
+        /// New name.
         #[arg(long, value_name = "NAME")]
         name: Option<String>,
         /// New preset. All proxies that the rule has created are rendered again.
@@ -59,12 +77,24 @@ pub(crate) enum Rules {
         #[arg(long, value_name = "PRIORITY")]
         priority: Option<PriorityArg>,
     },
-    /// Enable a rule. Also applies the rule to videos added while it was disabled.
-    On { rule: String },
+    /// Enable a rule. This also applies it to videos added while it was disabled.
+    #[command(alias = "on", after_help = examples!("rules enable Dailies"))]
+    Enable {
+        /// Name or id of the rule.
+        rule: String,
+    },
     /// Disable a rule.
-    Off { rule: String },
+    #[command(alias = "off", after_help = examples!("rules disable Dailies"))]
+    Disable {
+        /// Name or id of the rule.
+        rule: String,
+    },
     /// Delete a rule. The edit proxies that it created are kept.
-    Rm { rule: String },
+    #[command(after_help = examples!("rules rm Dailies"))]
+    Rm {
+        /// Name or id of the rule.
+        rule: String,
+    },
 }
 
 /// The filters of a rule. Names are case-insensitive, and `*` matches any text.
@@ -89,14 +119,20 @@ pub(crate) struct RuleFilter {
     /// Only videos with this tag. Repeat the option for several tags.
     #[arg(long, value_name = "TAG")]
     tag: Vec<String>,
-    /// Only videos that were recorded on this day, such as 2026-12-20.
-    #[arg(long, value_name = "DAY")]
+    /// Only videos recorded on this date, such as 2026-12-20.
+    #[arg(long = "recorded", alias = "shot", value_name = "DATE")]
     shot: Option<String>,
     /// Only videos with this frame rate, such as 25 or 29.97.
     #[arg(long, value_name = "FPS")]
     rate: Option<String>,
-    /// Only videos that match a search for these words.
-    #[arg(long, value_name = "WORDS")]
+    /// Only HDR videos, or only SDR videos with `--hdr=false`.
+    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
+    hdr: Option<bool>,
+    /// Only videos with this bit depth, such as 10.
+    #[arg(long, value_name = "N")]
+    bits: Option<u8>,
+    /// Only videos that match these search terms.
+    #[arg(long, value_name = "TEXT")]
     search: Option<String>,
 }
 
@@ -105,9 +141,11 @@ impl RuleFilter {
         let tags = Some(self.tag.join(",")).filter(|tags| !tags.is_empty());
         let all = [
             ("bin", self.bin),
+            ("bits", self.bits.map(|bits| bits.to_string())),
             ("camera", self.camera),
             ("card", self.card),
             ("folder", self.folder),
+            ("hdr", self.hdr.map(|hdr| hdr.to_string())),
             ("q", self.search),
             ("rate", self.rate),
             ("reel", self.reel),
@@ -120,15 +158,16 @@ impl RuleFilter {
     }
 }
 
-pub(crate) async fn run(shared: &Shared, action: Rules) -> Result<(), Error> {
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let turned = |is_on| ProxyRuleChange {
         is_on: Some(is_on),
         ..ProxyRuleChange::default()
     };
-    match action {
+    match args.action.unwrap_or(Rules::Ls) {
         Rules::Ls => list(shared, &client).await,
-        Rules::Add {
+        Rules::Show { rule } => show(shared, &client, &rule).await,
+        Rules::Create {
             name,
             which,
             project,
@@ -153,7 +192,7 @@ pub(crate) async fn run(shared: &Shared, action: Rules) -> Result<(), Error> {
                 ask(&client, &new).await?;
             }
             let rule: ProxyRule = client.post_json("/rules", &new).await?;
-            print(shared, &rule, || format!("added {}", line(&rule)));
+            print(shared, &rule, || format!("Created rule {}", line(&rule)));
             Ok(())
         }
         Rules::Set {
@@ -173,12 +212,12 @@ pub(crate) async fn run(shared: &Shared, action: Rules) -> Result<(), Error> {
             };
             set(shared, &client, &rule, change).await
         }
-        Rules::On { rule } => set(shared, &client, &rule, turned(true)).await,
-        Rules::Off { rule } => set(shared, &client, &rule, turned(false)).await,
+        Rules::Enable { rule } => set(shared, &client, &rule, turned(true)).await,
+        Rules::Disable { rule } => set(shared, &client, &rule, turned(false)).await,
         Rules::Rm { rule } => {
             let rule = find(&client, &rule).await?;
             client.delete(&format!("/rules/{}", rule.id)).await?;
-            print(shared, &rule, || format!("deleted {:?}", rule.name));
+            print(shared, &rule, || format!("Deleted rule {:?}.", rule.name));
             Ok(())
         }
     }
@@ -191,23 +230,28 @@ async fn ask(client: &Client, new: &NewProxyRule) -> Result<(), Error> {
         return Ok(());
     }
     let told = format!(
-        "This makes edit proxies of {} now: {} of video, about {} in all",
+        "This will create edit proxies for {} ({} of footage, about {})",
         table::count(all.proxies, "video"),
         length(all.duration_ms),
         table::bytes(all.size_bytes),
     );
-    let failed = |error: std::io::Error| Error::new(Kind::Usage, format!("cannot ask: {error}"));
+    let failed = |error: std::io::Error| {
+        Error::new(Kind::Usage, format!("cannot ask for confirmation: {error}"))
+    };
     if !std::io::stdin().is_terminal() {
-        return Err(Error::new(Kind::Usage, told).hint("add --yes to begin"));
+        return Err(Error::new(Kind::Usage, told).hint("add --yes to confirm"));
     }
     let terminal = console::Term::stderr();
-    let question = format!("{told}. Begin? [y/N] ");
+    let question = format!("{told}. Continue? [y/N] ");
     terminal.write_str(&question).map_err(failed)?;
     let answer = terminal.read_line().map_err(failed)?;
     if matches!(answer.trim().to_lowercase().as_str(), "y" | "yes") {
         return Ok(());
     }
-    Err(Error::new(Kind::Usage, "nothing was changed"))
+    Err(Error::new(
+        Kind::Usage,
+        "cancelled; the rule was not created",
+    ))
 }
 
 /// Formats a duration as hours and minutes, or as seconds if it is at most a minute. Rounds up.
@@ -228,7 +272,7 @@ async fn set(
 ) -> Result<(), Error> {
     let path = format!("/rules/{}", find(client, name).await?.id);
     let rule: ProxyRule = client.send_json(Method::PATCH, &path, &change).await?;
-    print(shared, &rule, || line(&rule));
+    print(shared, &rule, || format!("Updated rule {}", line(&rule)));
     Ok(())
 }
 
@@ -239,7 +283,7 @@ async fn find(client: &Client, name: &str) -> Result<ProxyRule, Error> {
     };
     page.items.into_iter().find(is_wanted).ok_or_else(|| {
         Error::new(Kind::NotFound, format!("there is no rule {name:?}"))
-            .hint("`reelmesh rules ls` lists them")
+            .hint("run `reelmesh rules ls` to list rules")
     })
 }
 
@@ -274,16 +318,34 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
         "WAITING",
         "STATE",
     ];
-    table::print(head, &rows);
+    table::print_released(head, &rows);
+    Ok(())
+}
+
+async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
+    let rule = find(client, name).await?;
+    let fields = [
+        ("name", rule.name.clone()),
+        ("id", rule.id.to_string()),
+        ("state", state(&rule)),
+        ("filter", which(&rule)),
+        ("preset", rule.preset.clone()),
+        ("priority", priority_name(rule.priority)),
+        ("videos", rule.videos.to_string()),
+        ("ready", rule.ready.to_string()),
+        ("queued", rule.waiting.to_string()),
+        ("created", table::time(rule.created_at)),
+    ];
+    table::details(shared, &rule, &fields);
     Ok(())
 }
 
 fn state(rule: &ProxyRule) -> String {
     match (&rule.problem, rule.is_on, rule.failed) {
         (Some(problem), ..) => problem.clone(),
-        (None, false, _) => "off".to_owned(),
-        (None, true, 0) => "on".to_owned(),
-        (None, true, failed) => format!("on, {failed} failed"),
+        (None, false, _) => table::term("disabled", "off").to_owned(),
+        (None, true, 0) => table::term("enabled", "on").to_owned(),
+        (None, true, failed) => format!("{}, {failed} failed", table::term("enabled", "on")),
     }
 }
 
@@ -294,7 +356,7 @@ fn which(rule: &ProxyRule) -> String {
         .map(|(name, value)| format!("{name}={value}"))
         .collect();
     if filters.is_empty() {
-        "anything".to_owned()
+        table::term("all videos", "anything").to_owned()
     } else {
         filters.join(" ")
     }
@@ -302,7 +364,7 @@ fn which(rule: &ProxyRule) -> String {
 
 fn line(rule: &ProxyRule) -> String {
     format!(
-        "{:?}: {} for videos with {}, {}",
+        "{:?} (preset: {}; filter: {}; {}).",
         rule.name,
         rule.preset,
         which(rule),

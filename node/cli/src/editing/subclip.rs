@@ -1,38 +1,94 @@
-//! `reelmesh clip`: marks a subclip, and renders and downloads it on request.
+//! `reelmesh subclips`: lists, creates, downloads and deletes subclips.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use clap::ValueEnum;
+use clap::{Subcommand, ValueEnum};
 use protocol::http::editing::subclip::{Clip, ClipStatus, NewClip};
-use protocol::id::VideoId;
+use protocol::http::library::video::Video;
+use protocol::id::{ClipId, VideoId};
 use protocol::subclip::Mode;
 use reqwest::Method;
 
+use super::download::Target;
+use super::{export, timeline_import};
+use crate::access::users::print;
 use crate::client::Client;
-use crate::output::{self, Interrupt, Part};
-use crate::{Error, Kind, Shared, table};
+use crate::library::ls;
+use crate::output::{self, Interrupt, Part, interruptible};
+use crate::{Error, Kind, Shared, examples, position, table};
 
 /// Time between two polls while a subclip renders.
 const POLL: Duration = Duration::from_millis(100);
 
+const NOT_RENDERED: &str = "not rendered";
+
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Id or file name of the video.
+    #[command(subcommand)]
+    action: Option<Action>,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    /// List the subclips of a video, or of all videos.
+    #[command(after_help = examples!("subclips ls interview.mov"))]
+    Ls(ListArgs),
+    /// Show the details of a subclip.
+    #[command(after_help = examples!("subclips show 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
+    Show {
+        /// Id of the subclip.
+        subclip: ClipId,
+    },
+    /// Create a subclip, and optionally download it.
+    #[command(after_help = examples!("subclips create interview.mov --in 10s --out 25s --name Intro", "subclips create interview.mov --in 01:00:10:00 --out 01:00:25:00 -o intro.mp4"))]
+    Create(CreateArgs),
+    /// Download a subclip, rendering it first if necessary.
+    #[command(after_help = examples!("subclips download 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07 -o intro.mp4"))]
+    Download {
+        /// Id of the subclip.
+        subclip: ClipId,
+        #[command(flatten)]
+        target: Target,
+    },
+    /// Delete a subclip.
+    #[command(after_help = examples!("subclips rm 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
+    Rm {
+        /// Id of the subclip.
+        subclip: ClipId,
+    },
+    /// Import a timeline from an NLE, and turn its events into subclips, files or a new timeline.
+    #[command(after_help = examples!("subclips import cut.edl --dry-run", "subclips import cut.edl --handles 12 --files Pulls"))]
+    Import(Box<timeline_import::Args>),
+    /// Export subclips and comments for an NLE.
+    #[command(after_help = examples!("subclips export interview.mov --format fcpxml -o selects.fcpxml"))]
+    Export(export::Args),
+}
+
+#[derive(Debug, Default, clap::Args)]
+pub(crate) struct ListArgs {
+    /// Name or id of the video [default: all videos].
+    video: Option<String>,
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct CreateArgs {
+    /// Name or id of the video.
     video: String,
-    /// First frame: a timecode of the source, or a frame number counted from 0.
-    #[arg(long = "in", value_name = "TC")]
+    /// In point: a source timecode (01:00:10:00), seconds from the start (1.5s), or a frame number
+    /// counted from 0.
+    #[arg(long = "in", value_name = "POSITION")]
     start: String,
-    /// End of the subclip, exclusive: the first frame after it, in the same notation.
-    #[arg(long = "out", value_name = "TC")]
+    /// Out point, in the same formats. It is exclusive: the first frame after the subclip.
+    #[arg(long = "out", value_name = "POSITION")]
     end: String,
-    /// How the subclip is rendered.
+    /// How to render the subclip.
     #[arg(long, value_enum, default_value_t = ModeArg::Smart)]
     mode: ModeArg,
-    /// Name of the subclip [default: made from the video's name and the in point].
+    /// Name of the subclip [default: based on the video's name and the in point].
     #[arg(long)]
     name: Option<String>,
-    /// Render the subclip, wait for it, and download it to this file.
+    /// Render the subclip and download it to this file.
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
 }
@@ -59,24 +115,147 @@ impl From<ModeArg> for Mode {
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let action = args.action;
+    match action.unwrap_or_else(|| Action::Ls(ListArgs::default())) {
+        Action::Ls(args) => list(shared, args).await,
+        Action::Show { subclip } => show(shared, subclip).await,
+        Action::Create(args) => Box::pin(create(shared, args, false)).await,
+        Action::Download { subclip, target } => {
+            interruptible(Box::pin(download(shared, subclip, &target))).await
+        }
+        Action::Rm { subclip } => {
+            let client = Client::new(shared)?;
+            client.delete(&format!("/clips/{subclip}")).await?;
+            print(shared, &serde_json::json!({ "deleted": subclip }), || {
+                format!("Deleted subclip {subclip}.")
+            });
+            Ok(())
+        }
+        Action::Import(args) => Box::pin(timeline_import::run(shared, *args)).await,
+        Action::Export(args) => export::run(shared, args).await,
+    }
+}
+
+/// Runs `reelmesh clip`, the released form of `subclips create`.
+pub(crate) async fn run_clip(shared: &Shared, args: CreateArgs) -> Result<(), Error> {
+    Box::pin(create(shared, args, !table::is_terminal())).await
+}
+
+/// With `is_for_script`, prints the released output: a line that starts with the id, then the HLS
+/// URL.
+async fn create(shared: &Shared, args: CreateArgs, is_for_script: bool) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let video = client.video(&args.video).await?;
     let file = args.output.as_deref();
+    let new = new(&args, &video)?;
     let clip = match file {
-        Some(file) => save(&client, video.id, &new(&args), file).await?,
-        None => client.mark(video.id, &new(&args)).await?,
+        Some(file) => save(&client, video.id, &new, file).await?,
+        None => client.mark(video.id, &new).await?,
     };
     if shared.json {
         output::report(file, serde_json::json!(clip));
-    } else {
+    } else if is_for_script {
         output::report(file, line(&clip));
         if let Some(path) = file {
             output::report(file, format!("{}\nwrote {}", clip.made_by, path.display()));
         } else if let Some(url) = &clip.hls_url {
             output::report(file, format!("{}{url}", client.shown()));
         }
+    } else {
+        let (points, frames) = (points(&clip), table::count(clip.duration_frames, "frame"));
+        let (name, url) = (&clip.name, url(&client, &clip));
+        output::report(
+            file,
+            format!("Created subclip {name:?}: {points}, {frames}.\n{url}"),
+        );
+        if let Some(path) = file {
+            output::report(file, format!("Downloaded to {}.", path.display()));
+        }
     }
     Ok(())
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(crate) async fn list(shared: &Shared, args: ListArgs) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let videos = match &args.video {
+        Some(name) => vec![client.video(name).await?],
+        None => ls::find(&client, &[], usize::MAX).await?,
+    };
+    let mut rows = Vec::new();
+    for video in &videos {
+        for clip in &video.clips {
+            if shared.json {
+                println!("{}", serde_json::json!(clip));
+            } else {
+                rows.push([
+                    clip.name.clone(),
+                    video.filename.clone(),
+                    points(clip),
+                    clip.duration_frames.to_string(),
+                    status(clip, NOT_RENDERED),
+                    clip.id.to_string(),
+                ]);
+            }
+        }
+    }
+    if !rows.is_empty() {
+        table::print(["NAME", "VIDEO", "RANGE", "FRAMES", "STATUS", "ID"], &rows);
+    } else if !shared.json {
+        println!("No subclips yet. Create one with `reelmesh subclips create`.");
+    }
+    Ok(())
+}
+
+async fn show(shared: &Shared, id: ClipId) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let clip: Clip = client.fetch(&format!("/clips/{id}"), &[]).await?;
+    let video = client.video(&clip.video_id.to_string()).await?;
+    let fields = [
+        ("name", clip.name.clone()),
+        ("id", id.to_string()),
+        ("video", video.filename),
+        ("range", points(&clip)),
+        ("frames", clip.duration_frames.to_string()),
+        ("mode", clip.mode.to_string()),
+        ("method", clip.made_by.clone()),
+        ("status", status(&clip, NOT_RENDERED)),
+        ("created", table::time(clip.created_at)),
+        ("url", url(&client, &clip)),
+    ];
+    table::details(shared, &clip, &fields);
+    Ok(())
+}
+
+async fn download(shared: &Shared, id: ClipId, target: &Target) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let mut clip: Clip = client.fetch(&format!("/clips/{id}"), &[]).await?;
+    // Rendering may need a permission that downloading doesn't.
+    if matches!(clip.status, ClipStatus::Virtual | ClipStatus::Failed) {
+        let path = format!("/clips/{id}/render");
+        clip = client.post_json(&path, &()).await?;
+    }
+    let clip = client.rendered(clip).await?;
+    let source = format!("/clips/{id}/download");
+    let name = timeline_import::files::plain(&client.filename(&source).await?);
+    let file = target.save(&client, &source, &name).await?;
+    if shared.json {
+        let value = serde_json::json!({ "file": file, "clip": clip });
+        output::report(Some(&file), value);
+    } else {
+        output::report(Some(&file), format!("Downloaded to {}.", file.display()));
+    }
+    Ok(())
+}
+
+/// The subclip's address in the web UI.
+fn url(client: &Client, clip: &Clip) -> String {
+    format!(
+        "{}/videos/{}?clip={}",
+        client.shown(),
+        clip.video_id,
+        clip.id
+    )
 }
 
 /// Creates, renders and downloads a subclip. If that fails, the subclip is deleted again.
@@ -100,10 +279,11 @@ async fn save(client: &Client, video: VideoId, new: &NewClip, file: &Path) -> Re
     }
 }
 
-fn new(args: &Args) -> NewClip {
-    let (in_frame, in_timecode) = point(&args.start);
-    let (out_frame, out_timecode) = point(&args.end);
-    NewClip {
+fn new(args: &CreateArgs, video: &Video) -> Result<NewClip, Error> {
+    let to_frame = |text: &str| position::frame(text, video);
+    let (in_frame, in_timecode) = point(&args.start, to_frame)?;
+    let (out_frame, out_timecode) = point(&args.end, to_frame)?;
+    Ok(NewClip {
         name: args.name.clone(),
         in_frame,
         out_frame,
@@ -111,25 +291,31 @@ fn new(args: &Args) -> NewClip {
         out_timecode,
         mode: args.mode.into(),
         render: args.output.is_some(),
-    }
+    })
 }
 
-/// A number is a frame; anything else is a timecode, which the node parses.
-fn point(text: &str) -> (Option<u64>, Option<String>) {
-    match text.parse() {
-        Ok(frame) => (Some(frame), None),
-        Err(_) => (None, Some(text.to_owned())),
+/// Leaves a timecode for the node to parse, and converts any other position to a frame.
+fn point(
+    text: &str,
+    to_frame: impl Fn(&str) -> Result<u64, Error>,
+) -> Result<(Option<u64>, Option<String>), Error> {
+    if position::is_timecode(text) {
+        return Ok((None, Some(text.to_owned())));
     }
+    Ok((Some(to_frame(text)?), None))
 }
 
-/// Formats a subclip as one line.
-pub(crate) fn line(clip: &Clip) -> String {
-    let points = match (&clip.in_timecode, &clip.out_timecode) {
+fn points(clip: &Clip) -> String {
+    match (&clip.in_timecode, &clip.out_timecode) {
         (Some(start), Some(end)) => format!("{start} to {end}"),
         _ => format!("{} to {}", clip.in_frame, clip.out_frame),
-    };
-    let status = match clip.status {
-        ClipStatus::Virtual => "virtual".to_owned(),
+    }
+}
+
+/// Formats the status. `without_file` is the term for a subclip that has not been rendered.
+fn status(clip: &Clip, without_file: &str) -> String {
+    match clip.status {
+        ClipStatus::Virtual => without_file.to_owned(),
         ClipStatus::Queued => "queued".to_owned(),
         ClipStatus::Rendering => format!("rendering {}", table::percent(clip.progress_permille)),
         ClipStatus::Ready => {
@@ -141,11 +327,19 @@ pub(crate) fn line(clip: &Clip) -> String {
             let message = error.map_or("", |error| error.message.as_str());
             format!("failed: {message}")
         }
-    };
-    format!(
-        "{} {points} ({} frames, {}, {status}) {}",
-        clip.id, clip.duration_frames, clip.mode, clip.name
-    )
+    }
+}
+
+/// Formats a subclip as one line.
+pub(crate) fn line(clip: &Clip) -> String {
+    let Clip { id, name, mode, .. } = clip;
+    let (points, frames) = (points(clip), clip.duration_frames);
+    let status = status(clip, table::term(NOT_RENDERED, "virtual"));
+    if table::is_terminal() {
+        format!("{name}: {points}, {status} ({id})")
+    } else {
+        format!("{id} {points} ({frames} frames, {mode}, {status}) {name}")
+    }
 }
 
 impl Client {
@@ -176,17 +370,19 @@ impl Client {
 
 #[cfg(test)]
 mod tests {
-    use protocol::id::ClipId;
     use protocol::time::Timestamp;
     use uuid::Uuid;
 
     use super::*;
 
     #[test]
-    fn a_number_is_a_frame_and_other_text_a_timecode() {
-        assert_eq!(point("100"), (Some(100), None));
-        for text in ["01:00:00:00", "01:00:00;00", "", "-1", "1.5"] {
-            assert_eq!(point(text), (None, Some(text.to_owned())));
+    fn only_timecodes_are_left_to_the_node() {
+        let parsed = |text: &str| point(text, |_| Ok(100)).unwrap();
+        for text in ["100", "4s"] {
+            assert_eq!(parsed(text), (Some(100), None));
+        }
+        for text in ["01:00:00:00", "01:00:00;00"] {
+            assert_eq!(parsed(text), (None, Some(text.to_owned())));
         }
     }
 

@@ -14,14 +14,14 @@ use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Only videos with these words, in any order, as in `reelmesh ls`.
+    /// Search terms that select the videos, as in `reelmesh ls`.
     query: Option<String>,
     #[command(flatten)]
     filter: Filter,
     /// Download the newest edit proxy of each video instead of its original.
     #[arg(long)]
     proxies: bool,
-    /// File to write: a ZIP archive, or the video itself if the name has the video's extension
+    /// File to write. This is a ZIP archive, unless the name has the same extension as the video
     /// (`.mov` with --proxies).
     #[arg(short, long, value_name = "FILE", default_value = "videos.zip")]
     output: PathBuf,
@@ -35,8 +35,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         filter.push(("q", words));
     }
     if !filter.iter().any(|(name, _)| *name != "sort") {
-        let error = Error::new(Kind::Usage, "say which videos: words, or a filter");
-        return Err(error.hint("`--status ready` takes all finished ones"));
+        let error = Error::new(
+            Kind::Usage,
+            "specify the videos to download with search terms or a filter",
+        );
+        return Err(error.hint("to download all finished videos, use `--status ready`"));
     }
     let videos = ls::find(&client, &filter, usize::MAX).await?;
     if videos.is_empty() {
@@ -56,7 +59,9 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             videos.len(),
             args.output.display()
         );
-        return Err(Error::new(Kind::Usage, message).hint("narrow the search, or name a .zip file"));
+        return Err(
+            Error::new(Kind::Usage, message).hint("narrow the search, or download to a .zip file")
+        );
     }
     let mut part = Part::replacing(&args.output)?;
     let ids: Vec<String> = videos.iter().map(|video| video.id.to_string()).collect();
@@ -70,7 +75,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let bars = Bars::new(shared);
     if left_out > 0 {
         bars.say(&format!(
-            "{} left out: without a finished {}",
+            "Skipped {} with no finished {}.",
             table::count(left_out, "video"),
             if args.proxies { "edit proxy" } else { "upload" }
         ));
@@ -99,7 +104,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         output::report(Some(&args.output), line);
     } else {
         let files = table::count(summary.files, "file");
-        output::report(Some(&args.output), format!("wrote {files} to {name}"));
+        output::report(Some(&args.output), format!("Downloaded {files} to {name}."));
     }
     Ok(())
 }

@@ -1,5 +1,6 @@
 //! Options that select videos: library filters and saved searches.
 
+use clap::builder::PossibleValue;
 use jiff::ToSpan as _;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
@@ -13,8 +14,15 @@ use crate::{Error, Kind};
 
 #[derive(Debug, Default, clap::Args)]
 pub(crate) struct Filter {
-    /// Only videos in this state.
-    #[arg(long, value_parser = ["uploading", "probing", "rendering", "ready", "failed", "kept"])]
+    /// Only videos with this status.
+    #[arg(long, value_parser = [
+        PossibleValue::new("uploading"),
+        PossibleValue::new("analysing").alias("probing"),
+        PossibleValue::new("rendering"),
+        PossibleValue::new("ready"),
+        PossibleValue::new("failed"),
+        PossibleValue::new("stored").alias("kept"),
+    ])]
     status: Option<String>,
     /// Only videos with this tag. Repeat the option for several tags.
     #[arg(long, value_name = "TAG")]
@@ -37,23 +45,27 @@ pub(crate) struct Filter {
     /// Only videos from this reel.
     #[arg(long, value_name = "NAME")]
     reel: Option<String>,
-    /// Only videos that were recorded on this day, such as 2026-12-20.
-    #[arg(long, value_name = "DAY")]
+    /// Only videos recorded on this date, such as 2026-12-20.
+    #[arg(long = "recorded", alias = "shot", value_name = "DATE")]
     shot: Option<String>,
-    /// Only videos that were added on this day or later.
-    #[arg(long, value_name = "DAY", value_parser = day)]
+    /// Only videos added on or after this date.
+    #[arg(long, value_name = "DATE", value_parser = day)]
     from: Option<Date>,
-    /// Only videos that were added on this day or earlier.
-    #[arg(long, value_name = "DAY", value_parser = day)]
+    /// Only videos added on or before this date.
+    #[arg(long, value_name = "DATE", value_parser = day)]
     until: Option<Date>,
     /// Only videos with this frame rate, such as 25 or 29.97.
     #[arg(long, value_name = "FPS")]
     rate: Option<String>,
     /// Only videos with this approval status.
-    #[arg(long, value_parser = ["waiting", "needs_changes", "approved"])]
+    #[arg(long = "approval", alias = "review", value_name = "STATUS", value_parser = [
+        PossibleValue::new("pending").alias("waiting"),
+        PossibleValue::new("changes-requested").alias("needs_changes"),
+        PossibleValue::new("approved"),
+    ])]
     review: Option<String>,
-    /// Only videos that are waiting for approval from this user, or from `me`.
-    #[arg(long, value_name = "NAME")]
+    /// Only videos awaiting approval from this user. Use `me` for yourself.
+    #[arg(long = "awaiting", alias = "waits-for", value_name = "USER")]
     waits_for: Option<String>,
     /// Only the newest version of each video.
     #[arg(long)]
@@ -102,13 +114,13 @@ impl Filter {
                 Some(find_project(client, name).await?.id.to_string()),
             );
         }
-        set("status", self.status.clone());
+        set("status", self.status.as_deref().map(api_value));
         set("folder", self.folder.clone());
         set("camera", self.camera.clone());
         set("reel", self.reel.clone());
         set("shot", self.shot.clone());
         set("rate", self.rate.clone());
-        set("review", self.review.clone());
+        set("review", self.review.as_deref().map(api_value));
         set("waits_for", self.waits_for.clone());
         set("versions", self.newest.then(|| "newest".to_owned()));
         set("from", self.from.map(|day| start_of(day, 0)).transpose()?);
@@ -118,9 +130,21 @@ impl Filter {
     }
 }
 
+/// Converts a status on the command line to its name in the API.
+fn api_value(status: &str) -> String {
+    let value = match status {
+        "analysing" => "probing",
+        "stored" => "kept",
+        "pending" => "waiting",
+        "changes-requested" => "needs_changes",
+        same => same,
+    };
+    value.to_owned()
+}
+
 fn day(text: &str) -> Result<Date, &'static str> {
     text.parse()
-        .map_err(|_| "write the day as year, month and day, such as 2026-12-20")
+        .map_err(|_| "use the format YYYY-MM-DD, such as 2026-12-20")
 }
 
 /// Compares two names, ignoring case and Unicode normalisation.
@@ -201,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn saved_searches_are_read_as_the_page_writes_them() {
+    fn saved_searches_are_read_as_the_web_ui_writes_them() {
         let (found, tags) =
             of_address("q=d%C3%A9j%C3%A0+vu&tag=Take+1&tag=a%26b&hdr=true&view=list").unwrap();
         assert_eq!(

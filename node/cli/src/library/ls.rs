@@ -2,6 +2,7 @@
 
 use protocol::http::Page;
 use protocol::http::library::video::{PlaceState, Video, VideoStatus};
+use protocol::media::probe::VideoTrack;
 
 use super::filter::Filter;
 use crate::client::Client;
@@ -9,17 +10,17 @@ use crate::{Error, Shared, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Only videos with these words, in any order: in their name, or in a tag, bin, card, camera, reel,
-    /// subclip, marker or comment.
+    /// Search terms, in any order. Searches names, tags, bins, cards, cameras, reels, subclips and
+    /// comments.
     query: Option<String>,
     #[command(flatten)]
     filter: Filter,
-    /// Sort by `created_at`, `filename` or `duration`; a leading `-` sorts in descending order
-    /// [default: that of the saved search, else `-created_at`].
-    #[arg(long, allow_hyphen_values = true)]
+    /// Sort by `created_at`, `filename` or `duration`. Prefix with `-` for descending order
+    /// [default: the order of the saved search, or `-created_at`].
+    #[arg(long, value_name = "FIELD", allow_hyphen_values = true)]
     sort: Option<String>,
-    /// List at most this many [default: all].
-    #[arg(long)]
+    /// Maximum number of videos to list [default: all].
+    #[arg(long, value_name = "N")]
     limit: Option<usize>,
 }
 
@@ -47,13 +48,13 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             if is_filtered {
                 "No videos match."
             } else {
-                "No videos. `reelmesh upload FILE --wait` adds one."
+                "No videos yet. Add one with `reelmesh upload FILE`."
             }
         );
         return Ok(());
     }
     let rows: Vec<_> = videos.iter().map(row).collect();
-    table::print(
+    table::print_released(
         ["ID", "STATUS", "LENGTH", "RESOLUTION", "SIZE", "NAME"],
         &rows,
     );
@@ -84,7 +85,10 @@ pub(crate) async fn find(
 
 fn row(video: &Video) -> [String; 6] {
     let length = video.duration_frames.zip(video.frame_rate);
+    // An audio file is rendered with a placeholder image, whose size means nothing to the user.
+    let is_audio = video.video_codec.as_deref() == Some(VideoTrack::PLACEHOLDER_CODEC);
     let resolution = video.width.zip(video.height);
+    let resolution = resolution.filter(|_| !(is_audio && table::is_terminal()));
     [
         video.id.to_string(),
         status(video),
@@ -106,11 +110,11 @@ pub(crate) fn status(video: &Video) -> String {
     match video.status {
         VideoStatus::Uploading => format!("uploading {percent}"),
         // An in-place file that is still queued for probing.
-        VideoStatus::Probing if is_listed(video) => "waiting".to_owned(),
-        VideoStatus::Probing => "probing".to_owned(),
+        VideoStatus::Probing if is_listed(video) => table::term("queued", "waiting").to_owned(),
+        VideoStatus::Probing => table::term("analysing", "probing").to_owned(),
         VideoStatus::Rendering => format!("rendering {percent}"),
         VideoStatus::Ready => "ready".to_owned(),
         VideoStatus::Failed => "failed".to_owned(),
-        VideoStatus::Kept => "kept".to_owned(),
+        VideoStatus::Kept => table::term("stored", "kept").to_owned(),
     }
 }

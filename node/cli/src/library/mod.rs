@@ -1,8 +1,12 @@
 //! Videos, and how they are found, organised and deleted.
 
+pub(crate) mod bins;
 pub(crate) mod download;
 pub(crate) mod filter;
 pub(crate) mod ls;
+pub(crate) mod mv;
+pub(crate) mod rename;
 pub(crate) mod rm;
 pub(crate) mod show;
+pub(crate) mod tags;
 pub(crate) mod trash;

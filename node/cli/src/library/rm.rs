@@ -3,17 +3,19 @@
 use protocol::http::Page;
 use protocol::http::library::trash::TrashedVideo;
 
+use super::trash;
 use crate::client::Client;
 use crate::{Error, Kind, Shared};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Ids or file names of the videos.
+    /// Exact names or full ids of the videos.
     #[arg(required = true)]
     videos: Vec<String>,
-    /// Delete permanently instead of moving to the trash.
-    #[arg(long)]
-    forever: bool,
+    /// Delete permanently instead of moving to the trash. Also finds videos that are already in the
+    /// trash.
+    #[arg(long, alias = "forever")]
+    permanently: bool,
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
@@ -22,10 +24,20 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let mut deleted = Vec::new();
     for name in &args.videos {
-        let video = client.video(name).await?;
+        let video = match client.video_exact(name).await {
+            Err(error) if error.kind() == Kind::NotFound && args.permanently => {
+                // Older nodes have no trash.
+                let page = client.fetch::<Page<TrashedVideo>>("/trash", &[]).await;
+                let trashed = page.map(|page| page.items).unwrap_or_default();
+                let video = trash::find_exact(&trashed, name).map_err(|_| error)?;
+                trash::remove(shared, &client, video).await?;
+                continue;
+            }
+            video => video?,
+        };
         client.delete(&format!("/videos/{}", video.id)).await?;
         deleted.push(video.id);
-        if args.forever {
+        if args.permanently {
             match client.delete(&format!("/trash/{}", video.id)).await {
                 // The video is already gone: unfinished uploads skip the trash, as do all videos
                 // below format level 2.
@@ -44,15 +56,15 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         if shared.json {
             println!("{}", serde_json::json!({ "deleted": video.id }));
         } else {
-            println!("deleted {} ({})", video.filename, video.id);
+            println!("Deleted {} ({}).", video.filename, video.id);
         }
     }
-    if shared.json || args.forever {
+    if shared.json || args.permanently {
         return Ok(());
     }
     let trash = client.fetch::<Page<TrashedVideo>>("/trash", &[]).await;
     if trash.is_ok_and(|trash| trash.items.iter().any(|one| deleted.contains(&one.id))) {
-        eprintln!("`reelmesh trash restore NAME` brings a video back.");
+        eprintln!("To undo, run `reelmesh trash restore NAME`.");
     }
     Ok(())
 }

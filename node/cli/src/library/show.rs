@@ -11,17 +11,18 @@ use protocol::media::probe::VideoTrack;
 use super::ls;
 use crate::client::Client;
 use crate::editing::{proxy, subclip};
+use crate::render::jobs;
 use crate::{Error, Shared, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Id or file name of the video.
+    /// Name or id of the video.
     video: String,
-    /// Print a checksum file (ASC MHL) for the original instead, to verify a downloaded copy.
+    /// Print a checksum file (ASC MHL) for the original, so that you can verify a downloaded copy.
     #[arg(long)]
     mhl: bool,
     /// Hash algorithm for the checksum file.
-    #[arg(long, requires = "mhl", default_value = "xxh128", value_parser = ["xxh128", "xxh3", "xxh64", "md5", "sha1", "c4"])]
+    #[arg(long, value_name = "ALGORITHM", requires = "mhl", default_value = "xxh128", value_parser = ["xxh128", "xxh3", "xxh64", "md5", "sha1", "c4"])]
     hash: String,
 }
 
@@ -40,7 +41,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         return Ok(());
     }
     let query = [("video", video.id.to_string())];
-    let jobs: Page<Job> = client.fetch("/jobs", &query).await?;
+    let page: Page<Job> = client.fetch("/jobs", &query).await?;
     for (name, value) in facts(&video, client.shown()) {
         println!("{name:<12} {value}");
     }
@@ -71,10 +72,10 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         println!("{:<12} {}", "edit proxy", proxy::line(each));
     }
     for remark in &video.remarks {
-        println!("{:<12} {remark}", "remark");
+        println!("{:<12} {remark}", table::term("notice", "remark"));
     }
-    for job in jobs.items.iter().filter(|job| job.state != JobState::Done) {
-        println!("{:<12} {}", "work", line(job));
+    for job in page.items.iter().filter(|job| job.state != JobState::Done) {
+        println!("{:<12} {}", table::term("job", "work"), line(job));
     }
     Ok(())
 }
@@ -87,7 +88,9 @@ fn storage_location(place: &VideoPlace) -> String {
         state,
         missing_since,
     } = place;
-    let since = missing_since.map_or_else(String::new, |since| format!(" since {since}"));
+    let since = missing_since.map_or_else(String::new, |since| {
+        format!(" since {}", table::time(since))
+    });
     match state {
         PlaceState::There => format!("{folder}: {path}"),
         PlaceState::Listed => format!("{folder}: {path} (not analysed yet)"),
@@ -97,13 +100,28 @@ fn storage_location(place: &VideoPlace) -> String {
     }
 }
 
+/// Formats the resolution, codec and container, once they are known.
+fn video_format(video: &Video) -> Option<String> {
+    let (width, height) = video.width.zip(video.height)?;
+    Some(match (&video.video_codec, &video.container) {
+        (Some(codec), Some(container)) if codec == VideoTrack::PLACEHOLDER_CODEC => {
+            format!(
+                "{}, in {container}",
+                table::term("audio only", "only sound")
+            )
+        }
+        (Some(codec), Some(container)) => format!("{width}x{height}, {codec} in {container}"),
+        _ => format!("{width}x{height}"),
+    })
+}
+
 fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
     let mut facts = vec![
         ("name", video.filename.clone()),
         ("id", video.id.to_string()),
         ("status", ls::status(video)),
         ("size", table::bytes(video.size_bytes)),
-        ("added", video.created_at.to_string()),
+        ("added", table::time(video.created_at)),
     ];
     let mut add = |name, value: Option<String>| facts.extend(value.map(|value| (name, value)));
     add("blake3", video.blake3.clone());
@@ -115,7 +133,7 @@ fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
         add("storage", Some(storage_location(place)));
     }
     add(
-        "length",
+        table::term("duration", "length"),
         video
             .duration_frames
             .zip(video.frame_rate)
@@ -126,20 +144,7 @@ fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
                 )
             }),
     );
-    add(
-        "video",
-        video.width.zip(video.height).map(|(width, height)| {
-            match (&video.video_codec, &video.container) {
-                (Some(codec), Some(container)) if codec == VideoTrack::PLACEHOLDER_CODEC => {
-                    format!("only sound, in {container}")
-                }
-                (Some(codec), Some(container)) => {
-                    format!("{width}x{height}, {codec} in {container}")
-                }
-                _ => format!("{width}x{height}"),
-            }
-        }),
-    );
+    add("video", video_format(video));
     add("timecode", video.start_timecode.clone());
     add("recorded", video.recorded_at.clone());
     add("camera", video.camera.clone());
@@ -183,7 +188,10 @@ fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
         );
     }
     let base = base.trim_end_matches('/');
-    add("page", Some(format!("{base}/videos/{}", video.id)));
+    add(
+        table::term("url", "page"),
+        Some(format!("{base}/videos/{}", video.id)),
+    );
     add(
         "hls",
         video.hls_url.as_ref().map(|url| format!("{base}{url}")),
@@ -220,5 +228,12 @@ fn line(job: &Job) -> String {
             .as_ref()
             .map_or_else(String::new, |f| f.message.clone()),
     };
+    if table::is_terminal() {
+        let text = format!("{}, {}", jobs::title(&job.kind), jobs::state(job));
+        if job.state == JobState::Running || because.is_empty() {
+            return text;
+        }
+        return format!("{text}: {because}");
+    }
     format!("{} {:?}: {because}", job.kind, job.state).to_lowercase()
 }

@@ -8,8 +8,8 @@ use protocol::http::review::Marker;
 use protocol::id::MarkerId;
 use protocol::name::is_same;
 
-use crate::client::Client;
-use crate::{Error, Kind, Shared, table};
+use crate::client::{Client, matching};
+use crate::{Error, Kind, Shared, examples, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -19,25 +19,30 @@ pub(crate) struct Args {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// List deleted videos that can be restored.
+    /// List the videos in the trash.
+    #[command(after_help = examples!("trash ls"))]
     Ls,
-    /// Restore videos with everything that belonged to them.
+    /// Restore videos, including their comments, subclips and proxies.
+    #[command(after_help = examples!("trash restore interview.mov"))]
     Restore {
-        /// Ids or file names.
+        /// Names or ids of the videos.
         #[arg(required = true)]
         videos: Vec<String>,
     },
     /// Permanently delete videos from the trash.
+    #[command(after_help = examples!("trash rm interview.mov"))]
     Rm {
-        /// Ids or file names.
+        /// Exact names or full ids of the videos.
         #[arg(required = true)]
         videos: Vec<String>,
     },
     /// Permanently delete all videos and card files in the trash.
+    #[command(after_help = examples!("trash empty"))]
     Empty,
-    /// List deleted comments, or restore them.
+    /// List or restore deleted comments.
+    #[command(after_help = examples!("trash comments"))]
     Comments {
-        /// Id of a comment to restore with its replies and drawings.
+        /// Restore this comment, including its replies and drawings.
         #[arg(long, value_name = "ID")]
         restore: Option<MarkerId>,
     },
@@ -60,14 +65,14 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                 [
                     one.id.to_string(),
                     table::bytes(one.size_bytes),
-                    one.deleted_at.to_string().chars().take(10).collect(),
+                    table::time_or_date(one.deleted_at),
                     one.deleted_by.clone().unwrap_or_default(),
-                    one.kept_until.to_string().chars().take(10).collect(),
+                    table::time_or_date(one.kept_until),
                     one.filename.clone(),
                 ]
             };
             let rows: Vec<_> = trash.items.iter().map(row).collect();
-            table::print(["ID", "SIZE", "DELETED", "BY", "KEPT UNTIL", "NAME"], &rows);
+            table::print_released(["ID", "SIZE", "DELETED", "BY", "KEPT UNTIL", "NAME"], &rows);
         }
         Action::Restore { videos } => {
             for name in &videos {
@@ -77,13 +82,13 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                 if shared.json {
                     println!("{}", serde_json::json!(video));
                 } else {
-                    println!("restored {}", video.filename);
+                    println!("Restored {}.", video.filename);
                 }
             }
         }
         Action::Rm { videos } => {
             for name in &videos {
-                remove(shared, &client, find(&trash.items, name)?).await?;
+                remove(shared, &client, find_exact(&trash.items, name)?).await?;
             }
         }
         Action::Comments { restore } => comments(shared, &client, restore).await?,
@@ -110,12 +115,16 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-async fn remove(shared: &Shared, client: &Client, video: &TrashedVideo) -> Result<(), Error> {
+pub(super) async fn remove(
+    shared: &Shared,
+    client: &Client,
+    video: &TrashedVideo,
+) -> Result<(), Error> {
     client.delete(&format!("/trash/{}", video.id)).await?;
     if shared.json {
         println!("{}", serde_json::json!({ "deleted": video.id }));
     } else {
-        println!("deleted {} for good", video.filename);
+        println!("Permanently deleted {}.", video.filename);
     }
     Ok(())
 }
@@ -130,7 +139,7 @@ async fn comments(
         let comment: Marker = client
             .post_json(&format!("/trash/comments/{id}/restore"), &())
             .await?;
-        crate::access::users::print(shared, &comment, || format!("restored the comment {id}"));
+        crate::access::users::print(shared, &comment, || format!("Restored comment {id}."));
         return Ok(());
     }
     let trash: Page<TrashedComment> = client.fetch("/trash/comments", &[]).await?;
@@ -161,13 +170,44 @@ async fn comments(
     Ok(())
 }
 
-/// Finds the deleted video with this id or name. If several match, returns the most recently
-/// deleted.
-fn find<'a>(trash: &'a [TrashedVideo], name: &str) -> Result<&'a TrashedVideo, Error> {
+/// Finds the deleted video with this exact name or full id. If several have that name, returns the
+/// most recently deleted.
+pub(super) fn find_exact<'a>(
+    trash: &'a [TrashedVideo],
+    name: &str,
+) -> Result<&'a TrashedVideo, Error> {
     let is_wanted =
         |one: &&TrashedVideo| one.id.to_string() == name || is_same(&one.filename, name);
     trash.iter().find(is_wanted).ok_or_else(|| {
-        Error::new(Kind::NotFound, format!("there is no {name:?} in the trash"))
-            .hint("`reelmesh trash` lists what can be restored")
+        let hint = match candidates(trash, name).first() {
+            Some(one) => format!(
+                "did you mean {:?}? Use the exact name or the full id",
+                one.filename
+            ),
+            None => "run `reelmesh trash ls` to list deleted videos".to_owned(),
+        };
+        Error::new(Kind::NotFound, format!("there is no {name:?} in the trash")).hint(hint)
     })
+}
+
+/// Like [`find_exact`], but also accepts a unique part of a name or id.
+fn find<'a>(trash: &'a [TrashedVideo], text: &str) -> Result<&'a TrashedVideo, Error> {
+    find_exact(trash, text).or_else(|error| match candidates(trash, text)[..] {
+        [] => Err(error),
+        [one] => Ok(one),
+        _ => {
+            let message = format!("several videos in the trash match {text:?}");
+            Err(Error::new(Kind::Usage, message).hint("use a name or id from `reelmesh trash ls`"))
+        }
+    })
+}
+
+fn candidates<'a>(trash: &'a [TrashedVideo], text: &str) -> Vec<&'a TrashedVideo> {
+    let mut found: Vec<&TrashedVideo> = trash.iter().collect();
+    matching::keep_best(&mut found, text, |one| &one.filename);
+    if found.is_empty() {
+        let is_match = |one: &&TrashedVideo| matching::is_id_part(text, &one.id.to_string());
+        found.extend(trash.iter().filter(is_match));
+    }
+    found
 }

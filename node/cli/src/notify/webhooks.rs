@@ -1,68 +1,116 @@
 //! `reelmesh webhooks`: manages webhooks, which notify other services of events.
 
+use std::net::IpAddr;
+
 use clap::Subcommand;
 use clap::builder::PossibleValuesParser;
 use protocol::http::Page;
-use protocol::http::webhook::{NewWebhook, Webhook, WebhookChange, WebhookDelivery, WebhookSecret};
+use protocol::http::webhook::{
+    NewWebhook, Webhook, WebhookChange, WebhookDelivery, WebhookOff, WebhookSecret,
+};
 use protocol::webhook::{EventKind, Format};
 use reqwest::Method;
 
 use crate::access::projects::find_project;
 use crate::access::users::print;
 use crate::client::Client;
-use crate::{Error, Kind, Shared, table};
+use crate::progress::print_notice;
+use crate::{Error, Kind, Shared, examples, table};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    action: Option<Webhooks>,
+}
 
 #[derive(Debug, Subcommand)]
-pub(crate) enum Webhooks {
+enum Webhooks {
     /// List webhooks.
+    #[command(after_help = examples!("webhooks ls"))]
     Ls,
-    /// Create a webhook, and print the secret with which its messages are signed.
-    Add {
+    /// Show the details of a webhook.
+    #[command(after_help = examples!("webhooks show hooks.example"))]
+    Show {
+        /// Id of the webhook, or a unique part of its URL.
+        webhook: String,
+    },
+    /// Create a webhook and print its signing secret.
+    #[command(after_help = examples!("webhooks create https://hooks.example/reelmesh --events video.ready,video.failed"))]
+    Create {
+        /// URL to send events to.
         url: String,
         /// Only send events from this project.
         #[arg(long, value_name = "NAME")]
         project: Option<String>,
         #[command(flatten)]
         kinds: Kinds,
-        /// Send messages in Slack's format, for Slack and compatible services.
+        /// Format messages for Slack and compatible services.
         #[arg(long)]
         slack: bool,
     },
     /// Change the URL or the events of a webhook.
+    #[command(after_help = examples!("webhooks set hooks.example --events comment.created"))]
     Set {
-        /// Id, or part of the URL.
+        /// Id of the webhook, or a unique part of its URL.
         webhook: String,
+        /// New URL.
         #[arg(long)]
         url: Option<String>,
         #[command(flatten)]
         kinds: Kinds,
     },
-    /// Enable a webhook. It receives events from then on.
-    On { webhook: String },
+    /// Enable a webhook. It receives only new events.
+    #[command(alias = "on", after_help = examples!("webhooks enable hooks.example"))]
+    Enable {
+        /// Id of the webhook, or a unique part of its URL.
+        webhook: String,
+    },
     /// Disable a webhook. Queued messages are dropped.
-    Off { webhook: String },
+    #[command(alias = "off", after_help = examples!("webhooks disable hooks.example"))]
+    Disable {
+        /// Id of the webhook, or a unique part of its URL.
+        webhook: String,
+    },
     /// Rotate the signing secret and print the new one. For one day, messages are also signed with
     /// the old secret.
-    Secret { webhook: String },
-    /// Send a test message.
-    Test { webhook: String },
-    /// List the messages sent to a webhook and their responses, newest first.
-    Log { webhook: String },
-    /// Send a message again, with the same id.
-    Resend {
+    #[command(after_help = examples!("webhooks secret hooks.example"))]
+    Secret {
+        /// Id of the webhook, or a unique part of its URL.
         webhook: String,
-        /// Id of the message.
+    },
+    /// Send a test message.
+    #[command(after_help = examples!("webhooks test hooks.example"))]
+    Test {
+        /// Id of the webhook, or a unique part of its URL.
+        webhook: String,
+    },
+    /// List recent deliveries and their responses, newest first.
+    #[command(after_help = examples!("webhooks log hooks.example"))]
+    Log {
+        /// Id of the webhook, or a unique part of its URL.
+        webhook: String,
+    },
+    /// Send a message again, with the same id.
+    #[command(after_help = examples!("webhooks resend hooks.example 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
+    Resend {
+        /// Id of the webhook, or a unique part of its URL.
+        webhook: String,
+        /// Id of the message, from `reelmesh webhooks log`.
         message: String,
     },
     /// Delete a webhook.
-    Rm { webhook: String },
+    #[command(after_help = examples!("webhooks rm hooks.example"))]
+    Rm {
+        /// Id of the webhook, or a unique part of its URL.
+        webhook: String,
+    },
 }
 
 /// The events that a webhook subscribes to.
 #[derive(Debug, clap::Args)]
 pub(crate) struct Kinds {
     /// Only send these events, separated by commas.
-    #[arg(long = "on", value_name = "EVENTS", value_delimiter = ',', value_parser = names())]
+    #[arg(long = "events", alias = "on", value_name = "EVENTS", value_delimiter = ',', value_parser = names())]
     on: Vec<String>,
 }
 
@@ -81,7 +129,7 @@ async fn find(client: &Client, name: &str) -> Result<Webhook, Error> {
     let page: Page<Webhook> = client.fetch("/webhooks", &[]).await?;
     let mut found: Vec<Webhook> = page.items;
     found.retain(|one| one.id.to_string() == name || one.url.contains(name));
-    let hint = "`reelmesh webhooks ls` lists those that you may change";
+    let hint = "run `reelmesh webhooks ls` to list the webhooks that you can manage";
     match found.len() {
         0 => {
             let text = format!("there is no webhook {name:?}");
@@ -89,7 +137,7 @@ async fn find(client: &Client, name: &str) -> Result<Webhook, Error> {
         }
         1 => Ok(found.remove(0)),
         number => {
-            let text = format!("{number} webhooks have {name:?} in their address; use the id");
+            let text = format!("{number} webhooks have {name:?} in their URL; use the id");
             Err(Error::new(Kind::Usage, text).hint(hint))
         }
     }
@@ -102,11 +150,12 @@ fn host(webhook: &Webhook) -> String {
     host.unwrap_or_default()
 }
 
-pub(crate) async fn run(shared: &Shared, action: Webhooks) -> Result<(), Error> {
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
-    match action {
+    match args.action.unwrap_or(Webhooks::Ls) {
+        Webhooks::Show { webhook } => show(shared, &client, &webhook).await,
         Webhooks::Ls => list(shared, &client).await,
-        Webhooks::Add {
+        Webhooks::Create {
             url,
             project,
             kinds,
@@ -127,6 +176,7 @@ pub(crate) async fn run(shared: &Shared, action: Webhooks) -> Result<(), Error> 
                 },
             };
             let made: WebhookSecret = client.post_json("/webhooks", &new).await?;
+            warn_if_blocked(shared, &new.url);
             print(shared, &made, || made.secret.clone());
             Ok(())
         }
@@ -141,11 +191,13 @@ pub(crate) async fn run(shared: &Shared, action: Webhooks) -> Result<(), Error> 
                 kinds,
                 ..WebhookChange::default()
             };
-            set(shared, &client, &webhook, change, "changed").await
+            set(shared, &client, &webhook, change, "Updated").await
         }
-        Webhooks::On { webhook } => set(shared, &client, &webhook, turned(true), "turned on").await,
-        Webhooks::Off { webhook } => {
-            set(shared, &client, &webhook, turned(false), "turned off").await
+        Webhooks::Enable { webhook } => {
+            set(shared, &client, &webhook, turned(true), "Enabled").await
+        }
+        Webhooks::Disable { webhook } => {
+            set(shared, &client, &webhook, turned(false), "Disabled").await
         }
         Webhooks::Secret { webhook } => {
             let found = find(&client, &webhook).await?;
@@ -160,7 +212,7 @@ pub(crate) async fn run(shared: &Shared, action: Webhooks) -> Result<(), Error> 
             print(shared, &serde_json::json!({ "tested": found.id }), || {
                 let host = host(&found);
                 format!(
-                    "a test message to {host} is on its way; `reelmesh webhooks log {host}` shows the answer"
+                    "Sending a test message. Run `reelmesh webhooks log {host}` to see the response."
                 )
             });
             Ok(())
@@ -171,7 +223,7 @@ pub(crate) async fn run(shared: &Shared, action: Webhooks) -> Result<(), Error> 
             let path = format!("/webhooks/{}/deliveries/{message}", found.id);
             client.post(&path).await?;
             print(shared, &serde_json::json!({ "resent": message }), || {
-                format!("{message} is on its way again")
+                format!("Resending message {message}.")
             });
             Ok(())
         }
@@ -179,11 +231,69 @@ pub(crate) async fn run(shared: &Shared, action: Webhooks) -> Result<(), Error> 
             let found = find(&client, &webhook).await?;
             client.delete(&format!("/webhooks/{}", found.id)).await?;
             print(shared, &serde_json::json!({ "removed": found.id }), || {
-                format!("removed the webhook of {}", host(&found))
+                format!("Deleted the webhook for {}.", host(&found))
             });
             Ok(())
         }
     }
+}
+
+/// Warns about a URL that nodes are likely to block. The API reports this only after a delivery.
+fn warn_if_blocked(shared: &Shared, url: &str) {
+    if let Some(reason) = blocked_because(url).filter(|_| !shared.json) {
+        print_notice(&format!("warning: {reason}"));
+    }
+}
+
+/// Judges only `localhost` and IP addresses, because a node may resolve names differently.
+fn blocked_because(url: &str) -> Option<&'static str> {
+    const LOCAL: &str = "nodes do not deliver webhooks to loopback or link-local addresses";
+    const PRIVATE: &str = "nodes deliver webhooks to a private address only if its network is listed in `notify.private_targets` in cluster.toml";
+    let url = reqwest::Url::parse(url).ok()?;
+    let host = url.host_str()?.trim_matches(['[', ']']);
+    if host == "localhost" {
+        return Some(LOCAL);
+    }
+    match host.parse::<IpAddr>().ok()? {
+        IpAddr::V4(ip) if ip.is_loopback() || ip.is_link_local() => Some(LOCAL),
+        IpAddr::V6(ip) if ip.is_loopback() || ip.is_unicast_link_local() => Some(LOCAL),
+        IpAddr::V4(ip) => ip.is_private().then_some(PRIVATE),
+        IpAddr::V6(ip) => ip.is_unique_local().then_some(PRIVATE),
+    }
+}
+
+fn state(webhook: &Webhook) -> String {
+    match (webhook.off, webhook.failing_since) {
+        (Some(off), _) => {
+            let text = match off {
+                WebhookOff::ByHand => "disabled",
+                WebhookOff::Gone => "disabled: the endpoint responded with 410 Gone",
+                WebhookOff::Failing => "disabled after failing for three days",
+                WebhookOff::Restored => "disabled after a backup was restored",
+            };
+            table::term(text, off.as_str()).to_owned()
+        }
+        (None, Some(since)) => format!("failing since {}", table::time(since)),
+        (None, None) => table::term("enabled", "on").to_owned(),
+    }
+}
+
+async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
+    let webhook = find(client, name).await?;
+    let events: Vec<&str> = (webhook.kinds.iter().copied())
+        .map(EventKind::as_str)
+        .collect();
+    let fields = [
+        ("url", webhook.url.clone()),
+        ("id", webhook.id.to_string()),
+        ("state", state(&webhook)),
+        ("events", events.join(", ")),
+        ("queued", webhook.waiting.to_string()),
+        ("dropped", webhook.dropped.to_string()),
+        ("created", table::time(webhook.created_at)),
+    ];
+    table::details(shared, &webhook, &fields);
+    Ok(())
 }
 
 fn turned(is_on: bool) -> WebhookChange {
@@ -203,8 +313,11 @@ async fn set(
     let found = find(client, name).await?;
     let path = format!("/webhooks/{}", found.id);
     let webhook: Webhook = client.send_json(Method::PATCH, &path, &change).await?;
+    if let Some(url) = &change.url {
+        warn_if_blocked(shared, url);
+    }
     print(shared, &webhook, || {
-        format!("{done}: the webhook of {}", host(&webhook))
+        format!("{done} the webhook for {}.", host(&webhook))
     });
     Ok(())
 }
@@ -218,20 +331,15 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
         return Ok(());
     }
     let row = |one: &Webhook| {
-        let state = match (one.off, one.failing_since) {
-            (Some(off), _) => off.as_str().to_owned(),
-            (None, Some(since)) => format!("failing since {since}"),
-            (None, None) => "on".to_owned(),
-        };
         [
             one.id.to_string(),
             host(one),
             one.waiting.to_string(),
-            state,
+            state(one),
         ]
     };
     let rows: Vec<_> = page.items.iter().map(row).collect();
-    table::print(["ID", "HOST", "WAITING", "STATE"], &rows);
+    table::print_released(["ID", "HOST", "WAITING", "STATE"], &rows);
     Ok(())
 }
 
@@ -249,14 +357,32 @@ async fn log(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> 
         let answer = one.status.map(|status| status.to_string());
         [
             one.id.to_string(),
-            one.at.to_string(),
+            table::time(one.at),
             one.kind.as_str().to_owned(),
-            one.state.as_str().to_owned(),
+            match one.state.as_str() {
+                "waiting" => table::term("queued", "waiting").to_owned(),
+                state => state.to_owned(),
+            },
             answer.or_else(|| one.error.clone()).unwrap_or_default(),
             one.subject.clone(),
         ]
     };
     let rows: Vec<_> = page.items.iter().map(row).collect();
-    table::print(["ID", "TIME", "EVENT", "STATE", "ANSWER", "NAME"], &rows);
+    let response = table::term("RESPONSE", "ANSWER");
+    table::print(["ID", "TIME", "EVENT", "STATE", response, "NAME"], &rows);
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn local_and_private_addresses_get_a_warning() {
+        let check = |url, word| assert!(blocked_because(url).unwrap().contains(word), "{url}");
+        check("http://localhost:9000/hook", "loopback");
+        check("http://[::1]/hook", "loopback");
+        check("http://10.20.0.5/hook", "private_targets");
+        assert_eq!(blocked_because("https://hooks.example/hook"), None);
+    }
 }

@@ -1,26 +1,27 @@
-//! `reelmesh delivery`: lists and rotates the keys that sign private playback.
+//! `reelmesh signing-keys`: lists and rotates the keys that sign private playback.
 
 use clap::{Subcommand, ValueEnum};
 use protocol::http::playback::SigningKey;
 
 use crate::client::Client;
-use crate::{Error, Kind, Shared};
+use crate::{Error, Kind, Shared, examples, table};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Action {
-    /// List the signing keys with their secrets: the current key, the previous one and the next
-    /// one.
-    Keys {
+    /// List the previous, current and next signing keys, with their secrets.
+    #[command(alias = "keys", after_help = examples!("signing-keys ls", "signing-keys ls --for nginx"))]
+    Ls {
         /// Print the keys in the configuration format of this CDN.
         #[arg(long = "for", value_name = "CDN")]
         cdn: Option<Cdn>,
     },
-    /// Start signing with a new key. Grants of the previous key stay valid; rotate twice to revoke
-    /// them too.
+    /// Start signing with a new key. URLs signed with the previous key stay valid; rotate twice to
+    /// revoke them too.
+    #[command(after_help = examples!("signing-keys rotate"))]
     Rotate {
-        /// Use the announced next key, which the CDN may already have. Do not use this if that key
-        /// has leaked.
-        #[arg(long)]
+        /// Switch to the key listed as next, which your CDN may already have. Do not use this if
+        /// that key has leaked.
+        #[arg(long = "use-next", alias = "announced")]
         announced: bool,
     },
 }
@@ -37,14 +38,14 @@ pub(crate) enum Cdn {
 pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let keys: Vec<SigningKey> = match action {
-        Action::Keys { .. } => client.fetch("/delivery/keys", &[]).await?,
+        Action::Ls { .. } => client.fetch("/delivery/keys", &[]).await?,
         Action::Rotate { announced: false } => client.post_json("/delivery/keys", &()).await?,
         Action::Rotate { announced: true } => {
             let path = "/delivery/keys?announced=true";
             client.post_json(path, &()).await?
         }
     };
-    if let Action::Keys { cdn: Some(cdn) } = action {
+    if let Action::Ls { cdn: Some(cdn) } = action {
         println!("{}", configuration(cdn, &keys)?);
         return Ok(());
     }
@@ -59,11 +60,16 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
                 } => "next\tfrom",
                 _ => "verifies\tsince",
             };
-            println!("{}\t{}\t{role} {}", key.id, key.secret, key.added_at);
+            println!(
+                "{}\t{}\t{role} {}",
+                key.id,
+                key.secret,
+                table::time(key.added_at)
+            );
         }
     }
     if keys.is_empty() && !shared.json {
-        println!("There are no keys: playback is public, or was made private only a moment ago.");
+        println!("No signing keys. Playback is public, or has only just been made private.");
     }
     Ok(())
 }
@@ -74,7 +80,7 @@ fn configuration(cdn: Cdn, keys: &[SigningKey]) -> Result<String, Error> {
     if !keys.iter().any(|key| key.announced) {
         return Err(Error::new(
             Kind::Failed,
-            "this node does not know the next key: playback is public, or the node is not a voter; ask a voter",
+            "this node does not have the next key, because playback is public or the node is not a voter; choose a voter with --server",
         ));
     }
     Ok(match cdn {
@@ -123,7 +129,7 @@ mod tests {
         );
         for known in [&keys[..2], &[]] {
             let refused = configuration(Cdn::Nginx, known).unwrap_err();
-            assert!(refused.to_string().contains("ask a voter"), "{refused}");
+            assert!(refused.to_string().contains("choose a voter"), "{refused}");
         }
     }
 }

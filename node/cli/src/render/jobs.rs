@@ -9,10 +9,13 @@ use protocol::id::JobId;
 use protocol::job::Priority;
 
 use crate::client::Client;
-use crate::{Error, Kind, Shared, table};
+use crate::{Error, Kind, Shared, examples, table};
 
 /// The API's maximum page size.
 const PAGE_MAX: usize = 200;
+
+/// The number of jobs that are listed without `--limit`.
+const LIMIT: usize = 200;
 
 /// The states that are listed without `--all`.
 const NOT_DONE: [&str; 4] = ["waiting", "running", "failed", "cancelled"];
@@ -21,24 +24,57 @@ const NOT_DONE: [&str; 4] = ["waiting", "running", "failed", "cancelled"];
 pub(crate) struct Args {
     #[command(subcommand)]
     action: Option<Action>,
+    #[command(flatten)]
+    list: ListArgs,
+}
+
+#[derive(Debug, clap::Args)]
+struct ListArgs {
     /// Include finished jobs.
     #[arg(long)]
     all: bool,
-    /// List at most this many.
-    #[arg(long, default_value_t = 200)]
-    limit: usize,
+    /// Maximum number of jobs to list [default: 200].
+    #[arg(long, value_name = "N")]
+    limit: Option<usize>,
 }
 
 #[derive(Debug, Subcommand)]
 enum Action {
+    /// List unfinished jobs, and why they are queued or failed.
+    #[command(after_help = examples!("jobs ls", "jobs ls --all --limit 20"))]
+    Ls(ListArgs),
+    /// Show the details of a job.
+    #[command(after_help = examples!("jobs show 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
+    Show {
+        /// Id of the job.
+        id: String,
+    },
     /// Retry a failed or cancelled job.
-    Retry { id: String },
+    #[command(after_help = examples!("jobs retry 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
+    Retry {
+        /// Id of the job.
+        id: String,
+    },
     /// Cancel a job.
-    Cancel { id: String },
-    /// Change the priority of all jobs of the same video.
-    Priority { id: String, priority: PriorityArg },
-    /// Show the log of the last attempt.
-    Log { id: String },
+    #[command(after_help = examples!("jobs cancel 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
+    Cancel {
+        /// Id of the job.
+        id: String,
+    },
+    /// Change the priority of a job, and of all other jobs for the same video.
+    #[command(after_help = examples!("jobs priority 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07 high"))]
+    Priority {
+        /// Id of the job.
+        id: String,
+        /// New priority.
+        priority: PriorityArg,
+    },
+    /// Show the log of a job's last attempt.
+    #[command(after_help = examples!("jobs log 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
+    Log {
+        /// Id of the job.
+        id: String,
+    },
 }
 
 /// Priority in the queue.
@@ -62,17 +98,24 @@ impl From<PriorityArg> for Priority {
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     match args.action {
-        Some(Action::Retry { id }) => act(shared, &client, &id, "retry").await,
-        Some(Action::Cancel { id }) => act(shared, &client, &id, "cancel").await,
+        Some(Action::Retry { id }) => act(shared, &client, &id, "retry", "Retrying").await,
+        Some(Action::Cancel { id }) => act(shared, &client, &id, "cancel", "Cancelled").await,
         Some(Action::Priority { id, priority }) => prioritise(shared, &client, &id, priority).await,
         Some(Action::Log { id }) => log(shared, &client, &id).await,
-        None => list(shared, &client, &args).await,
+        Some(Action::Show { id }) => show(shared, &client, &id).await,
+        Some(Action::Ls(ListArgs { all, limit })) => {
+            // The options can come before or after `ls`.
+            let (all, limit) = (all || args.list.all, limit.or(args.list.limit));
+            list(shared, &client, &ListArgs { all, limit }).await
+        }
+        None => list(shared, &client, &args.list).await,
     }
 }
 
 fn parsed(id: &str) -> Result<JobId, Error> {
     id.parse().map_err(|error| {
-        Error::new(Kind::Usage, format!("{error}")).hint("`reelmesh jobs --all` lists the ids")
+        Error::new(Kind::Usage, format!("{error}"))
+            .hint("run `reelmesh jobs ls --all` to list jobs and their ids")
     })
 }
 
@@ -93,8 +136,9 @@ async fn prioritise(
         println!("{}", serde_json::json!(job));
     } else {
         println!(
-            "{}: the priority of its waiting jobs is now {priority:?}",
-            job.filename
+            "The queued jobs of {} now have {} priority.",
+            job.filename,
+            priority_name(priority)
         );
     }
     Ok(())
@@ -112,25 +156,31 @@ async fn log(shared: &Shared, client: &Client, id: &str) -> Result<(), Error> {
         println!("{why}");
     }
     for line in &log.lines {
-        println!("{}  {}", line.at, line.text);
+        println!("{}  {}", table::time(line.at), line.text);
     }
     Ok(())
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-async fn act(shared: &Shared, client: &Client, id: &str, verb: &str) -> Result<(), Error> {
+async fn act(
+    shared: &Shared,
+    client: &Client,
+    id: &str,
+    verb: &str,
+    done: &str,
+) -> Result<(), Error> {
     let id = parsed(id)?;
     client.post(&format!("/jobs/{id}/{verb}")).await?;
     if shared.json {
         println!("{}", serde_json::json!({ verb: id }));
     } else {
-        println!("{verb}: {id}");
+        println!("{done} job {id}.");
     }
     Ok(())
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-async fn list(shared: &Shared, client: &Client, args: &Args) -> Result<(), Error> {
+async fn list(shared: &Shared, client: &Client, args: &ListArgs) -> Result<(), Error> {
     let jobs = newest(client, args).await?;
     if shared.json {
         for job in &jobs {
@@ -143,20 +193,21 @@ async fn list(shared: &Shared, client: &Client, args: &Args) -> Result<(), Error
         return Ok(());
     }
     let rows: Vec<_> = jobs.iter().map(row).collect();
-    table::print(["ID", "WORK", "STATE", "NODE", "TRIES", "VIDEO"], &rows);
+    table::print_released(["ID", "WORK", "STATE", "NODE", "TRIES", "VIDEO"], &rows);
     for job in jobs {
         for reason in &job.waiting_because {
-            println!("{} ({}): {reason}", job.filename, job.kind);
+            println!("{} ({}): {reason}", job.filename, name(&job));
         }
         if let Some(failure) = &job.failure {
-            println!("{} ({}): {}", job.filename, job.kind, failure.message);
+            println!("{} ({}): {}", job.filename, name(&job), failure.message);
         }
     }
     Ok(())
 }
 
 /// Fetches the jobs to list, newest first.
-async fn newest(client: &Client, args: &Args) -> Result<Vec<Job>, Error> {
+async fn newest(client: &Client, args: &ListArgs) -> Result<Vec<Job>, Error> {
+    let limit = args.limit.unwrap_or(LIMIT);
     // The node filters by state, so that a long history of finished jobs is never read.
     let states: Vec<Option<&str>> = if args.all {
         vec![None]
@@ -170,11 +221,11 @@ async fn newest(client: &Client, args: &Args) -> Result<Vec<Job>, Error> {
             query.extend(state.map(|state| ("state", state.to_owned())));
             client.fetch::<Page<Job>>("/jobs", &query).await
         };
-        for job in read_pages(args.limit, fetch).await? {
+        for job in read_pages(limit, fetch).await? {
             jobs.insert((job.created_at, job.id), job);
         }
     }
-    Ok(jobs.into_values().rev().take(args.limit).collect())
+    Ok(jobs.into_values().rev().take(limit).collect())
 }
 
 type Query = Vec<(&'static str, String)>;
@@ -198,18 +249,76 @@ where
     }
 }
 
-fn row(job: &Job) -> [String; 6] {
-    let state = match job.state {
-        JobState::Waiting => "waiting".to_owned(),
+async fn show(shared: &Shared, client: &Client, id: &str) -> Result<(), Error> {
+    let id = parsed(id)?;
+    let job: Job = client.fetch(&format!("/jobs/{id}"), &[]).await?;
+    let failure = job.failure.as_ref().map(|failure| failure.message.clone());
+    let fields = [
+        ("job", title(&job.kind)),
+        ("id", id.to_string()),
+        ("video", job.filename.clone()),
+        ("state", state(&job)),
+        ("reason", job.waiting_because.join("; ")),
+        ("error", failure.unwrap_or_default()),
+        ("priority", priority_name(job.priority)),
+        ("node", job.node.clone().unwrap_or_default()),
+        (
+            "attempts",
+            format!("{} of {}", job.attempts, job.max_attempts),
+        ),
+        ("created", table::time(job.created_at)),
+        (
+            "started",
+            job.started_at.map_or_else(String::new, table::time),
+        ),
+        (
+            "finished",
+            job.finished_at.map_or_else(String::new, table::time),
+        ),
+    ];
+    table::details(shared, &job, &fields);
+    Ok(())
+}
+
+pub(crate) fn priority_name(priority: Priority) -> String {
+    format!("{priority:?}").to_lowercase()
+}
+
+/// The name that the web UI gives to a kind of job, such as `piece-0000`.
+pub(crate) fn title(kind: &str) -> String {
+    let (word, number) = kind.split_once('-').unwrap_or((kind, ""));
+    let part = number.parse::<u32>().map(|index| u64::from(index) + 1);
+    match (word, part) {
+        ("piece", Ok(part)) => format!("Encode video, part {part}"),
+        ("audio", Ok(part)) => format!("Encode audio, part {part}"),
+        ("probe", _) => "Analyse".to_owned(),
+        ("stills", _) => "Create thumbnails".to_owned(),
+        ("subtitles", _) => "Extract subtitles".to_owned(),
+        ("proxy", _) => "Create edit proxy".to_owned(),
+        ("clip", _) => "Create subclip file".to_owned(),
+        _ => kind.to_owned(),
+    }
+}
+
+fn name(job: &Job) -> String {
+    table::term(&title(&job.kind), &job.kind).to_owned()
+}
+
+pub(crate) fn state(job: &Job) -> String {
+    match job.state {
+        JobState::Waiting => table::term("queued", "waiting").to_owned(),
         JobState::Running => format!("running {}", table::percent(job.progress_permille)),
         JobState::Done => "done".to_owned(),
         JobState::Failed => "failed".to_owned(),
         JobState::Cancelled => "cancelled".to_owned(),
-    };
+    }
+}
+
+fn row(job: &Job) -> [String; 6] {
     [
         job.id.to_string(),
-        job.kind.clone(),
-        state,
+        name(job),
+        state(job),
         job.node.clone().unwrap_or_default(),
         format!("{} of {}", job.attempts, job.max_attempts),
         job.filename.clone(),
@@ -219,6 +328,13 @@ fn row(job: &Job) -> [String; 6] {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn jobs_have_the_names_of_the_web_ui() {
+        assert_eq!(title("piece-0003"), "Encode video, part 4");
+        assert_eq!(title("probe"), "Analyse");
+        assert_eq!(title("new-kind"), "new-kind");
+    }
 
     #[tokio::test]
     async fn a_limit_above_the_page_size_reads_several_pages() {

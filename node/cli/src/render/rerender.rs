@@ -4,16 +4,16 @@ use protocol::http::Page;
 use protocol::http::library::video::Video;
 
 use crate::client::Client;
-use crate::{Error, Kind, Shared};
+use crate::{Error, Kind, Shared, table};
 use protocol::http::job::{RenderAgain, RenderedAgain};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Ids or file names of the videos.
+    /// Names or ids of the videos.
     #[arg(required_unless_present = "missing")]
     videos: Vec<String>,
     /// Render only what is missing from the origin: renditions, subclip files and edit proxies.
-    /// Without videos, check the whole library.
+    /// If no videos are given, all videos are checked.
     #[arg(long)]
     missing: bool,
 }
@@ -69,12 +69,15 @@ pub(crate) async fn missing(shared: &Shared, client: &Client) -> Result<(), Erro
         }
     }
     if !shared.json {
-        println!("Checked {looked} videos; rendering missing files of {rendered} again.");
+        println!(
+            "Checked {}; re-rendering missing files for {rendered}.",
+            table::count(looked, "video")
+        );
     }
     if failed > 0 {
         return Err(Error::new(
             Kind::Failed,
-            format!("{failed} videos could not be checked"),
+            format!("{} could not be checked", table::count(failed, "video")),
         ));
     }
     Ok(())
@@ -104,13 +107,13 @@ fn print_summary(shared: &Shared, video: &Video, done: RenderedAgain) {
     ] {
         match count {
             0 => {}
-            1 => parts.push(format!("one {one}")),
+            1 => parts.push(format!("1 {one}")),
             _ => parts.push(format!("{count} {many}")),
         }
     }
     if parts.is_empty() {
         println!("{}: nothing is missing", video.filename);
     } else {
-        println!("{}: rendering {} again", video.filename, parts.join(", "));
+        println!("{}: re-rendering {}", video.filename, parts.join(", "));
     }
 }

@@ -1,4 +1,4 @@
-//! `reelmesh share`: manages review links for guests without an account.
+//! `reelmesh links`: manages review links for guests without an account.
 
 use std::io::IsTerminal as _;
 
@@ -15,15 +15,37 @@ use reqwest::Method;
 
 use crate::access::users::print;
 use crate::client::Client;
-use crate::{Error, Kind, Shared, prompt, table};
+use crate::{Error, Kind, Shared, examples, prompt, table};
 
-#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 #[derive(Debug, clap::Args)]
-#[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
 pub(crate) struct Args {
     #[command(subcommand)]
     action: Option<Action>,
-    /// Ids or file names of the videos, all from one project.
+}
+
+// The released `reelmesh share`, which creates a link if it has no subcommand.
+#[derive(Debug, clap::Args)]
+#[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
+pub(crate) struct ShareArgs {
+    #[command(subcommand)]
+    action: Option<Action>,
+    #[command(flatten)]
+    create: CreateArgs,
+}
+
+impl From<ShareArgs> for Args {
+    fn from(args: ShareArgs) -> Self {
+        let create = Action::Create(args.create);
+        Self {
+            action: Some(args.action.unwrap_or(create)),
+        }
+    }
+}
+
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
+#[derive(Debug, clap::Args)]
+struct CreateArgs {
+    /// Names or ids of the videos, all from one project.
     #[arg(required = true)]
     videos: Vec<String>,
     /// Always show the newest version of each video, including versions added later.
@@ -39,44 +61,52 @@ pub(crate) struct Args {
     title: String,
     /// Prompt for a password that guests must enter. Without a terminal, it is read from standard
     /// input.
-    #[arg(long)]
+    #[arg(long = "password", alias = "passphrase")]
     passphrase: bool,
     /// Expire the link after this time, such as 14d.
-    #[arg(long, value_name = "SPAN")]
+    #[arg(long = "expires", alias = "ends-in", value_name = "DURATION")]
     ends_in: Option<Span>,
-    /// Guests cannot comment.
+    /// Do not let guests comment.
     #[arg(long)]
     no_comments: bool,
-    /// Guests cannot approve or request changes.
-    #[arg(long)]
+    /// Do not let guests approve or request changes.
+    #[arg(long = "no-approvals", alias = "no-verdicts")]
     no_verdicts: bool,
-    /// Kinds of file that guests can download, separated by commas.
-    #[arg(long, value_name = "KINDS", value_delimiter = ',', value_parser = ["proxy", "subclip", "original"])]
+    /// File types that guests can download, separated by commas.
+    #[arg(long, value_name = "TYPES", value_delimiter = ',', value_parser = ["proxy", "subclip", "original"])]
     download: Vec<String>,
 }
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// List review links and how many guests used them.
+    /// List review links.
+    #[command(after_help = examples!("links ls"))]
     Ls,
     /// Show a review link's URL, its guests, and how much they watched.
+    #[command(after_help = examples!("links show \"Trailer for approval\""))]
     Show {
-        /// Id or title.
+        /// Title, URL or id of the link.
         link: String,
     },
-    /// Disable a review link immediately, including playback in progress.
-    End {
-        /// Id or title.
-        link: String,
-    },
+    /// Create a review link. Guests can watch, comment and approve without an account.
+    #[command(after_help = examples!("links create trailer_v2.mov --title \"Trailer for approval\"", "links create trailer_v2.mov --password --expires 14d --download proxy"))]
+    Create(CreateArgs),
     /// Re-enable a disabled review link.
-    Open {
-        /// Id or title.
+    #[command(alias = "open", after_help = examples!("links enable \"Trailer for approval\""))]
+    Enable {
+        /// Title, URL or id of the link.
         link: String,
     },
-    /// Delete a review link and the data about its guests. Their comments are kept.
+    /// Disable a review link. This also stops any playback in progress.
+    #[command(alias = "end", after_help = examples!("links disable \"Trailer for approval\""))]
+    Disable {
+        /// Title, URL or id of the link.
+        link: String,
+    },
+    /// Delete a review link and its viewing history. Guests' comments are kept.
+    #[command(after_help = examples!("links rm \"Trailer for approval\""))]
     Rm {
-        /// Id or title.
+        /// Title, URL or id of the link.
         link: String,
     },
 }
@@ -84,20 +114,18 @@ enum Action {
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
-    let Some(action) = args.action else {
-        return create(shared, &client, args).await;
-    };
-    match action {
+    match args.action.unwrap_or(Action::Ls) {
+        Action::Create(args) => create(shared, &client, args).await,
         Action::Ls => {
             let page: Page<Share> = client.fetch("/shares", &[]).await?;
             if shared.json {
                 let lines = page.items.iter().map(|one| serde_json::json!(one));
                 lines.for_each(|line| println!("{line}"));
             } else if page.items.is_empty() {
-                println!("There are no links. `reelmesh share VIDEO` makes one.");
+                println!("No review links yet. Create one with `reelmesh links create VIDEO`.");
             } else {
                 let rows: Vec<[String; 5]> = page.items.iter().map(row).collect();
-                table::print(["STATE", "VIDEOS", "GUESTS", "ENDS", "TITLE"], &rows);
+                table::print_released(["STATE", "VIDEOS", "GUESTS", "ENDS", "TITLE"], &rows);
             }
             Ok(())
         }
@@ -106,20 +134,20 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             print(shared, &share, || described(&share));
             Ok(())
         }
-        Action::End { link } => set_ended(shared, &client, &link, true).await,
-        Action::Open { link } => set_ended(shared, &client, &link, false).await,
+        Action::Disable { link } => set_ended(shared, &client, &link, true).await,
+        Action::Enable { link } => set_ended(shared, &client, &link, false).await,
         Action::Rm { link } => {
             let share = find(&client, &link).await?;
             client.delete(&format!("/shares/{}", share.id)).await?;
             print(shared, &serde_json::json!({ "deleted": share.id }), || {
-                format!("deleted the link {:?}", share.title)
+                format!("Deleted review link {:?}.", share.title)
             });
             Ok(())
         }
     }
 }
 
-async fn create(shared: &Shared, client: &Client, args: Args) -> Result<(), Error> {
+async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<(), Error> {
     let mut items = Vec::new();
     for name in &args.videos {
         let id = client.video(name).await?.id;
@@ -175,8 +203,8 @@ async fn set_ended(
     let path = format!("/shares/{}", share.id);
     let share: Share = client.send_json(Method::PATCH, &path, &change).await?;
     print(shared, &share, || {
-        let state = if is_ended { "ended" } else { "opened" };
-        format!("{state} the link {:?}", share.title)
+        let state = if is_ended { "Disabled" } else { "Enabled" };
+        format!("{state} review link {:?}.", share.title)
     });
     Ok(())
 }
@@ -187,16 +215,17 @@ async fn find(client: &Client, name: &str) -> Result<Share, Error> {
     let is_wanted =
         |one: &Share| one.id.to_string() == name || one.url == name || is_same(&one.title, name);
     page.items.into_iter().find(is_wanted).ok_or_else(|| {
-        Error::new(Kind::NotFound, format!("there is no link {name:?}"))
-            .hint("`reelmesh share ls` lists them")
+        Error::new(Kind::NotFound, format!("there is no review link {name:?}"))
+            .hint("run `reelmesh links ls` to list review links")
     })
 }
 
 fn state(share: &Share) -> &'static str {
+    let has_expired = share.ends_at.is_some_and(|end| end <= now());
     match (share.is_open, share.ended_at) {
-        (true, _) => "open",
-        (false, Some(_)) => "ended",
-        (false, None) => "closed",
+        (true, _) => table::term("active", "open"),
+        (false, Some(_)) => table::term("disabled", "ended"),
+        (false, None) => table::term(if has_expired { "expired" } else { "inactive" }, "closed"),
     }
 }
 
@@ -205,15 +234,15 @@ fn row(share: &Share) -> [String; 5] {
         state(share).to_owned(),
         share.videos.to_string(),
         share.visits.len().to_string(),
-        share.ends_at.map_or_else(String::new, |end| {
-            end.to_string().chars().take(10).collect()
-        }),
+        share.ends_at.map_or_else(String::new, table::time_or_date),
         share.title.clone(),
     ]
 }
 
 fn described(share: &Share) -> String {
-    let end = share.ends_at.map(|end| format!(", until {end}"));
+    let end = share
+        .ends_at
+        .map(|end| format!(", until {}", table::time(end)));
     let first = format!(
         "{}\n{} ({}{})",
         share.url,
@@ -228,14 +257,14 @@ fn described(share: &Share) -> String {
 
 fn guest(visit: &Visit) -> String {
     let name = match visit.name.as_str() {
-        "" => "somebody",
+        "" => table::term("Anonymous guest", "somebody"),
         name => name,
     };
-    let watched = |one: &Watched| format!("{} {} %", one.filename, one.permille / 10);
+    let watched = |one: &Watched| format!("{} {}", one.filename, table::percent(one.permille));
     let watched: Vec<String> = visit.watched.iter().map(watched).collect();
     let watched = match &watched[..] {
-        [] => "opened it".to_owned(),
+        [] => table::term("opened the link", "opened it").to_owned(),
         watched => format!("watched {}", watched.join(", ")),
     };
-    format!("  {}  {name} {watched}", visit.last_at)
+    format!("  {}  {name} {watched}", table::time(visit.last_at))
 }

@@ -15,7 +15,7 @@ use serde::de::DeserializeOwned;
 use crate::client::Client;
 use crate::output::{self, Folder, Part};
 use crate::progress::{Bars, Progress};
-use crate::{Error, Kind, Shared, table};
+use crate::{Error, Kind, Shared, examples, table};
 use media::checksum::mhl::{self, MhlEntry, NewChecksumFile, NewMhlEntry};
 use media::checksum::{Algorithm, Hasher};
 use media::text::decode_xml;
@@ -28,24 +28,96 @@ const CHAIN: &str = "ascmhl/ascmhl_chain.xml";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Id or name of a card, to list its files grouped by recording.
+    #[command(subcommand)]
+    action: Option<Action>,
+    #[command(flatten)]
+    released: CardArgs,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Action {
+    /// List cards.
+    #[command(after_help = examples!("cards ls"))]
+    Ls,
+    /// List the files on a card, grouped by recording.
+    #[command(after_help = examples!("cards show A001"))]
+    Show {
+        /// Name or id of the card.
+        card: String,
+    },
+    /// Download all files of a card with their original paths, and a checksum file (ASC MHL).
+    ///
+    /// Files that are already in the folder are skipped. If one of them has different content,
+    /// nothing is written unless you add --force.
+    #[command(after_help = examples!("cards download A001 -o /mnt/raid/A001", "cards download A001 -o A001.zip"))]
+    Download {
+        /// Name or id of the card.
+        card: String,
+        /// Folder to download to, or a ZIP archive if the name ends with `.zip`.
+        #[arg(short, long, value_name = "PATH")]
+        output: PathBuf,
+        /// Overwrite files in the folder that have the same path but different content.
+        #[arg(long)]
+        force: bool,
+    },
+    /// Remove a card, but keep its videos in the library.
+    ///
+    /// Files that were stored only for this card, such as camera raw and sidecars, go to the trash.
+    #[command(after_help = examples!("cards rm A001"))]
+    Rm {
+        /// Name or id of the card.
+        card: String,
+    },
+}
+
+// The released `reelmesh cards [CARD]`, which can express every subcommand.
+#[derive(Debug, Default, clap::Args)]
+struct CardArgs {
+    #[arg(hide = true)]
     card: Option<String>,
-    /// Download all files of the card into this folder under their original paths, with a checksum
-    /// file (ASC MHL). Identical files are not downloaded again. If a different file exists at one
-    /// of the paths, nothing is written. If the name ends with `.zip`, a ZIP archive is written
-    /// instead.
-    #[arg(short, long, value_name = "FOLDER", requires = "card")]
+    #[arg(short, long, hide = true, requires = "card")]
     output: Option<PathBuf>,
-    /// Overwrite files in the folder that have the same path but different content.
-    #[arg(long, requires = "output")]
+    #[arg(long, hide = true, requires = "output")]
     force: bool,
-    /// Remove the card. Its videos stay in the library. Files that were stored only for this card, such
-    /// as camera raw and sidecars, go to the trash.
-    #[arg(long, requires = "card", conflicts_with = "output")]
+    #[arg(long, hide = true, requires = "card", conflicts_with = "output")]
     forget: bool,
 }
 
+impl TryFrom<Args> for CardArgs {
+    type Error = Error;
+
+    fn try_from(args: Args) -> Result<Self, Error> {
+        let of = |card: String| Self {
+            card: Some(card),
+            ..Self::default()
+        };
+        Ok(match args.action {
+            None => args.released,
+            Some(_) if args.released.card.is_some() => {
+                let error = Error::new(Kind::Usage, "the card must come after the command");
+                return Err(error.hint("for example, `reelmesh cards show A001`"));
+            }
+            Some(Action::Ls) => Self::default(),
+            Some(Action::Show { card }) => of(card),
+            Some(Action::Download {
+                card,
+                output,
+                force,
+            }) => Self {
+                output: Some(output),
+                force,
+                ..of(card)
+            },
+            Some(Action::Rm { card }) => Self {
+                forget: true,
+                ..of(card)
+            },
+        })
+    }
+}
+
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let args = CardArgs::try_from(args)?;
     let client = Client::new(shared)?;
     let Some(name) = &args.card else {
         return list(shared, &client).await;
@@ -79,7 +151,7 @@ async fn forget(shared: &Shared, client: &Client, card: &CardContents) -> Result
         shared,
         &serde_json::json!({ "forgotten": id, "trashed_files": trashed }),
         &format!(
-            "forgot card {id} and moved {} to the trash; its videos stay in the library",
+            "Removed card {id} and moved {} to the trash. Its videos are still in the library.",
             table::count(trashed, "file")
         ),
     );
@@ -117,12 +189,12 @@ async fn find(client: &Client, name: &str) -> Result<CardId, Error> {
         (Some(card), None) => Ok(card.id),
         (Some(_), Some(_)) => Err(Error::new(
             Kind::Usage,
-            format!("several cards are called {name:?}"),
+            format!("several cards are named {name:?}"),
         )
-        .hint("use the id that `reelmesh cards` prints")),
+        .hint("use an id from `reelmesh cards ls`")),
         (None, _) => Err(
             Error::new(Kind::NotFound, format!("there is no card {name:?}"))
-                .hint("`reelmesh cards` lists them"),
+                .hint("run `reelmesh cards ls` to list cards"),
         ),
     }
 }
@@ -137,7 +209,7 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
         return Ok(());
     }
     if cards.is_empty() {
-        println!("No cards. `reelmesh upload FOLDER` makes one.");
+        println!("No cards yet. Add one with `reelmesh upload FOLDER`.");
         return Ok(());
     }
     let row = |card: &Card| {
@@ -150,7 +222,7 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
         ]
     };
     let rows: Vec<_> = cards.iter().map(row).collect();
-    table::print(["ID", "VIDEOS", "OTHER FILES", "SIZE", "NAME"], &rows);
+    table::print_released(["ID", "VIDEOS", "OTHER FILES", "SIZE", "NAME"], &rows);
     Ok(())
 }
 
@@ -185,7 +257,7 @@ fn show(shared: &Shared, card: &CardContents) {
         table::count(card.card.other_files, "other file"),
         table::bytes(card.card.size_bytes)
     );
-    table::print(["ID", "SIZE", "PATH"], &rows);
+    table::print_released(["ID", "SIZE", "PATH"], &rows);
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
@@ -220,7 +292,7 @@ async fn archive(shared: &Shared, client: &Client, card: &Card, file: &Path) -> 
         shared,
         &serde_json::json!({ "card": card.id, "file": file, "files": files }),
         &format!(
-            "wrote {} to {}",
+            "Downloaded {} to {}.",
             table::count(files, "file"),
             file.display()
         ),
@@ -297,7 +369,7 @@ async fn fetch(
     let list = earlier.write_next(&lists, &card.card.name, &listed)?;
     if !changed.is_empty() {
         bars.say(&format!(
-            "these files differ from earlier hash lists in {}: {}",
+            "warning: these files do not match the earlier checksum files in {}: {}",
             lists.display(),
             changed.join(", ")
         ));
@@ -306,7 +378,7 @@ async fn fetch(
         shared,
         &serde_json::json!({ "card": card.card.id, "folder": folder, "files": listed.len(), "list": list, "changed": changed }),
         &format!(
-            "downloaded {} to {}; their hashes are in {}",
+            "Downloaded {} to {}. Their checksums are in {}.",
             table::count(listed.len() as u64, "file"),
             folder.display(),
             list.display()
@@ -321,8 +393,7 @@ fn blake3_of(file: &CardFile) -> Result<String, Error> {
         (Some(_), Some(blake3)) => Ok(blake3.clone()),
         (Some(_), None) => {
             let message = format!("{} has not been uploaded completely", file.path);
-            Err(Error::new(Kind::Failed, message)
-                .hint("upload the card again; it resumes where it stopped"))
+            Err(Error::new(Kind::Failed, message).hint("upload the card again to resume"))
         }
     }
 }

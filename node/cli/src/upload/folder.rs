@@ -63,7 +63,7 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
         })?;
         check_path(&text).map_err(|error| {
             Error::new(Kind::Usage, format!("{}: {error}", path.display()))
-                .hint("rename it, or upload the other files by name")
+                .hint("rename the file, or upload the other files individually")
         })?;
         named.push((path, text, look));
     }
@@ -74,7 +74,7 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
             named.len(),
             card::FILES_MAX
         );
-        return Err(Error::new(Kind::Usage, message).hint("upload its subfolders one by one"));
+        return Err(Error::new(Kind::Usage, message).hint("upload its subfolders separately"));
     }
     let known = named.iter().map(|(_, text, look)| {
         let modified_ms = i64::try_from(look.modified_ns / 1_000_000).unwrap_or_default();

@@ -32,7 +32,7 @@ const GRACE: Duration = Duration::from_millis(250);
 /// Longest wait for connections to close at the end.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(5);
 
-const NO_ANSWER: &str = "no answer in time";
+const NO_ANSWER: &str = "timed out";
 
 /// Largest number of nodes to query.
 const NODES_MAX: usize = 64;
@@ -51,7 +51,7 @@ struct Inner {
     page: String,
     /// The same address as it was given, which may include a password.
     base: String,
-    /// Whether `--to` chose the nodes.
+    /// Whether `--server` chose the nodes.
     is_fixed: bool,
     endpoints: Mutex<BTreeMap<bool, Endpoint>>,
     nodes: Mutex<BTreeMap<String, Entry>>,
@@ -140,7 +140,7 @@ pub(crate) struct Chosen {
 
 impl KnownNodes {
     /// Fetches the upload port and the certificate authority over HTTP from the first node that
-    /// responds. The candidates come from `--to`, or else the configuration file, or else
+    /// responds. The candidates come from `--server`, or else the configuration file, or else
     /// `REELMESH_URL`.
     pub(crate) async fn find(shared: &Shared, file: Option<&Path>) -> Result<Self, Error> {
         let bases = bases(shared, file)?;
@@ -171,7 +171,7 @@ impl KnownNodes {
                     };
                     statuses.know(address.to_string());
                     if statuses.inner.is_fixed {
-                        // Peer discovery is off with `--to`, since it could add nodes that the user
+                        // Peer discovery is off with `--server`, since it could add nodes that the user
                         // did not list. So wait briefly for the other listed nodes.
                         let others = async {
                             while let Some(answer) = asked.next().await {
@@ -241,7 +241,7 @@ impl KnownNodes {
                 let why = nearest::why_none(size_bytes, &sightings);
                 Err(
                     Error::new(Kind::Refused, format!("no node can store this file: {why}"))
-                        .hint("free space on a node, or choose another with --to URL"),
+                        .hint("free up space on a node, or choose another with --server URL"),
                 )
             }
         }
@@ -467,9 +467,9 @@ impl KnownNodes {
             Kind::Unreachable,
             format!("cannot reach the upload port of any node over UDP ({each})"),
         )
-        .hint("files are sent over UDP: allow it to that port, and past a reverse proxy too")
+        .hint("uploads use UDP and bypass any reverse proxy, so allow UDP traffic to that port in your firewall")
         .hint(format!(
-            "if only HTTP is possible, upload on the web page {}, or with a tus client at {}/api/v1/uploads",
+            "if you can only use HTTP, upload in the web UI at {}, or with a tus client at {}/api/v1/uploads",
             self.inner.page, self.inner.page
         ))
     }

@@ -25,7 +25,7 @@ use protocol::http::library::video::{Video, VideoStatus};
 use protocol::id::ProjectId;
 use serde_json::json;
 
-use super::client::{Client, addresses};
+use super::client::{Client, SIGN_IN_HINT, addresses};
 use super::progress::{Bars, Progress};
 use super::{Error, Kind, Shared, table};
 use crate::access::login;
@@ -51,15 +51,15 @@ pub(crate) struct Args {
     #[arg(required = true, value_name = "PATH")]
     paths: Vec<PathBuf>,
     /// Configuration file of the cluster, used to find its nodes. The nearest node with enough free
-    /// space receives the file. Without this option, the nodes are discovered through one of them.
-    /// `--to` always uses the node that it names.
+    /// space receives the file. Without this option, the nodes are discovered automatically.
+    /// With `--server`, that node always receives the file.
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
     /// Wait until each video is ready to watch or has failed.
     #[arg(long)]
     wait: bool,
-    /// Name or id of the project to upload to. Defaults to the library, or to the first project in
-    /// which you have permission to upload.
+    /// Name or id of the project to upload to. Defaults to Library, or to the first project that you
+    /// can upload to.
     #[arg(long, value_name = "PROJECT")]
     project: Option<String>,
 }
@@ -189,7 +189,7 @@ fn report_card(bars: &Bars, folder: &Folder) {
         }),
     );
     bars.say(&format!(
-        "{} is uploaded as card {}: {} and {}{but}",
+        "Uploaded {} as card {}: {} and {}{but}",
         folder.name,
         folder.card,
         table::count(videos as u64, "video"),
@@ -210,7 +210,8 @@ impl FailedKinds {
         };
         let failed = self.failed.len();
         let message = format!("{failed} of {all} files failed");
-        Err(Error::new(kind, message).hint("run the command again; it sends only what is missing"))
+        Err(Error::new(kind, message)
+            .hint("run the command again to upload only the missing files"))
     }
 }
 
@@ -229,7 +230,7 @@ async fn one(
         compared.map_err(|error| {
             Error::new(
                 Kind::Refused,
-                format!("{} was not sent: {error}", path.display()),
+                format!("{} was not uploaded: {error}", path.display()),
             )
             .hint(error.advice())
         })?;
@@ -257,11 +258,9 @@ async fn one(
     if !wait || is_kept {
         progress.clear();
         let how = match (finished.was_there, finished.was_sent) {
-            (true, _) => "was uploaded before",
-            (false, true) => "is uploaded",
-            (false, false) => {
-                "was already in the cluster, so it did not have to be sent; it is available"
-            }
+            (true, _) => "was already uploaded",
+            (false, true) => "was uploaded",
+            (false, false) => "was already stored in the cluster, and was added without a transfer",
         };
         // A card has many small files, so only the complete card is reported.
         if !is_kept {
@@ -270,7 +269,7 @@ async fn one(
         return Ok(());
     }
     let client = match node.http() {
-        // Poll the node that received the file, unless `--to` or TLS is used. With `--to`, that
+        // Poll the node that received the file, unless `--server` or TLS is used. With `--server`, that
         // node's HTTP port may be unreachable. With TLS, the token must not go to another node in
         // plain text.
         Some(base)
@@ -301,7 +300,7 @@ async fn one(
             Kind::Failed,
             format!("{} cannot be rendered: {}", path.display(), error.message),
         )
-        .hint(format!("`reelmesh show {}` shows the details", video.id))),
+        .hint(format!("run `reelmesh show {}` for details", video.id))),
     }
 }
 
@@ -323,7 +322,7 @@ async fn open(
             let what = if is_empty {
                 "is empty, so there is nothing to render"
             } else {
-                "is larger than any file that can be uploaded"
+                "exceeds the maximum upload size"
             };
             Err(Error::new(
                 Kind::Refused,
@@ -347,6 +346,10 @@ fn told(error: &upload_client::Error) -> Error {
     let kind = match error {
         upload_client::Error::Broken(_) | upload_client::Error::Elsewhere { .. } => {
             Kind::Unreachable
+        }
+        upload_client::Error::Refused(refused) if refused.code == ErrorCode::Unauthorized => {
+            let message = "uploading requires sign-in or a valid API token";
+            return Error::new(Kind::Refused, message).hint(SIGN_IN_HINT);
         }
         upload_client::Error::Refused(refused) => match refused.code {
             ErrorCode::EmptyFile
@@ -384,13 +387,17 @@ async fn watch(client: &Client, finished: &Finished, progress: &Progress) -> Res
                     return Ok(video);
                 }
                 progress.frequent("status", || fields);
-                progress.work(status.as_str().unwrap_or_default(), video.progress_permille);
+                let stage = match status.as_str().unwrap_or_default() {
+                    "probing" => "analysing",
+                    stage => stage,
+                };
+                progress.work(stage, video.progress_permille);
                 tokio::time::sleep(POLL_EVERY).await;
             }
             Err(error) if error.kind() == Kind::Unreachable && backoff.is_left() => {
                 if backoff.is_first() {
                     progress.note(&format!(
-                        "lost the connection to the node, trying again ({error})"
+                        "Lost the connection to the node; retrying ({error})"
                     ));
                 }
                 progress.event("retry", json!({ "message": error.to_string() }));

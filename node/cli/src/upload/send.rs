@@ -95,12 +95,12 @@ pub(super) async fn send(
             return Err(error);
         };
         if !backoff.is_left() {
-            return Err(error.hint("run the command again later; it resumes where it stopped"));
+            return Err(error.hint("run the command again later to resume the upload"));
         }
-        progress.say("lost the connection to the node, trying again");
+        progress.say("reconnecting");
         if backoff.is_first() {
             progress.note(&format!(
-                "lost the connection to the node, trying again ({error})"
+                "Lost the connection to the node; retrying ({error})"
             ));
         }
         progress.event("retry", json!({ "message": error.to_string() }));
@@ -143,7 +143,7 @@ async fn reach(
     if let Some(address) = retry.target.take() {
         match statuses.go_to(&address, source.size_bytes()).await {
             Ok(node) => {
-                show_node(progress, retry, &node, "the node before referred to it");
+                show_node(progress, retry, &node, "redirected by the previous node");
                 return Ok(node);
             }
             Err(error) => {
@@ -173,7 +173,7 @@ fn show_node(progress: &Progress, retry: &mut RetryState, node: &ConnectedNode, 
     );
     // Do not explain the choice if there is only one node.
     if !is_first || !node.outlook.peers.is_empty() {
-        progress.detail(&format!("to node {name}: {why}"));
+        progress.detail(&format!("Uploading to node {name}: {why}"));
     }
 }
 
@@ -233,22 +233,23 @@ fn show(
             );
             if resumed_bytes > 0 {
                 progress.detail(&format!(
-                    "{} of {} were already uploaded",
+                    "Resuming: {} of {} already uploaded.",
                     table::bytes(resumed_bytes),
                     table::bytes(size_bytes)
                 ));
             }
             if copies > 1 {
                 progress.detail(&format!(
-                    "each part is stored on {copies} nodes before it is acknowledged: if one node is lost, nothing is sent again"
+                    "Writing to {copies} nodes, so the upload can resume if one of them fails."
                 ));
             } else if is_among_others {
-                progress
-                    .detail("each part is stored on one node: if that node is lost, its parts are sent again");
+                progress.detail(
+                    "Writing to one node only. If it fails, the data has to be sent again.",
+                );
             }
         }
         Event::Hashing { done_bytes } => {
-            progress.say("checking whether the cluster has this file");
+            progress.say("checking for duplicates");
             progress.frequent(
                 "hashing",
                 || json!({ "done_bytes": done_bytes, "size_bytes": size_bytes }),
@@ -263,7 +264,7 @@ fn show(
             if copies < copies_said.swap(copies, Ordering::Relaxed) {
                 progress.event("copies", json!({ "copies": copies }));
                 progress.detail(
-                    "the second node is lost: if this one is lost too, everything sent from now on is sent again",
+                    "The second node is unavailable. If this node also fails, the data sent from now on has to be sent again.",
                 );
             }
         }

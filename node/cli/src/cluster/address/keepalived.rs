@@ -24,7 +24,7 @@ pub(super) fn configuration(
             .is_ok_and(|ip| virtual_ips.contains(&ip))
     };
     if let Some(owner) = nodes.iter().find(is_taken) {
-        let message = format!("the machine of {} always has this address", owner.name);
+        let message = format!("the virtual IP address is already used by {}", owner.name);
         return Err(Error::new(Kind::Usage, message).hint(FREE));
     }
     let (mine, peers): (Vec<&Node>, Vec<&Node>) =
@@ -32,7 +32,7 @@ pub(super) fn configuration(
     if mine.is_empty() || peers.is_empty() {
         let message = format!("{} has no other node to share an address with", me.name);
         return Err(Error::new(Kind::Usage, message).hint(
-            "choose the file of a cluster with --config, and with --node a node that is no worker",
+            "pass the cluster's configuration file with --config, and a voter or learner with --node",
         ));
     }
     let mut values = Values::default();
@@ -59,8 +59,7 @@ pub(super) fn configuration(
 }
 
 /// Hint for a virtual IP address that is missing or already in use.
-const FREE: &str =
-    "choose one of the machines' network that none of them has, such as --address 10.0.0.100";
+const FREE: &str = "choose an unused address in the nodes' network, such as --address 10.0.0.100";
 
 /// Returns the virtual IP addresses; at least one.
 fn virtual_ips(config: &Config, given: &[IpAddr]) -> Result<Vec<IpAddr>, Error> {
@@ -71,7 +70,7 @@ fn virtual_ips(config: &Config, given: &[IpAddr]) -> Result<Vec<IpAddr>, Error> 
     let host = public.map(|public| super::proxy::host_and_port(public).0);
     let ip = host.and_then(|host| host.trim_matches(['[', ']']).parse().ok());
     ip.map(|ip| vec![ip]).ok_or_else(|| {
-        let message = "the address that moves between the machines is missing";
+        let message = "no virtual IP address was given";
         Error::new(Kind::Usage, message).hint(FREE)
     })
 }

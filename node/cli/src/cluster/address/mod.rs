@@ -16,7 +16,8 @@ use crate::{Error, Kind, Shared};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Program to configure.
+    /// Software to generate the configuration for.
+    #[arg(value_name = "SOFTWARE")]
     program: Program,
     /// Configuration file of the cluster.
     #[arg(long, value_name = "FILE", env = "REELMESH_CONFIG")]
@@ -24,8 +25,8 @@ pub(crate) struct Args {
     /// For keepalived: name of the [[node]] section of the machine on which it will run.
     #[arg(long, value_name = "NAME", env = "REELMESH_NODE")]
     node: Option<String>,
-    /// For keepalived: the virtual IP address. For a proxy: the address to listen on, instead of
-    /// all addresses of its machine.
+    /// For keepalived: the virtual IP address. For a proxy: the address to listen on
+    /// [default: all].
     #[arg(long, value_name = "IP", num_args = 1..)]
     address: Vec<IpAddr>,
 }
@@ -173,7 +174,7 @@ mod tests {
             assert!(error.contains(reason), "{error}");
         };
         let alone = Config::default();
-        check(proxy::nginx(&alone, &[]), "address browsers");
+        check(proxy::nginx(&alone, &[]), "no public URL");
         let moves = ["10.0.0.100".parse().unwrap()];
         check(
             keepalived::configuration(&alone, &alone.nodes[0], &moves),
@@ -181,16 +182,22 @@ mod tests {
         );
         let config = example();
         let first = &config.nodes[0];
-        check(keepalived::configuration(&config, first, &[]), "is missing");
+        check(
+            keepalived::configuration(&config, first, &[]),
+            "no virtual IP address",
+        );
         let taken = ["10.0.0.2".parse().unwrap()];
         check(
             keepalived::configuration(&config, first, &taken),
-            "node-2 always has",
+            "already used by node-2",
         );
 
         let mut apart = config.clone();
         apart.nodes[1].http = "127.0.0.1:8080".parse().unwrap();
-        check(proxy::haproxy(&apart, &[]), "node-2 can only be reached");
+        check(
+            proxy::haproxy(&apart, &[]),
+            "node-2 listens on loopback only",
+        );
         let mut mixed = config;
         mixed.nodes[2].certificate = "/c.pem".into();
         check(proxy::caddy(&mixed, &[]), "node-3 has a certificate");

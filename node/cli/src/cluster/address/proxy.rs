@@ -50,8 +50,8 @@ struct Server<'a> {
 /// Returns the template values that all proxies share, and the nodes behind the proxy.
 fn common(config: &Config) -> Result<(Values, Vec<Server<'_>>), Error> {
     let public = config.http.public_url.as_ref().ok_or_else(|| {
-        let message = "the file does not say at which address browsers will open the page";
-        Error::new(Kind::Usage, message).hint("add it to the section [http] on every node, such as public_url = \"https://reels.example\", and restart the nodes one by one")
+        let message = "the configuration file has no public URL for the web UI";
+        Error::new(Kind::Usage, message).hint("add a line such as public_url = \"https://reels.example\" to the [http] section on every node, then restart the nodes one at a time")
     })?;
     let nodes: Vec<&Node> = serving_nodes(config).collect();
     check(&nodes)?;
@@ -91,7 +91,7 @@ fn check(nodes: &[&Node]) -> Result<(), Error> {
     if let (Some(with), Some(without)) = (with.first(), without.first()) {
         let (with, without) = (&with.name, &without.name);
         let message = format!(
-            "{with} has a certificate and {without} has none, but a proxy speaks to all nodes in one way"
+            "{with} has a certificate and {without} has none, but a proxy must use the same protocol for all nodes"
         );
         return Err(Error::new(Kind::Usage, message)
             .hint("give every node a `certificate`, or none of them"));
@@ -103,9 +103,12 @@ fn check(nodes: &[&Node]) -> Result<(), Error> {
         node.http.ip().is_loopback() && !is_here(&machine(node))
     };
     if let Some(apart) = nodes.iter().find(is_apart).filter(|_| nodes.len() > 1) {
-        let message = format!("{} can only be reached from its own machine", apart.name);
+        let message = format!(
+            "{} listens on loopback only, so the proxy cannot reach it",
+            apart.name
+        );
         return Err(Error::new(Kind::Usage, message).hint(
-            "in its [[node]] section, let `http` begin with 0.0.0.0 or an address of the machine",
+            "in its [[node]] section, set `http` to 0.0.0.0 or the machine's IP address, followed by the port",
         ));
     }
     Ok(())

@@ -49,14 +49,14 @@ pub(super) async fn download(
     if failed > 0 {
         let message = format!("{failed} of {} files could not be rendered", ids.len());
         return Err(Error::new(Kind::Failed, message).hint(
-            "no files were written; try another --mode, or remove these cuts from the list",
+            "no files were written; try another --mode, or remove these events from the timeline",
         ));
     }
     Ok(parts)
 }
 
 /// Makes a file name valid on Windows shares too. Subclip names contain timecodes, and so colons.
-fn plain(name: &str) -> String {
+pub(crate) fn plain(name: &str) -> String {
     let is_refused = |c: char| c.is_control() || "<>:\"/\\|?*".contains(c);
     let plain: String = (name.chars())
         .map(|c| if is_refused(c) { '_' } else { c })

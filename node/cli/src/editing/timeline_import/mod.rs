@@ -1,6 +1,6 @@
-//! `reelmesh import`: turns an NLE timeline into subclips, files or a new timeline.
+//! `reelmesh subclips import`: turns an NLE timeline into subclips, files or a new timeline.
 
-mod files;
+pub(super) mod files;
 pub(crate) mod one_step;
 
 use std::path::{Path, PathBuf};
@@ -25,36 +25,37 @@ const AT_ONCE: usize = 200;
 pub(crate) struct Args {
     /// Timeline file to import: EDL, ALE, FCPXML, Final Cut Pro 7 XML, OTIO, or a table with
     /// columns such as File, In and Out.
+    #[arg(value_name = "FILE")]
     list: PathBuf,
-    /// Only show which video each event matches; create nothing.
+    /// Show which video each event matches, without creating anything.
     #[arg(long)]
     dry_run: bool,
-    /// Id or file name of the video that all events refer to, if the file names none.
+    /// Name or id of the video to use for all events, if the timeline doesn't name its media.
     #[arg(long)]
     video: Option<String>,
     /// Frames to add before and after each event.
     #[arg(long, value_name = "FRAMES", default_value_t = 0)]
     handles: u64,
-    /// Omit events with a doubtful or missing match from the printed table.
-    #[arg(long)]
+    /// List only matched events, not ambiguous or missing ones.
+    #[arg(long = "matched-only", alias = "sure-only")]
     sure_only: bool,
-    /// Render each event, wait for it, and download the file into this folder.
+    /// Render each event as a file, and download it into this folder.
     #[arg(long, value_name = "FOLDER", conflicts_with_all = ["dry_run", "format"])]
     files: Option<PathBuf>,
     /// Overwrite files in the folder that have the same name but different content.
     #[arg(long, requires = "files")]
     force: bool,
-    /// How the files are rendered.
+    /// How to render the files.
     #[arg(long, value_enum, default_value_t = ModeArg::Smart)]
     mode: ModeArg,
     /// Write a new timeline in this format instead of creating subclips.
-    #[arg(id = "format", long = "list", value_name = "FORMAT", requires = "output",
+    #[arg(id = "format", long = "format", alias = "list", value_name = "FORMAT", requires = "output",
         conflicts_with = "dry_run", value_parser = Format::ALL.map(Format::as_str))]
     format: Option<String>,
     /// File to write the new timeline to.
     #[arg(short, long, value_name = "FILE", requires = "format")]
     output: Option<PathBuf>,
-    /// Files that the new timeline links to: the originals, or the newest edit proxy of each video.
+    /// Media that the new timeline links to: the originals, or the newest edit proxy of each video.
     #[arg(long, value_parser = ["originals", "proxies"], default_value = "originals")]
     media: String,
     /// Media folder on the editing machine. Files from a card keep their paths within it, and
@@ -246,8 +247,8 @@ fn show(args: &Args, import: &Import) {
     let is_shown = |line: &&ImportLine| !args.sure_only || line.matched == ImportMatch::Sure;
     let row = |line: &ImportLine| {
         let matched = match line.matched {
-            ImportMatch::Sure => "sure",
-            ImportMatch::Doubtful => "doubtful",
+            ImportMatch::Sure => table::term("matched", "sure"),
+            ImportMatch::Doubtful => table::term("ambiguous", "doubtful"),
             ImportMatch::Missing => "missing",
             ImportMatch::Marker => "marker",
         };
@@ -266,12 +267,12 @@ fn show(args: &Args, import: &Import) {
         ]
     };
     let rows: Vec<_> = import.lines.iter().filter(is_shown).map(row).collect();
-    table::print(["LINE", "MEDIA", "MATCH", "VIDEO", "IN", "OUT"], &rows);
+    table::print_released(["LINE", "MEDIA", "MATCH", "VIDEO", "IN", "OUT"], &rows);
     for line in import.lines.iter().filter(is_shown) {
         let Some(reason) = &line.reason else {
             continue;
         };
-        println!("line {}: {reason}", line.line);
+        println!("{} {}: {reason}", table::term("Event", "line"), line.line);
         for video in &line.candidates {
             let card = video.card.as_ref();
             let card = card.map_or_else(String::new, |card| format!(" on {card}"));
@@ -305,15 +306,15 @@ fn print_summary(
         .zip(import.lines.iter().filter(|line| sure(line).is_some()))
     {
         if let Some(reason) = &clip.reason {
-            print_notice(&format!("line {}: {reason}", line.line));
+            print_notice(&format!("Event {}: {reason}", line.line));
         }
     }
     let cuts = import.lines.iter().filter(|line| sure(line).is_some());
     let cuts = cuts.count() as u64;
     let done = match (made, &args.output) {
         (_, Some(output)) => format!(
-            "wrote {} to {}",
-            table::count(cuts, "cut"),
+            "Wrote {} to {}",
+            table::count(cuts, "event"),
             output.display()
         ),
         (Some(made), _) => {
@@ -323,27 +324,27 @@ fn print_summary(
                 .count();
             let known = match known {
                 0 => String::new(),
-                known => format!(" ({known} there already)"),
+                known => format!(" ({known} already existed)"),
             };
             let mut done = format!(
-                "created {}{known} and {}",
+                "Created {}{known} and {}",
                 table::count(made.new_clips, "subclip"),
-                table::count(made.new_markers, "marker")
+                table::count(made.new_markers, "comment")
             );
             if let Some(folder) = &args.files {
                 let count = table::count(files.len() as u64, "file");
-                done = format!("{done}, wrote {count} to {}", folder.display());
+                done = format!("{done}, and downloaded {count} to {}", folder.display());
             }
             done
         }
-        _ => format!("{} found", table::count(cuts, "cut")),
+        _ => format!("Matched {}", table::count(cuts, "event")),
     };
     let count = |wanted| {
         let lines = import.lines.iter().filter(|line| line.matched == wanted);
         lines.count()
     };
     let (doubtful, missing) = (count(ImportMatch::Doubtful), count(ImportMatch::Missing));
-    let summary = format!("{done}; left out: {doubtful} doubtful, {missing} missing");
+    let summary = format!("{done}. Skipped: {doubtful} ambiguous, {missing} missing.");
     output::report(args.output.as_deref(), summary);
 }
 

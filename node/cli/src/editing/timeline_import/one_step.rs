@@ -1,33 +1,40 @@
-//! `reelmesh clips import`: the older form of `reelmesh import`, kept for its output format.
+//! `reelmesh clips`: the older form of `reelmesh subclips`, kept for the output of its `import`.
 
 use std::path::PathBuf;
 
 use protocol::http::editing::subclip::{Cut, CutList, CutOutcome};
 
 use crate::client::Client;
+use crate::editing::subclip;
 use crate::{Error, Shared, table};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Action {
     /// Create subclips and markers from a timeline: EDL, FCPXML, Final Cut Pro 7 XML, OTIO, ALE, or
-    /// a CSV written by `export`.
+    /// a CSV exported by Reelmesh.
     ///
     /// Each event becomes a subclip of the video that matches its reel or file name and its
-    /// timecodes. This is the older form of `reelmesh import`, which has more options.
+    /// timecodes. This is the older form of `reelmesh subclips import`, which has more options.
     Import(ImportArgs),
+    /// List the subclips of a video, or of all videos.
+    Ls(subclip::ListArgs),
 }
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct ImportArgs {
     /// Timeline file to import.
+    #[arg(value_name = "FILE")]
     list: PathBuf,
-    /// Only show the matches; create nothing.
+    /// Show the matches, without creating anything.
     #[arg(long)]
     dry_run: bool,
 }
 
 pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
-    let Action::Import(args) = action;
+    let args = match action {
+        Action::Import(args) => args,
+        Action::Ls(args) => return subclip::list(shared, args).await,
+    };
     let list = super::read_file(&args.list)?;
     let client = Client::new(shared)?;
     let query = [("dry_run", args.dry_run.to_string())];
@@ -45,9 +52,9 @@ fn show(shared: &Shared, args: &ImportArgs, result: &CutList) {
     let row = |cut: &Cut| {
         let outcome = match cut.outcome {
             CutOutcome::New => "new",
-            CutOutcome::Known => "there already",
+            CutOutcome::Known => table::term("exists", "there already"),
             CutOutcome::Marker => "marker",
-            CutOutcome::Missed => "missed",
+            CutOutcome::Missed => table::term("skipped", "missed"),
         };
         let frame = |frame: Option<u64>| frame.map_or_else(String::new, |frame| frame.to_string());
         let said = cut.reason.clone().or_else(|| cut.name.clone());
@@ -60,7 +67,7 @@ fn show(shared: &Shared, args: &ImportArgs, result: &CutList) {
         ]
     };
     let rows: Vec<_> = result.cuts.iter().map(row).collect();
-    table::print(["CUT", "MEDIA", "IN", "OUT", "NAME"], &rows);
+    table::print_released(["CUT", "MEDIA", "IN", "OUT", "NAME"], &rows);
     println!(
         "{} {} and {}",
         if args.dry_run {

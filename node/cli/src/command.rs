@@ -1,0 +1,262 @@
+//! The top-level client commands, their aliases, and the module that runs each.
+
+use std::process::ExitCode;
+
+use clap::Subcommand;
+
+use crate::editing::timeline_import;
+use crate::output::interruptible;
+use crate::{
+    Error, Shared, access, block_on, cluster, editing, examples, library, notify, playback, render,
+    review, upload,
+};
+
+/// Other words that users try for the standard verbs.
+const SYNONYMS: [(&str, &str); 4] = [
+    ("ls", "list"),
+    ("rm", "remove"),
+    ("rm", "delete"),
+    ("create", "add"),
+];
+
+// Clap would show a doc comment on these enums as help.
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    #[command(flatten)]
+    Video(VideoCommand),
+    /// List, restore or permanently delete videos in the trash.
+    #[command(after_help = examples!("trash ls", "trash restore interview.mov"))]
+    Trash(library::trash::Args),
+    /// Manage camera cards and other uploaded folders.
+    #[command(alias = "card", after_help = examples!("cards ls", "cards download A001 -o /mnt/raid/A001"))]
+    Cards(upload::cards::Args),
+    /// Manage tags on videos.
+    #[command(alias = "tag", after_help = examples!("tags add interview.mov selects"))]
+    Tags(library::tags::Args),
+    /// Organise videos into bins.
+    #[command(alias = "bin", after_help = examples!("bins create Selects"))]
+    Bins(library::bins::Args),
+
+    /// Create, download, import and export subclips.
+    #[command(alias = "subclip", after_help = examples!("subclips create interview.mov --in 10s --out 25s"))]
+    Subclips(editing::subclip::Args),
+    /// Create and download edit proxies.
+    #[command(subcommand, after_help = examples!("proxies create interview.mov -o Proxies/"))]
+    Proxies(editing::proxy::Action),
+    /// Manage rules that create edit proxies automatically.
+    #[command(alias = "rule", after_help = examples!("rules create Dailies --camera \"ARRI*\""))]
+    Rules(editing::proxy_rules::Args),
+    /// Apply LUTs and colour transforms to log footage.
+    #[command(alias = "lut", after_help = examples!("luts set A001C003.mov s-log3 --for camera"))]
+    Luts(editing::colour_transform::Args),
+    /// Sync separately recorded audio to videos.
+    #[command(after_help = examples!("audio-sync ls --unconfirmed"))]
+    AudioSync(editing::audio_sync::Args),
+
+    /// Read, write and resolve comments, or import markers from an NLE.
+    #[command(aliases = ["comment", "markers"], after_help = examples!("comments ls interview.mov"))]
+    Comments(review::comments::Args),
+    /// Manage the versions of a video.
+    #[command(after_help = examples!("versions ls trailer_v2.mov"))]
+    Versions(review::versions::Args),
+    /// Request approval, approve videos or request changes.
+    #[command(alias = "approval", after_help = examples!("approvals ls trailer_v2.mov"))]
+    Approvals(review::approvals::Args),
+    /// Share videos with guests through review links.
+    #[command(alias = "link", after_help = examples!("links create trailer_v2.mov --expires 14d"))]
+    Links(review::review_link::Args),
+
+    /// Sign in to a cluster.
+    #[command(after_help = examples!("login --server https://reels.example", "login anna@example.com"))]
+    Login(access::login::Args),
+    /// Sign out.
+    #[command(after_help = examples!("logout"))]
+    Logout,
+    /// Show which user you are signed in as.
+    #[command(after_help = examples!("whoami"))]
+    Whoami(access::whoami::Args),
+    /// Manage users.
+    #[command(aliases = ["user", "people"], after_help = examples!("users create anna@example.com --admin"))]
+    Users(access::users::Args),
+    /// Manage projects and their members.
+    #[command(alias = "project", after_help = examples!("projects create Documentary"))]
+    Projects(access::projects::Args),
+    /// Manage API tokens, and create join tokens for new nodes.
+    #[command(alias = "token", after_help = examples!("tokens create --api --name ingest"))]
+    Tokens(access::token::Args),
+    /// Show the audit log.
+    #[command(alias = "trail", after_help = examples!("audit", "audit interview.mov --limit 10"))]
+    Audit(access::audit_log::Args),
+    /// Manage webhooks.
+    #[command(alias = "webhook", after_help = examples!("webhooks create https://hooks.example/reelmesh"))]
+    Webhooks(notify::webhooks::Args),
+
+    /// Show an overview of the cluster.
+    #[command(after_help = examples!("status"))]
+    Status(cluster::status::Args),
+    /// List, retry and cancel render jobs.
+    #[command(alias = "job", after_help = examples!("jobs ls --all"))]
+    Jobs(render::jobs::Args),
+    /// List, drain, restart and remove nodes.
+    #[command(alias = "node", after_help = examples!("nodes ls", "nodes drain node-2"))]
+    Nodes(cluster::nodes::Args),
+    /// List or rotate the signing keys for private playback.
+    #[command(subcommand, aliases = ["signing-key", "delivery"], after_help = examples!("signing-keys ls"))]
+    SigningKeys(playback::signing_keys::Action),
+    /// Generate a configuration for keepalived or a reverse proxy.
+    ///
+    /// Either one gives users a single address that keeps working when a node fails.
+    #[command(after_help = examples!("address haproxy --config cluster.toml", "address keepalived --config cluster.toml --node node-1 --address 10.0.0.100"))]
+    Address(cluster::address::Args),
+
+    /// Manage videos. These commands also work without `videos`.
+    #[command(subcommand, hide = true, alias = "video")]
+    Videos(VideoCommand),
+    #[command(flatten)]
+    Replaced(ReplacedCommand),
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum VideoCommand {
+    /// Upload videos, audio files or camera cards.
+    ///
+    /// To resume an interrupted upload, run the same command again.
+    #[command(after_help = examples!("upload interview.mov --wait", "upload /media/A001 --project Documentary"))]
+    Upload(upload::Args),
+    /// List and search videos.
+    #[command(after_help = examples!("ls", "ls interview --tag selects --sort filename"))]
+    Ls(library::ls::Args),
+    /// Show the details of a video.
+    #[command(after_help = examples!("show interview.mov", "show TK02"))]
+    Show(library::show::Args),
+    /// Download originals or edit proxies.
+    ///
+    /// Several videos are downloaded as one ZIP archive.
+    #[command(after_help = examples!("download interview.mov -o interview.mov", "download --bin Selects --proxies -o selects.zip"))]
+    Download(library::download::Args),
+    /// Rename a video.
+    #[command(after_help = examples!("rename A001C003.mov interview.mov"))]
+    Rename(library::rename::Args),
+    /// Move videos to another project.
+    #[command(after_help = examples!("mv interview.mov --project Documentary"))]
+    Mv(library::mv::Args),
+    /// Move videos to the trash.
+    ///
+    /// You can restore them for 30 days with `reelmesh trash restore`.
+    #[command(after_help = examples!("rm interview.mov", "rm --permanently test.mov"))]
+    Rm(library::rm::Args),
+    /// Re-render videos, or only their missing files.
+    #[command(after_help = examples!("render interview.mov", "render --missing"))]
+    Render(render::rerender::Args),
+}
+
+// Released commands that must keep working, although newer ones have replaced them.
+#[derive(Debug, Subcommand)]
+pub(crate) enum ReplacedCommand {
+    /// Replaced by `reelmesh subclips create`.
+    #[command(hide = true)]
+    Clip(editing::subclip::CreateArgs),
+    /// Replaced by `reelmesh subclips`.
+    #[command(subcommand, hide = true)]
+    Clips(timeline_import::one_step::Action),
+    /// Replaced by `reelmesh subclips import`.
+    #[command(hide = true)]
+    Import(timeline_import::Args),
+    /// Replaced by `reelmesh subclips export`.
+    #[command(hide = true)]
+    Export(editing::export::Args),
+    /// Replaced by `reelmesh proxies`.
+    #[command(hide = true)]
+    Proxy(editing::proxy::ProxyArgs),
+    /// Replaced by `reelmesh luts`.
+    #[command(hide = true)]
+    Look(editing::colour_transform::LookArgs),
+    /// Replaced by `reelmesh audio-sync`.
+    #[command(hide = true)]
+    Sound(editing::audio_sync::SoundArgs),
+    /// Replaced by `reelmesh links`.
+    #[command(hide = true)]
+    Share(review::review_link::ShareArgs),
+}
+
+impl Command {
+    pub(crate) fn run(self, shared: &Shared) -> Result<ExitCode, Error> {
+        match self {
+            Self::Video(command) | Self::Videos(command) => command.run(shared),
+            Self::Replaced(command) => command.run(shared),
+            Self::Trash(args) => block_on(library::trash::run(shared, args)),
+            Self::Cards(args) => block_on(interruptible(upload::cards::run(shared, args))),
+            Self::Tags(args) => block_on(library::tags::run(shared, args)),
+            Self::Bins(args) => block_on(library::bins::run(shared, args)),
+            Self::Subclips(args) => block_on(editing::subclip::run(shared, args)),
+            Self::Proxies(action) => block_on(editing::proxy::run(shared, action)),
+            Self::Rules(args) => block_on(editing::proxy_rules::run(shared, args)),
+            Self::Luts(args) => ReplacedCommand::Look(args.into()).run(shared),
+            Self::AudioSync(args) => ReplacedCommand::Sound(args.into()).run(shared),
+            Self::Comments(args) => block_on(review::comments::run(shared, args)),
+            Self::Versions(args) => block_on(review::versions::run(shared, args)),
+            Self::Approvals(args) => block_on(review::approvals::run(shared, args)),
+            Self::Links(args) => block_on(review::review_link::run(shared, args)),
+            Self::Login(args) => block_on(access::login::run(shared, args)),
+            Self::Logout => block_on(access::login::logout(shared)),
+            Self::Whoami(args) => block_on(access::whoami::run(shared, args)),
+            Self::Users(args) => block_on(access::users::run(shared, args)),
+            Self::Projects(args) => block_on(access::projects::run(shared, args)),
+            Self::Tokens(args) => block_on(access::token::run(shared, args)),
+            Self::Audit(args) => block_on(access::audit_log::run(shared, args)),
+            Self::Webhooks(args) => block_on(notify::webhooks::run(shared, args)),
+            Self::Status(args) => block_on(cluster::status::run(shared, args)),
+            Self::Jobs(args) => block_on(render::jobs::run(shared, args)),
+            Self::Nodes(args) => block_on(cluster::nodes::run(shared, args)),
+            Self::SigningKeys(action) => block_on(playback::signing_keys::run(shared, action)),
+            Self::Address(args) => cluster::address::run(shared, &args).map(|()| ExitCode::SUCCESS),
+        }
+    }
+}
+
+impl VideoCommand {
+    fn run(self, shared: &Shared) -> Result<ExitCode, Error> {
+        match self {
+            Self::Upload(args) => block_on(upload::run(shared, args)),
+            Self::Ls(args) => block_on(library::ls::run(shared, args)),
+            Self::Show(args) => block_on(library::show::run(shared, args)),
+            Self::Download(args) => block_on(interruptible(library::download::run(shared, args))),
+            Self::Rename(args) => block_on(library::rename::run(shared, args)),
+            Self::Mv(args) => block_on(library::mv::run(shared, args)),
+            Self::Rm(args) => block_on(library::rm::run(shared, args)),
+            Self::Render(args) => block_on(render::rerender::run(shared, args)),
+        }
+    }
+}
+
+impl ReplacedCommand {
+    fn run(self, shared: &Shared) -> Result<ExitCode, Error> {
+        match self {
+            Self::Clip(args) => block_on(editing::subclip::run_clip(shared, args)),
+            Self::Clips(action) => block_on(timeline_import::one_step::run(shared, action)),
+            Self::Import(args) => block_on(timeline_import::run(shared, args)),
+            Self::Export(args) => block_on(editing::export::run(shared, args)),
+            Self::Proxy(args) => block_on(editing::proxy::run(shared, args.into())),
+            Self::Look(args) => {
+                block_on(interruptible(editing::colour_transform::run(shared, args)))
+            }
+            Self::Sound(args) => block_on(editing::audio_sync::run(shared, args)),
+            Self::Share(args) => block_on(review::review_link::run(shared, args.into())),
+        }
+    }
+}
+
+/// Adds the [`SYNONYMS`] as hidden aliases at every level, except where the word is already taken.
+pub(crate) fn with_synonyms(parent: clap::Command) -> clap::Command {
+    let free: Vec<_> = (SYNONYMS.into_iter())
+        .filter(|(_, synonym)| parent.find_subcommand(synonym).is_none())
+        .collect();
+    parent.mut_subcommands(|mut command| {
+        for &(verb, synonym) in &free {
+            if command.get_name() == verb {
+                command = command.alias(synonym);
+            }
+        }
+        with_synonyms(command)
+    })
+}

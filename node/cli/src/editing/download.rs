@@ -1,0 +1,40 @@
+//! Downloads a rendered subclip or edit proxy to a file or into a folder.
+
+use std::path::PathBuf;
+
+use crate::Error;
+use crate::client::Client;
+use crate::output::{self, Folder, Part};
+
+/// Options that say where a download goes.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Target {
+    /// File or folder to download to. A path that ends with `/` is a folder.
+    #[arg(short, long, value_name = "PATH", default_value = ".")]
+    output: PathBuf,
+    /// Overwrite a file in the folder that has the same name but different content.
+    #[arg(long)]
+    force: bool,
+}
+
+impl Target {
+    /// Downloads the API path `source`, and returns the file. In a folder, it is called `name`.
+    pub(super) async fn save(
+        &self,
+        client: &Client,
+        source: &str,
+        name: &str,
+    ) -> Result<PathBuf, Error> {
+        if !output::is_folder(&self.output) {
+            let mut part = Part::replacing(&self.output)?;
+            client.download(source, &mut part).await?;
+            part.commit()?;
+            return Ok(self.output.clone());
+        }
+        let folder = Folder::new(&self.output, self.force);
+        let mut part = folder.stage(name)?;
+        client.download(source, &mut part).await?;
+        folder.commit(vec![part]).await?;
+        Ok(self.output.join(name))
+    }
+}

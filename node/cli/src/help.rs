@@ -1,0 +1,174 @@
+//! Help that is grouped by task, and usage errors that suggest only visible commands.
+
+use std::ffi::OsString;
+use std::fmt::Write as _;
+use std::process::ExitCode;
+
+use clap::Command;
+use clap::error::{ContextKind, ContextValue, ErrorKind};
+
+use crate::{Error, Kind, Shared};
+
+/// Builds the `after_help` of a command from example command lines, given without `reelmesh`.
+#[macro_export]
+macro_rules! examples {
+    ($($line:literal),+ $(,)?) => {
+        concat!("Examples:", $("\n  reelmesh ", $line),+)
+    };
+}
+
+/// The headings of the help, with their commands. The client-only binary lacks some of them.
+pub const GROUPS: [(&str, &str); 6] = [
+    (
+        "Media",
+        "upload ls show download rename mv rm render trash cards tags bins",
+    ),
+    ("Editing", "subclips proxies rules luts audio-sync"),
+    ("Review", "comments versions approvals links"),
+    (
+        "Users and access",
+        "login logout whoami users projects tokens audit",
+    ),
+    (
+        "Cluster",
+        "status jobs nodes serve cluster join apply address backup restore origin signing-keys doctor",
+    ),
+    ("Other", "webhooks help version completions"),
+];
+
+const FOOTER: &str = concat!(
+    examples!(
+        "upload interview.mov --wait",
+        "show interview",
+        "links create interview.mov --expires 14d"
+    ),
+    "\n\nYou can refer to a video by its name, its id, or a unique part of either. Commands that delete\n",
+    "need the exact name or the full id. Run `reelmesh help COMMAND` for help with a command."
+);
+
+/// Replaces the flat list of commands in the help with [`GROUPS`].
+pub(crate) fn with_groups(program: Command) -> Command {
+    let styles = program.get_styles();
+    let (header, literal) = (*styles.get_header(), *styles.get_literal());
+    let mut text = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
+    for (title, names) in GROUPS {
+        _ = writeln!(text, "\n{header}{title}:{header:#}");
+        for command in (names.split(' ')).filter_map(|name| program.find_subcommand(name)) {
+            let name = command.get_name();
+            let about = command.get_about().map(ToString::to_string);
+            let about = about.unwrap_or_default();
+            _ = writeln!(text, "  {literal}{name:<12}{literal:#}  {about}");
+        }
+    }
+    _ = writeln!(text, "\n{header}Options:{header:#}");
+    text.push_str("{options}{after-help}");
+    program.help_template(text).after_help(FOOTER)
+}
+
+/// Prints the help of the command at `path`, as `--help` does.
+pub(crate) fn print(program: Command, path: &[String], is_json: bool) -> ExitCode {
+    let words = path.iter().map(String::as_str);
+    let words = std::iter::once("reelmesh").chain(words).chain(["--help"]);
+    let arguments: Vec<OsString> = words.map(OsString::from).collect();
+    match program.clone().try_get_matches_from(&arguments) {
+        Ok(_) => ExitCode::SUCCESS,
+        Err(error) => report(error, program, &arguments, is_json),
+    }
+}
+
+pub(crate) fn print_version(shared: &Shared) -> ExitCode {
+    let version = env!("CARGO_PKG_VERSION");
+    let value = serde_json::json!({ "version": version });
+    crate::access::users::print(shared, &value, || format!("reelmesh {version}"));
+    ExitCode::SUCCESS
+}
+
+/// Prints a usage error, or the help that clap returns as an error, and returns the exit code.
+pub(crate) fn report(
+    mut error: clap::Error,
+    mut program: Command,
+    arguments: &[OsString],
+    is_json: bool,
+) -> ExitCode {
+    if !error.use_stderr() {
+        error.exit();
+    }
+    program.build();
+    let command = (arguments.iter().skip(1)).fold(&program, |command, argument| {
+        command.find_subcommand(argument).unwrap_or(command)
+    });
+    // Clap prints the help by itself only if no option is set, not even through the environment.
+    if error.kind() == ErrorKind::MissingSubcommand && !is_json {
+        let help = command.clone().render_help().to_string();
+        crate::progress::print_notice(help.trim_end());
+        return ExitCode::from(Kind::Usage as u8);
+    }
+    suggest_only_visible(&mut error, command);
+    if is_json {
+        return Error::from(error).report_as(true);
+    }
+    error.exit()
+}
+
+/// Replaces aliases in the suggestions of `error` with the visible names, and drops hidden ones.
+fn suggest_only_visible(error: &mut clap::Error, command: &Command) {
+    for kind in [
+        ContextKind::SuggestedSubcommand,
+        ContextKind::ValidSubcommand,
+    ] {
+        let Some(ContextValue::Strings(names)) = error.remove(kind) else {
+            continue;
+        };
+        let mut visible = Vec::new();
+        for found in (names.iter()).filter_map(|name| command.find_subcommand(name)) {
+            let name = found.get_name().to_owned();
+            if !found.is_hide_set() && !visible.contains(&name) {
+                visible.push(name);
+            }
+        }
+        if !visible.is_empty() {
+            error.insert(kind, ContextValue::Strings(visible));
+        }
+    }
+    if let Some(ContextValue::String(flag)) = error.remove(ContextKind::SuggestedArg) {
+        let flag = flag.trim_start_matches('-');
+        let option = command.get_arguments().find(|option| {
+            let aliases = option.get_all_aliases().unwrap_or_default();
+            !option.is_hide_set() && (option.get_long() == Some(flag) || aliases.contains(&flag))
+        });
+        if let Some(long) = option.and_then(clap::Arg::get_long) {
+            let flag = ContextValue::String(format!("--{long}"));
+            error.insert(ContextKind::SuggestedArg, flag);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{ClientOnly, definition};
+
+    #[test]
+    fn the_client_only_help_has_no_server_or_hidden_commands() {
+        let help = definition::<ClientOnly>().render_help().to_string();
+        assert!(help.contains("\nEditing:\n  subclips "), "{help}");
+        for hidden in ["\n  serve ", "\n  clip ", "__", "--to "] {
+            assert!(!help.contains(hidden), "{help}");
+        }
+    }
+
+    #[test]
+    fn typos_suggest_only_visible_names() {
+        let message = |words: &[&str]| {
+            let mut program = definition::<ClientOnly>();
+            let mut error = program.clone().try_get_matches_from(words).unwrap_err();
+            program.build();
+            let command = program.find_subcommand(words[1]).unwrap_or(&program);
+            suggest_only_visible(&mut error, command);
+            error.to_string()
+        };
+        assert!(message(&["reelmesh", "peple"]).contains("'users'"));
+        assert!(!message(&["reelmesh", "__mam"]).contains("__man"));
+        assert!(!message(&["reelmesh", "rm", "--forevr"]).contains("'--forever'"));
+    }
+}
