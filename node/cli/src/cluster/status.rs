@@ -1,0 +1,157 @@
+//! `reelmesh status`: summarises the server, its nodes, jobs and library on one screen.
+
+use protocol::http::Page;
+use protocol::http::access::users::Me;
+use protocol::http::cluster::node::Node;
+use serde::de::IgnoredAny;
+use serde::{Deserialize, Serialize};
+
+use crate::access::users::print;
+use crate::access::whoami::account;
+use crate::client::Client;
+use crate::review::comments::{printable, printable_lines};
+use crate::{Error, Kind, Shared, table};
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Examples:\n  reelmesh status\n  reelmesh status --json")]
+pub(crate) struct Args {}
+
+/// The body of `/readyz`.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+struct Readiness {
+    reasons: Vec<String>,
+    warnings: Vec<String>,
+}
+
+#[derive(Debug, Serialize)]
+struct Status {
+    server: String,
+    /// Version of the node that responded.
+    version: Option<String>,
+    me: Me,
+    nodes: Vec<Node>,
+    alerts: Vec<String>,
+    jobs: JobCounts,
+    videos: VideoCounts,
+}
+
+#[derive(Debug, Serialize)]
+struct JobCounts {
+    waiting: u64,
+    running: u64,
+    failed: u64,
+}
+
+#[derive(Debug, Serialize)]
+struct VideoCounts {
+    total: u64,
+    ready: u64,
+    failed: u64,
+}
+
+pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let me: Me = match client.fetch("/me", &[]).await {
+        Ok(me) => me,
+        Err(error) if error.kind() == Kind::Unreachable => return Err(error),
+        // Alerts need no account, and they may explain the error.
+        Err(error) => {
+            let alerts = alerts(&client).await;
+            let hints = alerts.iter().map(|alert| printable(alert));
+            return Err(hints.fold(error, Error::hint));
+        }
+    };
+    let nodes = client.fetch::<Page<Node>>("/nodes", &[]).await?.items;
+    // Only the node that responds reports its watch folders.
+    let responding = nodes.iter().find(|node| node.watches.is_some());
+    let responding = responding.or_else(|| nodes.iter().find(|node| node.leader));
+    let status = Status {
+        server: client.shown().to_owned(),
+        version: responding.map(|node| node.version.clone()),
+        me,
+        nodes,
+        alerts: alerts(&client).await,
+        jobs: JobCounts {
+            waiting: count(&client, "/jobs", Some(("state", "waiting"))).await?,
+            running: count(&client, "/jobs", Some(("state", "running"))).await?,
+            failed: count(&client, "/jobs", Some(("state", "failed"))).await?,
+        },
+        videos: VideoCounts {
+            total: count(&client, "/videos", None).await?,
+            ready: count(&client, "/videos", Some(("status", "ready"))).await?,
+            failed: count(&client, "/videos", Some(("status", "failed"))).await?,
+        },
+    };
+    print(shared, &status, || {
+        printable_lines(&describe(shared, &status))
+    });
+    Ok(())
+}
+
+async fn alerts(client: &Client) -> Vec<String> {
+    let Readiness { reasons, warnings } = client.readiness().await.unwrap_or_default();
+    [reasons, warnings].concat()
+}
+
+/// Counts the items of a list that the account can see.
+async fn count(client: &Client, path: &str, filter: Option<(&str, &str)>) -> Result<u64, Error> {
+    let mut query = vec![("limit", "1".to_owned())];
+    query.extend(filter.map(|(name, value)| (name, value.to_owned())));
+    Ok(client.fetch::<Page<IgnoredAny>>(path, &query).await?.total)
+}
+
+fn describe(shared: &Shared, status: &Status) -> Vec<String> {
+    let Status {
+        me, jobs, videos, ..
+    } = status;
+    let is_admin = me.is_admin && me.person.is_some();
+    let role = if is_admin { ", administrator" } else { "" };
+    let scope = if me.is_admin {
+        ""
+    } else {
+        " (in your projects)"
+    };
+    let mut lines = vec![
+        format!("Server   {}", status.server),
+        format!(
+            "Version  {}",
+            status.version.as_deref().unwrap_or("unknown")
+        ),
+        format!("User     {}{role}", account(shared, me)),
+        format!("Nodes    {}", describe_nodes(&status.nodes)),
+        format!(
+            "Jobs     {} queued, {} running, {} failed{scope}",
+            jobs.waiting, jobs.running, jobs.failed
+        ),
+        format!(
+            "Library  {}: {} ready, {} in progress, {} failed{scope}",
+            table::count(videos.total, "video"),
+            videos.ready,
+            videos.total.saturating_sub(videos.ready + videos.failed),
+            videos.failed
+        ),
+    ];
+    if status.alerts.is_empty() {
+        lines.push("Alerts   none".to_owned());
+    }
+    for (index, alert) in status.alerts.iter().enumerate() {
+        let label = if index == 0 { "Alerts" } else { "" };
+        lines.push(format!("{label:<9}{alert}"));
+    }
+    lines
+}
+
+fn describe_nodes(nodes: &[Node]) -> String {
+    let down = nodes.iter().filter(|node| node.state != "up");
+    let down: Vec<&str> = down.map(|node| node.name.as_str()).collect();
+    let mut parts = vec![format!("{} up", nodes.len() - down.len())];
+    if !down.is_empty() {
+        parts.push(format!("{} down ({})", down.len(), down.join(", ")));
+    }
+    parts.push(match nodes.iter().find(|node| node.leader) {
+        Some(leader) => format!("leader is {}", leader.name),
+        None => "no leader".to_owned(),
+    });
+    parts.join(", ")
+}

@@ -1,0 +1,108 @@
+//! `reelmesh mv`: moves videos to another project.
+
+use protocol::http::access::users::{LosingVideo, MovePreview, Moved};
+use reqwest::Method;
+
+use super::tags::BATCH_MAX;
+use crate::access::projects::find_project;
+use crate::access::users::print;
+use crate::client::Client;
+use crate::review::comments::printable_lines;
+use crate::{Error, Shared, table};
+
+#[derive(Debug, clap::Args)]
+#[command(
+    after_help = "Examples:\n  reelmesh mv A001.mov A002.mov --project Documentary\n  reelmesh mv cut_v3.mov --project Archive --dry-run"
+)]
+pub(crate) struct Args {
+    /// Names or ids of the videos. All versions of a video move together.
+    #[arg(required = true, value_name = "VIDEO")]
+    videos: Vec<String>,
+    /// Name or id of the destination project. You must be a manager of both projects.
+    #[arg(long, value_name = "PROJECT")]
+    project: String,
+    /// Show the affected videos, bins and review links without moving anything.
+    #[arg(long)]
+    dry_run: bool,
+}
+
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let project = find_project(&client, &args.project).await?;
+    let mut ids = Vec::new();
+    for name in &args.videos {
+        let video = client.video(name).await?;
+        if video.project != project.id {
+            ids.push(video.id);
+        }
+    }
+    let batches = ids.chunks(BATCH_MAX).map(|ids| Moved {
+        videos: ids.to_vec(),
+    });
+    let batches: Vec<Moved> = batches.collect();
+    let path = format!("/projects/{}/videos", project.id);
+    let mut plan = MovePreview {
+        videos: Vec::new(),
+        bins: Vec::new(),
+        links: Vec::new(),
+        locked_until: None,
+    };
+    // Preview every batch first, so that nothing moves if a permission is missing.
+    for batch in &batches {
+        let part: MovePreview = client.post_json(&format!("{path}/preview"), batch).await?;
+        merge(&mut plan.videos, part.videos, |a, b| a.id == b.id);
+        merge(&mut plan.bins, part.bins, |a, b| a.id == b.id);
+        merge(&mut plan.links, part.links, |a, b| a.id == b.id);
+        plan.locked_until = plan.locked_until.max(part.locked_until);
+    }
+    if !args.dry_run {
+        for batch in &batches {
+            client.change(Method::POST, &path, batch).await?;
+        }
+    }
+    print(shared, &plan, || {
+        printable_lines(&describe(&plan, &project.name, args.dry_run))
+    });
+    Ok(())
+}
+
+/// Appends the items that `list` doesn't have yet.
+fn merge<T>(list: &mut Vec<T>, items: Vec<T>, is_same: impl Fn(&T, &T) -> bool) {
+    for item in items {
+        if !list.iter().any(|known| is_same(known, &item)) {
+            list.push(item);
+        }
+    }
+}
+
+fn describe(plan: &MovePreview, project: &str, is_dry_run: bool) -> Vec<String> {
+    if plan.videos.is_empty() {
+        return vec![format!("Nothing to move: already in {project}.")];
+    }
+    let (moved, removed) = if is_dry_run {
+        ("Would move", "Would be removed")
+    } else {
+        ("Moved", "Removed")
+    };
+    let videos = table::count(plan.videos.len() as u64, "video");
+    let mut lines = vec![format!("{moved} {videos} to {project}:")];
+    lines.extend(plan.videos.iter().map(|one| format!("  {}", one.filename)));
+    for (kind, affected) in [("bins", &plan.bins), ("review links", &plan.links)] {
+        if !affected.is_empty() {
+            lines.push(format!("{removed} from these {kind}:"));
+            let line = |one: &LosingVideo| format!("  {}", one.name);
+            lines.extend(affected.iter().map(line));
+        }
+    }
+    if !plan.bins.is_empty() || !plan.links.is_empty() {
+        let undo = "If you move the videos back, they return to their bins and review links.";
+        lines.push(undo.to_owned());
+    }
+    lines.extend(plan.locked_until.map(|until| {
+        format!(
+            "The deletion lock moves with the videos: they can't be deleted permanently until {}.",
+            table::time(until)
+        )
+    }));
+    lines
+}

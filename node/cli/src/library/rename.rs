@@ -1,0 +1,32 @@
+//! `reelmesh rename`: renames a video.
+
+use protocol::http::library::video::{Video, VideoChange};
+use reqwest::Method;
+
+use crate::access::users::print;
+use crate::client::Client;
+use crate::review::comments::printable;
+use crate::{Error, Shared};
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = "Examples:\n  reelmesh rename A001C003.mov interview.mov")]
+pub(crate) struct Args {
+    /// Name or id of the video.
+    video: String,
+    /// New name, including the file extension.
+    new_name: String,
+}
+
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let old = client.video(&args.video).await?;
+    let change = VideoChange {
+        filename: Some(args.new_name),
+    };
+    let path = format!("/videos/{}", old.id);
+    let new: Video = client.send_json(Method::PATCH, &path, &change).await?;
+    print(shared, &new, || {
+        printable(&format!("Renamed {} to {}.", old.filename, new.filename))
+    });
+    Ok(())
+}

@@ -1,0 +1,554 @@
+//! `reelmesh comments`: reads, writes and resolves comments and their replies.
+//!
+//! In the API, a comment is a `Marker` and a reply is a `Comment`.
+
+use clap::Subcommand;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use protocol::http::Page;
+use protocol::http::library::video::Video;
+use protocol::http::review::{CommentChange, Marker, MarkerChange, NewComment, NewMarker};
+use protocol::id::MarkerId;
+use protocol::marker::Colour;
+use reqwest::Method;
+use serde::Serialize;
+use serde_json::json;
+
+use crate::access::users::print;
+use crate::client::Client;
+use crate::editing::marker_import;
+use crate::{Error, Kind, Shared, position, table};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    action: Action,
+}
+
+#[derive(Debug, Subcommand)]
+enum Action {
+    /// List the comments on a video in timecode order.
+    #[command(
+        alias = "list",
+        after_help = "Examples:\n  reelmesh comments ls cut_v3.mov\n  reelmesh comments ls cut_v3.mov --status open"
+    )]
+    Ls {
+        /// Name or id of the video.
+        video: String,
+        /// Only list comments with this status.
+        #[arg(long, value_parser = ["open", "resolved"])]
+        status: Option<String>,
+    },
+    /// Show a comment with its replies.
+    #[command(
+        after_help = "Examples:\n  reelmesh comments show 019b5a3e-7c10-7d42-9f6b-2e8a41c07d55"
+    )]
+    Show {
+        /// Id of the comment.
+        id: MarkerId,
+    },
+    /// Comment on a frame, a range or the whole video.
+    ///
+    /// Comments are internal unless you add `--shared`.
+    #[command(
+        alias = "add",
+        after_help = "Examples:\n  reelmesh comments create cut_v3.mov \"Boom in shot\" --at 01:00:12:05\n  reelmesh comments create cut_v3.mov \"Music is too loud\" --at 12s --out 20s --shared\n  reelmesh comments create cut_v3.mov \"Ready for the grade\""
+    )]
+    Create {
+        /// Name or id of the video.
+        video: String,
+        /// Text of the comment.
+        text: String,
+        #[command(flatten)]
+        details: Details,
+        #[command(flatten)]
+        author: Author,
+    },
+    /// Reply to a comment.
+    ///
+    /// If a guest has written in the thread, the reply is visible to guests unless you add
+    /// `--internal`. Other replies are internal unless you add `--shared`.
+    #[command(
+        after_help = "Examples:\n  reelmesh comments reply 019b5a3e-7c10-7d42-9f6b-2e8a41c07d55 \"Fixed in v4\""
+    )]
+    Reply {
+        /// Id of the comment.
+        id: MarkerId,
+        /// Text of the reply.
+        text: String,
+        #[command(flatten)]
+        visibility: Visibility,
+        #[command(flatten)]
+        author: Author,
+    },
+    /// Edit a comment or a reply.
+    #[command(
+        after_help = "Examples:\n  reelmesh comments edit 019b5a3e-7c10-7d42-9f6b-2e8a41c07d55 --text \"Boom top left\"\n  reelmesh comments edit 019b5a3e-7c10-7d42-9f6b-2e8a41c07d55 --at 14s --shared"
+    )]
+    Edit {
+        /// Id of the comment or reply.
+        id: MarkerId,
+        /// New text.
+        #[arg(long)]
+        text: Option<String>,
+        #[command(flatten)]
+        details: Details,
+    },
+    /// Mark comments as resolved.
+    #[command(
+        after_help = "Examples:\n  reelmesh comments resolve 019b5a3e-7c10-7d42-9f6b-2e8a41c07d55"
+    )]
+    Resolve {
+        #[command(flatten)]
+        comments: Ids,
+        #[command(flatten)]
+        author: Author,
+    },
+    /// Reopen resolved comments.
+    #[command(
+        after_help = "Examples:\n  reelmesh comments reopen 019b5a3e-7c10-7d42-9f6b-2e8a41c07d55"
+    )]
+    Reopen(Ids),
+    /// Delete comments or replies.
+    ///
+    /// A comment moves to the trash with its replies. A reply on its own is deleted permanently.
+    /// If others have replied to your comment and you aren't a manager, their replies are kept.
+    #[command(
+        aliases = ["delete", "remove"],
+        after_help = "Examples:\n  reelmesh comments rm 019b5a3e-7c10-7d42-9f6b-2e8a41c07d55"
+    )]
+    Rm(Ids),
+    /// Restore comments from the trash. To list them, run `reelmesh trash comments`.
+    #[command(
+        after_help = "Examples:\n  reelmesh comments restore 019b5a3e-7c10-7d42-9f6b-2e8a41c07d55"
+    )]
+    Restore(Ids),
+    /// Import markers from an NLE as comments.
+    ///
+    /// Reads a marker EDL from Resolve, a text file from Media Composer, a CSV file from
+    /// Premiere or Reelmesh, FCPXML, or Final Cut Pro 7 XML. Markers that the video already has are
+    /// skipped.
+    #[command(
+        after_help = "Examples:\n  reelmesh comments import cut_v3.mov markers.edl\n  reelmesh comments import cut_v3.mov markers.csv --dry-run"
+    )]
+    Import(marker_import::Args),
+}
+
+#[derive(Debug, clap::Args)]
+struct Ids {
+    /// One or more ids, as shown by `comments ls` and `comments show`.
+    #[arg(required = true, value_name = "ID")]
+    ids: Vec<MarkerId>,
+}
+
+#[derive(Debug, clap::Args)]
+struct Details {
+    /// Frame to comment on, or start of the range: a timecode, a frame number, or seconds such as
+    /// 12.5s.
+    #[arg(long, alias = "in", value_name = "POSITION")]
+    at: Option<String>,
+    /// End of the range (exclusive), in any of the same formats.
+    #[arg(long, value_name = "POSITION")]
+    out: Option<String>,
+    /// Colour of the comment's marker.
+    #[arg(long, alias = "color", value_parser = colours())]
+    colour: Option<Colour>,
+    #[command(flatten)]
+    visibility: Visibility,
+}
+
+#[derive(Debug, clap::Args)]
+struct Visibility {
+    /// Make it visible to guests with a review link.
+    #[arg(long, conflicts_with = "internal")]
+    shared: bool,
+    /// Hide it from guests.
+    #[arg(long)]
+    internal: bool,
+}
+
+impl Visibility {
+    fn is_shared(&self) -> Option<bool> {
+        (self.shared || self.internal).then_some(self.shared)
+    }
+}
+
+#[derive(Debug, clap::Args)]
+pub(super) struct Author {
+    /// Your name, if sign-in is off or you are using an API token.
+    #[arg(
+        long = "as",
+        value_name = "NAME",
+        default_value = "",
+        hide_default_value = true
+    )]
+    pub(super) name: String,
+}
+
+fn colours() -> impl TypedValueParser<Value = Colour> {
+    PossibleValuesParser::new(Colour::ALL.map(Colour::as_str)).map(|name: String| {
+        let found = Colour::ALL.into_iter().find(|one| one.as_str() == name);
+        found.unwrap_or_default()
+    })
+}
+
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    match args.action {
+        Action::Ls { video, status } => list(shared, &client, &video, status.as_deref()).await,
+        Action::Show { id } => show(shared, &client, id).await,
+        Action::Create {
+            video,
+            text,
+            details,
+            author,
+        } => create(shared, &client, &video, text, &details, author.name).await,
+        Action::Reply {
+            id,
+            text,
+            visibility,
+            author,
+        } => reply(shared, &client, id, text, &visibility, author.name).await,
+        Action::Edit { id, text, details } => edit(shared, &client, id, text, &details).await,
+        Action::Resolve { comments, author } => {
+            set_resolved(shared, &client, &comments.ids, true, author.name).await
+        }
+        Action::Reopen(Ids { ids }) => {
+            set_resolved(shared, &client, &ids, false, String::new()).await
+        }
+        Action::Rm(Ids { ids }) => remove(shared, &client, &ids).await,
+        Action::Restore(Ids { ids }) => {
+            for id in ids {
+                let path = format!("/trash/comments/{id}/restore");
+                let comment: Marker = client.post_json(&path, &()).await?;
+                print(shared, &comment, || format!("Restored comment {id}."));
+            }
+            Ok(())
+        }
+        Action::Import(args) => marker_import::run(shared, args).await,
+    }
+}
+
+async fn list(
+    shared: &Shared,
+    client: &Client,
+    video: &str,
+    wanted: Option<&str>,
+) -> Result<(), Error> {
+    let video = client.video(video).await?;
+    let path = format!("/videos/{}/markers", video.id);
+    let mut comments = client.fetch::<Page<Marker>>(&path, &[]).await?.items;
+    comments.retain(|comment| wanted.is_none_or(|wanted| wanted == status(comment)));
+    let row = |comment: &Marker| {
+        [
+            location(comment, &video),
+            comment.author.clone(),
+            comment.text.clone(),
+            status(comment).to_owned(),
+            audience(comment.shared).to_owned(),
+            comment.comments.len().to_string(),
+            comment.id.to_string(),
+        ]
+    };
+    let head = [
+        "TIMECODE",
+        "AUTHOR",
+        "TEXT",
+        "STATUS",
+        "VISIBILITY",
+        "REPLIES",
+        "ID",
+    ];
+    let empty = match wanted {
+        Some(status) => format!("No {status} comments."),
+        None => "No comments. Add one with `reelmesh comments create VIDEO TEXT`.".to_owned(),
+    };
+    print_list(shared, &comments, &empty, head, row);
+    Ok(())
+}
+
+async fn show(shared: &Shared, client: &Client, id: MarkerId) -> Result<(), Error> {
+    let comment = fetch(client, id).await?;
+    let video = video_of(client, &comment).await?;
+    let fields = [
+        ("Video", video.filename.clone()),
+        ("Timecode", location(&comment, &video)),
+        ("Author", author_name(&comment.author, comment.guest)),
+        ("Created", table::time(comment.created_at)),
+        ("Status", status(&comment).to_owned()),
+        ("Visibility", audience(comment.shared).to_owned()),
+        ("Colour", comment.colour.as_str().to_owned()),
+    ];
+    let mut lines = Vec::from(fields.map(|(name, value)| format!("{name:<12}{value}")));
+    if !comment.strokes.is_empty() {
+        lines.push(format!("{:<12}{}", "Drawings", comment.strokes.len()));
+    }
+    lines.push(String::new());
+    // Indent the texts, so that they can't pass for the heading of a reply.
+    let indent = |line: &str| format!("  {line}");
+    lines.extend(comment.text.lines().map(indent));
+    for reply in &comment.comments {
+        lines.push(String::new());
+        lines.push(format!(
+            "Reply from {}, {} ({}, id {})",
+            author_name(&reply.author, reply.guest),
+            table::time(reply.created_at),
+            audience(comment.shared && reply.shared),
+            reply.id
+        ));
+        lines.extend(reply.text.lines().map(indent));
+    }
+    print(shared, &comment, || printable_lines(&lines));
+    Ok(())
+}
+
+async fn create(
+    shared: &Shared,
+    client: &Client,
+    video: &str,
+    text: String,
+    details: &Details,
+    author: String,
+) -> Result<(), Error> {
+    let video = client.video(video).await?;
+    let (in_frame, out_frame) = match frames(details, &video)? {
+        (None, None) => (0, video.duration_frames),
+        (start, end) => (start.unwrap_or(0), end),
+    };
+    let new = NewMarker {
+        in_frame: Some(in_frame),
+        out_frame,
+        colour: details.colour.unwrap_or_default(),
+        text,
+        author,
+        shared: details.visibility.shared,
+        ..NewMarker::default()
+    };
+    let path = format!("/videos/{}/markers", video.id);
+    let comment: Marker = client.post_json(&path, &new).await?;
+    print(shared, &comment, || {
+        let (id, location) = (comment.id, location(&comment, &video));
+        printable(&format!(
+            "Added comment {id} to {} ({location}).",
+            video.filename
+        ))
+    });
+    Ok(())
+}
+
+async fn reply(
+    shared: &Shared,
+    client: &Client,
+    id: MarkerId,
+    text: String,
+    visibility: &Visibility,
+    author: String,
+) -> Result<(), Error> {
+    let comment = fetch(client, id).await?;
+    if visibility.shared && !comment.shared {
+        let message = "guests can't see replies to an internal comment";
+        return Err(Error::new(Kind::Usage, message).hint(format!(
+            "share the comment first: `reelmesh comments edit {id} --shared`"
+        )));
+    }
+    let has_guest = comment.guest || comment.comments.iter().any(|reply| reply.guest);
+    let answers_guest = comment.shared && has_guest;
+    let new = NewComment {
+        text,
+        author,
+        shared: visibility.is_shared().unwrap_or(answers_guest),
+    };
+    let path = format!("/markers/{id}/comments");
+    let comment: Marker = client.post_json(&path, &new).await?;
+    print(shared, &comment, || {
+        format!("Replied to comment {id} ({}).", audience(new.shared))
+    });
+    Ok(())
+}
+
+async fn edit(
+    shared: &Shared,
+    client: &Client,
+    id: MarkerId,
+    text: Option<String>,
+    details: &Details,
+) -> Result<(), Error> {
+    let is_shared = details.visibility.is_shared();
+    let changes_marker = details.at.is_some() || details.out.is_some() || details.colour.is_some();
+    if !changes_marker && text.is_none() && is_shared.is_none() {
+        return Err(Error::new(Kind::Usage, "nothing to change")
+            .hint("add --text, --at, --out, --colour, --shared or --internal"));
+    }
+    let comment: Marker = match fetch(client, id).await {
+        Ok(old) => {
+            let (in_frame, out_frame) = frames(details, &video_of(client, &old).await?)?;
+            let change = MarkerChange {
+                in_frame,
+                out_frame,
+                colour: details.colour,
+                text,
+                shared: is_shared,
+                ..MarkerChange::default()
+            };
+            let path = format!("/markers/{id}");
+            client.send_json(Method::PATCH, &path, &change).await?
+        }
+        Err(error) if error.kind() != Kind::NotFound => return Err(error),
+        Err(error) if changes_marker => {
+            return Err(error.hint("--at, --out and --colour don't apply to replies"));
+        }
+        // The id may belong to a reply.
+        Err(_) => {
+            let change = CommentChange {
+                text,
+                shared: is_shared,
+                previous_text: None,
+            };
+            let path = format!("/comments/{id}");
+            client.send_json(Method::PATCH, &path, &change).await?
+        }
+    };
+    let kind = if comment.id == id { "comment" } else { "reply" };
+    print(shared, &comment, || format!("Updated {kind} {id}."));
+    Ok(())
+}
+
+async fn set_resolved(
+    shared: &Shared,
+    client: &Client,
+    ids: &[MarkerId],
+    is_resolved: bool,
+    by: String,
+) -> Result<(), Error> {
+    let change = MarkerChange {
+        resolved: Some(is_resolved),
+        by,
+        ..MarkerChange::default()
+    };
+    let done = if is_resolved { "Resolved" } else { "Reopened" };
+    for id in ids {
+        let path = format!("/markers/{id}");
+        let comment: Marker = client.send_json(Method::PATCH, &path, &change).await?;
+        print(shared, &comment, || format!("{done} comment {id}."));
+    }
+    Ok(())
+}
+
+async fn remove(shared: &Shared, client: &Client, ids: &[MarkerId]) -> Result<(), Error> {
+    for id in ids {
+        let kind = match client.delete(&format!("/markers/{id}")).await {
+            Ok(()) => "comment",
+            // The id may belong to a reply.
+            Err(error) if error.kind() == Kind::NotFound => {
+                match client.delete(&format!("/comments/{id}")).await {
+                    Ok(()) => "reply",
+                    Err(other) if other.kind() == Kind::NotFound => return Err(error),
+                    Err(other) => return Err(other),
+                }
+            }
+            Err(error) => return Err(error),
+        };
+        print(shared, &json!({ "deleted": id }), || {
+            format!("Deleted {kind} {id}.")
+        });
+    }
+    Ok(())
+}
+
+async fn fetch(client: &Client, id: MarkerId) -> Result<Marker, Error> {
+    client.fetch(&format!("/markers/{id}"), &[]).await
+}
+
+async fn video_of(client: &Client, comment: &Marker) -> Result<Video, Error> {
+    let path = format!("/videos/{}", comment.video_id);
+    client.fetch(&path, &[]).await
+}
+
+/// Converts `--at` and `--out` to frame numbers.
+fn frames(details: &Details, video: &Video) -> Result<(Option<u64>, Option<u64>), Error> {
+    let frame = |text: Option<&str>| text.map(|text| position::frame(text, video)).transpose();
+    Ok((
+        frame(details.at.as_deref())?,
+        frame(details.out.as_deref())?,
+    ))
+}
+
+/// The frame or range that a comment refers to.
+fn location(comment: &Marker, video: &Video) -> String {
+    let point = |timecode: Option<&str>, frame: u64| {
+        timecode.map_or_else(|| format!("frame {frame}"), str::to_owned)
+    };
+    let start = point(comment.in_timecode.as_deref(), comment.in_frame);
+    if comment.out_frame <= comment.in_frame.saturating_add(1) {
+        start
+    } else if comment.in_frame == 0 && Some(comment.out_frame) == video.duration_frames {
+        "whole video".to_owned()
+    } else {
+        let end = point(comment.out_timecode.as_deref(), comment.out_frame);
+        format!("{start} to {end}")
+    }
+}
+
+fn status(comment: &Marker) -> &'static str {
+    if comment.resolved_at.is_some() {
+        "resolved"
+    } else {
+        "open"
+    }
+}
+
+fn audience(is_shared: bool) -> &'static str {
+    if is_shared { "shared" } else { "internal" }
+}
+
+pub(super) fn author_name(name: &str, is_guest: bool) -> String {
+    let name = if name.is_empty() { "Anonymous" } else { name };
+    format!("{name}{}", if is_guest { " (guest)" } else { "" })
+}
+
+/// Replaces characters that could control the terminal, break a line or reorder it with spaces.
+pub(crate) fn printable(text: &str) -> String {
+    let is_unsafe = |character: char| {
+        character.is_control()
+            || matches!(character, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+    };
+    text.replace(is_unsafe, " ")
+}
+
+/// Joins lines after applying [`printable`] to each.
+pub(crate) fn printable_lines(lines: &[String]) -> String {
+    let lines: Vec<String> = lines.iter().map(|line| printable(line)).collect();
+    lines.join("\n")
+}
+
+/// Prints `items` as JSON lines or as a table, or prints `empty` instead of an empty table.
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+pub(crate) fn print_list<T: Serialize, const N: usize>(
+    shared: &Shared,
+    items: &[T],
+    empty: &str,
+    head: [&str; N],
+    row: impl Fn(&T) -> [String; N],
+) {
+    if shared.json {
+        for item in items {
+            println!("{}", json!(item));
+        }
+    } else if items.is_empty() {
+        println!("{empty}");
+    } else {
+        let row = |item: &T| row(item).map(|cell| printable(&cell));
+        let rows: Vec<_> = items.iter().map(row).collect();
+        table::print(head, &rows);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn user_text_cannot_control_the_terminal() {
+        assert_eq!(printable("a\nb\u{1b}[2J\u{9b}c\u{202e}d"), "a b [2J c d");
+        assert_eq!(printable("影片 Café"), "影片 Café");
+    }
+}

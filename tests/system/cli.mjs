@@ -1,0 +1,285 @@
+// Runs the everyday CLI commands against a real node: first with sign-in off, then as users with different roles.
+//
+//     node tests/system/cli.mjs target/debug/reelmesh
+//
+// @setup test
+
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { readArguments } from "../support/arguments.mjs";
+import { makeFilm, randomFile } from "../support/files.mjs";
+import { TestNode } from "../support/node.mjs";
+import { choosePassword } from "../support/people.mjs";
+
+const [, program = "target/debug/reelmesh"] = readArguments("cli.mjs [PROGRAM]", {});
+
+const [USAGE, NOT_FOUND, UNREACHABLE, REFUSED] = [2, 3, 4, 5];
+const PASSWORD = "correct horse battery";
+const FRAMES = 75;
+
+const node = await TestNode.create(program, "cli");
+await node.start();
+const home = join(node.folder, "home");
+mkdirSync(home);
+const env = { ...process.env, HOME: home, XDG_CONFIG_HOME: home, REELMESH_URL: node.url, REELMESH_TOKEN: "" };
+const options = { cwd: home, env, encoding: "utf8", timeout: 60_000 };
+
+/** Returns functions that run the CLI with `token`. */
+function session(token = "") {
+  const spawn = (args, input) =>
+    spawnSync(node.program, args, { ...options, input, env: { ...env, REELMESH_TOKEN: token } });
+  const expect = (code, args) => {
+    const { status, stdout, stderr } = spawn(args);
+    assert.equal(status, code, `reelmesh ${args.join(" ")} exited with ${status}\n${stdout}${stderr}`);
+    return code === 0 ? stdout : stderr;
+  };
+  const text = (...args) => expect(0, args);
+  const list = (...args) => lines(text(...args, "--json")).map((line) => JSON.parse(line));
+  const one = (...args) => {
+    const values = list(...args);
+    assert.equal(values.length, 1, `reelmesh ${args.join(" ")} prints one object`);
+    return values[0];
+  };
+  return { spawn, text, list, one, fails: (code, ...args) => expect(code, args) };
+}
+
+const lines = (text) => text.split("\n").filter(Boolean);
+const pluck = (items, field) => items.map((item) => item[field]);
+const range = (item) => [item.in_frame, item.out_frame];
+const local = session();
+const { text, list, one, fails } = local;
+
+function section(name, check) {
+  check();
+  console.log(`ok: ${name}`);
+}
+
+const sources = { "interview.mp4": "testsrc2", "cut_v1.mp4": "smptebars", "cut_v2.mp4": "rgbtestsrc" };
+for (const [name, source] of Object.entries(sources))
+  await makeFilm(join(home, name), `${source}=s=160x90:r=25:d=${FRAMES / 25}`, 25);
+text("upload", ...Object.keys(sources), "--wait");
+const interview = one("show", "interview.mp4");
+
+section("help, version and completions", () => {
+  assert.match(text("help"), /upload[\s\S]*comments/);
+  assert.match(text("help", "bins"), /rename/);
+  assert.match(text("version"), /\d+\.\d+\.\d+/);
+  assert.match(text("completions", "bash"), /complete .*reelmesh/);
+  const { stdout, stderr } = local.spawn([]);
+  assert.match(stdout + stderr, /Usage:[\s\S]*upload/);
+  assert.doesNotMatch(stdout + stderr, /error:|__worker|__reel|__man/);
+});
+
+section("partial names and positions in seconds", () => {
+  assert.equal(one("show", "interv").id, interview.id);
+  const ambiguous = fails(USAGE, "show", "cut_v");
+  for (const name of ["cut_v1.mp4", "cut_v2.mp4"]) assert(ambiguous.includes(name), ambiguous);
+  fails(NOT_FOUND, "show", "no-such-video");
+  const { status } = local.spawn(["rm", "interv"]);
+  assert([USAGE, NOT_FOUND].includes(status), `rm with a partial name exited with ${status}`);
+  assert.equal(list("ls").length, 3);
+  assert.deepEqual(range(one("subclips", "create", "interview", "--in", "1s", "--out", "2s")), [25, 50]);
+});
+
+section("ls puts the name first on a terminal, and the id first in a pipe", () => {
+  assert.match(text("ls", "interview"), new RegExp(`^ID .*\n${interview.id} .*interview\\.mp4\n`));
+  const terminal = spawnSync("script", ["-qec", '"$PROGRAM" ls interview', "/dev/null"], {
+    ...options,
+    env: { ...env, PROGRAM: node.program, SHELL: "/bin/sh", NO_COLOR: "1" },
+  });
+  assert.equal(terminal.status, 0, `${terminal.error ?? terminal.stdout}`);
+  assert.match(terminal.stdout, /^NAME .*\r?\ninterview\.mp4 /m);
+});
+
+section("status and whoami with sign-in off", () => {
+  assert.match(text("whoami"), /sign-in is off/);
+  const status = one("status");
+  assert.deepEqual(status.videos, { total: 3, ready: 3, failed: 0 });
+  assert.equal(status.jobs.failed, 0);
+  assert(text("version").includes(status.version), status.version);
+  assert.match(text("status"), /Nodes +1 up, leader is cli\n/);
+});
+
+section("tags", () => {
+  assert.deepEqual(one("tags", "add", "interview", "day 1", "selects").tags, ["day 1", "selects"]);
+  assert.equal(list("tags", "add", "cut_v1", "selects", "--also", "cut_v2").length, 2);
+  assert.match(text("tags"), /^NAME +VIDEOS\nday 1 +1\nselects +3\n$/);
+  assert.deepEqual(pluck(list("tags", "list", "cut_v1"), "name"), ["selects"]);
+  assert.deepEqual(one("tags", "rm", "interview.mp4", "SELECTS").tags, ["day 1"]);
+  fails(NOT_FOUND, "tags", "rm", "interview.mp4", "selects");
+});
+
+section("bins", () => {
+  const paths = () => pluck(list("bins"), "path");
+  text("bins", "create", "Selects");
+  assert.deepEqual(pluck(list("bins", "create", "Day 1/Sit-downs"), "name"), ["Day 1", "Sit-downs"]);
+  text("bins", "create", "Day 2/Sit-downs");
+  fails(REFUSED, "bins", "create", "Selects");
+  fails(USAGE, "bins", "create", "Day 1//Empty");
+  assert.match(fails(USAGE, "bins", "show", "Sit-downs"), /Day 1\/Sit-downs.*Day 2\/Sit-downs/);
+  text("bins", "add", "Day 1/Sit-downs", "interview", "cut_v1");
+  text("bins", "remove", "Day 1/Sit-downs", "cut_v1");
+  fails(NOT_FOUND, "bins", "remove", "Day 1/Sit-downs", "cut_v1");
+  assert.equal(one("bins", "show", "day 1").id, interview.id);
+  text("bins", "rename", "Day 1/Sit-downs", "Talks");
+  text("bins", "mv", "Talks", "Selects");
+  text("bins", "mv", "Sit-downs", "/");
+  assert.deepEqual(paths(), ["Day 1", "Day 2", "Selects", "Selects/Talks", "Sit-downs"]);
+  for (const inexact of ["Talks", "selects", "Sel"]) fails(NOT_FOUND, "bins", "rm", inexact);
+  for (const name of ["Day 1", "Day 2", "Selects", "Sit-downs"]) text("bins", "rm", name);
+  assert.deepEqual(paths(), []);
+  assert.deepEqual(one("show", "interview").bins, []);
+});
+
+section("comments", () => {
+  const create = (...args) => one("comments", "create", "interview", ...args);
+  const frame = create("Boom in shot\nTop \u202eleft", "--at", "30", "--as", "Kim", "--colour", "blue");
+  assert.deepEqual([...range(frame), frame.author, frame.colour, frame.shared], [30, 31, "Kim", "blue", false]);
+  const span = create("Too loud", "--at", "00:00:01:10", "--out", "2s", "--shared");
+  assert.deepEqual([...range(span), span.shared], [35, 50, true]);
+  const whole = create("Ready for the grade", "--internal");
+  assert.deepEqual(range(whole), [0, FRAMES]);
+  fails(USAGE, "comments", "create", "interview", "Where?", "--at", "soon");
+  const table = lines(text("comments", "ls", "interview"));
+  assert.equal(table.length, 4, "a header and one line per comment");
+  assert.match(table[1], /^whole video /);
+  assert.match(table[2], /^00:00:01:05 +Kim +Boom in shot Top {2}left +open +internal /);
+
+  fails(USAGE, "comments", "reply", frame.id, "Fixed", "--shared");
+  const [reply] = one("comments", "reply", frame.id, "Fixed", "--as", "Lee").comments;
+  text("comments", "edit", reply.id, "--text", "Fixed in v2");
+  assert.match(text("comments", "show", frame.id), /Boom in shot\n[\s\S]*Reply from Lee.*\n {2}Fixed in v2\n/);
+  text("comments", "rm", reply.id);
+  assert.deepEqual(one("comments", "show", frame.id).comments, []);
+  const edited = one("comments", "edit", span.id, "--text", "Too quiet", "--at", "0s", "--internal");
+  assert.deepEqual([...range(edited), edited.text, edited.shared], [0, 15, "Too quiet", false]);
+  fails(USAGE, "comments", "edit", span.id);
+
+  const ids = (status) => pluck(list("comments", "ls", "interview", "--status", status), "id");
+  text("comments", "resolve", frame.id, span.id);
+  text("comments", "reopen", span.id);
+  assert.deepEqual(ids("resolved"), [frame.id]);
+  text("comments", "rm", whole.id);
+  assert.deepEqual(ids("open"), [span.id]);
+  fails(NOT_FOUND, "comments", "rm", whole.id);
+  assert.equal(one("comments", "restore", whole.id).text, whole.text);
+
+  const event = "001  001      V     C        00:00:02:10 00:00:02:11 00:00:02:10 00:00:02:11";
+  const edl = `TITLE: Markers\nFCM: NON-DROP FRAME\n\n${event}\n |C:ResolveColorBlue |M:Check focus |D:1\n`;
+  writeFileSync(join(home, "markers.edl"), edl);
+  const file = ["interview.mp4", "markers.edl", "--start", "00:00:00:00"];
+  assert.equal(one("comments", "import", ...file).new_markers, 1);
+  assert.equal(one("markers", "import", ...file).new_markers, 0);
+  assert.equal(list("comments", "ls", "interview").find((each) => each.text === "Check focus").in_frame, 60);
+});
+
+section("versions", () => {
+  const stack = () => pluck(list("versions", "ls", "cut_v1"), "filename");
+  fails(USAGE, "versions", "add", "cut_v1", "cut_v1");
+  assert.match(text("versions", "add", "cut_v1", "cut_v2"), /version 2 of 2/);
+  text("versions", "add", "cut_v1", "interview");
+  assert.deepEqual(stack(), ["cut_v1.mp4", "cut_v2.mp4", "interview.mp4"]);
+  text("versions", "add", "cut_v1", "interview", "--insert");
+  assert.deepEqual(stack(), ["cut_v1.mp4", "interview.mp4", "cut_v2.mp4"]);
+  text("versions", "rm", "interview.mp4");
+  fails(NOT_FOUND, "versions", "rm", "interview.mp4");
+  assert.match(text("versions", "ls", "cut_v2"), /^NAME .*\ncut_v1\.mp4 +v1 .*\ncut_v2\.mp4 +v2 .*\n$/);
+});
+
+section("approvals by name with sign-in off", () => {
+  text("approvals", "request", "interview", "Kim");
+  assert.match(text("approvals", "ls", "interview"), /\nKim +pending\n/);
+  assert.match(fails(USAGE, "approvals", "approve", "interview"), /--as NAME/);
+  text("approvals", "approve", "interview", "--as", "Kim");
+  assert.equal(one("show", "interview").review, "approved");
+});
+
+section("rename", () => {
+  assert.equal(one("rename", "interview", "Ana talks.mp4").filename, "Ana talks.mp4");
+  assert.equal(one("show", "Ana talks.mp4").id, interview.id);
+  fails(USAGE, "rename", interview.id, "clear\u001b[2J.mp4");
+});
+
+const invite = async (creator, ...args) =>
+  session(await choosePassword(creator.text("users", "create", ...args).trim(), PASSWORD));
+const admin = await invite(local, "ana", "--admin");
+const reviewer = await invite(admin, "ben");
+const viewer = await invite(admin, "cleo");
+admin.text("projects", "create", "Promo");
+admin.text("projects", "member", "Promo", "ben", "reviewer");
+admin.text("projects", "member", "Promo", "cleo", "viewer");
+
+section("mv, and bins in a project", () => {
+  admin.text("bins", "create", "Cuts");
+  admin.text("bins", "add", "Cuts", "cut_v1");
+  admin.text("links", "create", "cut_v2.mp4", "--title", "For the client");
+  const preview = admin.text("mv", "cut_v2", "--project", "Promo", "--dry-run");
+  assert.match(preview, /^Would move 2 videos to Promo[\s\S]*bins:\n {2}Cuts\n.*links:\n {2}For the client\n/);
+  assert.deepEqual(viewer.list("ls"), []);
+  const { videos } = admin.one("mv", "cut_v2", "--project", "Promo");
+  assert.deepEqual(pluck(videos, "filename").sort(), ["cut_v1.mp4", "cut_v2.mp4"]);
+  assert.equal(viewer.list("ls").length, 2);
+  assert.match(admin.text("mv", "cut_v2", "--project", "Promo"), /already in Promo/);
+
+  const bin = admin.one("bins", "create", "Cuts", "--project", "Promo");
+  admin.fails(USAGE, "bins", "rm", "Cuts");
+  assert.deepEqual(admin.one("bins", "add", "Cuts", "cut_v2").bins, [bin.id]);
+  assert.equal(admin.one("bins", "ls", "--project", "Promo").id, bin.id);
+  assert.match(viewer.text("bins"), /^NAME .*\nCuts +1 +Promo .*\n$/);
+});
+
+section("approvals by users", () => {
+  const review = () => admin.one("show", "cut_v2").review;
+  admin.fails(NOT_FOUND, "approvals", "request", "cut_v2", "cleo");
+  admin.fails(USAGE, "approvals", "request", "cut_v1", "ben");
+  assert.deepEqual(pluck(admin.list("approvals", "request", "cut_v2", "ben", "ana"), "name"), ["ben", "ana"]);
+  admin.text("approvals", "rm", "cut_v2.mp4", "--reviewer", "ana");
+  assert.equal(viewer.one("approvals", "ls", "cut_v2").name, "ben");
+  assert.equal(reviewer.one("approvals", "request-changes", "cut_v2").decision, "needs_changes");
+  assert.match(viewer.text("approvals", "ls", "cut_v2"), /\nben +changes requested /);
+  reviewer.text("approvals", "approve", "cut_v2");
+  assert.equal(review(), "approved");
+  reviewer.text("approvals", "rm", "cut_v2.mp4");
+  assert.equal(review(), "waiting");
+  reviewer.fails(NOT_FOUND, "approvals", "rm", "cut_v2.mp4");
+});
+
+section("a viewer can read, but not change anything", () => {
+  const comment = reviewer.one("comments", "create", "cut_v2", "Nice", "--at", "1s");
+  assert.equal(viewer.one("comments", "show", comment.id).author, "ben");
+  viewer.fails(NOT_FOUND, "comments", "ls", interview.id);
+  for (const args of [
+    ["tags", "add", "cut_v2", "mine"],
+    ["bins", "create", "Mine", "--project", "Promo"],
+    ["bins", "rm", "Cuts"],
+    ["rename", "cut_v2", "mine.mp4"],
+    ["comments", "create", "cut_v2", "Mine"],
+    ["comments", "resolve", comment.id],
+    ["comments", "rm", comment.id],
+    ["versions", "rm", "cut_v2.mp4"],
+    ["approvals", "request", "cut_v2", "ben"],
+    ["approvals", "approve", "cut_v2"],
+  ])
+    viewer.fails(REFUSED, ...args);
+  assert.match(viewer.text("whoami"), /User +cleo\nAdmin +no\nProjects +Promo \(viewer\)\n/);
+  assert.match(viewer.text("status"), /Library +2 videos: .*\(in your projects\)/);
+  assert.match(admin.text("status"), /User +ana, administrator\n/);
+});
+
+section("login with a piped password", () => {
+  assert.match(fails(REFUSED, "whoami"), /reelmesh login/);
+  assert.match(fails(REFUSED, "upload", randomFile(home, "new.mp4", 1000).path), /reelmesh login/);
+  assert.equal(local.spawn(["login", "ben"], "wrong password\n").status, REFUSED);
+  const login = local.spawn(["login", "ben"], `${PASSWORD}\n`);
+  assert.equal(login.status, 0, login.stderr);
+  const me = one("whoami");
+  assert.deepEqual([me.person.name, me.is_admin, me.server.replace(/\/$/, "")], ["ben", false, node.url]);
+  text("logout");
+  fails(REFUSED, "whoami");
+});
+
+await node.stop();
+section("status of a stopped server", () => fails(UNREACHABLE, "status"));
+await node.remove();
