@@ -94,11 +94,11 @@ say("commands on the machine work without a token; from elsewhere they need one,
 if (tls) {
   const unknown = await command(["ls", "--to", front.secure], env);
   assert.equal(unknown.code, 5, unknown.stderr);
-  assert.match(unknown.stderr, /authority that this machine does not trust[^]*SSL_CERT_FILE/);
+  assert.match(unknown.stderr, /issued by a CA that this machine does not trust[^]*SSL_CERT_FILE/);
   const trusted = await command(["ls", "--to", front.secure], { ...env, SSL_CERT_FILE: front.authority });
   assert.equal(trusted.code, 0, trusted.stderr);
   const wrong = await command(["ls", "--to", front.url.replace("http:", "https:")], env);
-  assert.match(wrong.stderr, /write http:\/\//);
+  assert.match(wrong.stderr, /use http:\/\/ instead/);
   say("https:// works with an authority that is trusted, and says what to do about one that is not");
 }
 const invited = await command(["people", "add", "ana@studio.example", "--admin", "--to", node.url]);

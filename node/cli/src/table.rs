@@ -92,6 +92,39 @@ fn print_lines(lines: &[String]) {
     }
 }
 
+/// Prints `items` as JSON lines or as a table, or prints `empty` instead of an empty table.
+pub(crate) fn print_list<T: serde::Serialize, const N: usize>(
+    shared: &Shared,
+    items: &[T],
+    empty: &str,
+    head: [&str; N],
+    row: impl Fn(&T) -> [String; N],
+) {
+    if shared.json {
+        let line = |item: &T| serde_json::json!(item).to_string();
+        print_lines(&items.iter().map(line).collect::<Vec<_>>());
+    } else if items.is_empty() {
+        print_lines(&[empty.to_owned()]);
+    } else {
+        print(head, &items.iter().map(row).collect::<Vec<_>>());
+    }
+}
+
+/// Replaces characters that could control the terminal, break a line or reorder it with spaces.
+pub(crate) fn printable(text: &str) -> String {
+    let is_unsafe = |character: char| {
+        character.is_control()
+            || matches!(character, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+    };
+    text.replace(is_unsafe, " ")
+}
+
+/// Joins lines after applying [`printable`] to each.
+pub(crate) fn printable_lines(lines: &[String]) -> String {
+    let lines: Vec<String> = lines.iter().map(|line| printable(line)).collect();
+    lines.join("\n")
+}
+
 /// Returns the column indices with the name first and the id last.
 fn reading_order<const N: usize>(head: [&str; N]) -> [usize; N] {
     // Without an id, the name is already first, or the rows are not named objects.
@@ -114,8 +147,10 @@ fn lines<const N: usize>(
     width_max: usize,
     ellipsis: Option<&str>,
 ) -> Vec<String> {
+    let cleaned = |row: &[String; N]| row.each_ref().map(|cell| printable(cell));
+    let rows: Vec<[String; N]> = rows.iter().map(cleaned).collect();
     let mut widths = head.map(measure_text_width);
-    for row in rows {
+    for row in &rows {
         for (width, cell) in widths.iter_mut().zip(row) {
             *width = (*width).max(measure_text_width(cell)).min(width_max);
         }
@@ -200,6 +235,16 @@ mod tests {
             .map(|(line, word)| measure_text_width(&line[..line.find(word).unwrap()]))
             .collect();
         assert_eq!(columns, [10, 10, 10]);
+    }
+
+    #[test]
+    fn user_text_cannot_control_the_terminal() {
+        let rows = [[
+            "a\nb\u{1b}[2J\u{9b}c\u{202e}d".to_owned(),
+            "影片 Café".to_owned(),
+        ]];
+        let lines = lines(["A", "B"], &rows, [0, 1], COLUMN_MAX, None);
+        assert_eq!(lines[1], "a b [2J c d  影片 Café");
     }
 
     #[test]

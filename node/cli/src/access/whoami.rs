@@ -5,7 +5,7 @@ use protocol::http::access::users::Me;
 use super::login;
 use super::users::print;
 use crate::client::Client;
-use crate::review::comments::printable_lines;
+use crate::table::printable_lines;
 use crate::{Error, Kind, Shared};
 
 #[derive(Debug, clap::Args)]

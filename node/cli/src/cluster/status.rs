@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::access::users::print;
 use crate::access::whoami::account;
 use crate::client::Client;
-use crate::review::comments::{printable, printable_lines};
+use crate::table::{printable, printable_lines};
 use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, clap::Args)]

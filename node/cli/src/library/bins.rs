@@ -15,7 +15,7 @@ use super::{ls, tags};
 use crate::access::projects::find_project;
 use crate::access::users::print;
 use crate::client::Client;
-use crate::review::comments::{print_list, printable};
+use crate::table::{print_list, printable};
 use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, clap::Args)]
@@ -317,6 +317,11 @@ fn find<'a>(bins: &'a [Entry], name: &str) -> Result<&'a Entry, Error> {
     }
     let nested = (bins.iter()).filter(|one| folded(&one.path).ends_with(&ending));
     unique(nested, name)?.ok_or_else(|| not_found(name))
+}
+
+/// The id of the one bin in `bins` that `name` refers to.
+pub(super) fn id_of(bins: &[Bin], name: &str) -> Result<protocol::id::BinId, Error> {
+    Ok(find(&with_paths(bins), name)?.bin.id)
 }
 
 /// Finds a bin by its id or its exact path.

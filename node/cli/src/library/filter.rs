@@ -96,23 +96,21 @@ impl Filter {
                 found.push((name, value));
             }
         };
-        if let Some(name) = &self.bin {
-            let bins = facets().await?.bins;
-            let bin = bins.iter().find(|bin| is_called(&bin.name, name));
-            let bin = bin.ok_or_else(|| missing("bin", name))?;
-            set("bin", Some(bin.id.to_string()));
-        }
         if let Some(name) = &self.card {
             let cards = facets().await?.cards;
             let card = cards.iter().find(|card| is_called(&card.name, name));
             let card = card.ok_or_else(|| missing("card", name))?;
             set("card", Some(card.id.to_string()));
         }
-        if let Some(name) = &self.project {
-            set(
-                "project",
-                Some(find_project(client, name).await?.id.to_string()),
-            );
+        let project = match &self.project {
+            Some(name) => Some(find_project(client, name).await?.id),
+            None => None,
+        };
+        set("project", project.map(|id| id.to_string()));
+        if let Some(name) = &self.bin {
+            let mut bins = facets().await?.bins;
+            bins.retain(|bin| project.is_none_or(|id| bin.project == id));
+            set("bin", Some(super::bins::id_of(&bins, name)?.to_string()));
         }
         set("status", self.status.as_deref().map(api_value));
         set("folder", self.folder.clone());

@@ -7,7 +7,7 @@ use super::tags::BATCH_MAX;
 use crate::access::projects::find_project;
 use crate::access::users::print;
 use crate::client::Client;
-use crate::review::comments::printable_lines;
+use crate::table::printable_lines;
 use crate::{Error, Shared, table};
 
 #[derive(Debug, clap::Args)]

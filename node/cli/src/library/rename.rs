@@ -5,7 +5,7 @@ use reqwest::Method;
 
 use crate::access::users::print;
 use crate::client::Client;
-use crate::review::comments::printable;
+use crate::table::printable;
 use crate::{Error, Shared};
 
 #[derive(Debug, clap::Args)]

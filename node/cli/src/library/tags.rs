@@ -8,7 +8,7 @@ use reqwest::Method;
 
 use crate::access::users::print;
 use crate::client::Client;
-use crate::review::comments::{print_list, printable};
+use crate::table::{print_list, printable};
 use crate::{Error, Kind, Shared};
 
 /// Maximum number of videos in one request.

@@ -12,9 +12,10 @@ use reqwest::Method;
 use serde::Serialize;
 use serde_json::json;
 
-use super::comments::{Author, author_name, print_list, printable};
+use super::comments::{Author, author_name};
 use crate::access::users::{find_user, print};
 use crate::client::Client;
+use crate::table::{print_list, printable};
 use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, clap::Args)]

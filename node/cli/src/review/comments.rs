@@ -10,12 +10,12 @@ use protocol::http::review::{CommentChange, Marker, MarkerChange, NewComment, Ne
 use protocol::id::MarkerId;
 use protocol::marker::Colour;
 use reqwest::Method;
-use serde::Serialize;
 use serde_json::json;
 
 use crate::access::users::print;
 use crate::client::Client;
 use crate::editing::marker_import;
+use crate::table::{print_list, printable, printable_lines};
 use crate::{Error, Kind, Shared, position, table};
 
 #[derive(Debug, clap::Args)]
@@ -503,52 +503,4 @@ fn audience(is_shared: bool) -> &'static str {
 pub(super) fn author_name(name: &str, is_guest: bool) -> String {
     let name = if name.is_empty() { "Anonymous" } else { name };
     format!("{name}{}", if is_guest { " (guest)" } else { "" })
-}
-
-/// Replaces characters that could control the terminal, break a line or reorder it with spaces.
-pub(crate) fn printable(text: &str) -> String {
-    let is_unsafe = |character: char| {
-        character.is_control()
-            || matches!(character, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-    };
-    text.replace(is_unsafe, " ")
-}
-
-/// Joins lines after applying [`printable`] to each.
-pub(crate) fn printable_lines(lines: &[String]) -> String {
-    let lines: Vec<String> = lines.iter().map(|line| printable(line)).collect();
-    lines.join("\n")
-}
-
-/// Prints `items` as JSON lines or as a table, or prints `empty` instead of an empty table.
-#[expect(clippy::print_stdout, reason = "this is the command line")]
-pub(crate) fn print_list<T: Serialize, const N: usize>(
-    shared: &Shared,
-    items: &[T],
-    empty: &str,
-    head: [&str; N],
-    row: impl Fn(&T) -> [String; N],
-) {
-    if shared.json {
-        for item in items {
-            println!("{}", json!(item));
-        }
-    } else if items.is_empty() {
-        println!("{empty}");
-    } else {
-        let row = |item: &T| row(item).map(|cell| printable(&cell));
-        let rows: Vec<_> = items.iter().map(row).collect();
-        table::print(head, &rows);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn user_text_cannot_control_the_terminal() {
-        assert_eq!(printable("a\nb\u{1b}[2J\u{9b}c\u{202e}d"), "a b [2J c d");
-        assert_eq!(printable("影片 Café"), "影片 Café");
-    }
 }

@@ -5,10 +5,10 @@ use protocol::http::review::review_link::{NewVersion, Version, Versions};
 use protocol::id::VideoId;
 use protocol::review_link::Decision;
 
-use super::comments::{print_list, printable};
 use crate::access::users::print;
 use crate::client::Client;
 use crate::progress::print_notice;
+use crate::table::{print_list, printable};
 use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, clap::Args)]
