@@ -114,6 +114,19 @@ test("the command palette opens pages and videos", async ({ page, videos }) => {
   await expect(heading(page, videos.log.filename)).toBeVisible();
 });
 
+test("a shortcut works as soon as the page is rendered", async ({ page }) => {
+  await page.addInitScript(() => {
+    const observer = new MutationObserver(() => {
+      if (!document.querySelector(".shell")) return;
+      observer.disconnect();
+      document.body.dispatchEvent(new KeyboardEvent("keydown", { key: "k", ctrlKey: true, bubbles: true }));
+    });
+    observer.observe(document, { childList: true, subtree: true });
+  });
+  await page.goto("/nodes");
+  await expect(page.getByRole("combobox", { name: "Search or run a command" })).toBeFocused();
+});
+
 test("keeps the library while offline and catches up afterwards", async ({
   page,
   context,

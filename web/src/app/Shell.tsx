@@ -1,6 +1,6 @@
 // The frame of every page: skip link, navigation, state of the connection and the uploads, notifications.
 
-import { lazy, Suspense, useEffect, useState, type ReactNode } from "react";
+import { lazy, Suspense, useEffect, useLayoutEffect, useState, type ReactNode } from "react";
 import { useMe } from "../access/api";
 import { useConnection } from "../api/connection";
 import { useEndpoint } from "../api/endpoint";
@@ -36,7 +36,8 @@ export function Shell({ children }: { children: ReactNode }) {
     const timer = setTimeout(() => void loadPalette().catch(() => undefined), LOAD_PALETTE_AFTER_MS);
     return () => clearTimeout(timer);
   }, []);
-  useEffect(() => {
+  // `useEffect` runs after the next paint, so it would miss a key that is pressed as the page appears.
+  useLayoutEffect(() => {
     const onKeyDown = (event: KeyboardEvent) => {
       if (event.key.toLowerCase() === "k" && (event.ctrlKey || event.metaKey) && !event.altKey) {
         event.preventDefault();
@@ -173,7 +174,7 @@ function ConnectionAlert() {
   const { signIn } = useEndpoint();
   const [shown, setShown] = useState(false);
   const [offline, setOffline] = useState(() => !navigator.onLine);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const update = () => setOffline(!navigator.onLine);
     // The connection may have broken before anything listened.
     update();

@@ -1,6 +1,6 @@
 // Makes the whole page a drop zone, for videos and cut lists.
 
-import { useEffect, useState } from "react";
+import { useLayoutEffect, useState } from "react";
 import { SHELL } from "../app/strings";
 import { Icon } from "../ui/Icon";
 import { uploadFiles } from "./summary";
@@ -9,7 +9,7 @@ const loadDropped = () => import("./dropped");
 
 export function PageDrop() {
   const [isOver, setOver] = useState(false);
-  useEffect(() => {
+  useLayoutEffect(() => {
     // `dragenter` of a child comes before `dragleave` of its parent. The pointer is outside when the depth is 0.
     let depth = 0;
     const hasFiles = (event: DragEvent) => event.dataTransfer?.types.includes("Files") ?? false;

@@ -1,7 +1,7 @@
 // The toolbar for the selected videos.
 
 import "../../ui/styles/menu.css";
-import { lazy, Suspense, useEffect, useState } from "react";
+import { lazy, Suspense, useEffect, useLayoutEffect, useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
 import { useMe } from "../../access/api";
 import { EXPORT_FORMATS, type ExportFormat, type Video } from "../../api/types";
@@ -60,7 +60,7 @@ export default function SelectionBar({ videos, total, onAll, onClear, onDelete }
   useEffect(() => void loadLabels().catch(() => undefined), []);
 
   // Works with any focus, unless another component handled the key.
-  useEffect(() => {
+  useLayoutEffect(() => {
     const onKeyDown = (event: KeyboardEvent) => {
       const field = (event.target as HTMLElement).closest("input:not([type=checkbox]), dialog");
       if (event.key === "Escape" && !event.defaultPrevented && !field) onClear();

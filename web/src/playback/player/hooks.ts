@@ -58,7 +58,7 @@ export function useKeys(act: (action: Action) => void, onRelease: (isStopKey: bo
     latest.current = act;
     latestRelease.current = onRelease;
   });
-  useEffect(() => {
+  useLayoutEffect(() => {
     /** Space was pressed for the player, and its release must not press the focused button: Firefox needs this. */
     let isSpaceTaken = false;
     const onKeyDown = (event: KeyboardEvent) => {
