@@ -92,11 +92,13 @@ impl NodeCommands for ClientOnly {
     }
 }
 
+const GLOBAL_OPTIONS: &str = "Global options";
+
 /// Options that every command accepts.
 #[derive(Debug, Clone, clap::Args)]
 pub struct Shared {
     /// Print JSON, one value per line, for scripts.
-    #[arg(long, global = true)]
+    #[arg(long, global = true, help_heading = GLOBAL_OPTIONS)]
     pub json: bool,
     /// Node to connect to.
     #[arg(
@@ -104,6 +106,7 @@ pub struct Shared {
         long = "server",
         alias = "to",
         global = true,
+        help_heading = GLOBAL_OPTIONS,
         value_name = "URL"
     )]
     pub to: Option<String>,
@@ -120,6 +123,7 @@ pub struct Shared {
     #[arg(
         long = "api-token",
         global = true,
+        help_heading = GLOBAL_OPTIONS,
         value_name = "TOKEN",
         env = "REELMESH_TOKEN",
         hide_env_values = true,
