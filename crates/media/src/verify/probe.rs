@@ -153,7 +153,7 @@ mod tests {
             (|p| p.video.frames = 0, "frame count"),
             (|p| p.video.duration_ns = u64::MAX, "duration"),
             (|p| p.container = "../mp4 \u{1b}".to_owned(), "format"),
-            (|p| p.remarks = vec!["x".repeat(600)], "remark"),
+            (|p| p.remarks = vec!["x".repeat(600)], "warning"),
         ];
         for (spoil, what) in spoils {
             let mut probe = probe();

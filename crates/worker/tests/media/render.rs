@@ -512,7 +512,7 @@ fn the_reason_is_given_if_browsers_cannot_play_a_source() {
     let web = probe(&open.file()).expect("readable").web;
     assert_eq!(web.entries, [0], "{web:?}");
     for (name, reason) in [
-        ("odd-444.mp4", "8 bits"),
+        ("odd-444.mp4", "8-bit"),
         ("anamorphic.mp4", "not square"),
         ("hevc10.mp4", ""),
     ] {

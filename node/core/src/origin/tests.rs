@@ -103,7 +103,7 @@ async fn an_unreachable_store_is_reported_until_it_answers() {
     assert!(error.is_outage());
     let text = error.to_string();
     assert!(text.starts_with("cannot write a in the origin: "), "{text}");
-    assert!(text.ends_with("correct origin.endpoint"), "{text}");
+    assert!(text.ends_with("origin.endpoint is correct"), "{text}");
     assert_eq!(origin.trouble().borrow().as_deref(), Some(text.as_str()));
 }
 
