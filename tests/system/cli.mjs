@@ -99,7 +99,7 @@ section("status and whoami with sign-in off", () => {
   assert.deepEqual(status.videos, { total: 3, ready: 3, failed: 0 });
   assert.equal(status.jobs.failed, 0);
   assert(text("version").includes(status.version), status.version);
-  assert.match(text("status"), /Nodes +1 up, leader is cli\n/);
+  assert.match(text("status"), /Nodes +1 online, leader is cli\n/);
 });
 
 section("tags", () => {
@@ -119,9 +119,9 @@ section("bins", () => {
   fails(REFUSED, "bins", "create", "Selects");
   fails(USAGE, "bins", "create", "Day 1//Empty");
   assert.match(fails(USAGE, "bins", "show", "Sit-downs"), /Day 1\/Sit-downs.*Day 2\/Sit-downs/);
-  text("bins", "add", "Day 1/Sit-downs", "interview", "cut_v1");
-  text("bins", "remove", "Day 1/Sit-downs", "cut_v1");
-  fails(NOT_FOUND, "bins", "remove", "Day 1/Sit-downs", "cut_v1");
+  text("bins", "add-videos", "Day 1/Sit-downs", "interview", "cut_v1");
+  text("bins", "remove-videos", "Day 1/Sit-downs", "cut_v1");
+  fails(NOT_FOUND, "bins", "remove-videos", "Day 1/Sit-downs", "cut_v1");
   assert.equal(one("bins", "show", "day 1").id, interview.id);
   text("bins", "rename", "Day 1/Sit-downs", "Talks");
   text("bins", "mv", "Talks", "Selects");
@@ -225,7 +225,7 @@ section("mv, and bins in a project", () => {
 
   const bin = admin.one("bins", "create", "Cuts", "--project", "Promo");
   admin.fails(USAGE, "bins", "rm", "Cuts");
-  assert.deepEqual(admin.one("bins", "add", "Cuts", "cut_v2").bins, [bin.id]);
+  assert.deepEqual(admin.one("bins", "add-videos", "Cuts", "cut_v2").bins, [bin.id]);
   assert.equal(admin.one("bins", "ls", "--project", "Promo").id, bin.id);
   assert.match(viewer.text("bins"), /^NAME .*\nCuts +1 +Promo .*\n$/);
 });

@@ -40,10 +40,10 @@ pub(crate) enum Command {
     /// Create, download, import and export subclips.
     #[command(alias = "subclip", after_help = examples!("subclips create interview.mov --in 10s --out 25s"))]
     Subclips(editing::subclip::Args),
-    /// Create and download edit proxies.
+    /// Create and download proxies.
     #[command(subcommand, after_help = examples!("proxies create interview.mov -o Proxies/"))]
     Proxies(editing::proxy::Action),
-    /// Manage rules that create edit proxies automatically.
+    /// Manage rules that create proxies automatically.
     #[command(alias = "rule", after_help = examples!("rules create Dailies --camera \"ARRI*\""))]
     Rules(editing::proxy_rules::Args),
     /// Apply LUTs and colour transforms to log footage.
@@ -56,7 +56,7 @@ pub(crate) enum Command {
     /// Read, write and resolve comments, or import markers from an NLE.
     #[command(aliases = ["comment", "markers"], after_help = examples!("comments ls interview.mov"))]
     Comments(review::comments::Args),
-    /// Manage the versions of a video.
+    /// Manage video versions.
     #[command(after_help = examples!("versions ls trailer_v2.mov"))]
     Versions(review::versions::Args),
     /// Request approval, approve videos or request changes.
@@ -84,7 +84,7 @@ pub(crate) enum Command {
     /// Manage API tokens, and create join tokens for new nodes.
     #[command(alias = "token", after_help = examples!("tokens create --api --name ingest"))]
     Tokens(access::token::Args),
-    /// Show the audit log.
+    /// Show the audit log (Activity in the web UI).
     #[command(alias = "trail", after_help = examples!("audit", "audit interview.mov --limit 10"))]
     Audit(access::audit_log::Args),
     /// Manage webhooks.
@@ -100,12 +100,13 @@ pub(crate) enum Command {
     /// List, drain, restart and remove nodes.
     #[command(alias = "node", after_help = examples!("nodes ls", "nodes drain node-2"))]
     Nodes(cluster::nodes::Args),
-    /// List or rotate the signing keys for private playback.
+    /// List or rotate the keys that sign playback URLs.
     #[command(subcommand, aliases = ["signing-key", "delivery"], after_help = examples!("signing-keys ls"))]
     SigningKeys(playback::signing_keys::Action),
-    /// Generate a configuration for keepalived or a reverse proxy.
+    /// Give the cluster one address, using keepalived or a reverse proxy.
     ///
-    /// Either one gives users a single address that keeps working when a node fails.
+    /// Prints a configuration file for the software that you choose. The address keeps working when
+    /// a node fails.
     #[command(after_help = examples!("address haproxy --config cluster.toml", "address keepalived --config cluster.toml --node node-1 --address 10.0.0.100"))]
     Address(cluster::address::Args),
 
@@ -129,7 +130,7 @@ pub(crate) enum VideoCommand {
     /// Show the details of a video.
     #[command(after_help = examples!("show interview.mov", "show TK02"))]
     Show(library::show::Args),
-    /// Download originals or edit proxies.
+    /// Download originals or proxies.
     ///
     /// Several videos are downloaded as one ZIP archive.
     #[command(after_help = examples!("download interview.mov -o interview.mov", "download --bin Selects --proxies -o selects.zip"))]

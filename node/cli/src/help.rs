@@ -42,8 +42,8 @@ const FOOTER: &str = concat!(
         "show interview",
         "links create interview.mov --expires 14d"
     ),
-    "\n\nYou can refer to a video by its name, its id, or a unique part of either. Commands that delete\n",
-    "need the exact name or the full id. Run `reelmesh help COMMAND` for help with a command."
+    "\n\nYou can refer to a video by its name, its ID, or a unique part of either. Commands that delete\n",
+    "need the exact name or the full ID. Run `reelmesh help COMMAND` for help with a command."
 );
 
 /// Replaces the flat list of commands in the help with [`GROUPS`].

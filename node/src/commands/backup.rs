@@ -17,8 +17,8 @@ use crate::app::restore::{ItemCounts, Restored};
 pub(crate) struct BackupArgs {
     /// File to write. An existing file is replaced only once the new backup is complete.
     file: PathBuf,
-    /// Back up even if the cluster has no leader. This node's copy of the catalogue may lack the
-    /// latest changes.
+    /// Back up even if the cluster has no leader. This node's copy of the catalogue may be out of
+    /// date.
     #[arg(long)]
     without_leader: bool,
 }
@@ -29,8 +29,8 @@ pub(crate) struct RestoreArgs {
     machine: machine::Args,
     /// File written by `reelmesh backup`.
     file: PathBuf,
-    /// Restore even if the data folder already has a catalogue, intact or damaged. The old one is
-    /// moved to `replaced` in the same folder.
+    /// Restore even if the data folder already has a catalogue, intact or damaged. The old
+    /// catalogue is moved to the `replaced` subfolder.
     #[arg(long)]
     replace: bool,
 }
@@ -78,7 +78,7 @@ pub(crate) async fn backup(shared: &Shared, args: BackupArgs) -> Result<(), Erro
         );
     }
     println!(
-        "Keep the file private: it contains the signing keys for private playback. It does not contain the originals, which are in `blobs` in the nodes' data folders."
+        "Keep the file private: it contains the keys that sign playback URLs. It does not contain the originals, which are in `blobs` in the nodes' data folders."
     );
     Ok(())
 }
@@ -129,7 +129,7 @@ pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Re
     match &restored.gone {
         Ok(0) => {}
         Ok(gone) => println!(
-            "The files of {} are missing from the origin {origin} and will be rendered again when the node starts. If you still have them, copy them there and restore again with --replace.",
+            "The files for {} are missing from the origin {origin} and will be rendered again when the node starts. If you still have them, copy them there and restore again with --replace.",
             count(*gone, "published render", "published renders")
         ),
         Err(error) => println!(

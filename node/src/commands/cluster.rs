@@ -19,7 +19,7 @@ use crate::app;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Cluster {
-    /// Create a cluster, and write its certificate authority to the first node's data folder.
+    /// Create a cluster, and store its certificate authority (CA) in the first node's data folder.
     #[command(after_help = examples!("cluster init --config cluster.toml --node node-1"))]
     Init(machine::Args),
     /// Recover a cluster that has permanently lost most of its nodes.
@@ -30,8 +30,8 @@ pub(crate) enum Cluster {
     Recover(recover::Args),
     /// Finalise an upgrade. Afterwards, nodes cannot be downgraded.
     ///
-    /// This raises the format level to the newest that all nodes support. It also happens
-    /// automatically, an hour after the last node is upgraded.
+    /// This raises the data format level to the highest that all nodes support. It also happens
+    /// automatically an hour after the last node is upgraded.
     #[command(aliases = ["finalize", "raise"], after_help = examples!("cluster finalise"))]
     Finalise,
 }
@@ -55,9 +55,9 @@ pub(crate) struct JoinArgs {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct ApplyArgs {
-    /// Configuration file of the cluster.
+    /// Cluster configuration file.
     file: PathBuf,
-    /// Do not wait until the cluster matches the file.
+    /// Do not wait for the changes to take effect.
     #[arg(long)]
     no_wait: bool,
 }
@@ -107,7 +107,7 @@ pub(crate) async fn finalise(shared: &Shared) -> Result<(), Error> {
     if shared.json {
         println!("{}", serde_json::json!(after));
     } else {
-        println!("The cluster is at format level {}.", after.level);
+        println!("The cluster is at data format level {}.", after.level);
     }
     Ok(())
 }
@@ -117,7 +117,7 @@ pub(crate) async fn join(shared: &Shared, args: JoinArgs) -> Result<(), Error> {
     let (_, node) = args.machine.load()?;
     let token = args.token.ok_or_else(|| {
         Error::new(Kind::Usage, "a token is required to join")
-            .hint("create one with `reelmesh tokens create` on a node of the cluster, and pass it with --token or in REELMESH_JOIN_TOKEN")
+            .hint("create one with `reelmesh tokens create` on a node in the cluster, and pass it with --token or in REELMESH_JOIN_TOKEN")
     })?;
     super::doctor::continue_as_owner(&node.data_dir)?;
     let id = app::join_only(&node, &token)

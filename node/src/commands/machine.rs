@@ -8,13 +8,14 @@ use node_cli::{Error, Kind};
 #[derive(Debug, clap::Args)]
 #[group(id = "machine")]
 pub(crate) struct Args {
-    /// Configuration file of the cluster. Without it, a single node runs on loopback only.
+    /// Cluster configuration file. Without it, Reelmesh runs as a single node that listens only on
+    /// localhost.
     #[arg(long, value_name = "FILE", env = "REELMESH_CONFIG")]
     pub(crate) config: Option<PathBuf>,
-    /// Name of this machine's [[node]] section in the configuration file.
+    /// This node's name in the configuration file.
     #[arg(long, value_name = "NAME", env = "REELMESH_NODE")]
     node: Option<String>,
-    /// Data folder of this node [default: `data_dir` in the configuration file].
+    /// This node's data folder [default: `data_dir` in the configuration file].
     #[arg(long, value_name = "DIR", env = "REELMESH_DATA_DIR")]
     data_dir: Option<PathBuf>,
 }

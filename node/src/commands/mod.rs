@@ -38,9 +38,9 @@ pub(crate) enum Command {
     /// Apply a configuration file to the running cluster.
     #[command(after_help = examples!("apply cluster.toml"))]
     Apply(cluster::ApplyArgs),
-    /// Back up the catalogue to a file.
+    /// Back up the catalogue (the cluster's database) to a file.
     ///
-    /// Run this command on a node of the cluster, while that node is running.
+    /// Run this command on a running node.
     #[command(after_help = examples!("backup catalogue.backup"))]
     Backup(backup::BackupArgs),
     /// Restore a catalogue backup into an empty data folder.

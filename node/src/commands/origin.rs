@@ -17,17 +17,17 @@ use super::machine;
 pub(crate) enum Origin {
     /// Test access to the origin, and suggest fixes.
     ///
-    /// Run this command on a node's machine, with the node's environment variables.
+    /// Run this command on a node, with the same environment variables as `reelmesh serve`.
     #[command(after_help = examples!("origin check --config cluster.toml"))]
     Check(CheckArgs),
     /// Delete unreferenced objects from the origin.
     ///
-    /// Run this command on a node of the cluster.
+    /// Run this command on a node.
     #[command(after_help = examples!("origin sweep --dry-run"))]
     Sweep(SweepArgs),
     /// Use the configured origin even if it is empty or belonged to another cluster.
     ///
-    /// Files that are missing from it are rendered again. Run this command on a node's machine.
+    /// Missing files are re-rendered. Run this command on a node.
     #[command(after_help = examples!("origin accept --config cluster.toml --node node-1"))]
     Accept(machine::Args),
 }
@@ -49,7 +49,7 @@ const POLL_EVERY: Duration = Duration::from_millis(300);
 pub(crate) struct CheckArgs {
     #[command(flatten)]
     machine: machine::Args,
-    /// Website to test the origin's CORS rules with, such as the site that hosts your player.
+    /// URL of a page that embeds your videos, used to test the origin's CORS rules.
     #[arg(long, value_name = "URL", default_value = "https://player.example")]
     page: String,
 }

@@ -12,7 +12,7 @@ pub(crate) struct Args {
     #[command(flatten)]
     machine: machine::Args,
     /// Confirm that the other nodes are permanently lost. Without this flag, the command only
-    /// reports which data this node has.
+    /// reports what data this node holds.
     #[arg(long = "confirm-nodes-lost", alias = "others-are-gone")]
     others_are_gone: bool,
 }

@@ -10,8 +10,8 @@ const INTRODUCTION: &str = "\
 
 This page lists every `reelmesh` command. `reelmesh help COMMAND` shows the same text in a terminal.
 
-You can refer to a video by its name, its name without the extension, a unique part of its name, or the first or last characters of its id (at least four).
-Commands that delete need the exact name or the full id.
+You can refer to a video by its name, its name without the extension, a unique part of its name, or the first or last characters of its ID (at least four).
+Commands that delete need the exact name or the full ID.
 A duration is a number with a unit, such as `1h` or `14d`.
 
 On a terminal, tables show the name first and times in your local time zone.

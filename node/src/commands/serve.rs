@@ -14,8 +14,8 @@ use crate::app::{App, Ended, JoinToken, Start, binary_upgrade};
 pub(crate) struct Args {
     #[command(flatten)]
     machine: machine::Args,
-    /// Join token from `reelmesh tokens create`, for a machine that has not joined yet. A node that
-    /// has joined ignores it.
+    /// Join token from `reelmesh tokens create`, for a machine that has not joined yet. Ignored
+    /// once the node has joined.
     #[arg(
         long,
         value_name = "TOKEN",

@@ -92,6 +92,10 @@ fn synonyms_parse() {
         "user delete anna",
         "link add a.mov",
         "cluster finalize",
+        "bins add Selects a.mov",
+        "bins remove Selects a.mov",
+        "projects seal Documentary",
+        "projects unseal Documentary",
     ] {
         assert_parses(&format!("reelmesh {line}"));
     }

@@ -77,7 +77,7 @@ test("asks before a move that affects a bin and a review link", async ({ page, a
 test("warns an administrator who would lose access to a sealed project", async ({ page }) => {
   await page.goto("/projects");
   const [coast, dialog] = [section(page, "Coast"), page.getByRole("dialog")];
-  await button(coast, "Seal project").click();
+  await button(coast, "Restrict project").click();
   await expectText(dialog, "You will lose access");
   await expectText(dialog, "The project will have no manager");
   await expectAccessible(page, "seal dialog");
@@ -87,19 +87,19 @@ test("warns an administrator who would lose access to a sealed project", async (
   await button(coast, "Add").click();
   const leave = button(coast, "Remove ana@studio.example");
   await expect(leave).toBeVisible();
-  await button(coast, "Seal project").click();
+  await button(coast, "Restrict project").click();
   await expectText(dialog, "Administrators who are not members");
   await expect(dialog.locator(".warn")).toHaveCount(0);
-  await button(dialog, "Seal project").click();
-  await expectText(coast, /^Sealed$/);
+  await button(dialog, "Restrict project").click();
+  await expectText(coast, /^Restricted$/);
   await expectAccessible(page);
 
   await leave.click();
   await expectText(dialog, "You will lose access");
   await button(dialog, "Cancel").click();
-  await button(coast, "Unseal project").click();
-  await button(dialog, "Unseal project").click();
-  await expect(button(coast, "Seal project")).toBeVisible();
+  await button(coast, "Remove restriction").click();
+  await button(dialog, "Remove restriction").click();
+  await expect(button(coast, "Restrict project")).toBeVisible();
   await expect(leave).toBeVisible();
 });
 
@@ -108,7 +108,7 @@ test("changes and removes a member with the keyboard", { tag: "@long" }, async (
   const manager = [{ name: "ben@studio.example", level: "manager" }];
   await page.goto("/projects");
   const coast = section(page, "Coast");
-  const role = coast.getByLabel("Role of ben@studio.example");
+  const role = coast.getByLabel("Role for ben@studio.example");
   await role.press("ArrowDown");
   await members.toMatchObject(manager);
   await expect(role).toBeFocused();

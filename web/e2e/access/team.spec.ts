@@ -49,7 +49,7 @@ test("the first administrator invites an editor, who works in one project until 
   const coast = section(ana, "Coast");
   await coast.getByLabel("Add a user").selectOption({ label: "Ben Ito (ben@studio.example)" });
   await button(coast, "Add").click();
-  await coast.getByLabel("Role of ben@studio.example").selectOption("editor");
+  await coast.getByLabel("Role for ben@studio.example").selectOption("editor");
 
   const ben = await newPage();
   await acceptInvitation(ben, invitation);
@@ -132,19 +132,19 @@ test.describe("with users", () => {
     node.command(["projects", "member", "Coast", "ben@studio.example", "manager"]);
     await ana.goto("/projects");
     const [coast, dialog] = [section(ana, "Coast"), ana.getByRole("dialog")];
-    await button(coast, "Seal project").click();
+    await button(coast, "Restrict project").click();
     await expectText(dialog, "You will lose access");
     await expect(dialog.getByText("no manager")).toHaveCount(0);
-    await button(dialog, "Seal project").click();
-    await expectText(ana, "Coast is sealed.");
+    await button(dialog, "Restrict project").click();
+    await expectText(ana, "Coast is now restricted.");
     await expect(coast).toHaveCount(0);
 
     const ben = await newPage({ session: node.seed.sessions.ben });
     await ben.goto("/projects");
-    await expectText(ben, /^Sealed$/);
-    await button(ben, "Unseal project").click();
-    await button(ben.getByRole("dialog"), "Unseal project").click();
-    await expectText(ben, "Coast is no longer sealed.");
+    await expectText(ben, /^Restricted$/);
+    await button(ben, "Remove restriction").click();
+    await button(ben.getByRole("dialog"), "Remove restriction").click();
+    await expectText(ben, "Coast is no longer restricted.");
     await ana.reload();
     await expect(coast).toBeVisible();
   });

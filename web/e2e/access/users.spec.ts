@@ -62,13 +62,13 @@ test("creates a group, gives it a role, and removes it with undo", async ({ page
   const library = page.getByRole("region", { name: "Library" });
   await library.getByLabel("Add a user or group").selectOption({ label: "Grading" });
   await button(library, "Add").click();
-  await library.getByLabel("Role of Grading").selectOption("editor");
+  await library.getByLabel("Role for Grading").selectOption("editor");
   await poll(async () => (await api.list("/projects")).flatMap(({ members }) => members)).toContainEqual(
     expect.objectContaining({ name: "Grading", level: "editor" }),
   );
 
   await page.getByRole("link", { name: "Users", exact: true }).click();
-  await chooseFromMenu(page, "Actions for Grading", /^Remove/);
+  await chooseFromMenu(page, "Actions for Grading", /^Delete/);
   await expect(row("Grading")).toHaveCount(0);
   await press(page, "Control+z");
   await expect(row("Grading")).toBeVisible();
@@ -92,8 +92,8 @@ test("offers to connect an account to single sign-on", async ({ page }) => {
     return route.fulfill({ status: 303, headers: { location: "/account" } });
   });
   await page.goto("/account");
-  await button(page, "Connect to single sign-on").click();
-  await expectText(page, "Your account is connected to single sign-on.");
+  await button(page, "Link your SSO account").click();
+  await expectText(page, "Your SSO account is linked.");
 });
 
 inEachLayout(() => {

@@ -46,7 +46,7 @@ test("reports a lost majority and refuses to remove the only copy of originals",
   await fakeCluster(page, { nodes: [{ leader: false }, { state: "away" }, { state: "away" }] });
   await page.goto("/nodes");
   await expectText(alerts(page), "studio-2 is offline");
-  await expectText(alerts(page), "Only 1 of 3 voters is up, and a majority needs 2.");
+  await expectText(alerts(page), "Only 1 of 3 voters is online, but a quorum requires 2.");
 
   await button(page, "Remove studio-1").click();
   const dialog = page.getByRole("dialog", { name: /Remove studio-1/ });

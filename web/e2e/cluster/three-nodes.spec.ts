@@ -98,7 +98,7 @@ test(
     await cluster.node("south-1").kill();
     await expect(alerts.getByText("south-1 is offline")).toBeVisible(SLOW);
     await expectText(alerts, "Other nodes take over its jobs");
-    await expectText(alerts, "Only 2 of 3 voters are up");
+    await expectText(alerts, "Only 2 of 3 voters are online");
     await expectAccessible(page);
     await cluster.node("south-1").start();
     await expect(alerts.getByText("south-1 is offline")).toHaveCount(0, SLOW);

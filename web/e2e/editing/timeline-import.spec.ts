@@ -54,7 +54,7 @@ test("resolves an EDL's events, then makes subclips, files and a new timeline", 
   await openLibrary(page);
   await dropFiles(page, [["cut_v4.edl", edl(30)]]);
   await expect(heading(page, /^cut_v4\.edl/)).toBeVisible();
-  await expectText(summary(page), "6 of 30 events need checking.");
+  await expectText(summary(page), "6 of 30 events need review.");
 
   await test.step("an event without a video says why and can't be selected", async () => {
     await button(page, "No match 6").click();
@@ -68,10 +68,10 @@ test("resolves an EDL's events, then makes subclips, files and a new timeline", 
   });
 
   await test.step("choose among the candidates of uncertain events", async () => {
-    await button(page, "To check 6").click();
+    await button(page, "Needs review 6").click();
     await event(page, 4).focus();
     await press(page, "Tab", "Space", "ArrowDown");
-    await expectText(page.getByRole("status"), "5 of 30 events need checking.");
+    await expectText(page.getByRole("status"), "5 of 30 events need review.");
     const second = page.getByRole("radiogroup", { name: "Video for event 4" }).getByRole("radio").nth(1);
     await expect(second).toBeChecked();
     await press(page, "Shift+Tab", "ArrowDown");
@@ -85,7 +85,7 @@ test("resolves an EDL's events, then makes subclips, files and a new timeline", 
       .click();
     await expect(page).toHaveURL(/videos.*in=\d+&out=\d+/);
     await page.goBack();
-    await expect(button(page, "To check 6")).toHaveAttribute("aria-pressed", "true");
+    await expect(button(page, "Needs review 6")).toHaveAttribute("aria-pressed", "true");
     await expect(second).toBeChecked();
   });
 
@@ -113,8 +113,8 @@ test("resolves an EDL's events, then makes subclips, files and a new timeline", 
     await poll(() => names).toHaveLength(2);
   });
 
-  await button(bar, "Save timeline…").click();
-  const dialog = page.getByRole("dialog", { name: "Save timeline" });
+  await button(bar, "Export timeline…").click();
+  const dialog = page.getByRole("dialog", { name: "Export timeline" });
   await expect(dialog.getByLabel("Format")).toHaveValue("edl");
   await dialog.getByLabel("Format").selectOption("otio");
   await dialog.getByLabel("Link to").selectOption("proxies");
@@ -125,7 +125,7 @@ test("resolves an EDL's events, then makes subclips, files and a new timeline", 
   expect(name).toMatch(/\.otio$/);
   expect(JSON.parse(text).name).toBe("Reel 3");
   expect(text).toContain("/Volumes/SAN/A003_C012");
-  await expectText(page, "Timeline saved with 2 events.");
+  await expectText(page, "Timeline exported with 2 events.");
 
   await bar.getByRole("link", { name: "Go to the first subclip" }).click();
   await expect(page).toHaveURL(`/videos/${videos.main.id}?clip=${first.id}`);
@@ -142,12 +142,12 @@ test("a mixed drop uploads the media and opens the timelines", { tag: "@long" },
     ["reel 2.edl", "nothing"],
   ]);
   await expect(heading(page, /^reel 1\.edl/)).toBeVisible();
-  await expectText(summary(page), "1 of 3 events needs checking.");
+  await expectText(summary(page), "1 of 3 events needs review.");
   const uploads = page.getByRole("region", { name: "Uploads" });
   await uploads.getByRole("button", { name: /2/, expanded: false }).click();
   await expect(uploads.getByText("C0001M01.XML").first()).toBeAttached();
 
-  await page.getByLabel("Open timelines").selectOption("reel 2.edl");
+  await page.getByLabel("Imported timelines").selectOption("reel 2.edl");
   await expectText(page, "cannot be read");
   await button(page, "Close timeline").click();
   await expect(heading(page, /^reel 1\.edl/)).toBeVisible();
@@ -177,7 +177,7 @@ test(
 test("renders only the visible part of 10,000 events", { tag: "@long" }, async ({ page }) => {
   await page.goto("/import");
   await chooseFile(page, "season.edl", edl(10_000));
-  await expectText(summary(page), "2,000 of 10,000 events need checking.");
+  await expectText(summary(page), "2,000 of 10,000 events need review.");
   await event(page, 1).press("End");
   await expect(event(page, 10_000)).toBeFocused();
   expect(await page.locator(".cuts > .cut").count()).toBeLessThan(60);
@@ -196,7 +196,7 @@ inEachLayout(() => {
     await expectAccessibleWith(page, ".drop");
     await dropFiles(page, [["cut_v4.edl", edl(10)]]);
     await expectAccessibleWith(page, ".cut-picture svg");
-    await button(page, "To check 2").click();
+    await button(page, "Needs review 2").click();
     await page.getByRole("radio").nth(1).check();
     await expectAccessibleWith(page, "[role=radiogroup]");
     await button(page, "All 10").click();
@@ -204,7 +204,7 @@ inEachLayout(() => {
     await expectAccessibleWith(page, "[role=menu]");
     await menuItem(page, /^Instant/).press("Enter");
     await expectAccessibleWith(page, String.raw`text=/^(\d+) of \1 files ready/`);
-    await button(page, "Save timeline…").click();
+    await button(page, "Export timeline…").click();
     await expectAccessibleWith(page, "dialog");
   });
 }, PHONE_WIDTH);

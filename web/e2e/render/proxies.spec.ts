@@ -85,8 +85,8 @@ test.describe("with users", () => {
       await expectText(rule, /^Tag Take 1 · Dynamic range SDR → DNxHR LB/);
       await filter.toEqual({ tags: "Take 1", hdr: "false" });
 
-      await chooseFromMenu(page, "Actions for Selects", "Remove");
-      await expectText(page, "Rule Selects removed.");
+      await chooseFromMenu(page, "Actions for Selects", "Delete");
+      await expectText(page, "Rule Selects deleted.");
       await expect(rule).toHaveCount(0);
     },
   );

@@ -113,7 +113,7 @@ test.describe("with users", () => {
     await api.patch(`/projects/${videos.main.project}`, { editors_download_originals: false });
     const page = await newPage({ session: node.seed.sessions.ben });
     await page.goto("/links");
-    await expectText(page, "This link allows downloading originals");
+    await expectText(page, "Only a manager can copy, edit or enable this link");
     await button(page, "Actions for Masters").click();
     await expect(menuItem(page, /./)).toHaveText([/^Delete/]);
     await press(page, "Escape");

@@ -56,7 +56,7 @@ test(
       await openLibrary(page, "?q=cut_v");
       await selectVideos(page, 0, 1);
       await button(page, "Stack as versions").click();
-      await expectText(page, "cut_v4.mov is now the next version of cut_v3.mov.");
+      await expectText(page, "cut_v4.mov is now a new version of cut_v3.mov.");
       await versions.toBe(2);
       await button(page, "Undo").click();
       await versions.toBe(1);
@@ -70,7 +70,7 @@ test(
       const row = page.locator(".upload-row", { hasText: "cut_v5.mov" });
       await expectText(row, "Is this a new version of cut_v4.mov?");
       await button(row, "Yes").click();
-      await expectText(page, "cut_v5.mov is now the next version of cut_v4.mov.");
+      await expectText(page, "cut_v5.mov is now a new version of cut_v4.mov.");
     });
   },
 );

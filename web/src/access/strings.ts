@@ -4,7 +4,7 @@ import { texts } from "../i18n/language";
 import { count } from "../lib/format";
 
 export const ACCESS = texts("ACCESS", {
-  menu: "Team",
+  menu: "Settings",
   account: "Your account",
   users: "Users",
   links: "Review links",
@@ -17,7 +17,7 @@ export const ACCESS = texts("ACCESS", {
   save: "Save",
   cancel: "Cancel",
   add: "Add",
-  remove: "Remove",
+  remove: "Delete",
   name: "Name",
   fullName: "Full name",
   saved: "Saved",
@@ -27,16 +27,16 @@ export const ACCOUNT = texts("ACCOUNT", {
   signedInAs: (name: string) => `Signed in as ${name}`,
   signInOff: "Sign-in is off: anyone who can reach this server has full access.",
   signInOffHint:
-    "To turn it on, create the first administrator by running this command on one of the cluster’s machines. Users will then have to sign in, and will see only their own projects.",
+    "To turn it on, create the first administrator by running this command on any node. Users will then have to sign in, and will see only their own projects.",
   fullNameHint: "Shown next to your comments and activity.",
   password: "Change password",
   oldPassword: "Current password",
   newPassword: "New password (at least 10 characters)",
   passwordChanged: "Password changed. Your other sessions have been signed out.",
   sso: "Single sign-on",
-  connect: "Connect to single sign-on",
+  connect: "Link your SSO account",
   connectHint: "Sign in through your organisation’s identity provider, without a separate password.",
-  connected: "Your account is connected to single sign-on.",
+  connected: "Your SSO account is linked.",
   sessions: "Active sessions",
   thisOne: "This browser",
   until: (day: string) => `Expires ${day}`,
@@ -62,7 +62,8 @@ export const USERS = texts("USERS", {
   mailedHint: "If the email doesn’t arrive, send them this link. It can be used once and expires in a week.",
   invited: "Invitation pending",
   disabled: "Disabled",
-  newLink: "Create sign-in link",
+  newLink: "Create invitation link",
+  resetLink: "Create password reset link",
   disable: "Disable",
   disableNote: "Signs the user out everywhere. Their comments and uploads are kept.",
   enable: "Enable",
@@ -81,10 +82,10 @@ export const GROUPS = texts("GROUPS", {
   editTitle: (name: string) => `Edit group ${name}`,
   members: "Members",
   removeNote: "Members lose any access that they have only through this group.",
-  removed: (name: string) => `Group ${name} removed.`,
-  removeFailed: "Could not remove the group.",
+  removed: (name: string) => `Group ${name} deleted.`,
+  removeFailed: "Could not delete the group.",
   ssoGroup: "Identity provider group",
-  ssoGroupHint: "A user’s membership is updated each time they use single sign-on.",
+  ssoGroupHint: "Membership is updated each time a user signs in with SSO.",
   fromSso: (name: string) => `Synced with SSO group ${name}`,
 } as const);
 
@@ -94,7 +95,7 @@ export const PROJECTS = texts("PROJECTS", {
   space: (used: string, quota: string) => `${used} of ${quota}`,
   noMembers: "No members yet. Only administrators can see this project.",
   addMember: "Add a user or group",
-  role: (name: string) => `Role of ${name}`,
+  role: (name: string) => `Role for ${name}`,
   removeMember: (name: string) => `Remove ${name}`,
   memberRemoved: (name: string, project: string) => `${name} removed from ${project}.`,
   roles: { viewer: "Viewer", reviewer: "Reviewer", editor: "Editor", manager: "Manager" },
@@ -116,22 +117,23 @@ export const PROJECTS = texts("PROJECTS", {
 } as const);
 
 export const SEALING = texts("SEALING", {
-  sealed: "Sealed",
-  seal: "Seal project",
-  unseal: "Unseal project",
-  sealTitle: (project: string) => `Seal ${project}?`,
-  unsealTitle: (project: string) => `Unseal ${project}?`,
-  meaning: "Administrators who are not members can’t see a sealed project.",
+  sealed: "Restricted",
+  seal: "Restrict project",
+  unseal: "Remove restriction",
+  sealTitle: (project: string) => `Restrict ${project}?`,
+  unsealTitle: (project: string) => `Remove the restriction on ${project}?`,
+  meaning: "Administrators who are not members can’t see a restricted project.",
   audit:
-    "If an administrator changes a member’s account or group, or renews one of the project’s API tokens, it is recorded in Activity.",
+    "They can still change members’ accounts and groups, and rotate the project’s API tokens. These actions are recorded in Activity.",
   unsealMeaning: "All administrators will be able to see and manage this project.",
   locksYouOut: "You will lose access to this project, and you won’t be able to undo this yourself.",
   joinFirst: "To keep your access, add yourself as a member first.",
-  noManager: "The project will have no manager, so no user will be able to unseal it or change its members.",
-  memberTitle: (project: string) => `Change the members of the sealed project ${project}?`,
+  noManager:
+    "The project will have no manager, so no one will be able to remove the restriction or change its members.",
+  memberTitle: (project: string) => `Change the members of the restricted project ${project}?`,
   memberConfirm: "Change members",
-  sealedNow: (project: string) => `${project} is sealed.`,
-  unsealedNow: (project: string) => `${project} is no longer sealed.`,
+  sealedNow: (project: string) => `${project} is now restricted.`,
+  unsealedNow: (project: string) => `${project} is no longer restricted.`,
 } as const);
 
 export const SETTINGS = texts("SETTINGS", {
@@ -142,9 +144,9 @@ export const SETTINGS = texts("SETTINGS", {
   copies: "Copies of each original",
   copiesHint: "Each copy is stored on a different node.",
   asCluster: "Cluster default",
-  priority: "Render priority",
+  priority: "Scheduling weight",
   priorityHint:
-    "When several projects have queued jobs, they share render time in proportion to this number. The default is 10.",
+    "When several projects have queued jobs, they share render time in proportion to their weights. The default is 10.",
   preset: "Default proxy preset",
   presetHint: "Listed first when you create a proxy.",
   noPreset: "None",

@@ -7,7 +7,7 @@ export const SHELL = texts("SHELL", {
   home: "Reelmesh: go to library",
   main: "Main",
   pages: { library: "Library", jobs: "Jobs", nodes: "Nodes" },
-  team: "Team",
+  team: "Settings",
   upload: "Upload",
   uploading: "Uploading",
   drop: "Drop videos to upload them, or a timeline to import it",

@@ -18,16 +18,16 @@ export const NODES = texts("NODES", {
   loadFailed: "Could not load the nodes",
   alerts: "Alerts",
   noProblems: "All systems normal.",
-  upOf: (up: number, all: number) => (up === all ? `${count(all, "node")} up` : `${up} of ${all} up`),
-  up: "Up",
+  upOf: (up: number, all: number) => (up === all ? `${count(all, "node")} online` : `${up} of ${all} online`),
+  up: "Online",
   offline: "Offline",
   leader: "Leader",
   draining: "Draining",
   leaderNote: "Schedules jobs and commits changes. Any voter can take over.",
   roles: { voter: "Voter", learner: "Learner", worker: "Worker" } as Record<string, string>,
   roleNotes: {
-    voter: "Stores the catalogue and votes in leader elections.",
-    learner: "Stores the catalogue, but does not vote.",
+    voter: "Stores a copy of the cluster’s database and votes in leader elections.",
+    learner: "Stores a copy of the cluster’s database, but does not vote.",
     worker: "Renders, but does not store originals.",
   } as Record<string, string>,
   version: (version: string) => `version ${version}`,
@@ -43,7 +43,7 @@ export const NODES = texts("NODES", {
   encoders: "Encoders",
   noEncoders: "None (this node does not render)",
   sandbox: "Sandbox",
-  sandboxFull: "Full",
+  sandboxFull: "Fully enabled",
   gpu: "GPU",
   renders: (number: number) => count(number, "encode session"),
   scratch: "Temporary files",
@@ -65,14 +65,14 @@ export const NODES = texts("NODES", {
 
 export const ALERTS = texts("ALERTS", {
   noMajority: (up: number, voters: number, needed: number) =>
-    `Only ${up} of ${count(voters, "voter")} ${plural(up, "is", "are")} up, and a majority needs ${needed}. Changes can’t be saved and jobs can’t start until more voters are back.`,
+    `Only ${up} of ${count(voters, "voter")} ${plural(up, "is", "are")} online, but a quorum requires ${needed}. Changes can’t be saved and jobs can’t start until more voters are back.`,
   noLeader: "The cluster has no leader. An election normally takes a few seconds.",
   noLeaderAdvice: ReelmeshNoLeader.advice,
   offline: (name: string, ago: string) => `${name} is offline. Last seen ${ago}.`,
   offlineUnseen: (name: string) => `${name} is offline and has not been seen since this node started.`,
   offlineAdvice: ReelmeshNodeDown.advice,
   bareMajority: (needed: number, voters: number) =>
-    `Only ${needed} of ${voters} voters are up, just enough for a majority.`,
+    `Only ${needed} of ${voters} voters are online, the minimum for a quorum.`,
   bareMajorityAdvice: ReelmeshMajorityAtRisk.advice,
   disk: (name: string, free: string, percent: string) =>
     `${name} has ${free} of disk space left (${percent}).`,
@@ -91,11 +91,11 @@ export const ALERTS = texts("ALERTS", {
   sandboxAdvice: "Upgrade the node’s kernel. Until then, render only trusted files on it.",
   draining: (name: string) => `${name} is draining and is not accepting new jobs.`,
   drainingAdvice: (name: string) =>
-    `You can remove the node once it is empty. To put it back in service, choose Stop draining or run: reelmesh nodes drain --undo ${name}`,
+    `You can remove the node once it has finished draining. To put it back in service, choose Stop draining or run: reelmesh nodes drain --undo ${name}`,
   lag: (name: string, entries: number) =>
     `${name} is ${count(entries, "log entry", "log entries")} behind the leader.`,
   lagAdvice: ReelmeshReplicationLag.advice,
-  link: (from: string, to: string) => `${from} can’t reach ${to}, although both are up.`,
+  link: (from: string, to: string) => `${from} can’t reach ${to}, although both are online.`,
   linkAdvice: (to: string) =>
     `Check the network and the firewall between them: the QUIC port of ${to} must be reachable over UDP. Until then, originals are copied through other nodes.`,
   upgradeAdvice: (progress: string) => `${progress} ${ReelmeshUpgradeUnfinished.advice}`,
@@ -105,13 +105,13 @@ export const UPGRADE = texts("UPGRADE", {
   versions: (versions: readonly (readonly [version: string, nodes: number])[]) =>
     `${versions.map(([version, nodes]) => `${count(nodes, "node is", "nodes are")} running ${version}`).join(", ")}.`,
   waits: (level: number, next: number, why: readonly string[]) =>
-    `The cluster is at format level ${level} and can’t move to level ${next} yet: ${why.join("; ")}.`,
+    `The cluster is at data format level ${level} and can’t move to level ${next} yet: ${why.join("; ")}.`,
   begins: (level: number, next: number, time: string) =>
-    `The cluster will move from format level ${level} to ${next} at ${time}. After that, nodes can’t be downgraded.`,
+    `The cluster will move from data format level ${level} to ${next} at ${time}. After that, nodes can’t be downgraded.`,
   soon: (level: number, next: number) =>
-    `The cluster is about to move from format level ${level} to ${next}.`,
+    `The cluster is about to move from data format level ${level} to ${next}.`,
   byCommand: (level: number, next: number) =>
-    `The cluster is at format level ${level}, and all nodes support level ${next}. Run “reelmesh cluster finalise” to finish the upgrade. After that, nodes can’t be downgraded.`,
+    `The cluster is at data format level ${level}, and all nodes support level ${next}. Run “reelmesh cluster finalise” to finish the upgrade. After that, nodes can’t be downgraded.`,
   silent: (names: readonly string[]) =>
     `The upgrade is waiting for ${names.join(", ")}, which ${plural(names.length, "is", "are")} not responding.`,
   stalled: ReelmeshUpgradeUnfinished.summary,
@@ -142,7 +142,7 @@ export const NODE_ACTIONS = texts("NODE_ACTIONS", {
   voters: (voters: number, spare: number) =>
     `${count(voters, "voter")} will remain, so the cluster ${spare === 0 ? "won’t tolerate a voter failure" : `will tolerate ${count(spare, "voter failure")}`}.`,
   noMajority: (up: number, needed: number) =>
-    `Only ${up} of the remaining voters ${plural(up, "is", "are")} up, and a majority needs ${needed}. The cluster would be unable to save changes.`,
+    `Only ${up} of the remaining voters ${plural(up, "is", "are")} online, but a quorum requires ${needed}. The cluster would be unable to save changes.`,
   runningJobs: (jobs: number) => `${count(jobs, "running job")} will restart on other nodes.`,
 } as const);
 
@@ -153,7 +153,7 @@ export const ADD_NODE = texts("ADD_NODE", {
     "Add this block to cluster.toml, then copy the file to every machine:",
     "Create a single-use join token:",
     "Start the new node with the token:",
-    "Apply the configuration from any machine in the cluster:",
+    "Apply the configuration from any node:",
   ],
   after: "The node appears on this page once it has joined.",
   copy: "Copy",
@@ -161,7 +161,7 @@ export const ADD_NODE = texts("ADD_NODE", {
   snippet: (site: string) =>
     `[[node]]\nname = "new-node"\nsite = "${site}"\nhttp = "127.0.0.1:8080"\nquic = "10.0.0.4:7443" # must be reachable by the other nodes\nrole = "worker"`,
   createToken: "Create token",
-  orCommand: "Or run this on a machine in the cluster:",
+  orCommand: "Or run this on any node:",
   valid: (time: string) => `This token can be used once and expires at ${time}. It won’t be shown again.`,
   start: "REELMESH_JOIN_TOKEN=rmj-… reelmesh serve --config cluster.toml --node new-node",
   apply: "reelmesh apply cluster.toml",

@@ -43,7 +43,7 @@ it("counts the nodes of each version, newest first", () => {
 
 it("says what the next level waits for", () => {
   expect(progress(nodes("a 0.2.0", "b 0.1.0", "c 0.1.0"), level({ waits_for: [old("b"), old("c")] }))).toBe(
-    "1 node is running 0.2.0, 2 nodes are running 0.1.0. The cluster is at format level 1 and can’t move to level 2 yet: b runs 0.1.0, which does not support it; c runs 0.1.0, which does not support it.",
+    "1 node is running 0.2.0, 2 nodes are running 0.1.0. The cluster is at data format level 1 and can’t move to level 2 yet: b runs 0.1.0, which does not support it; c runs 0.1.0, which does not support it.",
   );
 });
 
@@ -51,12 +51,12 @@ it("says when the next level begins, and that there is no way back", () => {
   const all = nodes("a 0.2.0", "b 0.2.0");
   const begins = (afterMs: number) => progress(all, level({ possible_since: at(0), begins_at: at(afterMs) }));
   expect(begins(60_000)).toBe(
-    `The cluster will move from format level 1 to 2 at ${timeOfDay(at(60_000))}. After that, nodes can’t be downgraded.`,
+    `The cluster will move from data format level 1 to 2 at ${timeOfDay(at(60_000))}. After that, nodes can’t be downgraded.`,
   );
   expect(begins(48 * HOUR)).toContain(`to 2 at 2026-11-26 ${timeOfDay(at(0))}.`);
-  expect(begins(0)).toBe("The cluster is about to move from format level 1 to 2.");
+  expect(begins(0)).toBe("The cluster is about to move from data format level 1 to 2.");
   expect(progress(all, level({ possible_since: at(0) }))).toBe(
-    "The cluster is at format level 1, and all nodes support level 2. Run “reelmesh cluster finalise” to finish the upgrade. After that, nodes can’t be downgraded.",
+    "The cluster is at data format level 1, and all nodes support level 2. Run “reelmesh cluster finalise” to finish the upgrade. After that, nodes can’t be downgraded.",
   );
 });
 

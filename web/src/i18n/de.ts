@@ -237,7 +237,7 @@ export default {
     home: "Reelmesh: zur Bibliothek",
     main: "Hauptmenü",
     pages: { library: "Bibliothek", jobs: "Jobs", nodes: "Knoten" },
-    team: "Team",
+    team: "Einstellungen",
     upload: "Hochladen",
     uploading: "Upload läuft",
     drop: "Videos zum Hochladen oder eine Timeline zum Importieren ablegen",
@@ -284,7 +284,7 @@ export default {
     rendering: RENDERING,
     ready: READY,
     failed: FAILED,
-    kept: "Gespeichert",
+    kept: "Gespeichert (keine Vorschau)",
   },
   JOB_WORDS,
   LIBRARY: {
@@ -424,7 +424,7 @@ export default {
     bits: (number) => `${number} Bit`,
     approval: "Freigabe",
     anyApproval: "Alle Freigabestatus",
-    waitsFor: "Wartet auf",
+    waitsFor: "Wartet auf Freigabe von",
     me: "Sie",
     versions: "Versionen",
     newest: "Neueste Versionen",
@@ -544,7 +544,7 @@ export default {
     whoSees: "Wer Zugriff hat",
     inProject: "Projekt:",
     administrators: "Alle Administratoren",
-    sealed: "Versiegelt: Administratoren haben nur als Mitglieder Zugriff",
+    sealed: "Eingeschränkt: Administratoren haben nur als Mitglieder Zugriff",
     title: "Video",
     notFound: "Video nicht gefunden",
     notFoundHint: "Möglicherweise wurde es gelöscht oder der Link ist falsch.",
@@ -555,7 +555,7 @@ export default {
     restore: "Wiederherstellen",
     loadFailed: "Das Video konnte nicht geladen werden",
     loading: "Das Video wird geladen",
-    notices: "Hinweise zur Quelldatei",
+    notices: "Hinweise zum Original",
     pending: {
       uploading: "Der Upload läuft noch.",
       probing: "Die Datei wird analysiert…",
@@ -633,7 +633,7 @@ export default {
     },
   },
   FACTS: {
-    title: "Quelldatei",
+    title: "Originaldatei",
     resolution: "Auflösung",
     rate: "Framerate",
     duration: "Dauer",
@@ -662,7 +662,7 @@ export default {
   },
   CARD: {
     title: "Karte",
-    part: (number, total) => `Teil ${number} von ${total} dieser Aufnahme. Andere Teile:`,
+    part: (number, total) => `Mehrteiliger Clip, Teil ${number} von ${total}. Andere Teile:`,
   },
   PLAYER: {
     label: (title) => `Player: ${title}`,
@@ -716,7 +716,7 @@ export default {
     detected: "Anhand der Metadaten erkannt.",
     notSet: "Keine LUT festgelegt.",
     own: "Diese Auswahl gilt nur für Sie.",
-    teamDefault: "Teamstandard",
+    teamDefault: "Standard für alle",
     originals: "Originale werden nicht verändert.",
     reset: "Zurücksetzen",
     cube: "Als .cube herunterladen",
@@ -743,7 +743,7 @@ export default {
     mode: "Rendermodus",
     modes: {
       smart: "Framegenau (Smart Rendering)",
-      instant: "Sofort (beginnt ggf. früher)",
+      instant: "Sofort (ggf. mit zusätzlichen Frames)",
       encode: "Neu codieren (beste Kompatibilität)",
     },
     render: "Rendern",
@@ -787,7 +787,13 @@ export default {
     deleteFailed: "Der Subclip konnte nicht gelöscht werden.",
     nameLabel: "Neuer Name",
     frame: (frame) => `Frame ${frame}`,
-    states: { virtual: "Keine Datei", queued: QUEUED, rendering: RENDERING, ready: READY, failed: FAILED },
+    states: {
+      virtual: "Nicht gerendert",
+      queued: QUEUED,
+      rendering: RENDERING,
+      ready: READY,
+      failed: FAILED,
+    },
   },
   COMMAND_NAMES: {
     in: "In setzen",
@@ -808,7 +814,7 @@ export default {
     playing: "Wiedergabe",
     toggle: "Abspielen / Pause",
     shuttle:
-      "Rückwärts / Stopp / vorwärts. Erneut drücken für 2×, 4×, 8×. K halten für Einzelframes oder Zeitlupe.",
+      "Rückwärts / Stopp / vorwärts. Erneut drücken für 2×, 4×, 8×. K halten und J oder L antippen für Einzelframes, beide Tasten halten für Zeitlupe.",
     loop: "Loop von In bis Out",
     once: "Von In bis Out abspielen",
     moving: "Navigation",
@@ -1037,10 +1043,10 @@ export default {
     title: "Timeline importieren",
     drop: "Timeline hier ablegen oder Datei auswählen",
     dropHint:
-      "Exportieren Sie aus Ihrem NLE eine Datei im Format EDL, ALE, CSV, FCPXML, Premiere-XML oder OTIO. Sie können die Zuordnungen prüfen, bevor Subclips erstellt werden.",
+      "Exportieren Sie aus Ihrem NLE eine Datei im Format EDL, ALE, CSV, FCPXML, FCP 7 XML (Premiere) oder OTIO. Sie können die Zuordnungen prüfen, bevor Subclips erstellt werden.",
     choose: "Datei auswählen",
     another: "Weitere importieren",
-    lists: "Geöffnete Timelines",
+    lists: "Importierte Timelines",
     close: "Timeline schließen",
     tooLarge: (size) => `Diese Datei ist ${size} groß. Das Limit für Timelines beträgt 32 MB.`,
     reading: (name) => `${name} wird gelesen`,
@@ -1069,10 +1075,10 @@ export default {
     onCard: (card) => `Karte ${card}`,
     states: {
       sure: "Zugeordnet",
-      doubtful: "Prüfen",
+      doubtful: "Zu prüfen",
       missing: "Kein Treffer",
       marker: "Marker",
-      chosen: "Ausgewählt",
+      chosen: "Manuell zugeordnet",
       out: "Übersprungen",
     },
     subclip: "Subclip",
@@ -1100,13 +1106,13 @@ export default {
     filesFailed: (number) => `${grouped(number)} fehlgeschlagen`,
     filesProgress: "Renderfortschritt",
     download: "Dateien herunterladen",
-    save: "Timeline speichern…",
-    saveTitle: "Timeline speichern",
+    save: "Timeline exportieren…",
+    saveTitle: "Timeline exportieren",
     saveHint: (number) =>
       plural(
         number,
-        "Speichert das ausgewählte Event als neue Timeline.",
-        `Speichert die ${grouped(number)} ausgewählten Events in dieser Reihenfolge als neue Timeline.`,
+        "Exportiert das ausgewählte Event als neue Timeline.",
+        `Exportiert die ${grouped(number)} ausgewählten Events in dieser Reihenfolge als neue Timeline.`,
       ),
     format: "Format",
     media: "Verknüpfen mit",
@@ -1115,10 +1121,10 @@ export default {
     folder: "Medienordner",
     folderHint:
       "{card} wird durch den Namen der Karte ersetzt. Bleibt das Feld leer, behalten Medien auf externem Speicher ihren Pfad. Andere Dateien werden nur mit ihrem Namen referenziert.",
-    saving: "Wird gespeichert",
-    saveButton: "Speichern",
+    saving: "Wird exportiert",
+    saveButton: "Exportieren",
     cancel: "Abbrechen",
-    saved: (number) => `Timeline mit ${events(number)} gespeichert.`,
+    saved: (number) => `Timeline mit ${events(number)} exportiert.`,
   },
   JOBS: {
     title: "Jobs",
@@ -1187,7 +1193,7 @@ export default {
     crashed:
       "Versuchen Sie es erneut. Schlägt der Job auch auf einem anderen Knoten fehl, liegt es wahrscheinlich an der Datei.",
     resource:
-      "Geben Sie Speicherplatz frei oder stellen Sie die fehlende Ressource wieder her. Versuchen Sie es dann erneut.",
+      "Die technischen Details zeigen, was fehlt, etwa Speicherplatz. Beheben Sie das und versuchen Sie es erneut.",
     verification:
       "Versuchen Sie es erneut. Tritt der Fehler wieder auf, melden Sie ihn mit den technischen Details.",
     cancelled: "Dieser Job wurde abgebrochen. Wiederholen Sie ihn, wenn Sie ihn noch benötigen.",
@@ -1208,8 +1214,8 @@ export default {
     leaderNote: "Verteilt Jobs und schreibt Änderungen fest. Jeder Voter kann diese Aufgabe übernehmen.",
     roles: { voter: "Voter", learner: "Learner", worker: "Worker" },
     roleNotes: {
-      voter: "Speichert den Katalog und nimmt an der Wahl des Leaders teil.",
-      learner: "Speichert den Katalog, nimmt aber nicht an Wahlen teil.",
+      voter: "Speichert eine Kopie der Cluster-Datenbank und nimmt an der Wahl des Leaders teil.",
+      learner: "Speichert eine Kopie der Cluster-Datenbank, nimmt aber nicht an Wahlen teil.",
       worker: "Rendert, speichert aber keine Originale.",
     },
     version: (version) => `Version ${version}`,
@@ -1245,7 +1251,7 @@ export default {
   },
   ALERTS: {
     noMajority: (up, all, needed) =>
-      `Nur ${up} von ${n(all, "Voter", "Votern")} ${plural(up, "ist", "sind")} online, die Mehrheit liegt bei ${needed}. Bis weitere Voter online sind, können keine Änderungen gespeichert und keine Jobs gestartet werden.`,
+      `Nur ${up} von ${n(all, "Voter", "Votern")} ${plural(up, "ist", "sind")} online, das Quorum liegt bei ${needed}. Bis weitere Voter online sind, können keine Änderungen gespeichert und keine Jobs gestartet werden.`,
     noLeader: "Der Cluster hat keinen Leader. Eine Wahl dauert normalerweise wenige Sekunden.",
     noLeaderAdvice:
       "Starten Sie die Voter, die offline sind, und prüfen Sie die Uhren aller Voter sowie das Netzwerk zwischen ihnen. Es gehen keine Daten verloren, und fertige Videos lassen sich weiterhin abspielen.",
@@ -1254,7 +1260,7 @@ export default {
     offlineAdvice:
       "Andere Knoten übernehmen seine Jobs. Starten Sie Reelmesh auf dem betroffenen Rechner. Falls es bereits läuft, prüfen Sie das Protokoll und die Netzwerkverbindung.",
     bareMajority: (needed, all) =>
-      `Nur ${needed} von ${n(all, "Voter", "Votern")} ${plural(needed, "ist", "sind")} online, gerade genug für eine Mehrheit.`,
+      `Nur ${needed} von ${n(all, "Voter", "Votern")} ${plural(needed, "ist", "sind")} online, gerade genug für das Quorum.`,
     bareMajorityAdvice:
       "Fällt ein weiterer Voter aus, können keine Änderungen gespeichert werden. Bringen Sie die ausgefallenen Voter wieder online.",
     disk: (name, free, percent) => `Auf ${name} sind noch ${free} Speicherplatz frei (${percent}).`,
@@ -1291,12 +1297,12 @@ export default {
     versions: (versions) =>
       `${versions.map(([version, number]) => `${n(number, "Knoten läuft", "Knoten laufen")} mit ${version}`).join(", ")}.`,
     waits: (level, next, why) =>
-      `Der Cluster ist auf Formatstufe ${level} und kann noch nicht auf Stufe ${next} wechseln: ${why.join("; ")}.`,
+      `Der Cluster ist auf Datenformatstufe ${level} und kann noch nicht auf Stufe ${next} wechseln: ${why.join("; ")}.`,
     begins: (level, next, time) =>
-      `Der Cluster wechselt um ${time} von Formatstufe ${level} auf ${next}. Danach ist kein Downgrade der Knoten mehr möglich.`,
-    soon: (level, next) => `Der Cluster wechselt in Kürze von Formatstufe ${level} auf ${next}.`,
+      `Der Cluster wechselt um ${time} von Datenformatstufe ${level} auf ${next}. Danach ist kein Downgrade der Knoten mehr möglich.`,
+    soon: (level, next) => `Der Cluster wechselt in Kürze von Datenformatstufe ${level} auf ${next}.`,
     byCommand: (level, next) =>
-      `Der Cluster ist auf Formatstufe ${level}, und alle Knoten unterstützen Stufe ${next}. Führen Sie „reelmesh cluster finalise“ aus, um das Upgrade abzuschließen. Danach ist kein Downgrade der Knoten mehr möglich.`,
+      `Der Cluster ist auf Datenformatstufe ${level}, und alle Knoten unterstützen Stufe ${next}. Führen Sie „reelmesh cluster finalise“ aus, um das Upgrade abzuschließen. Danach ist kein Downgrade der Knoten mehr möglich.`,
     silent: (names) =>
       `Das Upgrade wartet, weil ${names.join(", ")} nicht ${plural(names.length, "antwortet", "antworten")}.`,
     stalled: "Ein Cluster-Upgrade läuft seit mehr als einem Tag.",
@@ -1326,7 +1332,7 @@ export default {
     voters: (left, spare) =>
       `Es ${plural(left, "verbleibt", "verbleiben")} ${voters(left)}. Der Cluster verkraftet dann ${spare === 0 ? "keinen Voter-Ausfall" : n(spare, "Voter-Ausfall", "Voter-Ausfälle")}.`,
     noMajority: (up, needed) =>
-      `Nur ${up} der verbleibenden Voter ${plural(up, "ist", "sind")} online, die Mehrheit liegt bei ${needed}. Der Cluster könnte keine Änderungen mehr speichern.`,
+      `Nur ${up} der verbleibenden Voter ${plural(up, "ist", "sind")} online, das Quorum liegt bei ${needed}. Der Cluster könnte keine Änderungen mehr speichern.`,
     runningJobs: (number) =>
       `${n(number, "laufender Job wird", "laufende Jobs werden")} auf anderen Knoten neu gestartet.`,
   },
@@ -1352,7 +1358,7 @@ export default {
     apply: "reelmesh apply cluster.toml",
   },
   ACCESS: {
-    menu: "Team",
+    menu: "Einstellungen",
     account: "Ihr Konto",
     users: "Benutzer",
     links: "Review-Links",
@@ -1365,7 +1371,7 @@ export default {
     save: "Speichern",
     cancel: "Abbrechen",
     add: "Hinzufügen",
-    remove: "Entfernen",
+    remove: "Löschen",
     name: "Name",
     fullName: "Vollständiger Name",
     saved: "Gespeichert",
@@ -1410,7 +1416,8 @@ export default {
       "Falls die E-Mail nicht ankommt, senden Sie dem Benutzer diesen Link. Er kann einmal verwendet werden und läuft nach einer Woche ab.",
     invited: "Einladung ausstehend",
     disabled: "Deaktiviert",
-    newLink: "Anmeldelink erstellen",
+    newLink: "Einladungslink erstellen",
+    resetLink: "Link zum Zurücksetzen des Passworts erstellen",
     disable: "Deaktivieren",
     disableNote: "Meldet den Benutzer überall ab. Seine Kommentare und Uploads bleiben erhalten.",
     enable: "Aktivieren",
@@ -1428,8 +1435,8 @@ export default {
     editTitle: (name) => `Gruppe ${name} bearbeiten`,
     members: "Mitglieder",
     removeNote: "Mitglieder verlieren jeden Zugriff, den sie nur über diese Gruppe haben.",
-    removed: (name) => `Gruppe ${name} entfernt.`,
-    removeFailed: "Die Gruppe konnte nicht entfernt werden.",
+    removed: (name) => `Gruppe ${name} gelöscht.`,
+    removeFailed: "Die Gruppe konnte nicht gelöscht werden.",
     ssoGroup: "Gruppe beim Identitätsanbieter",
     ssoGroupHint:
       "Die Mitgliedschaft eines Benutzers wird bei jeder Anmeldung per Single Sign-on aktualisiert.",
@@ -1469,7 +1476,7 @@ export default {
     copies: "Kopien pro Original",
     copiesHint: "Jede Kopie wird auf einem anderen Knoten gespeichert.",
     asCluster: "Clusterstandard",
-    priority: "Renderpriorität",
+    priority: "Scheduling-Gewicht",
     priorityHint:
       "Haben mehrere Projekte Jobs in der Warteschlange, wird die Renderzeit im Verhältnis dieser Werte aufgeteilt. Der Standardwert ist 10.",
     preset: "Standard-Preset für Proxys",
@@ -1492,24 +1499,24 @@ export default {
     cancel: "Abbrechen",
   },
   SEALING: {
-    sealed: "Versiegelt",
-    seal: "Projekt versiegeln",
-    unseal: "Versiegelung aufheben",
-    sealTitle: (project) => `${project} versiegeln?`,
-    unsealTitle: (project) => `Versiegelung von ${project} aufheben?`,
-    meaning: "Administratoren, die keine Mitglieder sind, können ein versiegeltes Projekt nicht sehen.",
+    sealed: "Eingeschränkt",
+    seal: "Projekt einschränken",
+    unseal: "Einschränkung aufheben",
+    sealTitle: (project) => `${project} einschränken?`,
+    unsealTitle: (project) => `Einschränkung von ${project} aufheben?`,
+    meaning: "Administratoren, die keine Mitglieder sind, können ein eingeschränktes Projekt nicht sehen.",
     audit:
-      "Ändert ein Administrator das Konto oder die Gruppe eines Mitglieds oder erneuert er ein API-Token des Projekts, wird das unter „Aktivität“ protokolliert.",
+      "Administratoren können aber weiterhin Konten und Gruppen der Mitglieder ändern und die API-Tokens des Projekts rotieren. Diese Aktionen werden unter „Aktivität“ protokolliert.",
     unsealMeaning: "Alle Administratoren können dieses Projekt dann sehen und verwalten.",
     locksYouOut:
       "Sie verlieren den Zugriff auf dieses Projekt und können das nicht selbst rückgängig machen.",
     joinFirst: "Um den Zugriff zu behalten, fügen Sie sich zuerst als Mitglied hinzu.",
     noManager:
-      "Das Projekt hat dann keinen Manager mehr. Kein Benutzer kann dann die Versiegelung aufheben oder die Mitglieder ändern.",
-    memberTitle: (project) => `Mitglieder des versiegelten Projekts ${project} ändern?`,
+      "Das Projekt hat dann keinen Manager mehr. Kein Benutzer kann dann die Einschränkung aufheben oder die Mitglieder ändern.",
+    memberTitle: (project) => `Mitglieder des eingeschränkten Projekts ${project} ändern?`,
     memberConfirm: "Mitglieder ändern",
-    sealedNow: (project) => `${project} ist versiegelt.`,
-    unsealedNow: (project) => `${project} ist nicht mehr versiegelt.`,
+    sealedNow: (project) => `${project} ist eingeschränkt.`,
+    unsealedNow: (project) => `${project} ist nicht mehr eingeschränkt.`,
   },
   TRASH: {
     empty: "Der Papierkorb ist leer",
@@ -1570,8 +1577,8 @@ export default {
     turnOff: "Deaktivieren",
     actions: (name) => `Aktionen für ${name}`,
     removeNote: "Vorhandene Proxys bleiben erhalten.",
-    removed: (name) => `Regel ${name} entfernt.`,
-    removeFailed: "Die Regel konnte nicht entfernt werden.",
+    removed: (name) => `Regel ${name} gelöscht.`,
+    removeFailed: "Die Regel konnte nicht gelöscht werden.",
   },
   WEBHOOKS: {
     hint: "Webhooks informieren andere Dienste über Ereignisse, indem sie eine signierte HTTP-Anfrage an eine URL senden.",
@@ -1610,8 +1617,8 @@ export default {
     failing: (since) => `Zustellungen schlagen seit ${since} fehl und werden wiederholt.`,
     waiting: (number) => `${n(number, "Zustellung", "Zustellungen")} in der Warteschlange`,
     dropped: (number) => `${grouped(number)} verworfen`,
-    removed: (host) => `Webhook für ${host} entfernt.`,
-    removeFailed: "Der Webhook konnte nicht entfernt werden.",
+    removed: (host) => `Webhook für ${host} gelöscht.`,
+    removeFailed: "Der Webhook konnte nicht gelöscht werden.",
     deliveries: "Letzte Zustellungen",
     noDeliveries: "Noch keine Zustellungen",
     state: { waiting: QUEUED, sent: "Zugestellt", dropped: "Verworfen" },

@@ -236,7 +236,7 @@ export default {
     home: "Reelmesh : aller à la bibliothèque",
     main: "Menu principal",
     pages: { library: "Bibliothèque", jobs: "Tâches", nodes: "Nœuds" },
-    team: "Équipe",
+    team: "Paramètres",
     upload: "Importer",
     uploading: "Importation",
     drop: "Déposez des vidéos ou une timeline pour les importer",
@@ -281,7 +281,7 @@ export default {
     rendering: RENDERING,
     ready: "Prête",
     failed: FAILED,
-    kept: "Stockée",
+    kept: "Stockée (sans aperçu)",
   },
   JOB_WORDS,
   LIBRARY: {
@@ -423,7 +423,7 @@ export default {
     bits: (number) => `${number} bits`,
     approval: "Validation",
     anyApproval: "Tous les états de validation",
-    waitsFor: "En attente de",
+    waitsFor: "En attente de validation par",
     me: "vous",
     versions: "Versions",
     newest: "Dernières versions",
@@ -541,7 +541,7 @@ export default {
     whoSees: "Qui a accès",
     inProject: "Projet :",
     administrators: "Tous les administrateurs",
-    sealed: "Projet scellé : les administrateurs n’y ont accès que s’ils en sont membres",
+    sealed: "Projet restreint : les administrateurs n’y ont accès que s’ils en sont membres",
     title: "Vidéo",
     notFound: "Vidéo introuvable",
     notFoundHint: "Elle a peut-être été supprimée, ou le lien est incorrect.",
@@ -552,7 +552,7 @@ export default {
     restore: "Restaurer",
     loadFailed: "Impossible de charger la vidéo",
     loading: "Chargement de la vidéo",
-    notices: "Avertissements sur le fichier source",
+    notices: "Avertissements sur l’original",
     pending: {
       uploading: "L’importation est toujours en cours.",
       probing: "Analyse du fichier…",
@@ -631,7 +631,7 @@ export default {
     },
   },
   FACTS: {
-    title: "Fichier source",
+    title: "Fichier original",
     resolution: "Résolution",
     rate: "Cadence",
     duration: "Durée",
@@ -661,7 +661,7 @@ export default {
   },
   CARD: {
     title: "Carte",
-    part: (number, total) => `Partie ${number} sur ${total} de cet enregistrement. Autres parties :`,
+    part: (number, total) => `Clip fractionné, partie ${number} sur ${total}. Autres parties :`,
   },
   PLAYER: {
     label: (title) => `Lecteur : ${title}`,
@@ -716,7 +716,7 @@ export default {
     detected: "Détectée à partir des métadonnées.",
     notSet: "Aucune LUT n’est définie.",
     own: "Ce choix ne s’applique qu’à vous.",
-    teamDefault: "par défaut pour l’équipe",
+    teamDefault: "par défaut pour tous",
     originals: "Les originaux ne sont pas modifiés.",
     reset: "Réinitialiser",
     cube: "Télécharger en .cube",
@@ -743,7 +743,7 @@ export default {
     mode: "Mode de rendu",
     modes: {
       smart: "À l’image près (rendu intelligent)",
-      instant: "Instantané (peut débuter plus tôt)",
+      instant: "Instantané (peut inclure des images en plus)",
       encode: "Réencodage (le plus compatible)",
     },
     render: "Lancer le rendu",
@@ -786,7 +786,7 @@ export default {
     deleteFailed: "Impossible de supprimer le sous-clip.",
     nameLabel: "Nouveau nom",
     frame: (frame) => `image ${frame}`,
-    states: { virtual: "Aucun fichier", queued: QUEUED, rendering: RENDERING, ready: READY, failed: FAILED },
+    states: { virtual: "Non rendu", queued: QUEUED, rendering: RENDERING, ready: READY, failed: FAILED },
   },
   COMMAND_NAMES: {
     in: "Marquer l’entrée",
@@ -807,7 +807,7 @@ export default {
     playing: "Lecture",
     toggle: "Lecture ou pause",
     shuttle:
-      "Arrière / arrêt / avant. Appuyez de nouveau pour 2×, 4×, 8×. Maintenez K pour lire image par image ou au ralenti.",
+      "Arrière / arrêt / avant. Appuyez de nouveau pour 2×, 4×, 8×. Maintenez K et appuyez sur J ou L pour lire image par image, ou maintenez les deux touches pour le ralenti.",
     loop: "Lire en boucle de l’entrée à la sortie",
     once: "Lire de l’entrée à la sortie",
     moving: "Navigation",
@@ -1040,10 +1040,10 @@ export default {
     title: "Importer une timeline",
     drop: "Déposez une timeline ici ou choisissez un fichier",
     dropHint:
-      "Exportez un fichier EDL, ALE, CSV, FCPXML, XML Premiere ou OTIO depuis votre logiciel de montage. Vous pourrez vérifier les correspondances avant de créer les sous-clips.",
+      "Exportez un fichier EDL, ALE, CSV, FCPXML, FCP 7 XML (Premiere) ou OTIO depuis votre logiciel de montage. Vous pourrez vérifier les correspondances avant de créer les sous-clips.",
     choose: "Choisir un fichier",
     another: "En importer une autre",
-    lists: "Timelines ouvertes",
+    lists: "Timelines importées",
     close: "Fermer la timeline",
     tooLarge: (size) => `Ce fichier fait ${size}. La taille maximale d’une timeline est de 32 MB.`,
     reading: (name) => `Lecture de ${name}`,
@@ -1074,7 +1074,7 @@ export default {
       doubtful: "À vérifier",
       missing: "Introuvable",
       marker: "Marqueurs",
-      chosen: "Sélectionné",
+      chosen: "Associé manuellement",
       out: "Ignoré",
     },
     subclip: "Sous-clip",
@@ -1104,13 +1104,13 @@ export default {
     filesFailed: (number) => `${grouped(number)} en échec`,
     filesProgress: "Progression du rendu",
     download: "Télécharger les fichiers",
-    save: "Enregistrer la timeline…",
-    saveTitle: "Enregistrer la timeline",
+    save: "Exporter la timeline…",
+    saveTitle: "Exporter la timeline",
     saveHint: (number) =>
       plural(
         number,
-        "Enregistre le plan sélectionné dans une nouvelle timeline.",
-        `Enregistre les ${events(number)} sélectionnés dans une nouvelle timeline, dans cet ordre.`,
+        "Exporte le plan sélectionné dans une nouvelle timeline.",
+        `Exporte les ${events(number)} sélectionnés dans une nouvelle timeline, dans cet ordre.`,
       ),
     format: "Format",
     media: "Médias à lier",
@@ -1119,10 +1119,10 @@ export default {
     folder: "Dossier des médias",
     folderHint:
       "{card} est remplacé par le nom de la carte. Si ce champ est vide, les médias sur stockage externe conservent leur chemin et les autres fichiers sont référencés par leur nom seul.",
-    saving: "Enregistrement",
-    saveButton: "Enregistrer",
+    saving: "Exportation",
+    saveButton: "Exporter",
     cancel: "Annuler",
-    saved: (number) => `Timeline de ${events(number)} enregistrée.`,
+    saved: (number) => `Timeline de ${events(number)} exportée.`,
   },
   JOBS: {
     title: "Tâches",
@@ -1189,8 +1189,9 @@ export default {
     input:
       "Relancer n’y changera rien. Exportez ou copiez de nouveau le fichier, puis importez la nouvelle copie.",
     crashed: "Réessayez. Si la tâche échoue aussi sur un autre nœud, le fichier est probablement en cause.",
-    resource: "Libérez de l’espace disque ou rétablissez la ressource manquante, puis réessayez.",
-    verification: "Réessayez. Après deux échecs, signalez le problème en joignant les détails techniques.",
+    resource:
+      "Les détails techniques indiquent ce qui manque, par exemple de l’espace disque. Corrigez le problème, puis réessayez.",
+    verification: "Réessayez. Si l’échec persiste, signalez le problème en joignant les détails techniques.",
     cancelled: "Cette tâche a été annulée. Relancez-la si vous en avez encore besoin.",
     internal: "Il s’agit d’un bug de Reelmesh. Réessayez, et signalez-le en joignant les détails techniques.",
   },
@@ -1208,8 +1209,8 @@ export default {
     leaderNote: "Planifie les tâches et enregistre les modifications. Tout votant peut prendre le relais.",
     roles: { voter: "Votant", learner: "Observateur", worker: "Worker" },
     roleNotes: {
-      voter: "Stocke le catalogue et participe à l’élection du leader.",
-      learner: "Stocke le catalogue, mais ne vote pas.",
+      voter: "Stocke une copie de la base de données du cluster et participe à l’élection du leader.",
+      learner: "Stocke une copie de la base de données du cluster, mais ne vote pas.",
       worker: "Effectue des rendus, mais ne stocke pas d’originaux.",
     },
     version: (version) => `version ${version}`,
@@ -1246,7 +1247,7 @@ export default {
   },
   ALERTS: {
     noMajority: (up, all, needed) =>
-      `Seulement ${voters(up)} sur ${all} en ligne, alors qu’il en faut ${needed} pour la majorité. Aucune modification ne peut être enregistrée et aucune tâche ne peut démarrer avant le retour d’autres votants.`,
+      `Seulement ${voters(up)} sur ${all} en ligne, alors qu’il en faut ${needed} pour le quorum. Aucune modification ne peut être enregistrée et aucune tâche ne peut démarrer avant le retour d’autres votants.`,
     noLeader: "Le cluster n’a pas de leader. Une élection prend normalement quelques secondes.",
     noLeaderAdvice:
       "Démarrez les votants hors ligne, puis vérifiez l’horloge de chaque votant et le réseau qui les relie. Aucune donnée n’est perdue et les vidéos terminées restent lisibles.",
@@ -1255,7 +1256,7 @@ export default {
     offlineAdvice:
       "D’autres nœuds reprennent ses tâches. Démarrez Reelmesh sur sa machine. S’il est déjà lancé, vérifiez son journal et sa connexion réseau.",
     bareMajority: (needed, all) =>
-      `Seulement ${voters(needed)} sur ${all} en ligne, juste assez pour une majorité.`,
+      `Seulement ${voters(needed)} sur ${all} en ligne, juste assez pour le quorum.`,
     bareMajorityAdvice:
       "Si un autre votant tombe en panne, les modifications ne pourront plus être enregistrées. Remettez en service les votants hors ligne.",
     disk: (name, free, percent) => `${name} n’a plus que ${free} d’espace disque (${percent}).`,
@@ -1292,13 +1293,13 @@ export default {
     versions: (versions) =>
       `${versions.map(([version, number]) => `${nodes(number)} en version ${version}`).join(", ")}.`,
     waits: (level, next, why) =>
-      `Le cluster est au niveau de format ${level} et ne peut pas encore passer au niveau ${next} : ${why.join(" ; ")}.`,
+      `Le cluster est au niveau de format de données ${level} et ne peut pas encore passer au niveau ${next} : ${why.join(" ; ")}.`,
     begins: (level, next, time) =>
-      `Le cluster passera du niveau de format ${level} au niveau ${next} à ${time}. Les nœuds ne pourront ensuite plus revenir à une version antérieure.`,
+      `Le cluster passera du niveau de format de données ${level} au niveau ${next} à ${time}. Les nœuds ne pourront ensuite plus revenir à une version antérieure.`,
     soon: (level, next) =>
-      `Le cluster est sur le point de passer du niveau de format ${level} au niveau ${next}.`,
+      `Le cluster est sur le point de passer du niveau de format de données ${level} au niveau ${next}.`,
     byCommand: (level, next) =>
-      `Le cluster est au niveau de format ${level} et tous les nœuds prennent en charge le niveau ${next}. Exécutez « reelmesh cluster finalise » pour terminer la mise à jour. Les nœuds ne pourront ensuite plus revenir à une version antérieure.`,
+      `Le cluster est au niveau de format de données ${level} et tous les nœuds prennent en charge le niveau ${next}. Exécutez « reelmesh cluster finalise » pour terminer la mise à jour. Les nœuds ne pourront ensuite plus revenir à une version antérieure.`,
     silent: (names) =>
       `La mise à jour attend ${names.join(", ")}, qui ne ${plural(names.length, "répond", "répondent")} pas.`,
     stalled: "Une mise à jour du cluster est en cours depuis plus d’un jour.",
@@ -1328,7 +1329,7 @@ export default {
     voters: (left, spare) =>
       `Il restera ${voters(left)} : le cluster ${spare === 0 ? "ne tolérera aucune panne de votant" : `tolérera la panne de ${voters(spare)}`}.`,
     noMajority: (up, needed) =>
-      `Parmi les votants restants, ${n(up, "est", "sont")} en ligne, alors qu’il en faut ${needed} pour la majorité. Le cluster ne pourrait plus enregistrer de modifications.`,
+      `Parmi les votants restants, ${n(up, "est", "sont")} en ligne, alors qu’il en faut ${needed} pour le quorum. Le cluster ne pourrait plus enregistrer de modifications.`,
     runningJobs: (number) =>
       `${n(number, "tâche en cours sera relancée", "tâches en cours seront relancées")} sur d’autres nœuds.`,
   },
@@ -1353,7 +1354,7 @@ export default {
     apply: "reelmesh apply cluster.toml",
   },
   ACCESS: {
-    menu: "Équipe",
+    menu: "Paramètres",
     account: "Votre compte",
     users: "Utilisateurs",
     links: "Liens de révision",
@@ -1366,7 +1367,7 @@ export default {
     save: "Enregistrer",
     cancel: "Annuler",
     add: "Ajouter",
-    remove: "Retirer",
+    remove: "Supprimer",
     name: "Nom",
     fullName: "Nom complet",
     saved: "Enregistré",
@@ -1412,7 +1413,8 @@ export default {
       "Si l’e-mail n’arrive pas, transmettez-lui ce lien. Il est à usage unique et expire dans une semaine.",
     invited: "Invitation en attente",
     disabled: "Désactivé",
-    newLink: "Créer un lien de connexion",
+    newLink: "Créer un lien d’invitation",
+    resetLink: "Créer un lien de réinitialisation du mot de passe",
     disable: "Désactiver",
     disableNote:
       "Déconnecte l’utilisateur de toutes ses sessions. Ses commentaires et ses fichiers importés sont conservés.",
@@ -1431,8 +1433,8 @@ export default {
     editTitle: (name) => `Modifier le groupe ${name}`,
     members: "Membres",
     removeNote: "Les membres perdent les accès qu’ils n’ont que par ce groupe.",
-    removed: (name) => `Groupe ${name} retiré.`,
-    removeFailed: "Impossible de retirer le groupe.",
+    removed: (name) => `Groupe ${name} supprimé.`,
+    removeFailed: "Impossible de supprimer le groupe.",
     ssoGroup: "Groupe du fournisseur d’identité",
     ssoGroupHint:
       "L’appartenance d’un utilisateur au groupe est mise à jour à chaque connexion par authentification unique.",
@@ -1473,7 +1475,7 @@ export default {
     copies: "Copies de chaque original",
     copiesHint: "Chaque copie est stockée sur un nœud différent.",
     asCluster: "Valeur par défaut du cluster",
-    priority: "Priorité de rendu",
+    priority: "Poids d’ordonnancement",
     priorityHint:
       "Lorsque plusieurs projets ont des tâches en attente, ils se partagent le temps de rendu proportionnellement à ce nombre. La valeur par défaut est 10.",
     preset: "Préréglage de proxy par défaut",
@@ -1497,23 +1499,23 @@ export default {
     cancel: "Annuler",
   },
   SEALING: {
-    sealed: "Scellé",
-    seal: "Sceller le projet",
-    unseal: "Desceller le projet",
-    sealTitle: (project) => `Sceller ${project} ?`,
-    unsealTitle: (project) => `Desceller ${project} ?`,
-    meaning: "Les administrateurs qui ne sont pas membres ne peuvent pas voir un projet scellé.",
+    sealed: "Restreint",
+    seal: "Restreindre le projet",
+    unseal: "Lever la restriction",
+    sealTitle: (project) => `Restreindre ${project} ?`,
+    unsealTitle: (project) => `Lever la restriction de ${project} ?`,
+    meaning: "Les administrateurs qui ne sont pas membres ne peuvent pas voir un projet restreint.",
     audit:
-      "Si un administrateur modifie le compte ou le groupe d’un membre, ou renouvelle un jeton d’API du projet, l’opération est consignée dans Activité.",
+      "Ils peuvent toujours modifier les comptes et les groupes des membres, et renouveler les jetons d’API du projet. Ces opérations sont consignées dans Activité.",
     unsealMeaning: "Tous les administrateurs pourront voir et gérer ce projet.",
     locksYouOut: "Vous perdrez l’accès à ce projet et ne pourrez pas annuler cette action vous-même.",
     joinFirst: "Pour conserver votre accès, ajoutez-vous d’abord comme membre.",
     noManager:
-      "Le projet n’aura aucun gestionnaire : aucun utilisateur ne pourra le desceller ni modifier ses membres.",
-    memberTitle: (project) => `Modifier les membres du projet scellé ${project} ?`,
+      "Le projet n’aura aucun gestionnaire : aucun utilisateur ne pourra lever la restriction ni modifier ses membres.",
+    memberTitle: (project) => `Modifier les membres du projet restreint ${project} ?`,
     memberConfirm: "Modifier les membres",
-    sealedNow: (project) => `${project} est scellé.`,
-    unsealedNow: (project) => `${project} n’est plus scellé.`,
+    sealedNow: (project) => `${project} est restreint.`,
+    unsealedNow: (project) => `${project} n’est plus restreint.`,
   },
   TRASH: {
     empty: "La corbeille est vide",
@@ -1574,8 +1576,8 @@ export default {
     turnOff: "Désactiver",
     actions: (name) => `Actions pour ${name}`,
     removeNote: "Les proxys existants sont conservés.",
-    removed: (name) => `Règle ${name} retirée.`,
-    removeFailed: "Impossible de retirer la règle.",
+    removed: (name) => `Règle ${name} supprimée.`,
+    removeFailed: "Impossible de supprimer la règle.",
   },
   WEBHOOKS: {
     hint: "Les webhooks signalent des événements à d’autres services en envoyant une requête HTTP signée à une URL.",
@@ -1614,8 +1616,8 @@ export default {
     failing: (since) => `Les envois échouent depuis le ${since}. De nouvelles tentatives sont en cours.`,
     waiting: (number) => `${n(number, "envoi", "envois")} en attente`,
     dropped: (number) => n(number, "abandonné", "abandonnés"),
-    removed: (host) => `Webhook pour ${host} retiré.`,
-    removeFailed: "Impossible de retirer le webhook.",
+    removed: (host) => `Webhook pour ${host} supprimé.`,
+    removeFailed: "Impossible de supprimer le webhook.",
     deliveries: "Envois récents",
     noDeliveries: "Aucun envoi pour le moment",
     state: { waiting: QUEUED, sent: "Remis", dropped: "Abandonné" },

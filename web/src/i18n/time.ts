@@ -8,7 +8,7 @@ const { count } = numbersFor("en");
 export const TIME = texts("TIME", {
   justNow: "just now",
   minutesAgo: (minutes: number) => `${minutes} min ago`,
-  hoursAgo: (hours: number) => `${hours} h ago`,
+  hoursAgo: (hours: number) => `${hours} hr ago`,
   yesterday: "yesterday",
   fewSeconds: "a few seconds",
   days: (days: number) => count(days, "day"),

@@ -85,7 +85,7 @@ it("formats points in time", () => {
   expect(times.map((time) => ago(time, now))).toEqual([
     "just now",
     "30 min ago",
-    "10 h ago",
+    "10 hr ago",
     "yesterday",
     "2026-10-01",
   ]);

@@ -55,11 +55,11 @@ export const LIBRARY = texts("LIBRARY", {
   noRoom: "window too narrow",
   empty: {
     title: "Drop a video here",
-    hint: "You can drop it anywhere on this page. Reelmesh keeps the original unchanged and renders a version that plays in every browser.",
+    hint: "You can drop it anywhere on this page. Reelmesh keeps the original unchanged and renders a copy that plays in any browser.",
     choose: "Choose files",
     label: "Videos to upload",
     terminal: "or upload from the command line",
   },
-  deleted: (number: number, name: string) => `${plural(number, name, videos(number))} moved to Trash.`,
-  deleteFailed: "Could not move to Trash.",
+  deleted: (number: number, name: string) => `${plural(number, name, videos(number))} moved to the trash.`,
+  deleteFailed: "Could not move to the trash.",
 } as const);

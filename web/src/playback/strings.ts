@@ -55,7 +55,7 @@ export const MARKS = texts("MARKS", {
   mode: "Render mode",
   modes: {
     smart: "Frame-accurate (smart render)",
-    instant: "Instant (may start early)",
+    instant: "Instant (may include extra frames)",
     encode: "Full re-encode (most compatible)",
   },
   render: "Render",

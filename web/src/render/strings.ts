@@ -44,15 +44,15 @@ export const JOBS = texts("JOBS", {
     low: "Low priority",
   } satisfies Record<Priority, string>,
   priorityNotes: {
-    high: "Run this video's jobs before all others",
-    normal: "Run this video's jobs in the usual order",
-    low: "Run this video's jobs after all others",
+    high: "Run this video’s jobs before all others",
+    normal: "Run this video’s jobs in the usual order",
+    low: "Run this video’s jobs after all others",
   } satisfies Record<Priority, string>,
   prioritised: (name: string, priority: Priority) => `${name} now has ${priority} priority.`,
   log: "Show log",
   logNote: "Output of the last attempt",
   logTitle: (job: string, name: string) => `${job}: ${name}`,
-  logNode: (node: string) => `Latest lines from ${node}.`,
+  logNode: (node: string) => `Latest output from ${node}.`,
   logLines: "Log",
   logLive: "The log updates live.",
   logLoading: "Loading the log",
@@ -66,8 +66,9 @@ export const JOBS = texts("JOBS", {
 export const ADVICE: Record<Failure["class"], string> = texts("ADVICE", {
   input: "Retrying won’t help. Export or copy the file again, then upload the new copy.",
   crashed: "Try again. If it also fails on another node, the file is probably the cause.",
-  resource: "Free up disk space or restore the missing resource, then try again.",
-  verification: "Try again. If it fails twice, report it with the technical details.",
+  resource:
+    "Check the technical details to see what is missing, such as disk space. Fix that, then try again.",
+  verification: "Try again. If it still fails, report it with the technical details.",
   cancelled: "This job was cancelled. Retry it if you still need it.",
   internal: "This is a bug in Reelmesh. Try again, and report it with the technical details.",
 });

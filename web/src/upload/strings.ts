@@ -39,7 +39,7 @@ export const UPLOAD = texts("UPLOAD", {
   remove: (name: string) => `Remove ${name} from list`,
   cancel: (name: string) => `Cancel ${name}`,
   of: (part: string, whole: string) => `${part} of ${whole}`,
-  retryIn: (seconds: number) => `Retrying in ${seconds} s.`,
+  retryIn: (seconds: number) => `Retrying in ${count(seconds, "second")}.`,
   retrying: "Retrying.",
   queued: "Queued",
   pausedAt: (sent: string) => `Paused at ${sent}`,

@@ -8,7 +8,7 @@ use crate::{Error, Shared, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Name or id of a video, to show only its entries.
+    /// Only show entries for this video (name or ID).
     video: Option<String>,
     /// Maximum number of entries to show.
     #[arg(long, value_name = "N", default_value_t = 50)]

@@ -30,19 +30,19 @@ enum Projects {
     /// Show a project's members, storage and settings.
     #[command(after_help = examples!("projects show Documentary"))]
     Show {
-        /// Name or id of the project.
+        /// Name or ID of the project.
         project: String,
     },
     /// Create a project.
     #[command(after_help = examples!("projects create Documentary"))]
     Create {
-        /// Name of the project.
+        /// Project name.
         name: String,
     },
     /// Change a project's quota, number of copies, scheduling weight or other settings.
     #[command(after_help = examples!("projects set Documentary --quota 2TB --preset dnxhr-lb"))]
     Set {
-        /// Name or id of the project.
+        /// Name or ID of the project.
         project: String,
         #[command(flatten)]
         settings: Settings,
@@ -50,7 +50,7 @@ enum Projects {
     /// Add a user or group to a project, change their role, or remove them.
     #[command(after_help = examples!("projects member Documentary anna@example.com editor"))]
     Member {
-        /// Name or id of the project.
+        /// Name or ID of the project.
         project: String,
         /// Name of a user or group.
         name: String,
@@ -62,43 +62,43 @@ enum Projects {
     /// Replaced by `reelmesh mv`.
     #[command(hide = true)]
     Move {
-        /// Name or id of the project.
+        /// Name or ID of the project.
         project: String,
-        /// Names or ids of the videos.
+        /// Names or IDs of the videos.
         #[arg(required = true)]
         videos: Vec<String>,
         /// Show what would change, without moving anything.
         #[arg(long)]
         dry_run: bool,
     },
-    /// Hide a project from administrators who are not members.
-    #[command(after_help = examples!("projects seal Documentary"))]
-    Seal {
-        /// Name or id of the project.
+    /// Restrict a project, hiding it from administrators who are not members.
+    #[command(alias = "seal", after_help = examples!("projects restrict Documentary"))]
+    Restrict {
+        /// Name or ID of the project.
         project: String,
     },
-    /// Let all administrators see a sealed project again.
-    #[command(after_help = examples!("projects unseal Documentary"))]
-    Unseal {
-        /// Name or id of the project.
+    /// Remove a project's restriction, so that all administrators can see it.
+    #[command(alias = "unseal", after_help = examples!("projects unrestrict Documentary"))]
+    Unrestrict {
+        /// Name or ID of the project.
         project: String,
     },
     /// Archive a project, which hides its videos from all users.
     #[command(alias = "close", after_help = examples!("projects archive Documentary"))]
     Archive {
-        /// Name or id of the project.
+        /// Name or ID of the project.
         project: String,
     },
     /// Restore an archived project.
     #[command(alias = "open", after_help = examples!("projects unarchive Documentary"))]
     Unarchive {
-        /// Name or id of the project.
+        /// Name or ID of the project.
         project: String,
     },
     /// Delete an empty project.
     #[command(after_help = examples!("projects rm Documentary"))]
     Rm {
-        /// Name or id of the project.
+        /// Name or ID of the project.
         project: String,
     },
 }
@@ -110,14 +110,14 @@ pub(crate) struct Settings {
     /// Storage quota for originals, such as 2TB, or "none".
     #[arg(long, value_name = "SIZE")]
     quota: Option<Quota>,
-    /// Number of machines that store each original; 0 uses the cluster's setting.
+    /// Number of nodes that store each original; 0 uses the cluster default.
     #[arg(long, value_name = "N")]
     copies: Option<u32>,
-    /// Scheduling weight, from 1 to 1000. Projects with queued jobs share the farm in proportion to
-    /// their weights. New projects have a weight of 10.
+    /// Scheduling weight, from 1 to 1000. Projects with queued jobs share render time in proportion
+    /// to their weights. New projects have a weight of 10.
     #[arg(long = "weight", alias = "share", value_name = "N")]
     share: Option<u32>,
-    /// Default preset for edit proxies, or "none".
+    /// Default preset for proxies, or "none".
     #[arg(long, value_name = "NAME")]
     preset: Option<String>,
     /// Prevent originals from being permanently deleted for this long, such as 90d. A lock can only
@@ -161,12 +161,12 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             videos,
             dry_run,
         } => move_videos(shared, &client, &project, &videos, dry_run).await,
-        Projects::Seal { project } => {
-            let done = "Sealed project {}. Administrators can see it only if they are members.";
+        Projects::Restrict { project } => {
+            let done = "Restricted project {}. Administrators can see it only if they are members.";
             set(shared, &client, &project, &sealed(true), done).await
         }
-        Projects::Unseal { project } => {
-            let done = "Unsealed project {}.";
+        Projects::Unrestrict { project } => {
+            let done = "Project {} is no longer restricted.";
             set(shared, &client, &project, &sealed(false), done).await
         }
         Projects::Archive { project } => {
@@ -269,7 +269,7 @@ fn members(project: &Project) -> String {
 
 fn state(project: &Project) -> String {
     let states = [
-        (project.is_sealed, "sealed"),
+        (project.is_sealed, "restricted"),
         (project.is_closed, "archived"),
         (project.locked_until > Some(now()), "locked"),
     ];

@@ -31,13 +31,13 @@ enum TokenAction {
     Ls,
     /// Create a join token for one new node, or an API token with `--api`.
     ///
-    /// Run this command on a node of the cluster.
+    /// Run this command on a node.
     #[command(after_help = examples!("tokens create --role worker", "tokens create --api --name ingest --project Documentary --expires 90d"))]
     Create(CreateArgs),
-    /// Change the storage quota of an API token.
+    /// Change an API token's storage quota.
     #[command(after_help = examples!("tokens quota ingest 500GB"))]
     Quota {
-        /// Name of the API token.
+        /// API token name.
         name: String,
         /// New quota, such as 500GB, or "none".
         quota: Quota,
@@ -47,16 +47,15 @@ enum TokenAction {
     /// This replaces the token's current restrictions and expiry.
     #[command(after_help = examples!("tokens limit ingest --project Documentary --project-role viewer"))]
     Limit {
-        /// Name of the API token.
+        /// API token name.
         name: String,
         #[command(flatten)]
         access: AccessArgs,
     },
-    /// Rotate the secret of an API token and print the new one. The token keeps its quota and
-    /// videos.
-    #[command(after_help = examples!("tokens renew ingest --grace-period 1h"))]
-    Renew {
-        /// Name of the API token.
+    /// Rotate an API token's secret and print the new one. Its quota and uploads are unaffected.
+    #[command(alias = "renew", after_help = examples!("tokens rotate ingest --grace-period 1h"))]
+    Rotate {
+        /// API token name.
         name: String,
         /// How long the previous secret stays valid.
         #[arg(
@@ -70,14 +69,14 @@ enum TokenAction {
     /// Revoke an API token.
     #[command(alias = "revoke", after_help = examples!("tokens rm ingest"))]
     Rm {
-        /// Name of the API token.
+        /// API token name.
         name: String,
     },
 }
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct CreateArgs {
-    /// Role of the node that joins with the token.
+    /// Role for the new node.
     #[arg(long, default_value = "voter", value_parser = ["voter", "learner", "worker"])]
     role: String,
     /// How long the join token is valid.
@@ -91,7 +90,7 @@ pub(crate) struct CreateArgs {
     /// Create an API token instead of a join token.
     #[arg(long, requires = "name", conflicts_with_all = ["role", "valid"])]
     api: bool,
-    /// Name of the API token, such as the user or application that it is for.
+    /// API token name, such as the user or application that will use it.
     #[arg(long, requires = "api")]
     name: Option<String>,
     /// Storage quota for originals uploaded with the API token, such as 500GB.
@@ -107,7 +106,7 @@ pub(crate) struct AccessArgs {
     /// Restrict the API token to this project. Repeat the option for several projects.
     #[arg(long = "project", value_name = "PROJECT")]
     projects: Vec<String>,
-    /// Role of the API token in these projects: viewer, reviewer, editor or manager.
+    /// The API token's role in these projects: viewer, reviewer, editor or manager.
     #[arg(
         long = "project-role",
         alias = "level",
@@ -116,7 +115,7 @@ pub(crate) struct AccessArgs {
         default_value = "editor"
     )]
     level: AccessLevel,
-    /// Expire the API token after this time, such as 30d.
+    /// Time until the API token expires, such as 30d.
     #[arg(long, value_name = "DURATION")]
     expires: Option<Span>,
 }
@@ -189,7 +188,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             confirm(shared, &format!("Updated API token {name}."));
             Ok(())
         }
-        TokenAction::Renew { name, previous } => renew(shared, &client, &name, previous).await,
+        TokenAction::Rotate { name, previous } => rotate(shared, &client, &name, previous).await,
         TokenAction::Rm { name } => {
             client.delete(&path(&name)).await?;
             confirm(shared, &format!("Revoked API token {name}."));
@@ -236,7 +235,7 @@ async fn create_api(shared: &Shared, client: &Client, args: CreateArgs) -> Resul
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-async fn renew(shared: &Shared, client: &Client, name: &str, previous: Span) -> Result<(), Error> {
+async fn rotate(shared: &Shared, client: &Client, name: &str, previous: Span) -> Result<(), Error> {
     let wanted = ReplaceSecret {
         previous_valid_for_s: previous.as_millis() / 1000,
     };

@@ -23,7 +23,7 @@ enum Action {
     /// Show the details of a user.
     #[command(after_help = examples!("users show anna@example.com"))]
     Show {
-        /// Username or id.
+        /// Username or ID.
         name: String,
     },
     /// Create a user and print their invitation link.
@@ -47,16 +47,16 @@ enum Action {
         #[arg(long)]
         admin: bool,
     },
-    /// Print a new invitation link, which lets a user set or reset their password.
+    /// Print a new invitation or password reset link for a user.
     #[command(alias = "link", after_help = examples!("users invite anna@example.com"))]
     Invite {
-        /// Username or id.
+        /// Username or ID.
         name: String,
     },
     /// Grant or revoke a user's administrator role.
     #[command(after_help = examples!("users admin anna@example.com", "users admin anna@example.com no"))]
     Admin {
-        /// Username or id.
+        /// Username or ID.
         name: String,
         /// Whether the user is an administrator.
         #[arg(value_parser = ["yes", "no"], default_value = "yes")]
@@ -65,19 +65,19 @@ enum Action {
     /// Let a disabled user sign in again.
     #[command(after_help = examples!("users enable anna@example.com"))]
     Enable {
-        /// Username or id.
+        /// Username or ID.
         name: String,
     },
     /// Sign a user out everywhere, and prevent them from signing in.
     #[command(after_help = examples!("users disable anna@example.com"))]
     Disable {
-        /// Username or id.
+        /// Username or ID.
         name: String,
     },
     /// Delete a user. This removes their name from the audit log; use `disable` to keep it.
     #[command(after_help = examples!("users rm anna@example.com"))]
     Rm {
-        /// Username or id.
+        /// Username or ID.
         name: String,
     },
 }

@@ -20,7 +20,7 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
         let message = format!("you aren't signed in to {server}");
         return Err(Error::new(Kind::Refused, message)
             .hint("run `reelmesh login` to sign in")
-            .hint("on the server's own machine, most commands work without signing in"));
+            .hint("on the node itself, most commands work without signing in"));
     }
     let mut lines = vec![
         format!("Server    {server}"),
@@ -49,7 +49,7 @@ pub(crate) fn account(shared: &Shared, me: &Me) -> String {
         None => match (login::token(shared).is_some(), me.has_people) {
             (true, true) => "API token",
             (true, false) => "API token (sign-in is off)",
-            (false, true) => "not signed in (local access on the server's machine)",
+            (false, true) => "not signed in (local access on the node)",
             (false, false) => "none (sign-in is off)",
         }
         .to_owned(),

@@ -323,11 +323,11 @@ impl Endpoint {
                 "use the host name in the certificate",
             ),
             _ => {
-                let message = format!("the certificate of {shown} is not valid: {bad}");
+                let message = format!("the certificate for {shown} is not valid: {bad}");
                 return Error::new(Kind::Refused, message).hint(AUTHORITIES);
             }
         };
-        Error::new(Kind::Refused, format!("the certificate of {shown} {what}")).hint(hint)
+        Error::new(Kind::Refused, format!("the certificate for {shown} {what}")).hint(hint)
     }
 }
 

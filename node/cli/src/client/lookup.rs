@@ -33,7 +33,7 @@ impl Client {
             return Box::pin(self.only(text, found)).await;
         }
         let error = not_found(text, &names(&found));
-        Err(error.hint("this command needs the exact name or the full id"))
+        Err(error.hint("this command needs the exact name or the full ID"))
     }
 
     /// Returns the videos that match `text` best. Names take precedence over parts of ids.
@@ -65,7 +65,7 @@ impl Client {
         loop {
             let page = self.search("", cursor).await?;
             if page.total > SCANNED_MAX {
-                let hint = "this library is too large to search by part of an id; use the full id";
+                let hint = "this library is too large to search by part of an ID; use the full ID";
                 return Err(not_found(text, &[]).hint(hint));
             }
             found.extend(page.items.into_iter().filter(is_match));
@@ -124,9 +124,9 @@ fn not_found(text: &str, suggestions: &[&str]) -> Error {
 
 fn ambiguous(text: &str, found: &[Video], projects: &[Project]) -> Error {
     let (message, advice) = if name::is_same(&found[0].filename, text) {
-        ("several videos are named", "use one of these ids:")
+        ("several videos are named", "use one of these IDs:")
     } else {
-        ("several videos match", "use one of these names or ids:")
+        ("several videos match", "use one of these names or IDs:")
     };
     let mut lines = vec![advice.to_owned()];
     for video in found.iter().take(CANDIDATES_MAX) {

@@ -21,39 +21,39 @@ pub(crate) struct Args {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// List the nodes of the cluster.
+    /// List the nodes in the cluster.
     #[command(after_help = examples!("nodes ls"))]
     Ls,
     /// Show the details of a node.
     #[command(after_help = examples!("nodes show node-2"))]
     Show {
-        /// Name of the node.
+        /// Node name.
         name: String,
     },
-    /// Stop assigning jobs to a node, and wait until it is idle and its originals have copies on
-    /// other nodes.
+    /// Stop assigning jobs to a node, then wait for its jobs to finish and its originals to be
+    /// copied to other nodes.
     #[command(after_help = examples!("nodes drain node-2", "nodes drain node-2 --undo"))]
     Drain {
-        /// Name of the node.
+        /// Node name.
         name: String,
         /// Let the node accept jobs again.
         #[arg(long)]
         undo: bool,
-        /// Do not wait until the node is drained.
+        /// Do not wait for the node to finish draining.
         #[arg(long)]
         no_wait: bool,
     },
-    /// Restart a node with the installed version. All other nodes must be online. The cluster does
-    /// this automatically after an upgrade.
+    /// Restart a node so that it runs the Reelmesh version now installed on it. This happens
+    /// automatically after an upgrade. All other nodes must be online.
     #[command(after_help = examples!("nodes restart node-2"))]
     Restart {
-        /// Name of the node.
+        /// Node name.
         name: String,
     },
     /// Remove a node from the cluster permanently.
     #[command(after_help = examples!("nodes rm node-2"))]
     Rm {
-        /// Name of the node.
+        /// Node name.
         name: String,
     },
 }
@@ -282,22 +282,22 @@ pub fn describe_level(level: &ClusterLevel, now: Timestamp) -> String {
             .map(|node| node.why.as_str())
             .collect();
         return format!(
-            "The cluster is at format level {current}. The upgrade to level {next} is blocked: {}.",
+            "The cluster is at data format level {current}. The upgrade to level {next} is blocked: {}.",
             why.join("; ")
         );
     }
     match level.begins_at {
         Some(at) if at > now => format!(
-            "The cluster is at format level {current}, and will move to level {next} at {}. After that, nodes cannot be downgraded.",
+            "The cluster is at data format level {current}, and will move to level {next} at {}. After that, nodes cannot be downgraded.",
             table::time(at)
         ),
         Some(_) => {
             format!(
-                "The cluster is at format level {current}, and is about to move to level {next}."
+                "The cluster is at data format level {current}, and is about to move to level {next}."
             )
         }
         None => format!(
-            "The cluster is at format level {current}, and all nodes support level {next}. Run `reelmesh cluster finalise` to finalise the upgrade. After that, nodes cannot be downgraded."
+            "The cluster is at data format level {current}, and all nodes support level {next}. Run `reelmesh cluster finalise` to finalise the upgrade. After that, nodes cannot be downgraded."
         ),
     }
 }

@@ -145,9 +145,9 @@ fn describe(shared: &Shared, status: &Status) -> Vec<String> {
 fn describe_nodes(nodes: &[Node]) -> String {
     let down = nodes.iter().filter(|node| node.state != "up");
     let down: Vec<&str> = down.map(|node| node.name.as_str()).collect();
-    let mut parts = vec![format!("{} up", nodes.len() - down.len())];
+    let mut parts = vec![format!("{} online", nodes.len() - down.len())];
     if !down.is_empty() {
-        parts.push(format!("{} down ({})", down.len(), down.join(", ")));
+        parts.push(format!("{} offline ({})", down.len(), down.join(", ")));
     }
     parts.push(match nodes.iter().find(|node| node.leader) {
         Some(leader) => format!("leader is {}", leader.name),

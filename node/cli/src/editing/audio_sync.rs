@@ -18,7 +18,7 @@ enum Action {
     /// List the audio recordings that were matched to videos.
     #[command(after_help = examples!("audio-sync ls", "audio-sync ls --unconfirmed"))]
     Ls {
-        /// Name or id of a video or audio recording [default: all].
+        /// Name or ID of a video or audio recording [default: all].
         video: Option<String>,
         /// Only unconfirmed matches.
         #[arg(long, alias = "doubtful")]
@@ -27,15 +27,15 @@ enum Action {
     /// Show the matches for one video or audio recording.
     #[command(after_help = examples!("audio-sync show A001C003.mov"))]
     Show {
-        /// Name or id of the video or audio recording.
+        /// Name or ID of the video or audio recording.
         video: String,
     },
     /// Sync an audio recording to a video, or confirm a match.
     #[command(after_help = examples!("audio-sync set A001C003.mov ZOOM0007.WAV", "audio-sync set A001C003.mov ZOOM0007.WAV --offset -1.5s"))]
     Set {
-        /// Name or id of the video.
+        /// Name or ID of the video.
         video: String,
-        /// Name or id of the audio recording.
+        /// Name or ID of the audio recording.
         recording: String,
         /// Start of the recording relative to the start of the video, such as `1.04s` or `-12s`
         /// [default: the detected offset].
@@ -45,15 +45,15 @@ enum Action {
     /// Switch a video back to its camera audio.
     #[command(after_help = examples!("audio-sync reset A001C003.mov"))]
     Reset {
-        /// Name or id of the video.
+        /// Name or ID of the video.
         video: String,
     },
-    /// Reject a wrong match between a video and an audio recording.
+    /// Reject an incorrect match between a video and an audio recording.
     #[command(after_help = examples!("audio-sync reject A001C003.mov ZOOM0007.WAV"))]
     Reject {
-        /// Name or id of the video.
+        /// Name or ID of the video.
         video: String,
-        /// Name or id of the audio recording.
+        /// Name or ID of the audio recording.
         recording: String,
     },
 }
@@ -61,12 +61,12 @@ enum Action {
 // The released `reelmesh sound`, which can express every `audio-sync` command.
 #[derive(Debug, Default, clap::Args)]
 pub(crate) struct SoundArgs {
-    /// Name or id of a video or audio recording [default: all].
+    /// Name or ID of a video or audio recording [default: all].
     video: Option<String>,
     /// Only unconfirmed matches.
     #[arg(long)]
     doubtful: bool,
-    /// Play the video with this audio recording, given by id or file name.
+    /// Play the video with this audio recording, given by ID or file name.
     #[arg(long = "use", value_name = "RECORDING", requires = "video")]
     recording: Option<String>,
     /// Start of the recording on the video's timeline, in seconds, such as `1.04` or `-12`
@@ -76,7 +76,7 @@ pub(crate) struct SoundArgs {
     /// Switch the video back to the camera audio.
     #[arg(long, requires = "video", conflicts_with_all = ["recording", "wrong"])]
     camera: bool,
-    /// Mark this audio recording, given by id or file name, as not belonging to the video.
+    /// Mark this audio recording, given by ID or file name, as not belonging to the video.
     #[arg(
         long = "not",
         value_name = "RECORDING",

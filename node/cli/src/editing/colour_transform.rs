@@ -25,7 +25,7 @@ enum Action {
     /// Show which LUT a video uses, or download it.
     #[command(after_help = examples!("luts show A001C003.mov", "luts show A001C003.mov -o A001.cube"))]
     Show {
-        /// Name or id of the video.
+        /// Name or ID of the video.
         video: String,
         /// Save the LUT as a `.cube` file for an NLE.
         #[arg(short, long, value_name = "FILE")]
@@ -34,17 +34,18 @@ enum Action {
     /// Apply a LUT to a video, its camera or its project.
     #[command(after_help = examples!("luts set A001C003.mov s-log3", "luts set A001C003.mov off --for project"))]
     Set {
-        /// Name or id of the video.
+        /// Name or ID of the video.
         video: String,
-        /// A log curve such as `s-log3`, the name or hash of an uploaded LUT, or `off`.
+        /// A built-in colour transform such as `s-log3`, the name or hash of an uploaded LUT, or
+        /// `off`.
         lut: String,
         #[command(flatten)]
         scope: Scope,
     },
-    /// Go back to the default LUT.
+    /// Revert to the default LUT.
     #[command(after_help = examples!("luts reset A001C003.mov --for camera"))]
     Reset {
-        /// Name or id of the video.
+        /// Name or ID of the video.
         video: String,
         #[command(flatten)]
         scope: Scope,
@@ -62,7 +63,7 @@ struct Scope {
 // The released `reelmesh look`, which can express every `luts` command.
 #[derive(Debug, Default, clap::Args)]
 pub(crate) struct LookArgs {
-    /// Name or id of a video. Without one, all colour transforms and LUTs are listed.
+    /// Name or ID of a video. Without one, all colour transforms and LUTs are listed.
     video: Option<String>,
     /// Colour transform to apply: a log curve such as `s-log3`, the name or hash of a LUT, or
     /// `off`.

@@ -15,13 +15,13 @@ pub(crate) const REMARKS: &str = "reelmesh-remarks";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Names or ids of the videos.
+    /// Names or IDs of the videos.
     #[arg(required = true)]
     videos: Vec<String>,
     /// Export format.
     #[arg(long, value_parser = Format::ALL.map(Format::as_str))]
     format: String,
-    /// Media to link to: the originals, or the newest edit proxy of each video.
+    /// Media to link to: the originals, or the latest proxy of each video.
     #[arg(long, value_parser = ["originals", "proxies"], default_value = "originals")]
     media: String,
     /// Media folder on the editing machine. Files from a card keep their paths within it, and

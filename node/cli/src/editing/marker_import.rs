@@ -11,10 +11,10 @@ use crate::{Error, Shared, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Name or id of the video that was rendered from the timeline.
+    /// Name or ID of the video that was rendered from the timeline.
     video: String,
     /// Marker file: a marker EDL from Resolve, a text file from Media Composer, a CSV from Premiere
-    /// or Reelmesh, FCPXML, or Final Cut Pro 7 XML. Markers that the video already has are skipped.
+    /// or Reelmesh, FCPXML, or FCP 7 XML. Markers that are already on the video are skipped.
     #[arg(value_name = "FILE")]
     list: PathBuf,
     /// Timeline timecode at the first frame of the video [default: inferred from the file and the

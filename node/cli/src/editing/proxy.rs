@@ -33,33 +33,33 @@ impl From<ProxyArgs> for Action {
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Action {
-    /// List the edit proxies of a video.
+    /// List a video's proxies.
     #[command(after_help = examples!("proxies ls interview.mov"))]
     Ls {
-        /// Name or id of the video.
+        /// Name or ID of the video.
         video: String,
     },
-    /// Show an edit proxy, and whether each NLE can relink it to its original.
+    /// Show a proxy's details, including which NLEs can relink it to the original.
     #[command(after_help = examples!("proxies show 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
     Show {
-        /// Id of the edit proxy.
+        /// Proxy ID.
         proxy: ProxyId,
     },
-    /// Create an edit proxy, and optionally download it.
+    /// Create a proxy, and optionally download it.
     #[command(after_help = examples!("proxies create interview.mov", "proxies create interview.mov --preset dnxhr-lb -o Proxies/"))]
     Create(CreateArgs),
-    /// Download an edit proxy, waiting until it is ready.
+    /// Download a proxy, waiting for it to finish rendering if necessary.
     #[command(after_help = examples!("proxies download 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07 -o Proxies/"))]
     Download {
-        /// Id of the edit proxy.
+        /// Proxy ID.
         proxy: ProxyId,
         #[command(flatten)]
         target: Target,
     },
-    /// Delete an edit proxy.
+    /// Delete a proxy.
     #[command(after_help = examples!("proxies rm 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
     Rm {
-        /// Id of the edit proxy.
+        /// Proxy ID.
         proxy: ProxyId,
     },
     /// List the proxy presets.
@@ -72,7 +72,7 @@ pub(crate) enum Action {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct CreateArgs {
-    /// Name or id of the video.
+    /// Name or ID of the video.
     #[arg(required = true)]
     video: Option<String>,
     /// Preset from `reelmesh proxies presets` [default: the project's preset, or prores-proxy].
@@ -98,7 +98,7 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
         }
         Action::Rm { proxy } => {
             client.delete(&format!("/proxies/{proxy}")).await?;
-            confirm(shared, &format!("Deleted edit proxy {proxy}."));
+            confirm(shared, &format!("Deleted proxy {proxy}."));
             Ok(())
         }
         Action::Presets => presets(shared, &client).await,
@@ -116,7 +116,7 @@ async fn list(shared: &Shared, client: &Client, video: &str) -> Result<(), Error
             println!("{}", describe(shared, proxy));
         }
     } else if proxies.items.is_empty() {
-        println!("No edit proxies yet. Create one with `reelmesh proxies create VIDEO`.");
+        println!("No proxies yet. Create one with `reelmesh proxies create VIDEO`.");
     } else {
         let rows: Vec<_> = proxies.items.iter().map(row).collect();
         table::print(HEAD, &rows);

@@ -31,20 +31,20 @@ enum Rules {
     /// Show the details of a rule.
     #[command(after_help = examples!("rules show Dailies"))]
     Show {
-        /// Name or id of the rule.
+        /// Name or ID of the rule.
         rule: String,
     },
-    /// Create a rule that renders an edit proxy for every new video that matches.
+    /// Create a rule that renders a proxy for every new video that matches.
     ///
-    /// Names in filters are case-insensitive, and `*` matches any text.
+    /// Names in conditions are case-insensitive, and `*` matches any text.
     #[command(after_help = examples!("rules create Dailies --camera \"ARRI*\" --preset prores-proxy", "rules create Everything --project Documentary --existing"))]
     Create {
-        /// Name of the rule.
+        /// Rule name.
         name: String,
         #[command(flatten)]
         which: RuleFilter,
-        /// Only videos in this project. Without it, the rule applies to all projects, which
-        /// requires an administrator.
+        /// Only videos in this project. By default, the rule applies to all projects; only
+        /// administrators can create such a rule.
         #[arg(long, value_name = "NAME")]
         project: Option<String>,
         /// Preset from `reelmesh proxies presets` [default: the project's preset, or prores-proxy].
@@ -60,39 +60,39 @@ enum Rules {
         #[arg(long, value_name = "PRIORITY", default_value = "low")]
         priority: PriorityArg,
     },
-    /// Change a rule. If you give any filters, they replace all existing ones.
+    /// Change a rule. Any conditions that you specify replace all existing ones.
     #[command(after_help = examples!("rules set Dailies --preset dnxhr-lb"))]
     Set {
-        /// Name or id of the rule.
+        /// Name or ID of the rule.
         rule: String,
         #[command(flatten)]
         which: RuleFilter,
         /// New name.
         #[arg(long, value_name = "NAME")]
         name: Option<String>,
-        /// New preset. All proxies that the rule has created are rendered again.
+        /// New preset. All proxies that the rule has created are re-rendered.
         #[arg(long, value_name = "NAME")]
         preset: Option<String>,
-        /// New priority. Also applies to edit proxies that are already queued.
+        /// New priority. Also applies to proxies that are already queued.
         #[arg(long, value_name = "PRIORITY")]
         priority: Option<PriorityArg>,
     },
     /// Enable a rule. This also applies it to videos added while it was disabled.
     #[command(alias = "on", after_help = examples!("rules enable Dailies"))]
     Enable {
-        /// Name or id of the rule.
+        /// Name or ID of the rule.
         rule: String,
     },
     /// Disable a rule.
     #[command(alias = "off", after_help = examples!("rules disable Dailies"))]
     Disable {
-        /// Name or id of the rule.
+        /// Name or ID of the rule.
         rule: String,
     },
-    /// Delete a rule. The edit proxies that it created are kept.
+    /// Delete a rule. Existing proxies are kept.
     #[command(after_help = examples!("rules rm Dailies"))]
     Rm {
-        /// Name or id of the rule.
+        /// Name or ID of the rule.
         rule: String,
     },
 }
@@ -230,7 +230,7 @@ async fn ask(client: &Client, new: &NewProxyRule) -> Result<(), Error> {
         return Ok(());
     }
     let told = format!(
-        "This will create edit proxies for {} ({} of footage, about {})",
+        "This will create proxies for {} ({} of footage, about {})",
         table::count(all.proxies, "video"),
         length(all.duration_ms),
         table::bytes(all.size_bytes),

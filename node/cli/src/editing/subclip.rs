@@ -31,13 +31,13 @@ pub(crate) struct Args {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// List the subclips of a video, or of all videos.
+    /// List subclips for one video or all videos.
     #[command(after_help = examples!("subclips ls interview.mov"))]
     Ls(ListArgs),
     /// Show the details of a subclip.
     #[command(after_help = examples!("subclips show 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
     Show {
-        /// Id of the subclip.
+        /// Subclip ID.
         subclip: ClipId,
     },
     /// Create a subclip, and optionally download it.
@@ -46,7 +46,7 @@ enum Action {
     /// Download a subclip, rendering it first if necessary.
     #[command(after_help = examples!("subclips download 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07 -o intro.mp4"))]
     Download {
-        /// Id of the subclip.
+        /// Subclip ID.
         subclip: ClipId,
         #[command(flatten)]
         target: Target,
@@ -54,7 +54,7 @@ enum Action {
     /// Delete a subclip.
     #[command(after_help = examples!("subclips rm 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
     Rm {
-        /// Id of the subclip.
+        /// Subclip ID.
         subclip: ClipId,
     },
     /// Import a timeline from an NLE, and turn its events into subclips, files or a new timeline.
@@ -67,13 +67,13 @@ enum Action {
 
 #[derive(Debug, Default, clap::Args)]
 pub(crate) struct ListArgs {
-    /// Name or id of the video [default: all videos].
+    /// Name or ID of the video [default: all videos].
     video: Option<String>,
 }
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct CreateArgs {
-    /// Name or id of the video.
+    /// Name or ID of the video.
     video: String,
     /// In point: a source timecode (01:00:10:00), seconds from the start (1.5s), or a frame number
     /// counted from 0.
@@ -85,7 +85,7 @@ pub(crate) struct CreateArgs {
     /// How to render the subclip.
     #[arg(long, value_enum, default_value_t = ModeArg::Smart)]
     mode: ModeArg,
-    /// Name of the subclip [default: based on the video's name and the in point].
+    /// Subclip name [default: based on the video's name and the in point].
     #[arg(long)]
     name: Option<String>,
     /// Render the subclip and download it to this file.
@@ -96,9 +96,9 @@ pub(crate) struct CreateArgs {
 /// [`Mode`] as a command-line value.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 pub(crate) enum ModeArg {
-    /// Copy the source where possible, and re-encode only around the cuts.
+    /// Copy the original's frames where possible, and re-encode only around the cuts.
     Smart,
-    /// Copy everything; an edit list hides the frames before the in point.
+    /// Copy without re-encoding; an edit list hides the frames before the in point.
     Instant,
     /// Re-encode all frames.
     Encode,

@@ -22,7 +22,7 @@ use crate::{Error, Kind, Shared, table};
 pub(crate) struct Args {
     #[command(subcommand)]
     action: Option<Action>,
-    /// Only use the bins of this project.
+    /// Only bins in this project.
     #[arg(long, global = true, value_name = "PROJECT")]
     project: Option<String>,
 }
@@ -38,13 +38,13 @@ enum Action {
     /// List the videos in a bin and its sub-bins.
     #[command(after_help = "Examples:\n  reelmesh bins show Selects")]
     Show {
-        /// Name, path or id of the bin.
+        /// Name, path or ID of the bin.
         bin: String,
     },
     /// Create a bin, and any parent bins that are missing.
     ///
-    /// Without `--project`, a new top-level bin goes into the Library project, or else into the
-    /// first project that you can edit.
+    /// Without `--project`, a new top-level bin goes into the project named "Library" if you can
+    /// edit it, otherwise the first project that you can edit.
     #[command(
         after_help = "Examples:\n  reelmesh bins create Selects\n  reelmesh bins create \"Day 1/Interviews\" --project Documentary"
     )]
@@ -52,16 +52,23 @@ enum Action {
         /// Name of the bin, or a path such as "Day 1/Interviews".
         path: String,
     },
-    /// Add videos to a bin. A video can be in several bins of its project.
-    #[command(after_help = "Examples:\n  reelmesh bins add Selects A001.mov A002.mov")]
-    Add(Contents),
+    /// Add videos to a bin. A video can be in more than one bin in its project.
+    #[command(
+        alias = "add",
+        after_help = "Examples:\n  reelmesh bins add-videos Selects A001.mov A002.mov"
+    )]
+    AddVideos(Contents),
     /// Remove videos from a bin. The videos stay in the library.
-    #[command(after_help = "Examples:\n  reelmesh bins remove Selects A001.mov")]
-    Remove(Contents),
+    // Without this alias, `remove` would become a synonym of `rm`, which deletes the bin.
+    #[command(
+        alias = "remove",
+        after_help = "Examples:\n  reelmesh bins remove-videos Selects A001.mov"
+    )]
+    RemoveVideos(Contents),
     /// Rename a bin.
     #[command(after_help = "Examples:\n  reelmesh bins rename Selects \"Final selects\"")]
     Rename {
-        /// Name, path or id of the bin.
+        /// Name, path or ID of the bin.
         bin: String,
         /// New name, without a path.
         new_name: String,
@@ -72,7 +79,7 @@ enum Action {
         after_help = "Examples:\n  reelmesh bins mv Interviews \"Day 2\"\n  reelmesh bins mv \"Day 2/Interviews\" /"
     )]
     Mv {
-        /// Name, path or id of the bin.
+        /// Name, path or ID of the bin.
         bin: String,
         /// The new parent bin, or / for the top level.
         parent: String,
@@ -83,16 +90,16 @@ enum Action {
         after_help = "Examples:\n  reelmesh bins rm \"Day 1/Interviews\""
     )]
     Rm {
-        /// Exact path or id of the bin.
+        /// Exact path or ID of the bin.
         bin: String,
     },
 }
 
 #[derive(Debug, clap::Args)]
 struct Contents {
-    /// Name, path or id of the bin.
+    /// Name, path or ID of the bin.
     bin: String,
-    /// Names or ids of the videos.
+    /// Names or IDs of the videos.
     #[arg(required = true, value_name = "VIDEO")]
     videos: Vec<String>,
 }
@@ -117,8 +124,8 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         Action::Ls => list(shared, &client, &bins).await,
         Action::Show { bin } => show(shared, &client, find(&bins, &bin)?).await,
         Action::Create { path } => create(shared, &client, &bins, project, &path).await,
-        Action::Add(contents) => fill(shared, &client, bins, &contents, true).await,
-        Action::Remove(contents) => fill(shared, &client, bins, &contents, false).await,
+        Action::AddVideos(contents) => fill(shared, &client, bins, &contents, true).await,
+        Action::RemoveVideos(contents) => fill(shared, &client, bins, &contents, false).await,
         Action::Rename { bin, new_name } => {
             let old = find(&bins, &bin)?;
             let change = BinName {
@@ -181,7 +188,7 @@ async fn show(shared: &Shared, client: &Client, entry: &Entry) -> Result<(), Err
             video.id.to_string(),
         ]
     };
-    let empty = "This bin is empty. Add videos with `reelmesh bins add BIN VIDEO`.";
+    let empty = "This bin is empty. Add videos with `reelmesh bins add-videos BIN VIDEO`.";
     print_list(
         shared,
         &videos,
@@ -328,7 +335,7 @@ pub(super) fn id_of(bins: &[Bin], name: &str) -> Result<protocol::id::BinId, Err
 fn find_exact<'a>(bins: &'a [Entry], name: &str) -> Result<&'a Entry, Error> {
     let exact = (bins.iter()).filter(|one| is_same(&one.path, name) || has_id(one, name));
     unique(exact, name)?
-        .ok_or_else(|| not_found(name).hint("to delete a bin, use its exact path or its id"))
+        .ok_or_else(|| not_found(name).hint("to delete a bin, use its exact path or its ID"))
 }
 
 fn has_id(entry: &Entry, text: &str) -> bool {
@@ -347,7 +354,7 @@ fn unique<'a>(
     let paths = (matches.iter()).map(|one| format!("{:?} ({})", one.path, one.bin.id));
     let paths: Vec<String> = paths.collect();
     let message = format!("{name:?} matches several bins: {}", paths.join(", "));
-    Err(Error::new(Kind::Usage, message).hint("use the full path or the id, or add --project"))
+    Err(Error::new(Kind::Usage, message).hint("use the full path or the ID, or add --project"))
 }
 
 fn not_found(name: &str) -> Error {

@@ -18,11 +18,11 @@ pub(crate) struct Args {
     query: Option<String>,
     #[command(flatten)]
     filter: Filter,
-    /// Download the newest edit proxy of each video instead of its original.
+    /// Download the latest proxy of each video instead of its original.
     #[arg(long)]
     proxies: bool,
-    /// File to write. This is a ZIP archive, unless the name has the same extension as the video
-    /// (`.mov` with --proxies).
+    /// Output file, normally a ZIP archive. To download a single video unzipped, use the video's
+    /// file extension (`.mov` with `--proxies`).
     #[arg(short, long, value_name = "FILE", default_value = "videos.zip")]
     output: PathBuf,
 }
@@ -77,7 +77,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         bars.say(&format!(
             "Skipped {} with no finished {}.",
             table::count(left_out, "video"),
-            if args.proxies { "edit proxy" } else { "upload" }
+            if args.proxies { "proxy" } else { "upload" }
         ));
     }
     let name = args.output.display().to_string();
@@ -128,7 +128,7 @@ async fn source(client: &Client, video: &Video, is_proxy: bool) -> Result<String
     let newest = ready.max_by_key(|proxy| proxy.created_at).ok_or_else(|| {
         Error::new(
             Kind::NotFound,
-            format!("{} has no finished edit proxy", video.filename),
+            format!("{} has no finished proxy", video.filename),
         )
     })?;
     Ok(format!("/proxies/{}/download", newest.id))

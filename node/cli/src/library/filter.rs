@@ -67,9 +67,9 @@ pub(crate) struct Filter {
     /// Only videos awaiting approval from this user. Use `me` for yourself.
     #[arg(long = "awaiting", alias = "waits-for", value_name = "USER")]
     waits_for: Option<String>,
-    /// Only the newest version of each video.
-    #[arg(long)]
-    newest: bool,
+    /// Only the latest version of each video.
+    #[arg(long, alias = "newest")]
+    latest: bool,
     /// Only videos that match this saved search.
     #[arg(long, value_name = "NAME")]
     saved: Option<String>,
@@ -120,7 +120,7 @@ impl Filter {
         set("rate", self.rate.clone());
         set("review", self.review.as_deref().map(api_value));
         set("waits_for", self.waits_for.clone());
-        set("versions", self.newest.then(|| "newest".to_owned()));
+        set("versions", self.latest.then(|| "newest".to_owned()));
         set("from", self.from.map(|day| start_of(day, 0)).transpose()?);
         set("to", self.until.map(|day| start_of(day, 1)).transpose()?);
         set("tags", Some(tags.join(",")).filter(|tags| !tags.is_empty()));

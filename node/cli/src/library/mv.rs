@@ -15,10 +15,10 @@ use crate::{Error, Shared, table};
     after_help = "Examples:\n  reelmesh mv A001.mov A002.mov --project Documentary\n  reelmesh mv cut_v3.mov --project Archive --dry-run"
 )]
 pub(crate) struct Args {
-    /// Names or ids of the videos. All versions of a video move together.
+    /// Names or IDs of the videos. All versions of a video move together.
     #[arg(required = true, value_name = "VIDEO")]
     videos: Vec<String>,
-    /// Name or id of the destination project. You must be a manager of both projects.
+    /// Name or ID of the destination project. You must be a manager of both projects.
     #[arg(long, value_name = "PROJECT")]
     project: String,
     /// Show the affected videos, bins and review links without moving anything.

@@ -11,7 +11,7 @@ use crate::{Error, Shared};
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:\n  reelmesh rename A001C003.mov interview.mov")]
 pub(crate) struct Args {
-    /// Name or id of the video.
+    /// Name or ID of the video.
     video: String,
     /// New name, including the file extension.
     new_name: String,

@@ -9,10 +9,10 @@ use crate::{Error, Kind, Shared};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Exact names or full ids of the videos.
+    /// Exact names or full IDs of the videos.
     #[arg(required = true)]
     videos: Vec<String>,
-    /// Delete permanently instead of moving to the trash. Also finds videos that are already in the
+    /// Delete permanently instead of moving to the trash. Also works on videos already in the
     /// trash.
     #[arg(long, alias = "forever")]
     permanently: bool,

@@ -16,7 +16,7 @@ use crate::{Error, Shared, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Name or id of the video.
+    /// Name or ID of the video.
     video: String,
     /// Print a checksum file (ASC MHL) for the original, so that you can verify a downloaded copy.
     #[arg(long)]
@@ -69,7 +69,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let path = format!("/videos/{}/proxies", video.id);
     let proxies: Proxies = client.fetch(&path, &[]).await?;
     for each in &proxies.items {
-        println!("{:<12} {}", "edit proxy", proxy::line(each));
+        println!(
+            "{:<12} {}",
+            table::term("proxy", "edit proxy"),
+            proxy::line(each)
+        );
     }
     for remark in &video.remarks {
         println!("{:<12} {remark}", table::term("notice", "remark"));
@@ -94,7 +98,7 @@ fn storage_location(place: &VideoPlace) -> String {
     match state {
         PlaceState::There => format!("{folder}: {path}"),
         PlaceState::Listed => format!("{folder}: {path} (not analysed yet)"),
-        PlaceState::Away => format!("{folder}: {path} (no running node can read {folder})"),
+        PlaceState::Away => format!("{folder}: {path} (no online node can read {folder})"),
         PlaceState::Missing => format!("{folder}: {path} (missing{since})"),
         PlaceState::Replaced => format!("{folder}: {path} (replaced by another file{since})"),
     }

@@ -22,13 +22,13 @@ pub(crate) struct Args {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// List all tags, or the tags of one video.
+    /// List all tags, or the tags on one video.
     #[command(
         alias = "list",
         after_help = "Examples:\n  reelmesh tags ls\n  reelmesh tags ls interview.mov"
     )]
     Ls {
-        /// Name or id of a video.
+        /// Name or ID of a video.
         video: Option<String>,
     },
     /// Add tags to one or more videos.
@@ -46,12 +46,12 @@ enum Action {
 
 #[derive(Debug, clap::Args)]
 struct Change {
-    /// Name or id of the video.
+    /// Name or ID of the video.
     video: String,
     /// One or more tags. Tags are case-insensitive and can't contain commas.
     #[arg(required = true, value_name = "TAG")]
     tags: Vec<String>,
-    /// Make the same change to these videos.
+    /// Additional videos to apply the change to.
     #[arg(long, value_name = "VIDEO", num_args = 1..)]
     also: Vec<String>,
 }

@@ -25,14 +25,14 @@ enum Action {
     /// Restore videos, including their comments, subclips and proxies.
     #[command(after_help = examples!("trash restore interview.mov"))]
     Restore {
-        /// Names or ids of the videos.
+        /// Names or IDs of the videos.
         #[arg(required = true)]
         videos: Vec<String>,
     },
     /// Permanently delete videos from the trash.
     #[command(after_help = examples!("trash rm interview.mov"))]
     Rm {
-        /// Exact names or full ids of the videos.
+        /// Exact names or full IDs of the videos.
         #[arg(required = true)]
         videos: Vec<String>,
     },
@@ -181,7 +181,7 @@ pub(super) fn find_exact<'a>(
     trash.iter().find(is_wanted).ok_or_else(|| {
         let hint = match candidates(trash, name).first() {
             Some(one) => format!(
-                "did you mean {:?}? Use the exact name or the full id",
+                "did you mean {:?}? Use the exact name or the full ID",
                 one.filename
             ),
             None => "run `reelmesh trash ls` to list deleted videos".to_owned(),
@@ -197,7 +197,7 @@ fn find<'a>(trash: &'a [TrashedVideo], text: &str) -> Result<&'a TrashedVideo, E
         [one] => Ok(one),
         _ => {
             let message = format!("several videos in the trash match {text:?}");
-            Err(Error::new(Kind::Usage, message).hint("use a name or id from `reelmesh trash ls`"))
+            Err(Error::new(Kind::Usage, message).hint("use a name or ID from `reelmesh trash ls`"))
         }
     })
 }

@@ -31,7 +31,7 @@ enum Webhooks {
     /// Show the details of a webhook.
     #[command(after_help = examples!("webhooks show hooks.example"))]
     Show {
-        /// Id of the webhook, or a unique part of its URL.
+        /// Webhook ID, or a unique part of its URL.
         webhook: String,
     },
     /// Create a webhook and print its signing secret.
@@ -44,14 +44,14 @@ enum Webhooks {
         project: Option<String>,
         #[command(flatten)]
         kinds: Kinds,
-        /// Format messages for Slack and compatible services.
+        /// Format payloads for Slack and compatible services.
         #[arg(long)]
         slack: bool,
     },
-    /// Change the URL or the events of a webhook.
+    /// Change a webhook's URL or events.
     #[command(after_help = examples!("webhooks set hooks.example --events comment.created"))]
     Set {
-        /// Id of the webhook, or a unique part of its URL.
+        /// Webhook ID, or a unique part of its URL.
         webhook: String,
         /// New URL.
         #[arg(long)]
@@ -62,46 +62,47 @@ enum Webhooks {
     /// Enable a webhook. It receives only new events.
     #[command(alias = "on", after_help = examples!("webhooks enable hooks.example"))]
     Enable {
-        /// Id of the webhook, or a unique part of its URL.
+        /// Webhook ID, or a unique part of its URL.
         webhook: String,
     },
-    /// Disable a webhook. Queued messages are dropped.
+    /// Disable a webhook. Queued deliveries are dropped.
     #[command(alias = "off", after_help = examples!("webhooks disable hooks.example"))]
     Disable {
-        /// Id of the webhook, or a unique part of its URL.
+        /// Webhook ID, or a unique part of its URL.
         webhook: String,
     },
-    /// Rotate the signing secret and print the new one. For one day, messages are also signed with
-    /// the old secret.
+    /// Rotate the signing secret and print the new one. Deliveries are signed with both secrets for
+    /// 24 hours.
     #[command(after_help = examples!("webhooks secret hooks.example"))]
     Secret {
-        /// Id of the webhook, or a unique part of its URL.
+        /// Webhook ID, or a unique part of its URL.
         webhook: String,
     },
-    /// Send a test message.
+    /// Send a test event.
     #[command(after_help = examples!("webhooks test hooks.example"))]
     Test {
-        /// Id of the webhook, or a unique part of its URL.
+        /// Webhook ID, or a unique part of its URL.
         webhook: String,
     },
     /// List recent deliveries and their responses, newest first.
     #[command(after_help = examples!("webhooks log hooks.example"))]
     Log {
-        /// Id of the webhook, or a unique part of its URL.
+        /// Webhook ID, or a unique part of its URL.
         webhook: String,
     },
-    /// Send a message again, with the same id.
+    /// Resend a delivery with the same ID.
     #[command(after_help = examples!("webhooks resend hooks.example 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
     Resend {
-        /// Id of the webhook, or a unique part of its URL.
+        /// Webhook ID, or a unique part of its URL.
         webhook: String,
-        /// Id of the message, from `reelmesh webhooks log`.
+        /// Delivery ID, from `reelmesh webhooks log`.
+        #[arg(value_name = "DELIVERY")]
         message: String,
     },
     /// Delete a webhook.
     #[command(after_help = examples!("webhooks rm hooks.example"))]
     Rm {
-        /// Id of the webhook, or a unique part of its URL.
+        /// Webhook ID, or a unique part of its URL.
         webhook: String,
     },
 }
@@ -137,7 +138,7 @@ async fn find(client: &Client, name: &str) -> Result<Webhook, Error> {
         }
         1 => Ok(found.remove(0)),
         number => {
-            let text = format!("{number} webhooks have {name:?} in their URL; use the id");
+            let text = format!("{number} webhooks have {name:?} in their URL; use the ID");
             Err(Error::new(Kind::Usage, text).hint(hint))
         }
     }
@@ -212,7 +213,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             print(shared, &serde_json::json!({ "tested": found.id }), || {
                 let host = host(&found);
                 format!(
-                    "Sending a test message. Run `reelmesh webhooks log {host}` to see the response."
+                    "Sending a test event. Run `reelmesh webhooks log {host}` to see the response."
                 )
             });
             Ok(())
@@ -223,7 +224,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             let path = format!("/webhooks/{}/deliveries/{message}", found.id);
             client.post(&path).await?;
             print(shared, &serde_json::json!({ "resent": message }), || {
-                format!("Resending message {message}.")
+                format!("Resending delivery {message}.")
             });
             Ok(())
         }
@@ -267,7 +268,7 @@ fn state(webhook: &Webhook) -> String {
         (Some(off), _) => {
             let text = match off {
                 WebhookOff::ByHand => "disabled",
-                WebhookOff::Gone => "disabled: the endpoint responded with 410 Gone",
+                WebhookOff::Gone => "disabled: the receiver responded with 410 Gone",
                 WebhookOff::Failing => "disabled after failing for three days",
                 WebhookOff::Restored => "disabled after a backup was restored",
             };

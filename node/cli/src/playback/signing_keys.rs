@@ -28,9 +28,9 @@ pub(crate) enum Action {
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
 pub(crate) enum Cdn {
-    /// Lines for the `map` in docs/cdn/nginx.conf.
+    /// Lines to paste into the `map` block in docs/cdn/nginx.conf.
     Nginx,
-    /// The line with the keys in docs/cdn/cloudfront.js.
+    /// A line to replace the key list in docs/cdn/cloudfront.js.
     Cloudfront,
 }
 

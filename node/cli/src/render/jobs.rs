@@ -40,39 +40,39 @@ struct ListArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// List unfinished jobs, and why they are queued or failed.
+    /// List unfinished jobs, with the reason each one is waiting or has failed.
     #[command(after_help = examples!("jobs ls", "jobs ls --all --limit 20"))]
     Ls(ListArgs),
     /// Show the details of a job.
     #[command(after_help = examples!("jobs show 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
     Show {
-        /// Id of the job.
+        /// Job ID.
         id: String,
     },
     /// Retry a failed or cancelled job.
     #[command(after_help = examples!("jobs retry 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
     Retry {
-        /// Id of the job.
+        /// Job ID.
         id: String,
     },
     /// Cancel a job.
     #[command(after_help = examples!("jobs cancel 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
     Cancel {
-        /// Id of the job.
+        /// Job ID.
         id: String,
     },
-    /// Change the priority of a job, and of all other jobs for the same video.
+    /// Change the priority of a job and all other jobs for the same video.
     #[command(after_help = examples!("jobs priority 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07 high"))]
     Priority {
-        /// Id of the job.
+        /// Job ID.
         id: String,
         /// New priority.
         priority: PriorityArg,
     },
-    /// Show the log of a job's last attempt.
+    /// Show the log from a job's last attempt.
     #[command(after_help = examples!("jobs log 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
     Log {
-        /// Id of the job.
+        /// Job ID.
         id: String,
     },
 }
@@ -115,7 +115,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 fn parsed(id: &str) -> Result<JobId, Error> {
     id.parse().map_err(|error| {
         Error::new(Kind::Usage, format!("{error}"))
-            .hint("run `reelmesh jobs ls --all` to list jobs and their ids")
+            .hint("run `reelmesh jobs ls --all` to list jobs and their IDs")
     })
 }
 
@@ -136,7 +136,7 @@ async fn prioritise(
         println!("{}", serde_json::json!(job));
     } else {
         println!(
-            "The queued jobs of {} now have {} priority.",
+            "Queued jobs for {} now have {} priority.",
             job.filename,
             priority_name(priority)
         );
@@ -294,8 +294,8 @@ pub(crate) fn title(kind: &str) -> String {
         ("probe", _) => "Analyse".to_owned(),
         ("stills", _) => "Create thumbnails".to_owned(),
         ("subtitles", _) => "Extract subtitles".to_owned(),
-        ("proxy", _) => "Create edit proxy".to_owned(),
-        ("clip", _) => "Create subclip file".to_owned(),
+        ("proxy", _) => "Render proxy".to_owned(),
+        ("clip", _) => "Render subclip".to_owned(),
         _ => kind.to_owned(),
     }
 }

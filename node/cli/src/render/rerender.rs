@@ -9,11 +9,11 @@ use protocol::http::job::{RenderAgain, RenderedAgain};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Names or ids of the videos.
+    /// Names or IDs of the videos.
     #[arg(required_unless_present = "missing")]
     videos: Vec<String>,
-    /// Render only what is missing from the origin: renditions, subclip files and edit proxies.
-    /// If no videos are given, all videos are checked.
+    /// Render only what is missing from the origin: renditions, subclip files and proxies. If no
+    /// videos are given, all videos are checked.
     #[arg(long)]
     missing: bool,
 }
@@ -103,7 +103,11 @@ fn print_summary(shared: &Shared, video: &Video, done: RenderedAgain) {
     }
     for (count, one, many) in [
         (done.clips, "subclip", "subclips"),
-        (done.proxies, "edit proxy", "edit proxies"),
+        (
+            done.proxies,
+            table::term("proxy", "edit proxy"),
+            table::term("proxies", "edit proxies"),
+        ),
     ] {
         match count {
             0 => {}

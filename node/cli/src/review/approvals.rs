@@ -32,13 +32,13 @@ enum Action {
         after_help = "Examples:\n  reelmesh approvals ls cut_v3.mov"
     )]
     Ls {
-        /// Name or id of the video.
+        /// Name or ID of the video.
         video: String,
     },
     /// Ask users to approve a video. To ask a client, create a review link instead.
     #[command(after_help = "Examples:\n  reelmesh approvals request cut_v3.mov ana ben")]
     Request {
-        /// Name or id of the video. It must be the newest version.
+        /// Name or ID of the video. It must be the latest version.
         video: String,
         /// Usernames or full names of the reviewers. If sign-in is off, you can use any name.
         #[arg(required = true, value_name = "USER")]
@@ -56,9 +56,9 @@ enum Action {
         after_help = "Examples:\n  reelmesh approvals rm cut_v3.mov\n  reelmesh approvals rm cut_v3.mov --reviewer ben"
     )]
     Rm {
-        /// Exact name or id of the video.
+        /// Exact name or ID of the video.
         video: String,
-        /// Cancel the request to this reviewer instead of withdrawing your own decision.
+        /// Cancel the request sent to this reviewer instead of withdrawing your own decision.
         #[arg(long, value_name = "USER")]
         reviewer: Option<String>,
         #[command(flatten)]
@@ -68,7 +68,7 @@ enum Action {
 
 #[derive(Debug, clap::Args)]
 struct Target {
-    /// Name or id of the video.
+    /// Name or ID of the video.
     video: String,
     #[command(flatten)]
     author: Author,
@@ -192,9 +192,9 @@ async fn request(
 ) -> Result<(), Error> {
     let filename = &video.filename;
     if video.version < video.versions {
-        let message = format!("can't request approval: {filename:?} is not the newest version");
+        let message = format!("can't request approval: {filename:?} is not the latest version");
         return Err(Error::new(Kind::Usage, message)
-            .hint("run `reelmesh versions ls VIDEO` to find the newest version"));
+            .hint("run `reelmesh versions ls VIDEO` to find the latest version"));
     }
     let mut requests = Vec::new();
     for name in names {

@@ -32,7 +32,7 @@ enum Action {
         after_help = "Examples:\n  reelmesh comments ls cut_v3.mov\n  reelmesh comments ls cut_v3.mov --status open"
     )]
     Ls {
-        /// Name or id of the video.
+        /// Name or ID of the video.
         video: String,
         /// Only list comments with this status.
         #[arg(long, value_parser = ["open", "resolved"])]
@@ -43,7 +43,7 @@ enum Action {
         after_help = "Examples:\n  reelmesh comments show 019b5a3e-7c10-7d42-9f6b-2e8a41c07d55"
     )]
     Show {
-        /// Id of the comment.
+        /// Comment ID.
         id: MarkerId,
     },
     /// Comment on a frame, a range or the whole video.
@@ -54,9 +54,9 @@ enum Action {
         after_help = "Examples:\n  reelmesh comments create cut_v3.mov \"Boom in shot\" --at 01:00:12:05\n  reelmesh comments create cut_v3.mov \"Music is too loud\" --at 12s --out 20s --shared\n  reelmesh comments create cut_v3.mov \"Ready for the grade\""
     )]
     Create {
-        /// Name or id of the video.
+        /// Name or ID of the video.
         video: String,
-        /// Text of the comment.
+        /// Comment text.
         text: String,
         #[command(flatten)]
         details: Details,
@@ -65,15 +65,15 @@ enum Action {
     },
     /// Reply to a comment.
     ///
-    /// If a guest has written in the thread, the reply is visible to guests unless you add
+    /// If a guest has posted in the thread, the reply is visible to guests unless you add
     /// `--internal`. Other replies are internal unless you add `--shared`.
     #[command(
         after_help = "Examples:\n  reelmesh comments reply 019b5a3e-7c10-7d42-9f6b-2e8a41c07d55 \"Fixed in v4\""
     )]
     Reply {
-        /// Id of the comment.
+        /// Comment ID.
         id: MarkerId,
-        /// Text of the reply.
+        /// Reply text.
         text: String,
         #[command(flatten)]
         visibility: Visibility,
@@ -85,7 +85,7 @@ enum Action {
         after_help = "Examples:\n  reelmesh comments edit 019b5a3e-7c10-7d42-9f6b-2e8a41c07d55 --text \"Boom top left\"\n  reelmesh comments edit 019b5a3e-7c10-7d42-9f6b-2e8a41c07d55 --at 14s --shared"
     )]
     Edit {
-        /// Id of the comment or reply.
+        /// Comment or reply ID.
         id: MarkerId,
         /// New text.
         #[arg(long)]
@@ -110,8 +110,8 @@ enum Action {
     Reopen(Ids),
     /// Delete comments or replies.
     ///
-    /// A comment moves to the trash with its replies. A reply on its own is deleted permanently.
-    /// If others have replied to your comment and you aren't a manager, their replies are kept.
+    /// A comment moves to the trash with its replies. Deleting an individual reply is permanent. If
+    /// others have replied to your comment and you aren't a manager, their replies are kept.
     #[command(
         aliases = ["delete", "remove"],
         after_help = "Examples:\n  reelmesh comments rm 019b5a3e-7c10-7d42-9f6b-2e8a41c07d55"
@@ -124,9 +124,8 @@ enum Action {
     Restore(Ids),
     /// Import markers from an NLE as comments.
     ///
-    /// Reads a marker EDL from Resolve, a text file from Media Composer, a CSV file from
-    /// Premiere or Reelmesh, FCPXML, or Final Cut Pro 7 XML. Markers that the video already has are
-    /// skipped.
+    /// Reads a marker EDL from Resolve, a text file from Media Composer, a CSV file from Premiere
+    /// or Reelmesh, FCPXML, or FCP 7 XML. Markers that are already on the video are skipped.
     #[command(
         after_help = "Examples:\n  reelmesh comments import cut_v3.mov markers.edl\n  reelmesh comments import cut_v3.mov markers.csv --dry-run"
     )]
@@ -135,7 +134,7 @@ enum Action {
 
 #[derive(Debug, clap::Args)]
 struct Ids {
-    /// One or more ids, as shown by `comments ls` and `comments show`.
+    /// One or more IDs, as shown by `comments ls` and `comments show`.
     #[arg(required = true, value_name = "ID")]
     ids: Vec<MarkerId>,
 }
@@ -158,10 +157,10 @@ struct Details {
 
 #[derive(Debug, clap::Args)]
 struct Visibility {
-    /// Make it visible to guests with a review link.
+    /// Make the comment visible to guests with a review link.
     #[arg(long, conflicts_with = "internal")]
     shared: bool,
-    /// Hide it from guests.
+    /// Hide the comment from guests.
     #[arg(long)]
     internal: bool,
 }
@@ -289,7 +288,7 @@ async fn show(shared: &Shared, client: &Client, id: MarkerId) -> Result<(), Erro
     for reply in &comment.comments {
         lines.push(String::new());
         lines.push(format!(
-            "Reply from {}, {} ({}, id {})",
+            "Reply from {}, {} ({}, ID {})",
             author_name(&reply.author, reply.guest),
             table::time(reply.created_at),
             audience(comment.shared && reply.shared),

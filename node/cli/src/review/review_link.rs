@@ -45,12 +45,12 @@ impl From<ShareArgs> for Args {
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 #[derive(Debug, clap::Args)]
 struct CreateArgs {
-    /// Names or ids of the videos, all from one project.
+    /// Names or IDs of the videos, all from one project.
     #[arg(required = true)]
     videos: Vec<String>,
-    /// Always show the newest version of each video, including versions added later.
-    #[arg(long)]
-    newest: bool,
+    /// Always show the latest version of each video, including versions added later.
+    #[arg(long, alias = "newest")]
+    latest: bool,
     /// Title shown above the videos. Defaults to the name of the first video.
     #[arg(
         long,
@@ -63,7 +63,7 @@ struct CreateArgs {
     /// input.
     #[arg(long = "password", alias = "passphrase")]
     passphrase: bool,
-    /// Expire the link after this time, such as 14d.
+    /// Time until the link expires, such as 14d.
     #[arg(long = "expires", alias = "ends-in", value_name = "DURATION")]
     ends_in: Option<Span>,
     /// Do not let guests comment.
@@ -82,10 +82,10 @@ enum Action {
     /// List review links.
     #[command(after_help = examples!("links ls"))]
     Ls,
-    /// Show a review link's URL, its guests, and how much they watched.
+    /// Show a review link's URL, who opened it, and how much they watched.
     #[command(after_help = examples!("links show \"Trailer for approval\""))]
     Show {
-        /// Title, URL or id of the link.
+        /// Title, URL or ID of the link.
         link: String,
     },
     /// Create a review link. Guests can watch, comment and approve without an account.
@@ -94,19 +94,19 @@ enum Action {
     /// Re-enable a disabled review link.
     #[command(alias = "open", after_help = examples!("links enable \"Trailer for approval\""))]
     Enable {
-        /// Title, URL or id of the link.
+        /// Title, URL or ID of the link.
         link: String,
     },
     /// Disable a review link. This also stops any playback in progress.
     #[command(alias = "end", after_help = examples!("links disable \"Trailer for approval\""))]
     Disable {
-        /// Title, URL or id of the link.
+        /// Title, URL or ID of the link.
         link: String,
     },
     /// Delete a review link and its viewing history. Guests' comments are kept.
     #[command(after_help = examples!("links rm \"Trailer for approval\""))]
     Rm {
-        /// Title, URL or id of the link.
+        /// Title, URL or ID of the link.
         link: String,
     },
 }
@@ -152,7 +152,7 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
     for name in &args.videos {
         let id = client.video(name).await?.id;
         let mut item = ShareItem::default();
-        if args.newest {
+        if args.latest {
             item.newest_of = Some(id);
         } else {
             item.video = Some(id);

@@ -19,16 +19,16 @@ pub(crate) struct Args {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// List the versions of a video, oldest first.
+    /// List a video's versions, oldest first.
     #[command(
         alias = "list",
         after_help = "Examples:\n  reelmesh versions ls cut_v3.mov"
     )]
     Ls {
-        /// Name or id of any of the versions.
+        /// Name or ID of any version in the stack.
         video: String,
     },
-    /// Add an uploaded video as the newest version of another video.
+    /// Add an uploaded video as the latest version of another video.
     ///
     /// Open comments are carried over from the previous version once both versions are rendered.
     #[command(
@@ -36,11 +36,11 @@ enum Action {
         after_help = "Examples:\n  reelmesh versions add cut_v3.mov cut_v4.mov\n  reelmesh versions add cut_v1.mov cut_v2.mov --insert"
     )]
     Add {
-        /// Name or id of any of the existing versions.
+        /// Name or ID of any existing version.
         video: String,
-        /// Name or id of the new version. It must be in the same project.
+        /// Name or ID of the new version. It must be in the same project.
         new_version: String,
-        /// Insert the new version directly after VIDEO instead of making it the newest.
+        /// Insert the new version directly after VIDEO instead of making it the latest.
         #[arg(long)]
         insert: bool,
     },
@@ -50,7 +50,7 @@ enum Action {
         after_help = "Examples:\n  reelmesh versions rm cut_v4.mov"
     )]
     Rm {
-        /// Exact name or id of the version.
+        /// Exact name or ID of the version.
         video: String,
     },
 }

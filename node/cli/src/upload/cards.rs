@@ -39,19 +39,19 @@ enum Action {
     /// List cards.
     #[command(after_help = examples!("cards ls"))]
     Ls,
-    /// List the files on a card, grouped by recording.
+    /// List the files on a card, grouped by clip.
     #[command(after_help = examples!("cards show A001"))]
     Show {
-        /// Name or id of the card.
+        /// Name or ID of the card.
         card: String,
     },
-    /// Download all files of a card with their original paths, and a checksum file (ASC MHL).
+    /// Download all files on a card, keeping their paths, along with a checksum file (ASC MHL).
     ///
     /// Files that are already in the folder are skipped. If one of them has different content,
     /// nothing is written unless you add --force.
     #[command(after_help = examples!("cards download A001 -o /mnt/raid/A001", "cards download A001 -o A001.zip"))]
     Download {
-        /// Name or id of the card.
+        /// Name or ID of the card.
         card: String,
         /// Folder to download to, or a ZIP archive if the name ends with `.zip`.
         #[arg(short, long, value_name = "PATH")]
@@ -62,10 +62,11 @@ enum Action {
     },
     /// Remove a card, but keep its videos in the library.
     ///
-    /// Files that were stored only for this card, such as camera raw and sidecars, go to the trash.
+    /// Files stored only as part of this card, such as camera raw files and sidecars, are moved to
+    /// the trash.
     #[command(after_help = examples!("cards rm A001"))]
     Rm {
-        /// Name or id of the card.
+        /// Name or ID of the card.
         card: String,
     },
 }
@@ -191,7 +192,7 @@ async fn find(client: &Client, name: &str) -> Result<CardId, Error> {
             Kind::Usage,
             format!("several cards are named {name:?}"),
         )
-        .hint("use an id from `reelmesh cards ls`")),
+        .hint("use an ID from `reelmesh cards ls`")),
         (None, _) => Err(
             Error::new(Kind::NotFound, format!("there is no card {name:?}"))
                 .hint("run `reelmesh cards ls` to list cards"),

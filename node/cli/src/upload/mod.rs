@@ -50,16 +50,16 @@ pub(crate) struct Args {
     /// Files and folders to upload. A folder becomes one card, and its files keep their paths.
     #[arg(required = true, value_name = "PATH")]
     paths: Vec<PathBuf>,
-    /// Configuration file of the cluster, used to find its nodes. The nearest node with enough free
-    /// space receives the file. Without this option, the nodes are discovered automatically.
-    /// With `--server`, that node always receives the file.
+    /// Cluster configuration file to read the node list from. By default, nodes are discovered
+    /// automatically. Uploads go to the nearest node with enough free space, unless you set
+    /// `--server`.
     #[arg(long, value_name = "FILE")]
     config: Option<PathBuf>,
     /// Wait until each video is ready to watch or has failed.
     #[arg(long)]
     wait: bool,
-    /// Name or id of the project to upload to. Defaults to Library, or to the first project that you
-    /// can upload to.
+    /// Name or ID of the project to upload to. Defaults to the project named "Library" if you can
+    /// upload to it, otherwise the first project that you can upload to.
     #[arg(long, value_name = "PROJECT")]
     project: Option<String>,
 }

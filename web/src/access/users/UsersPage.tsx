@@ -107,7 +107,7 @@ function Row({ person, onInvited }: { person: Person } & InviteProps) {
         icon="dots"
         down
         items={[
-          { key: "link", name: P.newLink, run: () => void link() },
+          { key: "link", name: person.is_invited ? P.newLink : P.resetLink, run: () => void link() },
           person.is_admin
             ? { key: "admin", name: P.removeAdmin, run: change({ is_admin: false }) }
             : { key: "admin", name: P.makeAdmin, run: change({ is_admin: true }) },

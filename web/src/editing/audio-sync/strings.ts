@@ -22,7 +22,8 @@ export const AUDIO_SYNC = texts("AUDIO_SYNC", {
   earlier: "One frame earlier",
   later: "One frame later",
   choose: "Choose a recording",
-  chooseHint: "The recording is aligned by timecode if possible, and otherwise with the start of the video.",
+  chooseHint:
+    "The recording is aligned by timecode if possible. Otherwise, it is aligned with the start of the video.",
   search: "Search recordings",
   overlaps: "timecode overlaps",
   video: "Video",
@@ -41,10 +42,10 @@ export const AUDIO_SYNC = texts("AUDIO_SYNC", {
   position: "Position",
   loadFailed: "Could not load the recording.",
   notReady: "The video or the recording isn’t ready to play yet.",
-  review: "Audio sync to review",
+  review: "Audio matches to review",
   reviewAll: "Review all",
   reviewHint:
-    "These recordings were matched automatically and need to be confirmed. Once you start listening, each answer plays the next match.",
+    "These recordings were matched automatically. Listen to each match, then confirm or reject it. The next one plays automatically.",
   left: (number: number) => `${count(number, "match", "matches")} to review`,
   none: "Nothing to review",
   noneHint: "There are no unconfirmed audio matches.",

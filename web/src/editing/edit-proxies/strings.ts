@@ -35,7 +35,7 @@ export const PROXIES = texts("PROXIES", {
   createAs: (preset: string) => `Create proxy: ${preset}`,
   creating: (preset: string) => `Creating ${preset} proxy.`,
   exists: (preset: string) => `The ${preset} proxy already exists.`,
-  none: "This video has none yet.",
+  none: "No proxies yet.",
   loadFailed: "Could not load the proxies.",
   codec: (codec: EditCodec) => CODECS[codec],
   lines: (lines: number) => `up to ${lines}p`,

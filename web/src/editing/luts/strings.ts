@@ -21,7 +21,7 @@ export const LUTS = texts("LUTS", {
   detected: "Detected from metadata.",
   notSet: "No LUT is set.",
   own: "Your choice here applies only to you.",
-  teamDefault: "team default",
+  teamDefault: "default for everyone",
   originals: "Originals are not modified.",
   reset: "Reset",
   cube: "Download as .cube",

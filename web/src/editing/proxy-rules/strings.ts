@@ -32,10 +32,10 @@ export const PROXY_RULES = texts("PROXY_RULES", {
   failed: (number: number) => `${grouped(number)} failed`,
   off: "Disabled",
   turnOn: "Enable",
-  turnOnNote: "Also covers videos added while it was disabled.",
+  turnOnNote: "Also applies the rule to videos added while it was disabled.",
   turnOff: "Disable",
   actions: (name: string) => `Actions for ${name}`,
   removeNote: "Existing proxies are kept.",
-  removed: (name: string) => `Rule ${name} removed.`,
-  removeFailed: "Could not remove the rule.",
+  removed: (name: string) => `Rule ${name} deleted.`,
+  removeFailed: "Could not delete the rule.",
 } as const);

@@ -27,7 +27,7 @@ export const SUBCLIPS = texts("SUBCLIPS", {
   nameLabel: "New name",
   frame: (frame: number) => `frame ${frame}`,
   states: {
-    virtual: "No file",
+    virtual: "Not rendered",
     queued: "Queued",
     rendering: "Rendering",
     ready: "Ready",

@@ -9,10 +9,10 @@ export const IMPORT = texts("IMPORT", {
   title: "Import timeline",
   drop: "Drop a timeline here, or choose a file",
   dropHint:
-    "Export an EDL, ALE, CSV, FCPXML, Premiere XML or OTIO file from your NLE. You can check the matches before any subclips are created.",
+    "Export an EDL, ALE, CSV, FCPXML, FCP 7 XML (Premiere) or OTIO file from your NLE. You can check the matches before any subclips are created.",
   choose: "Choose file",
   another: "Import another",
-  lists: "Open timelines",
+  lists: "Imported timelines",
   close: "Close timeline",
   tooLarge: (size: string) => `This file is ${size}. The limit for timelines is 32 MB.`,
   reading: (name: string) => `Reading ${name}`,
@@ -23,13 +23,13 @@ export const IMPORT = texts("IMPORT", {
   summary: (open: number, all: number) =>
     open === 0
       ? plural(all, "1 event matched.", `All ${grouped(all)} events matched.`)
-      : `${grouped(open)} of ${count(all, "event")} ${plural(open, "needs", "need")} checking.`,
+      : `${grouped(open)} of ${count(all, "event")} ${plural(open, "needs", "need")} review.`,
   noVideos: (missing: number, all: number) =>
     `${grouped(missing)} of ${count(all, "event")} ${plural(missing, "has", "have")} no matching video.`,
   whichVideo: "If all events come from one video, choose it here",
   searchVideo: "Search videos",
   view: "Filter events",
-  views: { all: "All", doubtful: "To check", missing: "No match", failed: "Failed" },
+  views: { all: "All", doubtful: "Needs review", missing: "No match", failed: "Failed" },
   counted: (name: string, number: number) => `${name} ${grouped(number)}`,
   suggestions: (number: number) => `Accept ${count(number, "suggestion")}`,
   includeAll: "Select all events shown",
@@ -43,10 +43,10 @@ export const IMPORT = texts("IMPORT", {
   onCard: (card: string) => `card ${card}`,
   states: {
     sure: "Matched",
-    doubtful: "Check",
+    doubtful: "Needs review",
     missing: "No match",
     marker: "Markers",
-    chosen: "Selected",
+    chosen: "Matched manually",
     out: "Skipped",
   },
   subclip: "Subclip",
@@ -74,13 +74,13 @@ export const IMPORT = texts("IMPORT", {
   filesFailed: (number: number) => `${grouped(number)} failed`,
   filesProgress: "Render progress",
   download: "Download files",
-  save: "Save timeline…",
-  saveTitle: "Save timeline",
+  save: "Export timeline…",
+  saveTitle: "Export timeline",
   saveHint: (number: number) =>
     plural(
       number,
-      "Saves the selected event as a new timeline.",
-      `Saves the ${grouped(number)} selected events as a new timeline, in this order.`,
+      "Exports the selected event as a new timeline.",
+      `Exports the ${grouped(number)} selected events as a new timeline, in this order.`,
     ),
   format: "Format",
   media: "Link to",
@@ -88,9 +88,9 @@ export const IMPORT = texts("IMPORT", {
   proxies: "Proxies",
   folder: "Media folder",
   folderHint:
-    "{card} is replaced with the card’s name. If you leave this empty, in-place media keeps its path and other files are referenced by name only.",
-  saving: "Saving",
-  saveButton: "Save",
+    "{card} is replaced with the card’s name. If you leave this empty, files on external storage keep their paths, and other files are referenced by name only.",
+  saving: "Exporting",
+  saveButton: "Export",
   cancel: "Cancel",
-  saved: (number: number) => `Timeline saved with ${count(number, "event")}.`,
+  saved: (number: number) => `Timeline exported with ${count(number, "event")}.`,
 } as const);

@@ -85,7 +85,7 @@ export default {
 
   liveReview: "Live-Review",
   present: "Präsentieren",
-  presentHint: "Andere können Ihrer Wiedergabe folgen.",
+  presentHint: "Live-Review: Andere können Ihrer Wiedergabe folgen.",
   isPresenting: (name) => `${name || "Ein anderer Teilnehmer"} präsentiert.`,
   follow: "Folgen",
   following: (name) => `Sie folgen ${name || "der Präsentation"}.`,

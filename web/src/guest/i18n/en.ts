@@ -86,7 +86,7 @@ export const en = {
 
   liveReview: "Live review",
   present: "Present",
-  presentHint: "others can follow your playback.",
+  presentHint: "Live review: others can follow your playback.",
   isPresenting: (name: string) => `${name || "Another viewer"} is presenting.`,
   follow: "Follow",
   following: (name: string) => `Following ${name || "the presenter"}.`,
@@ -120,7 +120,7 @@ export const en = {
     decimal: ".",
     justNow: "just now",
     minutesAgo: (minutes: number) => `${minutes} min ago`,
-    hoursAgo: (hours: number) => `${hours} h ago`,
+    hoursAgo: (hours: number) => `${hours} hr ago`,
     yesterday: "yesterday",
   },
 };

@@ -88,7 +88,7 @@ export default {
 
   liveReview: "Révision en direct",
   present: "Présenter",
-  presentHint: "les autres peuvent suivre votre lecture.",
+  presentHint: "Révision en direct : les autres peuvent suivre votre lecture.",
   isPresenting: (name) => `${name || "Un autre participant"} présente.`,
   follow: "Suivre",
   following: (name) => `Vous suivez ${name || "la présentation"}.`,

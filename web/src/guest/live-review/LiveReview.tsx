@@ -1,4 +1,4 @@
-// Who shows the film to everybody, and the buttons to lead and to follow.
+// Shows who is presenting, with the Present and Follow buttons.
 
 import { withName } from "../name";
 import type { Leading } from "../types";
@@ -20,7 +20,7 @@ export function Together({ leading, together }: TogetherProps) {
           ? W.youArePresenting
           : isLed
             ? (isFollowing ? W.following : W.isPresenting)(leading.name)
-            : `${W.liveReview}: ${W.presentHint}`}
+            : W.presentHint}
       </p>
       {isLeading ? (
         <button className="button" type="button" onClick={together.stop}>

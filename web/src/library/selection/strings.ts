@@ -28,7 +28,7 @@ export const SELECTION = texts("SELECTION", {
   proxiesRequested: (number: number, preset: string) =>
     `Creating ${preset} proxies for ${count(number, "video")}.`,
   /** Name of an archive. */
-  proxiesArchive: (videos: string) => `${videos} edit proxies`,
+  proxiesArchive: (videos: string) => `${videos} proxies`,
   proxiesDownloading: (number: number) => `Downloading ${count(number, "proxy", "proxies")}.`,
   share: "Share",
   stack: "Stack as versions",

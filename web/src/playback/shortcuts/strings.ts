@@ -6,7 +6,8 @@ import { texts } from "../../i18n/language";
 export const KEY_TEXTS = texts("KEY_TEXTS", {
   playing: "Playback",
   toggle: "Play or pause",
-  shuttle: "Reverse / stop / forward. Press again for 2×, 4×, 8×. Hold K to step or play slowly.",
+  shuttle:
+    "Reverse / stop / forward. Press again for 2×, 4×, 8×. Hold K and tap J or L to step, or hold both keys to play slowly.",
   loop: "Loop in to out",
   once: "Play in to out",
   moving: "Navigation",

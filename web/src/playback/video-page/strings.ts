@@ -8,7 +8,7 @@ export const VIDEO = texts("VIDEO", {
   whoSees: "Who has access",
   inProject: "Project:",
   administrators: "All administrators",
-  sealed: "Sealed: administrators have access only if they are members",
+  sealed: "Restricted: administrators have access only if they are members",
   title: "Video",
   notFound: "Video not found",
   notFoundHint: "It may have been deleted, or the link may be incorrect.",
@@ -19,7 +19,7 @@ export const VIDEO = texts("VIDEO", {
   restore: "Restore",
   loadFailed: "Could not load the video",
   loading: "Loading the video",
-  notices: "Notices about the source file",
+  notices: "Notices about the original",
   pending: {
     uploading: "The upload is still in progress.",
     probing: "Analysing the file…",
@@ -102,7 +102,7 @@ export const RENDER_AGAIN = texts("RENDER_AGAIN", {
 } as const);
 
 export const FACTS = texts("FACTS", {
-  title: "Source file",
+  title: "Original file",
   resolution: "Resolution",
   rate: "Frame rate",
   duration: "Duration",
@@ -123,10 +123,10 @@ export const FACTS = texts("FACTS", {
   copies: "Stored on",
   site: (site: string) => `site ${site}`,
   storage: "Original",
-  storageAway: "This storage is offline: no running node can read it.",
+  storageAway: "This storage is offline: no online node can read it.",
   fileListed: "This file is on external storage and is waiting to be analysed.",
   fileMissing: (since: string) =>
     `The original has been missing since ${since}. You can still play the video.`,
   fileReplaced: (since: string) =>
-    `A different file has been at this path since ${since}. You can still play the video.`,
+    `The original was replaced by a different file (detected ${since}). You can still play the video.`,
 } as const);

@@ -45,9 +45,8 @@ export const REVIEW_LINKS = texts("REVIEW_LINKS", {
   until: (day: string) => `Expires ${day}`,
   disabledWhen: (when: string) => `Disabled ${when}`,
   expired: (day: string) => `Expired ${day}`,
-  projectArchived: "Its project is archived",
-  restricted:
-    "This link allows downloading originals, which you don’t have permission to do. Only a manager can copy, edit or enable it.",
+  projectArchived: "Project archived",
+  restricted: "Only a manager can copy, edit or enable this link, because it lets guests download originals.",
   notOpened: "Not opened yet",
   opened: (guests: number, when: string) => `Opened by ${count(guests, "guest")}, most recently ${when}`,
   anonymous: "Anonymous guest",

@@ -18,7 +18,7 @@ export const VERSIONS = texts("VERSIONS", {
     `${count(number, "open comment is on a shot that was", "open comments are on shots that were")} cut:`,
   yes: "Yes",
   no: "No",
-  stacked: (name: string, older: string) => `${name} is now the next version of ${older}.`,
+  stacked: (name: string, older: string) => `${name} is now a new version of ${older}.`,
 } as const);
 
 export const COMPARE = texts("COMPARE", {

@@ -59,7 +59,7 @@ pub(super) fn configuration(
 }
 
 /// Hint for a virtual IP address that is missing or already in use.
-const FREE: &str = "choose an unused address in the nodes' network, such as --address 10.0.0.100";
+const FREE: &str = "choose an unused address in the nodes' subnet, such as --address 10.0.0.100";
 
 /// Returns the virtual IP addresses; at least one.
 fn virtual_ips(config: &Config, given: &[IpAddr]) -> Result<Vec<IpAddr>, Error> {

@@ -19,13 +19,13 @@ pub(crate) struct Args {
     /// Software to generate the configuration for.
     #[arg(value_name = "SOFTWARE")]
     program: Program,
-    /// Configuration file of the cluster.
+    /// Cluster configuration file.
     #[arg(long, value_name = "FILE", env = "REELMESH_CONFIG")]
     config: Option<PathBuf>,
-    /// For keepalived: name of the [[node]] section of the machine on which it will run.
+    /// For keepalived: the node that it will run on, as named in the configuration file.
     #[arg(long, value_name = "NAME", env = "REELMESH_NODE")]
     node: Option<String>,
-    /// For keepalived: the virtual IP address. For a proxy: the address to listen on
+    /// For keepalived: the virtual IP address. For a reverse proxy: the address to listen on
     /// [default: all].
     #[arg(long, value_name = "IP", num_args = 1..)]
     address: Vec<IpAddr>,
@@ -33,14 +33,14 @@ pub(crate) struct Args {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Program {
-    /// Moves a virtual IP address to another machine if a node fails. Needs no proxy, but the nodes
-    /// must be on one network.
+    /// Moves a virtual IP address to another machine if a node fails. No reverse proxy is needed,
+    /// but the nodes must be on the same subnet.
     Keepalived,
-    /// Reverse proxy that checks the health of the nodes every two seconds.
+    /// Reverse proxy that runs a health check on each node every two seconds.
     Haproxy,
     /// Reverse proxy that detects a failed node when a request gets no response.
     Nginx,
-    /// Reverse proxy that checks the health of the nodes every two seconds and obtains its
+    /// Reverse proxy that runs a health check on each node every two seconds and obtains its
     /// certificate automatically.
     Caddy,
 }

@@ -91,7 +91,7 @@ fn check(nodes: &[&Node]) -> Result<(), Error> {
     if let (Some(with), Some(without)) = (with.first(), without.first()) {
         let (with, without) = (&with.name, &without.name);
         let message = format!(
-            "{with} has a certificate and {without} has none, but a proxy must use the same protocol for all nodes"
+            "{with} has a certificate and {without} has none, but a reverse proxy must use the same protocol for all nodes"
         );
         return Err(Error::new(Kind::Usage, message)
             .hint("give every node a `certificate`, or none of them"));
@@ -104,7 +104,7 @@ fn check(nodes: &[&Node]) -> Result<(), Error> {
     };
     if let Some(apart) = nodes.iter().find(is_apart).filter(|_| nodes.len() > 1) {
         let message = format!(
-            "{} listens on loopback only, so the proxy cannot reach it",
+            "{} listens on loopback only, so the reverse proxy cannot reach it",
             apart.name
         );
         return Err(Error::new(Kind::Usage, message).hint(

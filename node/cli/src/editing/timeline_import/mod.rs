@@ -23,14 +23,15 @@ const AT_ONCE: usize = 200;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Timeline file to import: EDL, ALE, FCPXML, Final Cut Pro 7 XML, OTIO, or a table with
-    /// columns such as File, In and Out.
+    /// Timeline file to import: EDL, ALE, FCPXML, FCP 7 XML, OTIO, or a CSV file with columns such
+    /// as File, In and Out.
     #[arg(value_name = "FILE")]
     list: PathBuf,
     /// Show which video each event matches, without creating anything.
     #[arg(long)]
     dry_run: bool,
-    /// Name or id of the video to use for all events, if the timeline doesn't name its media.
+    /// Name or ID of the video to use for all events, if the timeline doesn't identify its source
+    /// media.
     #[arg(long)]
     video: Option<String>,
     /// Frames to add before and after each event.
@@ -55,7 +56,7 @@ pub(crate) struct Args {
     /// File to write the new timeline to.
     #[arg(short, long, value_name = "FILE", requires = "format")]
     output: Option<PathBuf>,
-    /// Media that the new timeline links to: the originals, or the newest edit proxy of each video.
+    /// Media that the new timeline links to: the originals, or the latest proxy of each video.
     #[arg(long, value_parser = ["originals", "proxies"], default_value = "originals")]
     media: String,
     /// Media folder on the editing machine. Files from a card keep their paths within it, and

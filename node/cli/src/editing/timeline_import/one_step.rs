@@ -10,13 +10,13 @@ use crate::{Error, Shared, table};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Action {
-    /// Create subclips and markers from a timeline: EDL, FCPXML, Final Cut Pro 7 XML, OTIO, ALE, or
-    /// a CSV exported by Reelmesh.
+    /// Create subclips and markers from a timeline: EDL, FCPXML, FCP 7 XML, OTIO, ALE, or a CSV
+    /// exported by Reelmesh.
     ///
     /// Each event becomes a subclip of the video that matches its reel or file name and its
     /// timecodes. This is the older form of `reelmesh subclips import`, which has more options.
     Import(ImportArgs),
-    /// List the subclips of a video, or of all videos.
+    /// List subclips for one video or all videos.
     Ls(subclip::ListArgs),
 }
 
