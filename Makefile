@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help run cluster test browser-test system-test long-test bench package release fix setup clean
+.PHONY: help run cluster test browser-test system-test long-test bench screenshots package release fix setup clean
 
 TARGET_DIR := $(or $(CARGO_TARGET_DIR),target)
 BUILD_QUICK := cargo build --profile quick --locked -p reelmesh --no-default-features --features server
@@ -39,6 +39,11 @@ long-test: ## Run the tests that are too slow for CI; all of them take hours (te
 
 bench: ## Measure the figures in docs/internals/performance.md (bench/scripts)
 	@$(RUNNER) bench/scripts --minutes 120
+
+screenshots: ## Regenerate the images in docs/images (CLIP=file uses your copy of the footage)
+	@scripts/setup.sh run web test $(if $(CLIP),,footage)
+	@binary=$$(scripts/build.sh debug) && REELMESH=$$binary \
+		node web/e2e/screens.mjs docs/images $(ONLY) --clip '$(or $(CLIP),target/footage/bunny.mp4)'
 
 package: ## Build the .deb and .rpm packages in target/package
 	@scripts/setup.sh run package

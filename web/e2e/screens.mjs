@@ -1,21 +1,23 @@
-// Takes screenshots for the manual and for design reviews, on a node that it starts itself.
+// Takes screenshots for the manual and for design reviews, on nodes that it starts itself.
 //
-//     node e2e/screens.mjs FOLDER [NAME...]      every page and state, in both themes and at three sizes
-//     node e2e/screens.mjs FOLDER --clip FILE    player.jpg for the README, with FILE as the footage
+//     node e2e/screens.mjs FOLDER [NAME...]                every page and state, in both themes and at three sizes
+//     node e2e/screens.mjs FOLDER [NAME...] --clip FILE    the manual's images; FILE is Big Buck Bunny's trailer
 //
 // REELMESH names the binary. WHOLE=1 captures each page at its full length.
 
 import { mkdirSync, truncateSync, writeFileSync } from "node:fs";
-import { extname, join } from "node:path";
+import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { TestCluster } from "../../tests/support/node.mjs";
 import { temporaryFolder } from "../../tests/support/process.mjs";
 import { pause, until } from "../../tests/support/wait.mjs";
+import { openRelinkCheck, stageManual } from "./manual-screens.mjs";
 import { openBrowser } from "./support/browser.mjs";
-import { Client } from "./support/client.mjs";
+import { BINARY, Client } from "./support/client.mjs";
 import { makeVideo } from "./support/media.mjs";
 import { limitUpload, playable } from "./support/page.mjs";
 import { NODE_NAME, startSeeded } from "./support/seeds.mjs";
-import { button, expectFrame, menuItem, pollVideo, press } from "./support/ui.mjs";
+import { button, menuItem, press } from "./support/ui.mjs";
 
 const SIZES = {
   wall: { viewport: { width: 3840, height: 2160 } },
@@ -24,69 +26,55 @@ const SIZES = {
 };
 /** Time for images and animations to finish. */
 const SETTLE_MS = 1000;
-/** The position shown in player.jpg, as a share of the length. */
-const PLAYHEAD = 0.45;
+const JPEG_BYTES_MAX = 150_000;
 
 const { values, positionals } = parseArgs({ options: { clip: { type: "string" } }, allowPositionals: true });
 const [folder, ...names] = positionals;
 if (!folder) {
-  console.error("usage: node e2e/screens.mjs FOLDER [NAME... | --clip FILE]");
+  console.error("usage: node e2e/screens.mjs FOLDER [NAME...] [--clip FILE]");
   process.exit(2);
 }
 mkdirSync(folder, { recursive: true });
 
-const node = await startSeeded(
-  values.clip ? "empty" : "library",
-  process.env.SEEDS ?? temporaryFolder("seeds"),
-);
-const api = new Client(node.url);
 const browser = await openBrowser();
-await (values.clip ? capturePlayer(values.clip) : capturePages());
+await (values.clip ? captureManual(values.clip) : capturePages());
 await browser.close();
-await node.remove();
 
-/** The player with a few comments and subclips. Their positions are shares of the clip's length. */
-async function capturePlayer(clip) {
-  const id = await api.upload(clip, `Trailer_v03${extname(clip)}`);
-  const { duration_frames: frames } = await api.waitForVideo(id);
-  const at = (share) => Math.round(frames * share);
-  const range = (from, to) => ({ in_frame: at(from), out_frame: at(to) });
-  const comment = (fields) => api.post(`/videos/${id}/markers`, fields);
+function selected(screens) {
+  return screens.filter(([name]) => names.length === 0 || names.includes(name));
+}
 
-  await api.post(`/videos/${id}/clips`, { name: "Teaser", ...range(0.4, 0.62) });
-  await comment({
-    ...range(0.08, 0.16),
-    author: "Director",
-    colour: "green",
-    text: "Good opening. Keep this shot.",
-  });
-  const current = await comment({
-    in_frame: at(PLAYHEAD),
-    author: "Director",
-    colour: "yellow",
-    text: "Can we hold on this for 12 more frames?",
-  });
-  await api.post(`/markers/${current.id}/comments`, {
-    author: "Editor",
-    text: "Yes, it will be in the next version.",
-  });
-  await comment({
-    ...range(0.66, 0.74),
-    author: "Colourist",
-    colour: "red",
-    text: "Match the greens to the previous shot.",
-  });
+async function openPage(label, url, options) {
+  const page = await browser.newPage(options);
+  page.on("pageerror", (error) => console.error(`${label}: ${error.message}`));
+  page.on("dialog", (dialog) => void dialog.accept());
+  await page.goto(url);
+  return page;
+}
 
-  const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, colorScheme: "dark" });
-  await page.goto(`${node.url}/videos/${id}?comment=${current.id}`);
-  await playable(page);
-  await expectFrame(page, current.in_frame);
-  await pollVideo(page, "seeking").toBe(false);
-  await pause(3 * SETTLE_MS);
-  await page.screenshot({ path: join(folder, "player.jpg"), quality: 88 });
+async function captureManual(trailer) {
+  const cluster = await TestCluster.start(BINARY, ["node-1", "node-2", "node-3"]);
+  const { screens, session } = await stageManual(cluster, trailer);
+  const { url } = cluster.nodes[0];
+  const cookie = { name: "reelmesh_token", value: session, domain: new URL(url).hostname, path: "/" };
+  for (const [name, path, prepare] of selected(screens)) {
+    const storageState = { cookies: name === "guest" ? [] : [cookie] };
+    const options = { ...SIZES.desktop, colorScheme: "dark", locale: "en-GB", storageState };
+    const page = await openPage(name, url + path, options);
+    await prepare?.(page);
+    await pause(3 * SETTLE_MS);
+    for (let quality = 88; quality > 0; quality -= 4) {
+      const image = await page.screenshot({ path: join(folder, `${name}.jpg`), quality });
+      if (image.length <= JPEG_BYTES_MAX) break;
+    }
+    await page.close();
+  }
+  for (const node of cluster.nodes) await node.kill();
 }
 
 async function capturePages() {
+  const node = await startSeeded("library", process.env.SEEDS ?? temporaryFolder("seeds"));
+  const api = new Client(node.url);
   const { main, second, failed } = node.seed.videos;
   await api.post(`/videos/${main.id}/proxies`, { preset: "prores-proxy" });
   await until(
@@ -113,7 +101,7 @@ async function capturePages() {
     ["video-keys", video, (page) => press(page, "?")],
     ["video-quality", video, (page) => button(page, /^Quality/).click()],
     ["video-marks", video, (page) => press(page, "Home", "i", "Shift+ArrowRight", "o", "Enter")],
-    ["video-proxy", video, openRelinkReport],
+    ["video-proxy", video, openRelinkCheck],
     ["video-rendering", `/videos/${second.id}`],
     ["video-probing", `/videos/${probing}`],
     ["video-failed", `/videos/${failed.id}`],
@@ -131,16 +119,13 @@ async function capturePages() {
     ["nodes", "/nodes"],
     ["not-found", "/nowhere"],
     ["upload", "/upload"],
-    ["upload-busy", "/upload", startUploads],
-    ["upload-unfinished", "/upload", (page) => startUploads(page).then(() => page.reload())],
-  ].filter(([name]) => names.length === 0 || names.includes(name));
+    ["upload-busy", "/upload", (page) => startUploads(page, node)],
+    ["upload-unfinished", "/upload", (page) => startUploads(page, node).then(() => page.reload())],
+  ];
 
-  for (const [name, path, prepare] of screens)
+  for (const [name, path, prepare] of selected(screens))
     for (const [size, options] of Object.entries(SIZES)) {
-      const page = await browser.newPage(options);
-      page.on("pageerror", (error) => console.error(`${name}, ${size}: ${error.message}`));
-      page.on("dialog", (dialog) => void dialog.accept());
-      await page.goto(node.url + path);
+      const page = await openPage(`${name}, ${size}`, node.url + path, options);
       await (path === video ? playable(page) : pause(SETTLE_MS));
       await prepare?.(page);
       for (const colorScheme of ["dark", "light"]) {
@@ -151,11 +136,7 @@ async function capturePages() {
       }
       await page.close();
     }
-}
-
-async function openRelinkReport(page) {
-  await button(page, "Download").click();
-  await button(page, /^Relink check/).click();
+  await node.remove();
 }
 
 async function openJobLog(page) {
@@ -169,7 +150,7 @@ async function openJobLog(page) {
 }
 
 /** Starts slow uploads of sparse files. */
-async function startUploads(page) {
+async function startUploads(page, node) {
   const files = [
     "Dailies day 5.mp4",
     "SC014_TK06.mov",

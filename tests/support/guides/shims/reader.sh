@@ -1,0 +1,39 @@
+#!/usr/bin/env bash
+# What a reader of the guides brings along or does in a browser.
+set -euo pipefail
+
+# A video of three seconds. Its name is in the metadata, so that no two files are the same.
+video() {
+  ffmpeg -v error -nostdin -f lavfi -i testsrc2=s=160x90:r=24:d=3 -f lavfi -i sine=d=3:r=48000 -c:v libx264 \
+    -preset ultrafast -g 24 -pix_fmt yuv420p -c:a aac -timecode "${2:-01:00:00:00}" -metadata "title=$1" "$1"
+}
+
+# A camera card with two videos and a checksum file.
+card() {
+  mkdir -p "$1/CLIP"
+  cd "$1"
+  video "CLIP/$1C001.mov" 09:12:04:00
+  video "CLIP/$1C002.mov" 09:20:41:00
+  {
+    echo '<hashlist version="1.1">'
+    md5sum CLIP/* | sed -E 's|(\w+) +(.*)|<hash><file>\2</file><md5>\1</md5></hash>|'
+    echo '</hashlist>'
+  } >"$1.mhl"
+}
+
+choose_password() {
+  curl -fsS "${1%%\?*}" -d "code=${1##*code=}" --data-urlencode "password=$PASSWORD" --data-urlencode "again=$PASSWORD"
+}
+
+# guest LINK VIDEO_NAME METHOD RESOURCE JSON: opens a review link at this machine's node, and sends one request.
+guest() {
+  local link=http://127.0.0.1:8080/r/${1##*/} video
+  local curl=(curl -sS --fail-with-body --cookie ~/.cookies --cookie-jar ~/.cookies)
+  video=$(reelmesh show "$2" --json | jq -r .id)
+  "${curl[@]}" -o /dev/null "$link"
+  "${curl[@]}" "$link/passphrase" --json "{\"passphrase\": \"$PASSWORD\"}"
+  "${curl[@]}" -o /dev/null "$link/review"
+  "${curl[@]}" -X "$3" "$link/videos/$video/$4" --json "$5"
+}
+
+"$@"

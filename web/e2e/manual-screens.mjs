@@ -1,0 +1,139 @@
+// The images of the manual: a small production on three nodes, with shots from the trailer of Big Buck Bunny.
+
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { choosePassword } from "../../tests/support/people.mjs";
+import { run } from "../../tests/support/process.mjs";
+import { until } from "../../tests/support/wait.mjs";
+import { Client } from "./support/client.mjs";
+import { loadPlayer } from "./support/guest.mjs";
+import { playable } from "./support/page.mjs";
+import { PASSWORD } from "./support/seeds.mjs";
+import { button, chooseFromMenu, expectFrame, expectVideoCount, pollVideo, press, selectVideos } from "./support/ui.mjs";
+
+/** The videos on the card: their start in the trailer in seconds, and their timecode. */
+const SHOTS = [
+  [1, "08:47:10:00"],
+  [23, "09:12:04:00"],
+  [26, "09:20:41:00"],
+  [29, "09:34:18:00"],
+  [36, "10:05:52:00"],
+  [38.5, "11:16:30:00"],
+  [41.2, "11:48:07:00"],
+  [44, "13:22:45:00"],
+];
+/** The frame of the cut that most images show. */
+const FRAME = 100;
+const LINK_TITLE = "Trailer for approval";
+
+/** Fills the cluster. Returns the screens, as in `screens.mjs`, and the session cookie of the editor. */
+export async function stageManual(cluster, trailer) {
+  const [node] = cluster.nodes;
+  const invite = (name, fullName) =>
+    choosePassword(node.command(["users", "create", name, "--full-name", fullName, "--admin"]), PASSWORD);
+  const session = await invite("ana@studio.example", "Ana Silva");
+  const ana = new Client(node.url, session);
+  const ben = new Client(node.url, await invite("ben@studio.example", "Ben Ito"));
+
+  const cut = async (path, start, seconds, timecode, ...more) => {
+    const input = ["-v", "error", "-ss", String(start), "-t", String(seconds), "-i", trailer];
+    const codecs = "-c:v libx264 -preset veryfast -crf 18 -g 24 -c:a aac -ar 48000".split(" ");
+    const colour = "-colorspace bt709 -color_primaries bt709 -color_trc bt709".split(" ");
+    await run("ffmpeg", [...input, ...codecs, ...colour, "-timecode", timecode, ...more, path]);
+    return path;
+  };
+
+  const card = join(cluster.folder, "A001");
+  mkdirSync(card);
+  for (const [index, [start, timecode]] of SHOTS.entries())
+    await cut(join(card, `A001C00${index + 1}.mov`), start, 2, timecode, "-metadata:s:v", "reel_name=A001");
+  node.command(["upload", card], session);
+  const edit = await cut(join(cluster.folder, "trailer_v1.mov"), 22.5, 8, "01:00:00:00");
+  const { id } = await ana.waitForVideo(await ana.upload(edit));
+  await until("all videos are ready", async () => (await ana.countVideos("status=ready")) > SHOTS.length, 300);
+  const [shot] = await ana.list("/videos?q=A001C003");
+  const proxy = await ana.post(`/videos/${shot.id}/proxies`, { preset: "prores-proxy" });
+
+  const subclip = (name, from, to, render) =>
+    ana.post(`/videos/${id}/clips`, { name, in_frame: from, out_frame: to, render });
+  await subclip("Burrow", 6, 54, false);
+  const teaser = await subclip("Teaser", 72, 144, true);
+  await subclip("Look around", 150, 186, false);
+  for (const path of [`/proxies/${proxy.id}`, `/clips/${teaser.id}`])
+    await until(`${path} is ready`, async () => (await ana.get(path)).status === "ready", 120);
+
+  const comment = (user, colour, text, from, to) =>
+    user.post(`/videos/${id}/markers`, { colour, text, in_frame: from, out_frame: to });
+  await comment(ben, "green", "Good opening. Keep this shot.", 12, 48);
+  const hold = await comment(ben, "yellow", "Hold this shot for 12 more frames", FRAME);
+  await ana.post(`/markers/${hold.id}/comments`, { text: "Will do, in the next version." });
+  await comment(ana, "red", "Match the greens to the previous shot.", 150, 180);
+
+  const link = await ana.post("/shares", { title: LINK_TITLE, items: [{ newest_of: id }] });
+  const atComment = `/videos/${id}?comment=${hold.id}`;
+
+  async function reviewAsGuest(page) {
+    const url = `${link.url}/videos/${id}/notes`;
+    const post = (data) => page.request.post(url, { data: { name: "Mia Chen", ...data }, failOnStatusCode: true });
+    await loadPlayer(page);
+    await post({ in_frame: 30, text: "Love this opening." });
+    const points = [
+      [42_000, 30_000],
+      [29_000, 17_000],
+    ];
+    const strokes = [{ shape: "arrow", colour: "red", points }];
+    const created = await (await post({ in_frame: FRAME, text: "Can we brighten his face?", strokes })).json();
+    const text = "Sure, we’ll lift it in the grade.";
+    await ana.post(`/markers/${created.id}/comments`, { text, shared: true });
+    await page.getByText(text).waitFor();
+    await button(page, /^Go to /).last().click();
+  }
+
+  return {
+    session,
+    screens: [
+      ["player", atComment, showFrame],
+      ["subclips", atComment, showSubclips],
+      ["card", "/?sort=filename", selectCard],
+      ["relink-check", `/videos/${shot.id}`, (page) => playable(page).then(() => openRelinkCheck(page))],
+      ["review-link", atComment, fillReviewLink],
+      ["guest", new URL(link.url).pathname, reviewAsGuest],
+      ["nodes", "/nodes"],
+    ],
+  };
+}
+
+async function showFrame(page) {
+  await playable(page);
+  await expectFrame(page, FRAME);
+  await pollVideo(page, "seeking").toBe(false);
+}
+
+async function showSubclips(page) {
+  await showFrame(page);
+  await page.getByRole("tab", { name: /^Subclips/ }).click();
+}
+
+async function selectCard(page) {
+  await page.getByRole("link", { name: /^A001\b/ }).first().click();
+  await expectVideoCount(page, SHOTS.length);
+  await selectVideos(page, 0);
+  await press(page, "Control+a");
+  await button(page, "Proxies").click();
+}
+
+async function fillReviewLink(page) {
+  await showFrame(page);
+  await chooseFromMenu(page, "Share", /^Create review link/);
+  const dialog = page.getByRole("dialog");
+  await dialog.getByLabel("Title").fill(LINK_TITLE);
+  await dialog.getByLabel("Always the latest version").check();
+  await dialog.getByLabel("Password").fill("meadow-acorn-42");
+  await dialog.getByLabel("Expires").fill(new Date(Date.now() + 14 * 86_400_000).toISOString().slice(0, 10));
+  await dialog.getByLabel("Welcome message").fill("Hi Mia, here is the first cut. The grade isn’t final yet.");
+}
+
+export async function openRelinkCheck(page) {
+  await button(page, "Download").click();
+  await button(page, /^Relink check/).click();
+}
