@@ -330,7 +330,7 @@ pub(super) const WRONG_STATE: &[(&str, &str, &str)] = &[
     (
         "the link",
         "used or expired",
-        "this sign-in link has expired or was already used; ask an administrator for a new one",
+        "this link has expired or was already used; ask an administrator for a new one",
     ),
     (
         "the cluster",
