@@ -39,7 +39,8 @@ const NAMESPACES = ["--mount", "--net", "--pid", "--mount-proc", "--kill-child"]
 const VARIABLE = [
   /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/, // id
   /rmj-\S+/, // join token
-  /(?<=code=|\/r\/|whsec_)\S+/, // secret of a sign-in link, review link or webhook
+  /(?<=is |says )[0-9a-f]{8,}…?/, // checksum
+  /(?<=code=|\/r\/)\S+/, // secret of a sign-in link or review link
   /\d{4}-\d\d-\d\d[ T][\d:.]+Z?/, // time
   /\b[\d.]+ [kMGT]?B\b/, // size
   /\b\d+x\d+\b/, // resolution
@@ -88,16 +89,21 @@ async function follow(guide) {
     for (const name of names) {
       if (!machines.has(name)) machines.set(name, await Machine.boot(name, resolve(program)));
       let result;
+      const endedAsExpected = () => mode === "endless" || (result.code !== 0) === (mode === "fails");
       const attempt = async () => {
         result = await machines.get(name).run(command, (output) => mode === "endless" && match(shown, output));
-        if (mode !== "endless" && (result.code !== 0) !== (mode === "fails")) return null;
+        if (!endedAsExpected()) return null;
         return shown === undefined ? [] : match(shown, result.output);
       };
       const values = await eventually(attempt, mode === "retry" ? 60 : -1, 300);
-      const report = `${name}$ ${command}\n${result.output}`;
-      assert(values, `${guide}.md\n${report}--- exit code ${result.code}; the guide shows:\n${shown ?? ""}`);
-      console.log(report.trimEnd());
-      for (const [example, real] of values) if (example.length > 8) realValues.set(example, real);
+      console.log(`${name}$ ${command}\n${result.output}`.trimEnd());
+      assert(endedAsExpected(), `${guide}.md: the last command exited with ${result.code}`);
+      if (!values) {
+        // Continue, so that one run finds all the outdated output.
+        console.log(`!! MISMATCH: ${guide}.md shows instead:\n${shown}`);
+        process.exitCode = 1;
+      }
+      for (const [example, real] of values ?? []) if (/…|-.*-.*-/.test(example)) realValues.set(example, real);
     }
   }
 
@@ -133,7 +139,7 @@ function checkLabels(guide) {
 
 if (process.env.REELMESH_GUIDES_INSIDE) {
   await follow(options.guide);
-  process.exit(0);
+  process.exit();
 }
 if (spawnSync("unshare", [...NAMESPACES, "true"]).status !== 0) {
   console.error("!! SKIPPED: the guides need mount, network and PID namespaces");

@@ -9,11 +9,18 @@ import { Client } from "./support/client.mjs";
 import { loadPlayer } from "./support/guest.mjs";
 import { playable } from "./support/page.mjs";
 import { PASSWORD } from "./support/seeds.mjs";
-import { button, chooseFromMenu, expectFrame, expectVideoCount, pollVideo, press, selectVideos } from "./support/ui.mjs";
+import {
+  button,
+  chooseFromMenu,
+  expectFrame,
+  expectVideoCount,
+  pollVideo,
+  press,
+  selectVideos,
+} from "./support/ui.mjs";
 
 /** The videos on the card: their start in the trailer in seconds, and their timecode. */
 const SHOTS = [
-  [1, "08:47:10:00"],
   [23, "09:12:04:00"],
   [26, "09:20:41:00"],
   [29, "09:34:18:00"],
@@ -21,6 +28,7 @@ const SHOTS = [
   [38.5, "11:16:30:00"],
   [41.2, "11:48:07:00"],
   [44, "13:22:45:00"],
+  [14.2, "14:03:12:00"],
 ];
 /** The frame of the cut that most images show. */
 const FRAME = 100;
@@ -50,7 +58,11 @@ export async function stageManual(cluster, trailer) {
   node.command(["upload", card], session);
   const edit = await cut(join(cluster.folder, "trailer_v1.mov"), 22.5, 8, "01:00:00:00");
   const { id } = await ana.waitForVideo(await ana.upload(edit));
-  await until("all videos are ready", async () => (await ana.countVideos("status=ready")) > SHOTS.length, 300);
+  await until(
+    "all videos are ready",
+    async () => (await ana.countVideos("status=ready")) > SHOTS.length,
+    300,
+  );
   const [shot] = await ana.list("/videos?q=A001C003");
   const proxy = await ana.post(`/videos/${shot.id}/proxies`, { preset: "prores-proxy" });
 
@@ -74,19 +86,24 @@ export async function stageManual(cluster, trailer) {
 
   async function reviewAsGuest(page) {
     const url = `${link.url}/videos/${id}/notes`;
-    const post = (data) => page.request.post(url, { data: { name: "Mia Chen", ...data }, failOnStatusCode: true });
+    const post = (data) =>
+      page.request.post(url, { data: { name: "Mia Chen", ...data }, failOnStatusCode: true });
     await loadPlayer(page);
     await post({ in_frame: 30, text: "Love this opening." });
     const points = [
-      [42_000, 30_000],
-      [29_000, 17_000],
+      [40_000, 24_000],
+      [28_000, 13_500],
     ];
     const strokes = [{ shape: "arrow", colour: "red", points }];
-    const created = await (await post({ in_frame: FRAME, text: "Can we brighten his face?", strokes })).json();
+    const created = await (
+      await post({ in_frame: FRAME, text: "Can we brighten his face?", strokes })
+    ).json();
     const text = "Sure, we’ll lift it in the grade.";
     await ana.post(`/markers/${created.id}/comments`, { text, shared: true });
     await page.getByText(text).waitFor();
-    await button(page, /^Go to /).last().click();
+    await button(page, /^Go to /)
+      .last()
+      .click();
   }
 
   return {
@@ -115,7 +132,10 @@ async function showSubclips(page) {
 }
 
 async function selectCard(page) {
-  await page.getByRole("link", { name: /^A001\b/ }).first().click();
+  await page
+    .getByRole("link", { name: /^A001\b/ })
+    .first()
+    .click();
   await expectVideoCount(page, SHOTS.length);
   await selectVideos(page, 0);
   await press(page, "Control+a");
@@ -130,7 +150,9 @@ async function fillReviewLink(page) {
   await dialog.getByLabel("Always the latest version").check();
   await dialog.getByLabel("Password").fill("meadow-acorn-42");
   await dialog.getByLabel("Expires").fill(new Date(Date.now() + 14 * 86_400_000).toISOString().slice(0, 10));
-  await dialog.getByLabel("Welcome message").fill("Hi Mia, here is the first cut. The grade isn’t final yet.");
+  await dialog
+    .getByLabel("Welcome message")
+    .fill("Hi Mia, here is the first cut. The grade isn’t final yet.");
 }
 
 export async function openRelinkCheck(page) {

@@ -53,13 +53,15 @@ async function openPage(label, url, options) {
 }
 
 async function captureManual(trailer) {
-  const cluster = await TestCluster.start(BINARY, ["node-1", "node-2", "node-3"]);
+  const cluster = await TestCluster.create(BINARY, ["node-1", "node-2", "node-3"]);
+  for (const node of cluster.nodes) node.section = 'site = "studio"';
+  await cluster.form();
   const { screens, session } = await stageManual(cluster, trailer);
   const { url } = cluster.nodes[0];
   const cookie = { name: "reelmesh_token", value: session, domain: new URL(url).hostname, path: "/" };
   for (const [name, path, prepare] of selected(screens)) {
     const storageState = { cookies: name === "guest" ? [] : [cookie] };
-    const options = { ...SIZES.desktop, colorScheme: "dark", locale: "en-GB", storageState };
+    const options = { viewport: { width: 1440, height: 900 }, colorScheme: "dark", storageState };
     const page = await openPage(name, url + path, options);
     await prepare?.(page);
     await pause(3 * SETTLE_MS);

@@ -39,7 +39,7 @@ mount --bind "$program" /usr/bin/reelmesh
 
 cd /
 for folder in /home /media /mnt /tmp /var/lib /var/log; do mount -t tmpfs -o size=100g tmpfs "$folder"; done
-mkdir /home/reader /mnt/reelmesh /media/homes "/run/homes/$name"
+mkdir -p /home/reader /mnt/reelmesh /media/homes "/run/homes/$name"
 mount --bind /run/nas /mnt/reelmesh
 mount --bind /run/homes /media/homes
 mount --bind "/run/homes/$name" /home/reader
@@ -53,6 +53,7 @@ printf '%s\n' reelmesh:x:64970: reader:x:64971: >>/etc/group
 install -d -o reelmesh -g reelmesh -m 750 /var/lib/reelmesh
 touch /home/reader/.variables /run/reelmesh.log
 chown -R reader: /home/reader
+chmod 700 /home/reader
 
 echo booted
 exec sleep infinity

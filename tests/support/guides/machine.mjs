@@ -30,7 +30,7 @@ export class Machine {
 
     const machine = new Machine();
     machine.enter = ["--target", String(init.pid), "--mount", "--net", "--uts"];
-    const printLog = [...machine.enter, "tail", "--verbose", "--lines=15", "/run/reelmesh.log"];
+    const printLog = [...machine.enter, "tail", "--verbose", "--lines=10", "/run/reelmesh.log"];
     atExit((hasFailed) => hasFailed && spawnSync("nsenter", printLog, { stdio: "inherit" }));
     return machine;
   }

@@ -1,4 +1,4 @@
 #!/usr/bin/env bash
 # scp FILE... MACHINE:
 machine=${!#}
-exec cp "${@:1:$#-1}" "/media/homes/${machine%%[.:]*}"
+exec install -D -m 600 -t "/media/homes/${machine%%[.:]*}" "${@:1:$#-1}"
