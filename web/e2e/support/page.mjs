@@ -66,7 +66,7 @@ export async function shownFrame(page) {
 export async function choosePassword(page, link, password) {
   await page.goto(link);
   await page.getByLabel("Password", { exact: true }).fill(password);
-  await page.getByLabel("Password, again").fill(password);
+  await page.getByLabel("Confirm password").fill(password);
   await page.getByRole("button", { name: "Save and sign in" }).click();
   await page.getByRole("heading", { name: "Library" }).waitFor();
 }
