@@ -24,6 +24,7 @@ pub mod subclip;
 pub mod webhook;
 
 pub mod failure;
+pub mod gpu;
 pub mod job;
 pub mod worker;
 

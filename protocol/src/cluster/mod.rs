@@ -5,3 +5,4 @@ pub mod format_level;
 pub mod join;
 pub mod node_status;
 pub mod raft;
+pub mod throughput;

@@ -4,6 +4,8 @@ use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::format_level::Since;
+use crate::cluster::throughput::Throughput;
+use crate::gpu::GpuStatus;
 use crate::id::NodeId;
 use crate::time::Timestamp;
 
@@ -39,6 +41,10 @@ pub struct StatusReport {
     /// Numbers of failed sign-ins on this node, for each combination of username and address that
     /// has many.
     pub wrong_passwords: Since<2, Vec<WrongPasswords>>,
+    /// Its GPUs, including those that it can't use.
+    pub gpus: Since<3, Vec<GpuStatus>>,
+    /// Its measured rendering speeds.
+    pub throughputs: Since<3, Vec<Throughput>>,
 }
 
 impl StatusReport {
@@ -61,6 +67,8 @@ impl StatusReport {
             scratch_bytes: 0,
             installed: Since::default(),
             wrong_passwords: Since::default(),
+            gpus: Since::default(),
+            throughputs: Since::default(),
         }
     }
 }
