@@ -17,6 +17,8 @@ packages_bench=(chromium ffmpeg nghttp2-client nginx openssl varnish wrk)
 # ffmpeg brings the library by which Firefox decodes H.264.
 packages_browsers=(chromium ffmpeg firefox-esr gstreamer1.0-tools)
 packages_faults=(libfaketime)
+# For the stand-in GPU drivers in tests/support/gpu.
+packages_gpu=(gcc libavcodec-dev libc6-dev libffmpeg-nvenc-dev libglib2.0-dev libva-dev libx264-dev mount pkg-config)
 packages_cdn=(ffmpeg nginx varnish)
 packages_proxy=(caddy chromium curl haproxy iproute2 keepalived nginx openssl)
 packages_players=(chromium ffmpeg gir1.2-gstreamer-1.0 gstreamer1.0-tools openssl python3-gi)
@@ -33,6 +35,7 @@ for purpose in "$@"; do
     bench) wanted+=("${packages_bench[@]}") ;;
     browsers) wanted+=("${packages_browsers[@]}") ;;
     faults) wanted+=("${packages_faults[@]}") ;;
+    gpu) wanted+=("${packages_gpu[@]}") ;;
     cdn) wanted+=("${packages_cdn[@]}") ;;
     proxy) wanted+=("${packages_proxy[@]}") ;;
     players) wanted+=("${packages_players[@]}") ;;
