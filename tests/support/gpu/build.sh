@@ -32,4 +32,10 @@ codecs=(-lx264 -lavcodec -lavutil)
 compile nvidia libcuda.so.1 common/*.c nvidia/*.c "${codecs[@]}"
 for name in libnvidia-encode.so.1 libnvcuvid.so.1 libnvrtc.so; do ln -sf libcuda.so.1 "$output/nvidia/$name"; done
 
+compile va standin_drv_video.so common/*.c va/{capabilities,decode,driver,encode,objects,process,surfaces}.c "${codecs[@]}"
+# Separate from the driver, because FFmpeg's libraries load libva-drm themselves.
+read -ra gobject < <(pkg-config --cflags --libs gobject-2.0)
+compile va libva-drm.so.2 common/settings.c va/discovery.c "${gobject[@]}" -lva
+ln -sf libva-drm.so.2 "$output/va/libgudev-1.0.so.0"
+
 echo "$checksum" >"$output/checksum"
