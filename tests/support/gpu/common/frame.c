@@ -43,9 +43,9 @@ Frame crop_frame(Frame frame, int left, int top, int width, int height) {
 
 static inline uint32_t load(const uint8_t *sample, bool wide) { return wide ? *(const uint16_t *)sample : *sample; }
 
-static inline void store(uint8_t *sample, bool wide, uint32_t value) {
-    if (wide) *(uint16_t *)sample = FFMIN(value, UINT16_MAX);
-    else *sample = FFMIN(value, UINT8_MAX);
+static inline void store(uint8_t *sample, bool wide, int value) {
+    if (wide) *(uint16_t *)sample = av_clip_uint16(value);
+    else *sample = av_clip_uint8(value);
 }
 
 void fill_black(Frame frame) {
@@ -70,11 +70,11 @@ static Tap tap_at(int index, int target_size, int source_size, int stride) {
     return (Tap){first * stride, FFMIN(first + 1, source_size - 1) * stride, position & 255};
 }
 
-static void resample_component(Component source, Component target) {
+void resample_component(Component source, Component target, double gain, double offset) {
     const bool wide_source = source.full_scale > 255, wide_target = target.full_scale > 255;
     const bool same_size = source.width == target.width && source.height == target.height;
-    // In 1/2^24, so that its product with an interpolated sample fits into 64 bits.
-    const uint64_t gain = ((uint64_t)target.full_scale << 24) / source.full_scale;
+    // Fixed point: an interpolated sample has 16 fractional bits and the factor has 24, so the result has 40.
+    const int64_t factor = gain * target.full_scale / source.full_scale * (1 << 24) + 1, addend = offset * (1L << 40);
     Tap columns[target.width];
     for (int x = 0; x < target.width; x++) columns[x] = tap_at(x, target.width, source.width, source.step);
     for (int y = 0; y < target.height; y++) {
@@ -91,11 +91,11 @@ static void resample_component(Component source, Component target) {
                                + load(lower + column.second, wide_source) * column.weight;
                 value = above * (256 - row.weight) + below * row.weight;
             }
-            store(output + x * target.step, wide_target, (value * gain + (1UL << 39)) >> 40);
+            store(output + x * target.step, wide_target, (value * factor + addend) >> 40);
         }
     }
 }
 
 void resample_frame(Frame source, Frame target) {
-    for (int i = 0; i < 3; i++) resample_component(source.components[i], target.components[i]);
+    for (int i = 0; i < 3; i++) resample_component(source.components[i], target.components[i], 1, 0.5);
 }

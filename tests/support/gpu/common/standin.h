@@ -65,6 +65,8 @@ Frame crop_frame(Frame frame, int left, int top, int width, int height);
 void fill_black(Frame frame);
 // Scales and converts with one bilinear sample per pixel.
 void resample_frame(Frame source, Frame target);
+// Also multiplies each sample by `gain`, adds `offset` (in the target's units), and rounds down.
+void resample_component(Component source, Component target, double gain, double offset);
 
 // The full scale of P010 if converting to 8 bits means dropping the low byte.
 enum { P010_FULL_SCALE = 255 << 8 };

@@ -38,6 +38,8 @@ typedef struct {
     int wide_source_scale;
     int target_scale;
     bool planar_target;
+    // The conversion between full and limited range, for normalised Y, Cb and Cr.
+    double gains[3], offsets[3];
 } Kernel;
 
 static int constant(const char *source, const char *name) {
@@ -45,6 +47,17 @@ static int constant(const char *source, const char *name) {
     snprintf(declaration, sizeof declaration, "__constant__ int %s = ", name);
     const char *found = strstr(source, declaration);
     return found ? atoi(found + strlen(declaration)) : 0;
+}
+
+// The matrix consists of three rows followed by the offsets. Between YCbCr formats, only its diagonal is used.
+static void read_range_conversion(Kernel *kernel, const char *source) {
+    char *text = strstr(source, "TO_YUV_MATRIX = ");
+    double values[4][3];
+    for (int i = 0; i < 12; i++) values[i / 3][i % 3] = strtod(strpbrk(text, "-0123456789"), &text);
+    for (int i = 0; i < 3; i++) {
+        kernel->gains[i] = values[i][i];
+        kernel->offsets[i] = values[3][i];
+    }
 }
 
 int cuModuleLoadData(Kernel **module, const char *source) {
@@ -62,10 +75,12 @@ int cuModuleLoadData(Kernel **module, const char *source) {
         .top = constant(source, "TOP"),
         .view_width = constant(source, "VIEW_WIDTH"),
         .view_height = constant(source, "VIEW_HEIGHT"),
-        .wide_source_scale = reads_10_bits ? P010_NORMALISED / 64 : P010_NORMALISED,
+        .wide_source_scale = reads_10_bits ? 1 << 10 : P010_NORMALISED,
         .target_scale = writes_p010 ? P010_NORMALISED : 255,
         .planar_target = writes_i420,
+        .gains = {1, 1, 1},
     };
+    if (!strstr(body, "yuv = color_space_identity")) read_range_conversion(*module, source);
     return OK;
 }
 
@@ -122,7 +137,11 @@ int cuLaunchKernel(const Kernel *kernel, unsigned, unsigned, unsigned, unsigned,
         target.components[i].step = 1;
     }
     if (kernel->view_width != kernel->width || kernel->view_height != kernel->height) fill_black(target);
-    resample_frame(source, crop_frame(target, kernel->left, kernel->top, kernel->view_width, kernel->view_height));
+    target = crop_frame(target, kernel->left, kernel->top, kernel->view_width, kernel->view_height);
+    // The real kernel also rounds down, which makes its output slightly darker.
+    for (int i = 0; i < 3; i++)
+        resample_component(source.components[i], target.components[i], kernel->gains[i],
+                           kernel->offsets[i] * kernel->target_scale);
     usage.processed++;
     return OK;
 }
