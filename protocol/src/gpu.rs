@@ -88,6 +88,20 @@ pub struct Stages {
     pub sessions: u16,
 }
 
+/// The result of rendering one sample source on a GPU and in software.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+pub struct Comparison {
+    /// Description of the source, such as `HEVC 10-bit HDR`.
+    pub source: String,
+    /// The stages that ran on the GPU, such as `decode`.
+    pub stages: Vec<String>,
+    pub frames: u32,
+    pub gpu_ms: u64,
+    pub software_ms: u64,
+    /// Why rendering failed or how the results differ; `None` if they match.
+    pub problem: Option<String>,
+}
+
 /// The state of a GPU in a node's status report.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 pub struct GpuStatus {

@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::codec;
 use crate::failure::Failure;
+use crate::gpu::{Comparison, Gpu};
 use crate::job::Progress;
 use crate::media::probe::Probe;
 use crate::media::{FrameRange, Rendition, Resolution};
@@ -40,6 +41,9 @@ pub struct Request {
     /// Absolute path of an empty folder for the results. The worker can write nowhere else.
     pub output: String,
     pub task: Task,
+    /// The GPU that this attempt can use. The worker runs every stage on it that it offers and that
+    /// suits the task.
+    pub gpu: Option<Gpu>,
 }
 
 /// The chunks of the input that are on disk, as ranges of chunk numbers. A chunk has
@@ -58,9 +62,9 @@ pub enum Task {
     Audio(AudioTask) = 2,
     /// Extracts poster images.
     Stills(StillsTask) = 3,
-    /// Tests which of these H.264 encoders work on this machine, and on which devices. `input` and
-    /// `output` are not used.
-    Hardware(Vec<Encoder>) = 4,
+    /// Tests the software encoders and, with `gpus`, every stage of every GPU. `input` and `output`
+    /// are not used.
+    Hardware { gpus: bool } = 4,
     /// Renders a subclip to a file.
     Clip(ClipTask) = 5,
     /// Renders an edit proxy.
@@ -73,6 +77,9 @@ pub enum Task {
     /// Decodes audio to 16-bit mono PCM at [`PCM_SAMPLE_RATE`] Hz, and writes it to [`PCM_FILE`].
     /// `input` contains segments of an audio rendition.
     Sound = 9,
+    /// Generates sample sources in `output`, renders each on this GPU and in software, and compares
+    /// the results. `input` is not used.
+    GpuReport(Box<Gpu>) = 10,
 }
 
 impl Task {
@@ -105,7 +112,7 @@ pub const PCM_SAMPLE_RATE: u32 = 16_000;
 /// video that is rendered in one piece.
 pub const PROGRESS_FILE_SUFFIX: &str = ".so-far.json";
 
-/// Encoder types: the H.264 encoders, best first, and then the AV1 encoder. Append only.
+/// Encoder types: the H.264 encoders, best first, and then the AV1 encoder.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode, Serialize, Deserialize,
 )]
@@ -113,18 +120,21 @@ pub const PROGRESS_FILE_SUFFIX: &str = ".so-far.json";
 #[repr(u8)]
 pub enum Encoder {
     Nv = 0,
-    Va = 1,
-    VaLowPower = 2,
-    Qsv = 3,
-    V4l2 = 4,
-    X264 = 5,
-    SvtAv1 = 6,
+    /// NVENC with the presets P1 to P7, which is a separate element before GStreamer 1.26.
+    NvCuda = 1,
+    Va = 2,
+    VaLowPower = 3,
+    Qsv = 4,
+    V4l2 = 5,
+    X264 = 6,
+    SvtAv1 = 7,
 }
 
 impl Encoder {
     /// All kinds, best first.
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::Nv,
+        Self::NvCuda,
         Self::Va,
         Self::VaLowPower,
         Self::Qsv,
@@ -138,12 +148,22 @@ impl Encoder {
         matches!(self, Self::X264 | Self::SvtAv1)
     }
 
+    /// Name of the GStreamer element of a software encoder.
+    pub const fn software_element(self) -> Option<&'static str> {
+        match self {
+            Self::X264 => Some("x264enc"),
+            Self::SvtAv1 => Some("svtav1enc"),
+            _ => None,
+        }
+    }
+
     /// Prefix and suffix of the encoder's GStreamer element names. The first device has nothing in
     /// between. Other devices have a number or the name of the device file, as in
     /// `nvh264device1enc` and `varenderD129h264enc`.
     const fn affixes(self) -> (&'static str, &'static str) {
         match self {
             Self::Nv => ("nvh264", "enc"),
+            Self::NvCuda => ("nvcudah264", "enc"),
             Self::Va => ("va", "h264enc"),
             Self::VaLowPower => ("va", "h264lpenc"),
             Self::Qsv => ("qsvh264", "enc"),
@@ -171,18 +191,6 @@ impl Encoder {
     }
 }
 
-/// An encoder on one device.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-pub struct Device {
-    pub encoder: Encoder,
-    /// Name of its GStreamer element, which differs between devices of the same kind.
-    pub element: String,
-    /// Number of concurrent encodes that succeeded in a test; `None` if there is no limit.
-    pub sessions: Option<u16>,
-    /// Whether the device also decodes and scales, so that frames can stay in its memory.
-    pub whole: bool,
-}
-
 /// Encodes a range of frames to all renditions.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 pub struct LadderTask {
@@ -208,10 +216,6 @@ pub struct LadderTask {
     pub threads: u16,
     /// Thumbnails for the scrubbing sprite sheet; `None` for a subclip.
     pub cells: Option<Cells>,
-    /// Kind of encoder to use, in software or on `device`.
-    pub encoder: Encoder,
-    /// Hardware device that encodes the renditions; `None` for software.
-    pub device: Option<Device>,
     /// Whether samples are located by the index of the file instead of a demuxer. This guarantees
     /// that a range of a file and a copy of that range have the same frames.
     pub by_index: bool,
@@ -356,13 +360,16 @@ pub enum Output {
     /// The output folder contains the results, and their manifest as
     /// [`crate::media::manifest::Manifest::FILE_NAME`].
     Manifest = 1,
-    /// The encoders that passed the test, best first.
     Hardware {
-        devices: Vec<Device>,
+        /// The software encoders that passed their trial.
+        software: Vec<Encoder>,
+        /// Every GPU of the machine, including unusable ones.
+        gpus: Vec<Gpu>,
     } = 2,
     Signatures(Signatures) = 3,
     /// The decoded audio is in the output folder.
     Sound = 4,
+    GpuReport(Vec<Comparison>) = 5,
 }
 
 /// Perceptual signatures of frames, used to find the same frames in another version of a video.
@@ -459,6 +466,7 @@ mod tests {
         for (name, expected) in [
             ("nvh264enc", Some(Encoder::Nv)),
             ("nvh264device1enc", Some(Encoder::Nv)),
+            ("nvcudah264enc", Some(Encoder::NvCuda)),
             ("vah264enc", Some(Encoder::Va)),
             ("varenderD129h264lpenc", Some(Encoder::VaLowPower)),
             ("qsvh264device1enc", Some(Encoder::Qsv)),
@@ -480,12 +488,8 @@ mod tests {
                 gstreamer: "1.22.0".to_owned(),
             },
             Event::Done(Output::Hardware {
-                devices: vec![Device {
-                    encoder: Encoder::X264,
-                    element: "x264enc".to_owned(),
-                    sessions: None,
-                    whole: false,
-                }],
+                software: vec![Encoder::X264],
+                gpus: Vec::new(),
             }),
         ];
         for event in &events {
