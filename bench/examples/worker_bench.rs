@@ -12,7 +12,7 @@ use media::verify;
 use protocol::cluster::format_level::Since;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution};
-use protocol::worker::{Encoder, LadderTask, Output, Request, StillsTask, Task};
+use protocol::worker::{LadderTask, Output, Request, StillsTask, Task};
 
 /// Maximum keyframe interval of the small rendition.
 const GOP_MS: u64 = 2000;
@@ -33,6 +33,7 @@ fn main() -> anyhow::Result<()> {
         filename: "bench.mp4".to_owned(),
         output: folder.path().to_string_lossy().into_owned(),
         task: Task::Probe,
+        gpu: None,
     };
     let Output::Probe(probe) = render(&request)? else {
         bail!("the probe found nothing");
@@ -94,8 +95,6 @@ fn task(what: &str, probe: &Probe) -> Task {
         segment_frames: in_ms(SEGMENT_MS),
         threads: 2,
         cells: (what == "cells").then(|| worker::thumbnails::sprites::pipeline::plan(probe)),
-        encoder: Encoder::X264,
-        device: None,
         by_index: false,
     })
 }

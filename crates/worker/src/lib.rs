@@ -9,6 +9,7 @@ pub mod container;
 pub mod demo_video;
 pub mod elements;
 pub mod encode;
+pub mod gpu;
 mod input;
 pub mod ladder;
 mod output;
@@ -164,17 +165,19 @@ pub fn render(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<O
 fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Output, Failure> {
     let output = output::Output::new(&request.output);
     let mut progress = |done, total| progress(Progress { done, total });
+    let gpu = request.gpu.as_ref();
     let manifest = match &request.task {
         Task::Probe => return Ok(Output::Probe(Box::new(probe::run(request)?))),
-        Task::Ladder(task) => ladder::run(task, &request.input, &output, &mut progress)?,
+        Task::Ladder(task) => ladder::run(task, gpu, &request.input, &output, &mut progress)?,
         Task::Audio(task) => audio::run(task, &request.input, &output, &mut progress)?,
         Task::Stills(task) => {
             thumbnails::poster::run(task, &request.input, &output, &mut progress)?
         }
         Task::Subtitles(task) => subtitles::run(task, &request.input, &output, &mut progress)?,
-        Task::Clip(task) => subclip::run(task, &request.input, &output, &mut progress)?,
+        Task::Clip(task) => subclip::run(task, gpu, &request.input, &output, &mut progress)?,
         Task::Proxy(task) => proxy::run(
             task,
+            gpu,
             &request.input,
             &request.filename,
             &output,
@@ -185,9 +188,9 @@ fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Out
             audio::decode::run(&request.input, &request.output)?;
             return Ok(Output::Sound);
         }
-        Task::Hardware(kinds) => {
-            let devices = encode::hardware::run(kinds);
-            return Ok(Output::Hardware { devices });
+        Task::Hardware { gpus } => return Ok(gpu::trial::run(*gpus, &mut progress)),
+        Task::GpuReport(gpu) => {
+            return gpu::report::run(gpu, &output, &mut progress).map(Output::GpuReport);
         }
     };
     output.finish(&manifest)?;

@@ -42,6 +42,8 @@ impl Pipeline {
     pub const ENTRY: &'static str = "entry";
     /// The element directly after the decoder.
     pub const DECODED: &'static str = "decoded";
+    /// A GPU's deinterlacer. It outputs a frame for each field, and every second one is dropped.
+    pub const DEINTERLACER: &'static str = "deinterlacer";
     /// The element that converts full-range frames to limited range.
     pub const FULL_RANGE: &'static str = "fullrange";
     /// The element after the decoder at which frames are counted, retimed and trimmed to the
@@ -174,6 +176,7 @@ impl Running {
         if let Some(element) = pipeline.by_name(Pipeline::FULL_RANGE) {
             full_range::install(&element)?;
         }
+        crate::gpu::setup::apply(&pipeline);
         Ok(Self {
             audio_decoders: AudioDecoders::of(&pipeline),
             pipeline,
@@ -309,6 +312,13 @@ impl Running {
         self.failure_slot.clone()
     }
 
+    /// Makes this pipeline use the GPU contexts that `other` has created.
+    pub(super) fn share_contexts_of(&self, other: &Self) {
+        for context in other.pipeline.contexts() {
+            self.pipeline.set_context(&context);
+        }
+    }
+
     /// Sets the pipeline to `Playing`.
     pub(super) fn play(&self) -> Result<(), Failure> {
         self.change(gst::State::Playing)
@@ -415,7 +425,7 @@ impl Running {
     }
 
     /// Handles all pending bus messages without waiting.
-    fn drain_bus(&self) -> Result<(), Failure> {
+    pub(super) fn drain_bus(&self) -> Result<(), Failure> {
         while let Some(message) = self.pipeline.bus().and_then(|bus| bus.pop()) {
             self.handle_message(&message)?;
         }

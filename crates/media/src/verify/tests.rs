@@ -12,7 +12,7 @@ use protocol::media::manifest::{
 };
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution};
-use protocol::worker::{AudioOutput, AudioTask, Cells, Encoder, LadderTask, StillsTask, Task};
+use protocol::worker::{AudioOutput, AudioTask, Cells, LadderTask, StillsTask, Task};
 use testkit::probe::{ProbeBuilder, stereo_track};
 
 use super::{Error, read_manifest, sheets, unit};
@@ -52,8 +52,6 @@ fn ladder_task() -> Task {
         gop_frames: 3,
         segment_frames: 3,
         threads: 1,
-        encoder: Encoder::X264,
-        device: None,
         by_index: false,
         cells: None,
     })

@@ -2,7 +2,7 @@
 //!
 //! Only the settings for x264 were measured. Those for hardware follow the documentation of
 //! GStreamer 1.22, and an encoder is offered only where a trial with the same settings succeeds:
-//! see [`trials`].
+//! see `gpu::trial`.
 
 #![deny(
     clippy::disallowed_methods,
@@ -10,186 +10,109 @@
     clippy::iter_over_hash_type
 )]
 
-use protocol::cluster::format_level::Since;
-use protocol::media::{FrameRate, Rendition, Resolution, VideoCodec};
-use protocol::worker::{Device, Encoder};
+use protocol::gpu::GpuEncoder;
+use protocol::media::{Rendition, Resolution, VideoCodec};
+use protocol::worker::Encoder;
 
 use crate::pipeline::Pipeline;
 
 use crate::ladder::pipeline::KeyframeInterval;
 
-/// Placeholders for the names of a device's elements. [`fill`] replaces them.
-const ENCODER: &str = "{encoder}";
-const DECODER: &str = "{decoder}";
-pub(crate) const SCALER: &str = "{scaler}";
+/// Longest keyframe interval that every hardware encoder accepts.
+pub(crate) const GOP_FRAMES_MAX: u32 = 1024;
+/// NVENC's constant quality level for small, medium and large frames.
+const NVENC_QUALITY: [u32; 3] = [21, 22, 24];
+/// Quantiser of an H.264 edit proxy from a hardware encoder.
+const INTRA_QUANTISER: u32 = 20;
+/// Makes an encoder ignore every keyframe request after the first, for the next 31 years.
+const IGNORE_REQUESTS: &str = " min-force-key-unit-interval=1000000000000000000";
+const H264_OUTPUT: &str = "h264parse ! video/x-h264,profile=high,stream-format=avc,alignment=au";
 
-/// Replaces the placeholders in `text` by the elements of `device`.
-pub(crate) fn fill(device: &Device, text: &str) -> String {
-    let stem = device.element.strip_suffix("lpenc");
-    let stem = stem.or_else(|| device.element.strip_suffix("enc"));
-    let stem = stem.unwrap_or(&device.element);
-    let scaler = match device.encoder {
-        Encoder::Nv => "cudascale".to_owned(),
-        Encoder::Va | Encoder::VaLowPower => stem.replace("h264", "postproc"),
-        _ => "vapostproc".to_owned(),
-    };
-    text.replace(ENCODER, &device.element)
-        .replace(DECODER, &format!("{stem}dec"))
-        .replace(SCALER, &scaler)
+/// How a hardware encoder spends its bit rate.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RateControl {
+    /// The bit rate is a maximum, and simple content gets less. For streaming.
+    Quality,
+    /// The bit rate is the average. For subclips, which should match their source.
+    Average,
 }
 
-/// Test pipelines for one kind of encoder, tried on every device that has its elements.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Trial {
-    pub encoder: Encoder,
-    /// Encodes test frames with [`Pipeline::encoder`] 0 into sink 0.
-    pub encode: Pipeline,
-    /// Like `encode`, but the frames are first encoded, decoded and scaled without leaving the
-    /// device; `None` if this kind of encoder does not support that.
-    pub on_device: Option<Pipeline>,
-}
-
-impl Trial {
-    /// Number of frames that a trial encodes.
-    pub const FRAMES: u32 = 24;
-    /// The frame, besides the first, that must be encoded as a keyframe.
-    pub const KEYFRAME: u32 = 12;
-}
-
-/// The encoder for `rendition`: `encoder` for H.264, and SVT-AV1 for AV1.
-pub(crate) fn of(rendition: &Rendition, encoder: Encoder) -> Encoder {
-    match *rendition.codec {
-        VideoCodec::H264 => encoder,
-        VideoCodec::Av1 => Encoder::SvtAv1,
-    }
-}
-
-/// The elements that encode raw frames to AV1, or to H.264 with its parameter sets in the caps.
-/// Hardware encoders are placeholders for [`fill`].
+/// The elements that encode raw frames in software: to AV1, or to H.264 with its parameter sets in
+/// the caps.
 ///
 /// IDR frames are inserted only where the worker requests them, at the same positions in every
 /// rendition.
-pub(crate) fn element(
-    encoder: Encoder,
+pub(crate) fn software(index: usize, rendition: &Rendition, keys: KeyframeInterval) -> String {
+    match *rendition.codec {
+        VideoCodec::H264 => x264(index, rendition, keys),
+        VideoCodec::Av1 => svt_av1(index, rendition, keys),
+    }
+}
+
+/// Like [`software`], for a hardware encoder and NV12 frames. If the encoder cannot follow keyframe
+/// requests, `keys` must be a fixed interval.
+///
+/// B-frames are disabled, because drivers differ in how they place them around a requested
+/// keyframe. `gpu::setup` replaces NVENC's legacy preset where a current one is available.
+pub(crate) fn hardware(
+    encoder: &GpuEncoder,
     index: usize,
     rendition: &Rendition,
     keys: KeyframeInterval,
+    rate_control: RateControl,
 ) -> String {
-    let settings = match encoder {
-        Encoder::X264 => return x264(index, rendition, keys),
-        Encoder::SvtAv1 => return svt_av1(index, rendition, keys),
-        encoder => hardware(encoder, rendition, keys),
+    let (gop, requests) = if encoder.keyframes_on_request {
+        // The encoder's own interval is so long that it is never reached.
+        (keys.max.saturating_mul(4).clamp(8, GOP_FRAMES_MAX), "")
+    } else {
+        (keys.max, IGNORE_REQUESTS)
     };
-    format!(
-        "{} name={} {settings} ! h264parse ! video/x-h264,profile=high,stream-format=avc,alignment=au",
-        ENCODER,
-        Pipeline::encoder(index),
-    )
-}
-
-/// Settings for hardware encoders. B-frames are disabled, because drivers differ in how they place
-/// them around a requested keyframe.
-fn hardware(encoder: Encoder, rendition: &Rendition, keys: KeyframeInterval) -> String {
     let kbps = rendition.video_kbps;
-    let max_kbps = kbps.saturating_mul(3) / 2;
-    // Set the encoder's own keyframe interval so long that it is never reached, because the worker
-    // requests each keyframe.
-    let keyint_max = keys.max.saturating_mul(4).clamp(8, 1024);
-    match encoder {
-        Encoder::Nv => format!(
-            "rc-mode=vbr bitrate={kbps} max-bitrate={max_kbps} gop-size={keyint_max} bframes=0 aud=false"
+    // The target is given in percent of the maximum. Quality level 0 leaves the choice to NVENC.
+    let (max_kbps, percent, quality) = match rate_control {
+        RateControl::Quality => (kbps, 85, NVENC_QUALITY[size_class(rendition)]),
+        RateControl::Average => (kbps.saturating_mul(3) / 2, 66, 0),
+    };
+    let kbps = u64::from(max_kbps) * percent / 100;
+    let nvenc = format!(
+        "preset=hq bitrate={kbps} max-bitrate={max_kbps} vbv-buffer-size={} const-quality={quality} spatial-aq=true gop-size={gop} aud=false",
+        max_kbps.saturating_mul(2),
+    );
+    let settings = match encoder.kind {
+        Encoder::Nv => format!("rc-mode=vbr {nvenc} bframes=0"),
+        Encoder::NvCuda => format!("rate-control=vbr {nvenc} b-frames=0"),
+        Encoder::Va | Encoder::VaLowPower => format!(
+            "rate-control=vbr bitrate={kbps} target-percentage={percent} target-usage=4 mbbrc=enabled key-int-max={gop} b-frames=0 aud=false"
         ),
-        Encoder::Va | Encoder::VaLowPower => {
-            format!("rate-control=cbr bitrate={kbps} key-int-max={keyint_max} b-frames=0 aud=false")
-        }
         Encoder::Qsv => format!(
-            "rate-control=vbr bitrate={kbps} max-bitrate={max_kbps} gop-size={keyint_max} b-frames=0"
+            "rate-control=vbr bitrate={kbps} max-bitrate={max_kbps} target-usage=4 gop-size={gop} idr-interval=0 b-frames=0"
         ),
         Encoder::V4l2 | Encoder::X264 | Encoder::SvtAv1 => format!(
-            "extra-controls=\"controls,video_bitrate={},video_gop_size={keyint_max}\"",
-            u64::from(kbps) * 1000,
+            "extra-controls=\"controls,video_bitrate={},video_gop_size={gop}\"",
+            kbps * 1000,
         ),
-    }
+    };
+    let (element, name) = (&encoder.element, Pipeline::encoder(index));
+    format!("{element} name={name} {settings}{requests} ! {H264_OUTPUT}")
 }
 
-/// Converts raw frames to the format that hardware encoders accept. Ends with `!`, or is empty.
-pub(crate) const fn format(encoder: Encoder) -> &'static str {
-    match encoder {
-        Encoder::X264 | Encoder::SvtAv1 => "",
-        _ => "videoconvert ! video/x-raw,format=NV12 ! ",
-    }
-}
-
-/// Caps feature for this encoder's device memory; `None` if frames cannot stay on the device.
-pub(crate) const fn memory(encoder: Encoder) -> Option<&'static str> {
-    match encoder {
-        Encoder::Nv => Some("CUDAMemory"),
-        Encoder::Va | Encoder::VaLowPower | Encoder::Qsv => Some("VAMemory"),
-        Encoder::V4l2 | Encoder::X264 | Encoder::SvtAv1 => None,
-    }
-}
-
-/// Copies frames out of device memory.
-pub(crate) const fn download(encoder: Encoder) -> &'static str {
-    match encoder {
-        Encoder::Nv => "cudadownload",
-        _ => SCALER,
-    }
-}
-
-/// Decodes H.264 into device memory, and sets the frame rate, which the decoder may not know.
-pub(crate) fn decoder(memory: &str, rate: Option<FrameRate>) -> String {
-    let (num, den) = rate.map_or((0, 1), |rate| (rate.num(), rate.den()));
-    format!("{DECODER} ! capssetter caps=\"video/x-raw(memory:{memory}),framerate={num}/{den}\"")
+/// The elements that encode every NV12 frame as an IDR frame with a constant quantiser, for an edit
+/// proxy.
+pub(crate) fn hardware_intra(encoder: &GpuEncoder, index: usize) -> String {
+    let qp = INTRA_QUANTISER;
+    let settings = match encoder.kind {
+        Encoder::Nv => format!("preset=hq rc-mode=constqp qp-const={qp} gop-size=1 bframes=0"),
+        Encoder::NvCuda => format!("preset=hq rate-control=cqp qp-i={qp} gop-size=1 b-frames=0"),
+        Encoder::Qsv => format!("rate-control=cqp qp-i={qp} gop-size=1 idr-interval=0 b-frames=0"),
+        _ => format!("rate-control=cqp qpi={qp} key-int-max=1 b-frames=0"),
+    };
+    let (element, name) = (&encoder.element, Pipeline::encoder(index));
+    format!("{element} name={name} {settings} aud=false ! {H264_OUTPUT}")
 }
 
 /// Whether every hardware encoder accepts frames of this size.
-pub fn supports_size(size: Resolution) -> bool {
+pub(crate) fn supports_size(size: Resolution) -> bool {
     (160..=4096).contains(&size.width) && (64..=4096).contains(&size.height)
-}
-
-/// The trials of all kinds of encoders, best first.
-pub fn trials() -> Vec<Trial> {
-    let rendition = |width, height| Rendition {
-        name: "trial".to_owned(),
-        resolution: Resolution { width, height },
-        video_kbps: 2000,
-        skipped: Since(0),
-        codec: Since::default(),
-    };
-    let keys = KeyframeInterval::fixed(Trial::KEYFRAME);
-    let source = format!(
-        "videotestsrc num-buffers={} pattern=smpte ! video/x-raw,format=I420,width=640,height=360,framerate=30/1",
-        Trial::FRAMES,
-    );
-    let sink = format!(
-        "appsink name={} sync=false async=false wait-on-eos=false",
-        Pipeline::sink(0)
-    );
-    let trial = |encoder| {
-        let small = rendition(320, 180);
-        Trial {
-            encoder,
-            encode: Pipeline {
-                text: format!(
-                    "{source} ! {}{} ! {sink}",
-                    format(encoder),
-                    element(encoder, 0, &rendition(640, 360), keys),
-                ),
-            },
-            on_device: memory(encoder).map(|memory| Pipeline {
-                text: format!(
-                    "{source} ! {}{} ! h264parse ! {} ! {} ! video/x-raw(memory:{memory}),width=320,height=180 ! {} ! {sink}",
-                    format(encoder),
-                    element(encoder, 1, &rendition(640, 360), keys),
-                    decoder(memory, FrameRate::new(30, 1)),
-                    SCALER,
-                    element(encoder, 0, &small, keys),
-                ),
-            }),
-        }
-    };
-    Encoder::ALL.into_iter().map(trial).collect()
 }
 
 /// Maximum look-ahead of the encoder, and the number of frames that it holds back in addition.
@@ -281,80 +204,4 @@ fn size_class(rendition: &Rendition) -> usize {
     let size = rendition.resolution;
     let pixels = u64::from(size.width) * u64::from(size.height);
     usize::from(pixels > SMALL_PIXELS) + usize::from(pixels > LARGE_PIXELS)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn decoder_and_scaler_belong_to_the_same_device() {
-        let check = |encoder, element: &str, expected: &str| {
-            let device = Device {
-                encoder,
-                element: element.to_owned(),
-                sessions: Some(1),
-                whole: true,
-            };
-            assert_eq!(fill(&device, "{decoder} ! {scaler} ! {encoder}"), expected);
-        };
-        check(
-            Encoder::Nv,
-            "nvh264device1enc",
-            "nvh264device1dec ! cudascale ! nvh264device1enc",
-        );
-        check(
-            Encoder::VaLowPower,
-            "varenderD129h264lpenc",
-            "varenderD129h264dec ! varenderD129postproc ! varenderD129h264lpenc",
-        );
-        check(
-            Encoder::Qsv,
-            "qsvh264enc",
-            "qsvh264dec ! vapostproc ! qsvh264enc",
-        );
-    }
-
-    #[test]
-    fn a_trial_uses_the_settings_of_a_ladder() {
-        let keys = KeyframeInterval::fixed(Trial::KEYFRAME);
-        let rendition = Rendition {
-            name: String::new(),
-            resolution: Resolution {
-                width: 640,
-                height: 360,
-            },
-            video_kbps: 2000,
-            skipped: Since(0),
-            codec: Since::default(),
-        };
-        for trial in trials() {
-            let own = element(trial.encoder, 0, &rendition, keys);
-            assert!(trial.encode.text.contains(&own), "{trial:?}");
-            let named = trial.encode.text.contains(ENCODER);
-            assert_eq!(named, !trial.encoder.is_software());
-            let stays = trial.on_device.is_some();
-            assert_eq!(stays, memory(trial.encoder).is_some());
-        }
-    }
-
-    #[test]
-    fn hardware_encoders_get_the_bit_rate_and_add_no_keyframes() {
-        let rendition = Rendition {
-            name: String::new(),
-            resolution: Resolution {
-                width: 1920,
-                height: 1080,
-            },
-            video_kbps: 5000,
-            skipped: Since(0),
-            codec: Since::default(),
-        };
-        assert_eq!(
-            element(Encoder::Va, 2, &rendition, KeyframeInterval::fixed(60)),
-            "{encoder} name=encoder2 rate-control=cbr bitrate=5000 key-int-max=240 b-frames=0 aud=false ! h264parse ! video/x-h264,profile=high,stream-format=avc,alignment=au"
-        );
-        let v4l2 = element(Encoder::V4l2, 0, &rendition, KeyframeInterval::fixed(60));
-        assert!(v4l2.contains("video_bitrate=5000000"), "{v4l2}");
-    }
 }

@@ -3,4 +3,3 @@
 pub mod av1;
 pub mod encoder;
 pub mod gop;
-pub(crate) mod hardware;

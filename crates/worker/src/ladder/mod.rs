@@ -12,6 +12,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass};
+use protocol::gpu::Gpu;
 use protocol::media::manifest::{Manifest, Track, TrackKind};
 use protocol::media::{FrameRange, FrameRate, Rendition, SHORTEST_SEGMENT_MS, VideoCodec};
 use protocol::worker::LadderTask;
@@ -20,7 +21,10 @@ use super::input::Input;
 use super::output::{Output, TrackWriter};
 use super::pipeline::{FailureSlot, Pipeline, Running, internal, sample_time};
 use crate::encode::av1;
+use crate::encode::encoder::RateControl;
 use crate::encode::gop::SegmentGrid;
+use crate::input::sample_reader::{has_idr, nal_length_bytes};
+use crate::subtitles::captions;
 use crate::thumbnails::sprites::SpriteCapture;
 use crate::verify::fingerprint::Fingerprint;
 use crate::verify::frame_check::FrameCheck;
@@ -32,11 +36,12 @@ use cmaf::{Coding, Colour, Media, Sample};
 /// Renders `task` from `input` into `output`, and reports the number of encoded frames.
 pub(super) fn run(
     task: &LadderTask,
+    gpu: Option<&Gpu>,
     input: &str,
     output: &Output,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<Manifest, Failure> {
-    let opening = opening::render(task, input, output)?;
+    let opening = opening::render(task, gpu, input, output)?;
     if !opening.tracks.is_empty() {
         // Send a progress event now, because it makes the node check for playable segments.
         progress(1, task.frames.len());
@@ -47,7 +52,7 @@ pub(super) fn run(
     };
     let mut rest = task.clone();
     rest.renditions.retain(|rendition| !is_done(rendition));
-    let pipeline = pipeline::of(&rest, &task.renditions)?;
+    let pipeline = pipeline::of(&rest, &task.renditions, gpu, RateControl::Quality)?;
     let begun = &opening.tracks;
     let (mut manifest, _) = run_pipeline(&rest, &pipeline, input, output, progress, false, begun)?;
     if opening.is_whole {
@@ -117,7 +122,8 @@ pub(super) fn run_pipeline(
                 leave_out_frames(&thinner, clock.clone(), rendition.step());
             }
             let sink = pad(&running, &Pipeline::encoder(index), "sink")?;
-            force_key_units(&sink, clock.clone())?;
+            let gop_clock = clock.clone();
+            request_keyframes(&sink, move |ns| gop_clock.gop(ns))?;
             let mut rung = Rung::new(rendition, task.frames.end, clock.clone(), output);
             rung.is_listed = !task.by_index;
             if let Some(track) = begun.iter().find(|track| track.name == rendition.name) {
@@ -240,8 +246,12 @@ impl TrackClock {
     }
 }
 
-/// Requests an IDR frame from the encoder at the start of each GOP.
-fn force_key_units(sink: &gst::Pad, clock: TrackClock) -> Result<(), Failure> {
+/// Requests an IDR frame from the encoder at the start of each GOP. `gop` returns the number of the
+/// GOP at a time in nanoseconds.
+pub(crate) fn request_keyframes(
+    sink: &gst::Pad,
+    gop: impl Fn(u64) -> u64 + Send + Sync + 'static,
+) -> Result<(), Failure> {
     let source = sink
         .peer()
         .ok_or_else(|| internal("an encoder is not linked"))?;
@@ -252,7 +262,7 @@ fn force_key_units(sink: &gst::Pad, clock: TrackClock) -> Result<(), Failure> {
         let Some(pts) = info.buffer().and_then(|buffer| buffer.pts()) else {
             return gst::PadProbeReturn::Ok;
         };
-        let gop = clock.gop(pts.nseconds());
+        let gop = gop(pts.nseconds());
         if last.swap(gop, Ordering::Relaxed) != gop {
             let event = gst_video::DownstreamForceKeyUnitEvent::builder()
                 .all_headers(true)
@@ -262,6 +272,29 @@ fn force_key_units(sink: &gst::Pad, clock: TrackClock) -> Result<(), Failure> {
         gst::PadProbeReturn::Ok
     });
     Ok(())
+}
+
+/// Whether decoding can start at an encoder's `sample`. For H.264 the buffer's flags are not
+/// enough, because `h264parse` marks every I-frame as a keyframe, even if later frames refer to
+/// earlier ones.
+pub(crate) fn is_sync_sample(sample: &gst::Sample, codec: VideoCodec) -> bool {
+    sample.buffer().is_some_and(|buffer| match codec {
+        VideoCodec::H264 => {
+            let length_bytes = sample.caps().and_then(nal_length_bytes).unwrap_or(4);
+            let data = buffer.map_readable();
+            data.is_ok_and(|data| has_idr(&data, length_bytes))
+        }
+        VideoCodec::Av1 => !buffer.flags().contains(gst::BufferFlags::DELTA_UNIT),
+    })
+}
+
+/// The H.264 sample `data` of `buffer`, with the closed captions of its source frame. Most hardware
+/// encoders pass them on as metadata but do not write them.
+fn with_captions(buffer: &gst::BufferRef, data: &[u8]) -> Vec<u8> {
+    let metas = buffer.iter_meta::<gst_video::VideoCaptionMeta>();
+    let metas = metas.filter(|meta| meta.caption_type() == gst_video::VideoCaptionType::Cea708Raw);
+    let cc_data: Vec<u8> = metas.flat_map(|meta| meta.data().to_vec()).collect();
+    captions::insert(data, &cc_data)
 }
 
 /// Reduces the frame rate by passing every `step`-th frame, counted from the start of each GOP.
@@ -365,10 +398,10 @@ impl Rung {
             .map_readable()
             .map_err(|error| internal(&error.to_string()))?;
         let data = match *self.rendition.codec {
-            VideoCodec::H264 => data.to_vec(),
+            VideoCodec::H264 => with_captions(buffer, &data),
             VideoCodec::Av1 => av1::sample(&data),
         };
-        let sync = !buffer.flags().contains(gst::BufferFlags::DELTA_UNIT);
+        let sync = is_sync_sample(sample, *self.rendition.codec);
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let state = state
             .as_mut()
@@ -383,7 +416,7 @@ impl Rung {
                 state.writer.list(&self.kind(), codec)?;
             }
         } else if state.gop.is_empty() {
-            return Err(internal("the encoder did not start with an IDR picture"));
+            return Err(internal("the encoder did not start with an IDR frame"));
         }
         state.last_ns = state.last_ns.max(ns);
         state.gop.push(Sample {

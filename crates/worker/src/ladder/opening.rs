@@ -5,11 +5,13 @@
 use std::collections::BTreeMap;
 
 use protocol::failure::Failure;
+use protocol::gpu::Gpu;
 use protocol::media::manifest::{Manifest, Track};
 use protocol::media::{FrameRange, Rendition, VideoCodec};
 use protocol::worker::LadderTask;
 
 use super::{TrackClock, pipeline, run_pipeline};
+use crate::encode::encoder::RateControl;
 use crate::input::original::is_arriving;
 use crate::output::Output;
 
@@ -25,11 +27,16 @@ pub(super) struct Opening {
 
 /// Renders the opening of `task` and lists it for playback. The result is empty if an opening would
 /// not help.
-pub(super) fn render(task: &LadderTask, input: &str, output: &Output) -> Result<Opening, Failure> {
+pub(super) fn render(
+    task: &LadderTask,
+    gpu: Option<&Gpu>,
+    input: &str,
+    output: &Output,
+) -> Result<Opening, Failure> {
     let Some(first) = of(task) else {
         return Ok(Opening::default());
     };
-    let pipeline = pipeline::of(&first, &task.renditions)?;
+    let pipeline = pipeline::of(&first, &task.renditions, gpu, RateControl::Quality)?;
     let (manifest, _) = run_pipeline(&first, &pipeline, input, output, &mut |_, _| (), false, &[])?;
     let Manifest {
         tracks, captions, ..

@@ -11,12 +11,14 @@
 
 use std::fmt::Write as _;
 
+use protocol::gpu::{Gpu, Stages};
+use protocol::media::Rendition;
 use protocol::media::probe::{Probe, VideoTrack};
-use protocol::media::{Rendition, VideoCodec};
-use protocol::worker::{Encoder, LadderTask};
+use protocol::worker::LadderTask;
 
 use crate::elements::{Error, entry, source, upright, video_decoder};
-use crate::encode::encoder::{self, ENCODER_DELAY, LOOK_AHEAD};
+use crate::encode::encoder::{self, ENCODER_DELAY, LOOK_AHEAD, RateControl};
+use crate::gpu::{self, plan::LadderPlan};
 use crate::pipeline::Pipeline;
 use crate::thumbnails::sprites::pipeline as sprites;
 use crate::video::colour;
@@ -29,6 +31,15 @@ pub struct KeyframeInterval {
 }
 
 impl KeyframeInterval {
+    /// The interval between the IDR frames of `task`.
+    pub(crate) fn of(task: &LadderTask) -> Self {
+        if task.keys.is_empty() {
+            Self::fixed(task.gop_frames)
+        } else {
+            Self::between(&task.keys, task.frames.end, task.gop_frames)
+        }
+    }
+
     /// An IDR frame every `gop_frames` frames.
     pub fn fixed(gop_frames: u32) -> Self {
         let gop_frames = gop_frames.max(1);
@@ -52,7 +63,7 @@ impl KeyframeInterval {
     }
 
     /// The interval in encoded frames when only every `step`-th frame is encoded.
-    fn every(self, step: u32) -> Self {
+    pub(crate) fn every(self, step: u32) -> Self {
         Self {
             min: (self.min / step).max(1),
             max: self.max.div_ceil(step),
@@ -66,92 +77,63 @@ impl KeyframeInterval {
     }
 }
 
+/// Four frames are enough for the encoders to run in parallel. x264 buffers its own look-ahead, and
+/// the branches never join again, so they cannot deadlock.
+pub(crate) const QUEUE: &str = "queue max-size-buffers=4 max-size-bytes=0 max-size-time=0";
+
 /// Builds the pipeline for `task`: one sink per rendition, in order, and one for the thumbnails.
-/// Frames stay in device memory if possible.
+/// It uses `gpu` for every stage that it can. `rate_control` applies to hardware encoders.
 ///
 /// If `task` has only some of the renditions of `ladder`, frames are still scaled through the other
 /// sizes, so that they are identical to those of the full ladder.
 ///
 /// # Errors
 /// The container or codec is not supported, or there are no renditions.
-pub(super) fn of(task: &LadderTask, ladder: &[Rendition]) -> Result<Pipeline, Error> {
-    let (probe, renditions) = (&task.probe, &task.renditions);
-    let keys = if task.keys.is_empty() {
-        KeyframeInterval::fixed(task.gop_frames)
-    } else {
-        KeyframeInterval::between(&task.keys, task.frames.end, task.gop_frames)
-    };
-    let device_pipeline = match task.device.as_ref().filter(|device| device.whole) {
-        Some(_) => on_device(probe, renditions, keys, task.encoder)?,
-        None => None,
-    };
-    let cells = task.cells.as_ref();
-    let (mut pipeline, branch) = if let Some(pipeline) = device_pipeline {
-        let branch =
-            cells.map(|cells| sprites::branch_on_device(renditions.len(), cells, task.encoder));
-        (pipeline, branch)
-    } else {
-        let pipeline = describe_part(probe, ladder, renditions, keys, task.threads, task.encoder)?;
-        let branch = cells.map(|cells| sprites::branch(renditions.len(), cells));
-        (pipeline, branch)
-    };
-    pipeline.text.push_str(&branch.unwrap_or_default());
-    if let Some(device) = &task.device {
-        pipeline.text = encoder::fill(device, &pipeline.text);
+pub(crate) fn of(
+    task: &LadderTask,
+    ladder: &[Rendition],
+    gpu: Option<&Gpu>,
+    rate_control: RateControl,
+) -> Result<Pipeline, Error> {
+    let plan = gpu.map(|gpu| LadderPlan::new(task, ladder, gpu));
+    if let Some(plan) = plan.filter(|plan| plan.stages() != Stages::default()) {
+        return gpu::ladder::describe(task, ladder, &plan, rate_control);
+    }
+    let (renditions, keys) = (&task.renditions, KeyframeInterval::of(task));
+    let mut pipeline = in_software(&task.probe, ladder, renditions, keys, task.threads)?;
+    if let Some(cells) = &task.cells {
+        pipeline.text += &sprites::branch(renditions.len(), cells);
     }
     Ok(pipeline)
 }
 
-/// Builds the pipeline that decodes in software. `keys` is the interval between requested IDR
-/// frames, and `threads` is the total number of threads.
-///
-/// # Errors
-/// The container or codec is not supported, or there are no renditions.
-pub(crate) fn describe(
-    probe: &Probe,
-    renditions: &[Rendition],
-    keys: KeyframeInterval,
-    threads: u16,
-    encoder: Encoder,
-) -> Result<Pipeline, Error> {
-    describe_part(probe, renditions, renditions, keys, threads, encoder)
-}
-
 /// Scales to each size of `ladder`, and encodes those that are in `renditions`.
-fn describe_part(
+fn in_software(
     probe: &Probe,
     ladder: &[Rendition],
     renditions: &[Rendition],
     keys: KeyframeInterval,
     threads: u16,
-    encoder: Encoder,
 ) -> Result<Pipeline, Error> {
-    let first = ladder.first().ok_or(Error::NoRenditions)?;
+    let top = ladder.first().ok_or(Error::NoRenditions)?;
     let video = &probe.video;
     source(&probe.container)?;
     let mut text = format!(
-        "{} ! {} ! {}identity name={} silent=true ! {}{}",
+        "{} ! {} ! {}identity name={} silent=true ! {}",
         entry(),
         video_decoder(&video.codec, decoder_threads(threads))?,
         normalise(video),
         Pipeline::GATE,
-        upright(video.rotation),
-        crop_to_even(video, first),
+        to_top(video, top),
     );
-    // Four frames are enough for the encoders to run in parallel. x264 buffers its own look-ahead,
-    // and the branches never join again, so they cannot deadlock.
-    let queue = "queue max-size-buffers=4 max-size-bytes=0 max-size-time=0";
     let mut steps = ladder.iter().enumerate();
     for (index, rendition) in renditions.iter().enumerate() {
         if index > 0 {
-            let _ = write!(text, " tee{}. ! {queue} ! ", index - 1);
+            let _ = write!(text, " tee{}. ! {QUEUE} ! ", index - 1);
         }
         for (step, size) in steps.by_ref() {
-            let is_8_bit = step > 0 || !is_progressive(video) || !needs_tone_mapping(video);
-            let _ = write!(text, "{} ! ", scale(size, is_8_bit));
-            // Tone mapping costs least after scaling.
-            if step == 0 && is_progressive(video) {
-                text.push_str(&to_sdr(video));
+            if step > 0 {
+                let _ = write!(text, "{} ! ", scale(size, true));
             }
             if size == rendition {
                 break;
@@ -159,97 +141,50 @@ fn describe_part(
         }
         let _ = write!(
             text,
-            "tee name=tee{index} tee{index}. ! {queue} ! {}{}{} ! appsink name={} sync=false async=false max-buffers=8",
-            fewer_frames(index, rendition, video, ""),
-            encoder::format(encoder::of(rendition, encoder)),
-            encoder::element(
-                encoder::of(rendition, encoder),
-                index,
-                rendition,
-                keys.every(rendition.step())
-            ),
+            "tee name=tee{index} tee{index}. ! {QUEUE} ! {}{} ! appsink name={} sync=false async=false max-buffers=8",
+            fewer_frames(index, rendition, video),
+            encoder::software(index, rendition, keys.every(rendition.step())),
             Pipeline::sink(index),
         );
     }
     Ok(Pipeline { text })
 }
 
+/// Turns the output of [`normalise`] into the frames of the `top` rendition. Ends with `!`.
+pub(crate) fn to_top(video: &VideoTrack, top: &Rendition) -> String {
+    // Tone mapping costs least after scaling.
+    let to_sdr = if is_progressive(video) {
+        to_sdr(video)
+    } else {
+        String::new()
+    };
+    format!(
+        "{}{}{} ! {to_sdr}",
+        upright(video.rotation),
+        crop_to_even(video, top),
+        scale(top, to_sdr.is_empty()),
+    )
+}
+
 /// Elements for a rendition with a reduced frame rate: one at which the worker drops frames, and
 /// one that sets the new rate for the encoder. Ends with `!`, or is empty.
-fn fewer_frames(index: usize, rendition: &Rendition, video: &VideoTrack, memory: &str) -> String {
+pub(crate) fn fewer_frames(index: usize, rendition: &Rendition, video: &VideoTrack) -> String {
     if rendition.step() == 1 {
         return String::new();
     }
     let rate = rendition.frame_rate(video.frame_rate);
     format!(
-        "identity name={} silent=true ! capssetter caps=\"video/x-raw{memory},framerate={}/{}\" ! ",
+        "identity name={} silent=true ! capssetter caps=\"video/x-raw,framerate={}/{}\" ! ",
         Pipeline::thinner(index),
         rate.num(),
         rate.den(),
     )
 }
 
-/// Builds the pipeline that decodes, scales and encodes entirely on the device of `encoder`.
-/// Returns `None` if the video needs a step that only the CPU can do.
-///
-/// # Errors
-/// The container is not supported.
-fn on_device(
-    probe: &Probe,
-    renditions: &[Rendition],
-    keys: KeyframeInterval,
-    encoder: Encoder,
-) -> Result<Option<Pipeline>, Error> {
-    let (video, first) = (&probe.video, renditions.first());
-    let (Some(memory), Some(first)) = (encoder::memory(encoder), first) else {
-        return Ok(None);
-    };
-    let supported = video.codec == "h264"
-        && (video.bit_depth, video.chroma.as_str()) == (8, "4:2:0")
-        && is_progressive(video)
-        && !needs_tone_mapping(video)
-        && !video.colour.full_range
-        && video.rotation == 0
-        && video.coded == video.display
-        && crop_to_even(video, first).is_empty()
-        && renditions
-            .iter()
-            .all(|rendition| *rendition.codec == VideoCodec::H264);
-    if !supported {
-        return Ok(None);
-    }
-    source(&probe.container)?;
-    let mut text = format!(
-        "{} ! h264parse ! {} ! identity name={} silent=true ! identity name={} silent=true ! ",
-        entry(),
-        encoder::decoder(memory, Some(video.frame_rate)),
-        Pipeline::DECODED,
-        Pipeline::GATE,
-    );
-    let queue = "queue max-size-buffers=4 max-size-bytes=0 max-size-time=0";
-    for (index, rendition) in renditions.iter().enumerate() {
-        if index > 0 {
-            let _ = write!(text, " tee{}. ! {queue} ! ", index - 1);
-        }
-        let size = rendition.resolution;
-        let _ = write!(
-            text,
-            "{} ! video/x-raw(memory:{memory}),width={},height={} ! tee name=tee{index} tee{index}. ! {queue} ! {}{} ! appsink name={} sync=false async=false max-buffers=8",
-            encoder::SCALER,
-            size.width,
-            size.height,
-            fewer_frames(index, rendition, video, &format!("(memory:{memory})")),
-            encoder::element(encoder, index, rendition, keys.every(rendition.step())),
-            Pipeline::sink(index),
-        );
-    }
-    Ok(Some(Pipeline { text }))
-}
-
 /// Converts frames to progressive 4:2:0 in a colour space that H.264 players support, at the
 /// probe's constant rate. They have 8 bits, or 10 if [`to_sdr`] follows. Each element passes frames
 /// through if there is nothing to do.
-fn normalise(video: &VideoTrack) -> String {
+pub(crate) fn normalise(video: &VideoTrack) -> String {
     let mut text = format!(
         "{} ! videoconvert ! {} ! ",
         colour::normalised(video),
@@ -266,7 +201,7 @@ fn normalise(video: &VideoTrack) -> String {
     text
 }
 
-fn is_progressive(video: &VideoTrack) -> bool {
+pub(crate) fn is_progressive(video: &VideoTrack) -> bool {
     video.field_order == "progressive"
 }
 
@@ -304,6 +239,19 @@ pub(crate) fn raw_caps(video: &VideoTrack) -> String {
     )
 }
 
+/// The colorimetry that frames have after [`raw_caps`] and [`to_sdr`].
+pub(crate) fn output_colorimetry(video: &VideoTrack) -> String {
+    let codes = colour::limited(video);
+    let own = colour::notation(codes);
+    if needs_tone_mapping(video) || codes.matrix == 1 {
+        "bt709".to_owned()
+    } else if ["2:4:5:2", "2:4:16:2", "2:4:16:3"].contains(&own.as_str()) {
+        own
+    } else {
+        "bt601".to_owned()
+    }
+}
+
 /// Crops the odd last column or row if that alone gives the rendition's size.
 fn crop_to_even(video: &VideoTrack, rendition: &Rendition) -> String {
     let (display, wanted) = (video.display, rendition.resolution);
@@ -320,7 +268,7 @@ fn crop_to_even(video: &VideoTrack, rendition: &Rendition) -> String {
 }
 
 /// Scales to the size of `rendition`. Our own scaler supports 8-bit frames only.
-fn scale(rendition: &Rendition, is_8_bit: bool) -> String {
+pub(crate) fn scale(rendition: &Rendition, is_8_bit: bool) -> String {
     let size = rendition.resolution;
     let element = if is_8_bit {
         Pipeline::SCALE
@@ -364,15 +312,10 @@ pub(crate) mod tests {
     }
 
     fn text(probe: &Probe, renditions: &[Rendition], threads: u16) -> String {
-        describe(
-            probe,
-            renditions,
-            KeyframeInterval::fixed(60),
-            threads,
-            Encoder::X264,
-        )
-        .expect("offered")
-        .text
+        let keys = KeyframeInterval::fixed(60);
+        in_software(probe, renditions, renditions, keys, threads)
+            .expect("offered")
+            .text
     }
 
     #[test]
@@ -424,7 +367,7 @@ pub(crate) mod tests {
             rendition("360p", 640, 360, 800),
         ];
         let keys = KeyframeInterval::fixed(60);
-        let part = describe_part(&probe(), &ladder, &ladder[2..], keys, 2, Encoder::X264);
+        let part = in_software(&probe(), &ladder, &ladder[2..], keys, 2);
         let text = part.expect("offered").text;
         let steps = ["height=1080", "height=720", "height=360", "name=encoder0"];
         let places: Vec<_> = steps.iter().map(|step| text.find(step)).collect();
@@ -515,51 +458,5 @@ pub(crate) mod tests {
         assert!(text.contains("avdec_h264 max-threads=5"), "{text}");
         // With more than one thread, x264enc puts forced IDR frames in the wrong positions.
         assert_eq!(text.matches("threads=1 key-int").count(), 3, "{text}");
-    }
-
-    #[test]
-    fn frames_stay_on_the_device_if_the_cpu_is_not_needed() {
-        let renditions = [
-            rendition("1080p", 1920, 1080, 5000),
-            rendition("360p", 640, 360, 800),
-        ];
-        let keys = KeyframeInterval::fixed(60);
-        let device_text = |probe: &Probe, encoder| {
-            let made = on_device(probe, &renditions, keys, encoder);
-            made.expect("offered").map(|pipeline| pipeline.text)
-        };
-        let text = device_text(&probe(), Encoder::Nv).expect("it is plain");
-        assert!(
-            !text.contains("videoscale") && !text.contains("videoconvert"),
-            "{text}"
-        );
-        assert_eq!(text.matches("{encoder} name=encoder").count(), 2);
-        assert_eq!(text.matches("(memory:CUDAMemory),width=").count(), 2);
-        assert_eq!(device_text(&probe(), Encoder::V4l2), None);
-        let changes: [fn(&mut VideoTrack); 5] = [
-            |video| video.rotation = 90,
-            |video| video.field_order = "tff".to_owned(),
-            |video| video.codec = "prores".to_owned(),
-            |video| video.bit_depth = 10,
-            |video| video.hdr = true,
-        ];
-        for change in changes {
-            let mut probe = probe();
-            change(&mut probe.video);
-            assert_eq!(device_text(&probe, Encoder::Nv), None);
-        }
-    }
-
-    #[test]
-    fn hardware_can_encode_frames_that_were_decoded_in_software() {
-        let renditions = [rendition("360p", 640, 360, 800)];
-        let keys = KeyframeInterval::fixed(60);
-        let made = describe(&probe(), &renditions, keys, 2, Encoder::Va);
-        let text = made.expect("offered").text;
-        assert!(text.contains("avdec_h264"), "{text}");
-        assert!(
-            text.contains("format=NV12 ! {encoder} name=encoder0"),
-            "{text}"
-        );
     }
 }

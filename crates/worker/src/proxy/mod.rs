@@ -8,6 +8,7 @@ mod verify;
 mod video;
 
 use protocol::failure::{Failure, FailureClass};
+use protocol::gpu::Gpu;
 use protocol::media::FrameRange;
 use protocol::media::manifest::{Manifest, Object, Proxy};
 use protocol::media::probe::Probe;
@@ -34,12 +35,13 @@ const SCRATCH: &str = "parts";
 /// Renders `task` from `input` into `output`, and reports progress.
 pub(super) fn run(
     task: &ProxyTask,
+    gpu: Option<&Gpu>,
     input: &str,
     filename: &str,
     output: &Output,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<Manifest, Failure> {
-    let task = &pipeline::plan(task)?;
+    let task = &pipeline::plan(task, gpu)?;
     let mut steps = Steps::new(task, progress);
     let scratch = output.subfolder(SCRATCH)?;
     let encoded = video::run(task, input, filename, &scratch, &mut |done| {
@@ -253,6 +255,7 @@ fn probe_proxy(output: &Output, object: &Object, filename: &str) -> Result<Probe
         filename: filename.to_owned(),
         output: String::new(),
         task: Task::Probe,
+        gpu: None,
     })
 }
 

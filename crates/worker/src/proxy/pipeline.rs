@@ -11,6 +11,7 @@
 
 use std::fmt::Write as _;
 
+use protocol::gpu::Gpu;
 use protocol::media::Resolution;
 use protocol::media::probe::{AudioTrack, Probe, VideoTrack};
 use protocol::preset::{EditCodec, Lut, Preset};
@@ -19,6 +20,9 @@ use protocol::worker::{ProxyTask, Recording};
 use crate::elements::{
     Error, audio_decoder, audio_entry, entry, is_audio_decodable, source, video_decoder,
 };
+use crate::encode::encoder::hardware_intra;
+use crate::gpu::elements::proxy_decoder;
+use crate::gpu::plan::ProxyPlan;
 use crate::pipeline::Pipeline;
 use crate::video::colour;
 
@@ -84,7 +88,7 @@ pub fn task(
         size,
         threads,
     };
-    plan(&task)?;
+    plan(&task, None)?;
     Ok(task)
 }
 
@@ -92,7 +96,7 @@ pub fn task(
 ///
 /// # Errors
 /// An unsupported container or codec.
-pub(crate) fn plan(task: &ProxyTask) -> Result<Plan, Error> {
+pub(crate) fn plan(task: &ProxyTask, gpu: Option<&Gpu>) -> Result<Plan, Error> {
     let ProxyTask {
         probe,
         preset,
@@ -106,13 +110,14 @@ pub(crate) fn plan(task: &ProxyTask) -> Result<Plan, Error> {
         EditCodec::H264Intra => 1,
         _ => (*threads).clamp(1, LANES_MAX),
     };
+    let gpu = gpu.map(|gpu| ProxyPlan::new(task, gpu));
     Ok(Plan {
         probe: probe.clone(),
         preset: preset.clone(),
         lut: lut.clone(),
         size: *size,
         lanes,
-        video: video(probe, preset, *size, lanes, *threads)?,
+        video: video(task, gpu.as_ref(), lanes)?,
         sound: pcm_track_plans(probe)?,
         recorded: match recording {
             Some(recording) => pcm_track_plans(&recording.probe)?,
@@ -123,21 +128,28 @@ pub(crate) fn plan(task: &ProxyTask) -> Result<Plan, Error> {
     })
 }
 
-fn video(
-    probe: &Probe,
-    preset: &Preset,
-    size: Resolution,
-    lanes: u16,
-    threads: u16,
-) -> Result<Pipeline, Error> {
+fn video(task: &ProxyTask, gpu: Option<&ProxyPlan<'_>>, lanes: u16) -> Result<Pipeline, Error> {
+    let (probe, preset, size, threads) = (&task.probe, &task.preset, task.size, task.threads);
     let video = &probe.video;
+    let (decoder, scaler) = match gpu.and_then(|gpu| proxy_decoder(gpu, video, size)) {
+        // The frames have their final size, so this scaler passes them through.
+        Some(decoder) if gpu.is_some_and(|gpu| gpu.scale.is_some()) || size == video.coded => {
+            (decoder, "videoscale add-borders=false".to_owned())
+        }
+        // Our own scaler needs planar frames.
+        Some(decoder) => (decoder, format!("videoconvert ! {}", scaler(video))),
+        None => {
+            let decoder = video_decoder(&video.codec, (threads / 2).clamp(2, 16))?;
+            (decoder, scaler(video).to_owned())
+        }
+    };
+    let hardware = gpu.and_then(|gpu| gpu.encoder);
     // Queues let decoding, scaling and encoding run in parallel.
     let queue = "queue max-size-buffers=3 max-size-bytes=0 max-size-time=0";
     source(&probe.container)?;
     let mut text = format!(
-        "{} ! {} ! {} ! identity name={} silent=true ! {queue} ! {}identity name={} silent=true ! {}tee name=lanes",
+        "{} ! {decoder} ! {} ! identity name={} silent=true ! {queue} ! {scaler} ! {}identity name={} silent=true ! {}tee name=lanes",
         entry(),
-        video_decoder(&video.codec, (threads / 2).clamp(2, 16))?,
         colour::normalised(video),
         Pipeline::GATE,
         conversion(video, preset, size),
@@ -145,11 +157,17 @@ fn video(
         progressive_caps(video, preset.codec),
     );
     for lane in 0..usize::from(lanes) {
+        let (convert, encoder) = match hardware {
+            Some(hardware) => (
+                "videoconvert ! video/x-raw,format=NV12 ! ",
+                hardware_intra(hardware, lane),
+            ),
+            None => ("", encoder(lane, video, preset, threads)),
+        };
         let _ = write!(
             text,
-            " lanes. ! {queue} ! identity name={} silent=true  {} ! appsink name={} sync=false async=false max-buffers=8",
+            " lanes. ! {queue} ! {convert}identity name={} silent=true  {encoder} ! appsink name={} sync=false async=false max-buffers=8",
             Pipeline::encoder_input(lane),
-            encoder(lane, video, preset, threads),
             Pipeline::sink(lane),
         );
     }
@@ -166,7 +184,7 @@ fn progressive_caps(video: &VideoTrack, codec: EditCodec) -> &'static str {
     }
 }
 
-/// Converts frames to the chroma subsampling and size of the proxy, with LUT and file name.
+/// Follows a scaler. Gives frames the chroma subsampling and size of the proxy, LUT and file name.
 /// Interlacing and pixel aspect ratio stay as they are; the file describes them as the source does.
 fn conversion(video: &VideoTrack, preset: &Preset, size: Resolution) -> String {
     let format = match preset.codec {
@@ -177,12 +195,8 @@ fn conversion(video: &VideoTrack, preset: &Preset, size: Resolution) -> String {
     let colours = colours(video, preset.codec);
     // Convert to the proxy's pixel format last, because the LUT and the overlay need RGB.
     let mut text = format!(
-        "{} ! video/x-raw,width={},height={} ! capssetter caps=\"video/x-raw,pixel-aspect-ratio={}/{}\" ! ",
-        scaler(video),
-        size.width,
-        size.height,
-        video.pixel_aspect.0,
-        video.pixel_aspect.1,
+        "video/x-raw,width={},height={} ! capssetter caps=\"video/x-raw,pixel-aspect-ratio={}/{}\" ! ",
+        size.width, size.height, video.pixel_aspect.0, video.pixel_aspect.1,
     );
     if preset.lut.is_some() {
         let _ = write!(
@@ -307,7 +321,7 @@ mod tests {
     }
 
     fn planned(probe: &Probe, preset: &Preset, threads: u16) -> Plan {
-        plan(&task(probe, preset, None, threads).unwrap()).unwrap()
+        plan(&task(probe, preset, None, threads).unwrap(), None).unwrap()
     }
 
     #[test]

@@ -10,8 +10,8 @@ use crate::pipeline::Pipeline;
 use crate::proxy::pipeline::Plan;
 use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass};
-use protocol::media::FrameRange;
 use protocol::media::probe::Colour;
+use protocol::media::{FrameRange, VideoCodec};
 use protocol::preset::EditCodec;
 use protocol::subclip::Clock;
 
@@ -20,6 +20,7 @@ use super::encoder;
 use super::prores::Prores;
 use crate::audio::lock;
 use crate::input::Input;
+use crate::ladder::is_sync_sample;
 use crate::output::{Output, Stream};
 use crate::pipeline::{Running, internal, sample_time};
 use crate::verify::fingerprint::Fingerprint;
@@ -278,6 +279,11 @@ impl Received {
         let at_ns = at_ns.ok_or_else(|| internal("an encoded frame has no timestamp"))?;
         let size = u32::try_from(data.len())
             .map_err(|_| internal("an encoded frame is larger than 4 GiB"))?;
+        if codec == EditCodec::H264Intra && !is_sync_sample(sample, VideoCodec::H264) {
+            return Err(internal(
+                "the encoder output a frame that is not an IDR frame",
+            ));
+        }
         if self.caps.is_none() {
             self.caps = Some(caps);
             if codec == EditCodec::DnxhrLb {

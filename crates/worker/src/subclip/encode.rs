@@ -38,7 +38,7 @@ pub(super) fn run(
 ) -> Result<(), Failure> {
     let scratch = output.subfolder(SCRATCH)?;
     let files = vec![source];
-    let (encoded, _) = encode_video(task, ladder, &cut, &files, &scratch, progress)?;
+    let (encoded, _) = encode_video(task, ladder, &cut, &files, &scratch, progress, false)?;
     replace_video(&encoded, Some(cut), files, &scratch, finish)?;
     scratch.remove()
 }
@@ -87,7 +87,8 @@ pub(super) fn replace_video(
     finish(new_cut, files)
 }
 
-/// Encodes the video of `cut`, and returns the fingerprint of every frame.
+/// Encodes the video of `cut`, and returns the fingerprint of every frame if `all_fingerprints` is
+/// set. On a GPU, that would download every frame.
 pub(super) fn encode_video(
     task: &ClipTask,
     ladder: &Encode,
@@ -95,6 +96,7 @@ pub(super) fn encode_video(
     files: &[File],
     scratch: &Output,
     progress: &mut dyn FnMut(u64, u64),
+    all_fingerprints: bool,
 ) -> Result<(Encoded, Vec<Fingerprint>), Failure> {
     let mut video = cut.pictures();
     if let (Some(track), Some(source)) = (video.tracks.first_mut(), files.first()) {
@@ -111,7 +113,7 @@ pub(super) fn encode_video(
         &input,
         scratch,
         progress,
-        true,
+        all_fingerprints,
         &[],
     )?;
     let encoded = manifest.tracks.into_iter().next();

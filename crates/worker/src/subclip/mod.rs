@@ -14,6 +14,7 @@ use std::fs::File;
 use std::io::{Read as _, Seek as _, SeekFrom};
 
 use protocol::failure::{Failure, FailureClass};
+use protocol::gpu::Gpu;
 use protocol::media::manifest::{Manifest, Object};
 use protocol::media::timecode::Timecode;
 use protocol::subclip::{Clock, Mode};
@@ -39,6 +40,7 @@ use self::smart::Joined;
 /// Renders `task` from `input` into `output`, and reports progress.
 pub(super) fn run(
     task: &ClipTask,
+    gpu: Option<&Gpu>,
     input: &str,
     output: &Output,
     progress: &mut dyn FnMut(u64, u64),
@@ -48,7 +50,7 @@ pub(super) fn run(
     }
     let unreadable = |error: std::io::Error| Refusal::Unreadable.with_detail(error.to_string());
     let mut source = File::open(input).map_err(unreadable)?;
-    let plan = pipeline::plan(task)?;
+    let plan = pipeline::plan(task, gpu)?;
     let moov = match task.probe.container.as_str() {
         "mp4" | "mov" => {
             Some(read_moov(&mut source).map_err(|error| Refusal::Damaged.with_detail(error))?)

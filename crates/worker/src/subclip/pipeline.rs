@@ -7,14 +7,14 @@
 )]
 
 use protocol::cluster::format_level::Since;
+use protocol::gpu::Gpu;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition};
 use protocol::subclip::Mode;
-use protocol::worker::{ClipTask, Encoder, LadderTask};
+use protocol::worker::{ClipTask, LadderTask};
 
 use crate::elements::{Error, entry, source};
-use crate::encode::encoder::at_fixed_rate;
-use crate::ladder::pipeline::KeyframeInterval;
+use crate::encode::encoder::{RateControl, at_fixed_rate};
 use crate::pipeline::Pipeline;
 use crate::proxy::pipeline::{PcmTrackPlan, pcm_track_plans};
 
@@ -90,12 +90,12 @@ pub(crate) struct SequentialRead {
 ///
 /// # Errors
 /// The mode does not support this source, or something in the file cannot be decoded.
-pub(crate) fn plan(task: &ClipTask) -> Result<Plan, Error> {
+pub(crate) fn plan(task: &ClipTask, gpu: Option<&Gpu>) -> Result<Plan, Error> {
     let ClipTask { probe, .. } = task;
     offered(task.mode, probe)?;
-    let encoder = task.encoder.filter(|_| task.mode != Mode::Instant);
-    let encode = encoder.map(|encoder| encode(task, encoder)).transpose()?;
-    let sequential = match sequential_read(task, encoder) {
+    let gpu = gpu.filter(|_| can_use_gpu(task));
+    let encode = encodes(task).then(|| encode(task, gpu)).transpose()?;
+    let sequential = match sequential_read(task, gpu) {
         Ok(sequential) => Some(sequential),
         // Ignore the error, because a file with sample tables is unlikely to need sequential
         // reading.
@@ -105,11 +105,22 @@ pub(crate) fn plan(task: &ClipTask) -> Result<Plan, Error> {
     Ok(Plan { encode, sequential })
 }
 
+fn encodes(task: &ClipTask) -> bool {
+    task.encoder.is_some() && task.mode != Mode::Instant
+}
+
+/// Whether `task` re-encodes all its frames if it encodes any. Smart rendering of H.264 stays in
+/// software, because only x264 can match the parameter sets of the copied frames.
+pub(crate) fn can_use_gpu(task: &ClipTask) -> bool {
+    let has_seam = task.mode == Mode::Smart && task.probe.video.codec == "h264";
+    encodes(task) && !has_seam && !task.probe.is_audio()
+}
+
 /// The pipelines that read a file without usable sample tables.
 ///
 /// # Errors
 /// An unsupported container or audio codec.
-fn sequential_read(task: &ClipTask, encoder: Option<Encoder>) -> Result<SequentialRead, Error> {
+fn sequential_read(task: &ClipTask, gpu: Option<&Gpu>) -> Result<SequentialRead, Error> {
     let probe = &task.probe;
     let remux = parser(probe).map(|parser| {
         source(&probe.container)?;
@@ -120,7 +131,7 @@ fn sequential_read(task: &ClipTask, encoder: Option<Encoder>) -> Result<Sequenti
         );
         Ok(Pipeline { text })
     });
-    let encode = encoder.map(|encoder| ladder(probe, task, encoder));
+    let encode = encodes(task).then(|| ladder(probe, task, gpu));
     Ok(SequentialRead {
         remux: remux.transpose()?,
         sound: pcm_track_plans(probe)?,
@@ -133,17 +144,32 @@ fn sequential_read(task: &ClipTask, encoder: Option<Encoder>) -> Result<Sequenti
 ///
 /// # Errors
 /// The video cannot be decoded, or no encoder supports it.
-fn encode(task: &ClipTask, encoder: Encoder) -> Result<Encode, Error> {
+fn encode(task: &ClipTask, gpu: Option<&Gpu>) -> Result<Encode, Error> {
     let probe = &task.probe;
     let mut cut = probe.clone();
     if !has_sample_tables(probe) {
         // The video is remuxed to MOV first.
         "mov".clone_into(&mut cut.container);
     }
-    ladder(&cut, task, encoder)
+    ladder(&cut, task, gpu)
 }
 
-fn ladder(probe: &Probe, task: &ClipTask, encoder: Encoder) -> Result<Encode, Error> {
+fn ladder(probe: &Probe, task: &ClipTask, gpu: Option<&Gpu>) -> Result<Encode, Error> {
+    let task = ladder_task(probe, task);
+    let pipeline = crate::ladder::pipeline::of(&task, &task.renditions, gpu, RateControl::Average)?;
+    let text = pipeline
+        .text
+        .replacen(ONE_THREAD, &all_threads(task.threads), 1);
+    let text = at_fixed_rate(&limit_lookahead(&text));
+    Ok(Encode {
+        task,
+        pipeline: Pipeline { text },
+    })
+}
+
+/// The ladder of one rendition that encodes the frames of `task`, once they have been extracted to
+/// a file with `probe`.
+pub(crate) fn ladder_task(probe: &Probe, task: &ClipTask) -> LadderTask {
     let (frames, threads) = (task.frames, task.threads);
     let rate = probe.video.frame_rate;
     let gop_frames = u32::try_from(rate.frames_in_ms(GOP_MS)).unwrap_or(u32::MAX);
@@ -157,16 +183,7 @@ fn ladder(probe: &Probe, task: &ClipTask, encoder: Encoder) -> Result<Encode, Er
     let mut cut = probe.clone();
     cut.video.frames = frames.len();
     cut.video.duration_ns = rate.frame_to_ns(frames.len());
-    let mut pipeline = crate::ladder::pipeline::describe(
-        &cut,
-        &renditions,
-        KeyframeInterval::fixed(gop_frames),
-        threads,
-        encoder,
-    )?;
-    pipeline.text = pipeline.text.replacen(ONE_THREAD, &all_threads(threads), 1);
-    pipeline.text = at_fixed_rate(&limit_lookahead(&pipeline.text));
-    let task = LadderTask {
+    LadderTask {
         probe: cut,
         frames: FrameRange {
             start: 0,
@@ -181,11 +198,8 @@ fn ladder(probe: &Probe, task: &ClipTask, encoder: Encoder) -> Result<Encode, Er
         segment_frames: gop_frames,
         threads,
         cells: None,
-        encoder,
-        device: None,
         by_index: false,
-    };
-    Ok(Encode { task, pipeline })
+    }
 }
 
 /// The thread setting in a ladder pipeline. Its encoders have one thread each, because several of
@@ -250,6 +264,7 @@ fn bit_rate(probe: &Probe, size_bytes: u64) -> u32 {
 #[cfg(test)]
 mod tests {
     use protocol::media::{FrameRate, Resolution};
+    use protocol::worker::Encoder;
 
     use super::*;
     use crate::ladder::pipeline::tests::probe;
@@ -286,7 +301,7 @@ mod tests {
         for (threads, used) in [(0, 1), (2, 2), (64, 8)] {
             let mut task = task(probe());
             task.threads = threads;
-            let plan = plan(&task).expect("offered");
+            let plan = plan(&task, None).expect("offered");
             let text = plan.encode.expect("asked for").pipeline.text;
             assert!(text.contains(&format!(" threads={used} ")), "{text}");
         }
@@ -322,14 +337,14 @@ mod tests {
     fn a_file_without_sample_tables_is_remuxed_or_encoded_while_it_is_read() {
         let mut probe = probe();
         probe.container = "mkv".to_owned();
-        let found = plan(&task(probe.clone())).expect("offered");
+        let found = plan(&task(probe.clone()), None).expect("offered");
         let sequential = found.sequential.expect("offered");
         assert!(sequential.remux.is_some());
         let container = |encode: Option<Encode>| encode.expect("there").task.probe.container;
         assert_eq!(container(sequential.encode), "mkv");
         assert_eq!(container(found.encode), "mov");
         probe.video.field_order = "tff".to_owned();
-        let found = plan(&task(probe)).expect("offered");
+        let found = plan(&task(probe), None).expect("offered");
         assert_eq!(found.sequential.expect("offered").remux, None);
     }
 }

@@ -142,7 +142,8 @@ pub(super) fn run<'a>(
         // Decode the reference frames for the seam check in parallel, so that this adds no time at
         // the end.
         let after_seam = scope.spawn(|| seam_check::frames_after(video, &plan.seam, &files[0]));
-        let encoded = encode::encode_video(task, &plan.ladder, &head, &files, &scratch, progress);
+        let encoded =
+            encode::encode_video(task, &plan.ladder, &head, &files, &scratch, progress, true);
         let after_seam = after_seam.join();
         let after_seam =
             after_seam.map_err(|_| internal("decoding the frames after the splice point failed"));

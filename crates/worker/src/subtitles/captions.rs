@@ -1,8 +1,8 @@
 //! Pure: finds the closed captions in an H.264 track (CEA-608 and CEA-708).
 //!
 //! Broadcasters put them into SEI messages next to the slices (ATSC A/53 part 4). They are
-//! preserved when frames are copied. When frames are re-encoded, x264 keeps them and the other
-//! encoders drop them.
+//! preserved when frames are copied. When frames are re-encoded, x264 keeps them, and
+//! [`insert`] adds them for hardware encoders.
 
 #![deny(
     clippy::disallowed_methods,
@@ -89,6 +89,45 @@ impl Captions {
     }
 }
 
+/// Returns `sample` with the triplets of `cc_data` before its first slice, unless it already has
+/// captions. Each NAL unit must have a four-byte length prefix.
+pub(crate) fn insert(sample: &[u8], cc_data: &[u8]) -> Vec<u8> {
+    let mut rest = sample;
+    while let Some((length, units)) = rest.split_first_chunk::<4>()
+        && let Some((unit, after)) = units.split_at_checked(u32::from_be_bytes(*length) as usize)
+        && unit.first().is_some_and(|head| head & 0x1f > 5)
+    {
+        if unit
+            .windows(ATSC_CAPTIONS.len())
+            .any(|it| it == ATSC_CAPTIONS)
+        {
+            return sample.to_vec();
+        }
+        rest = after;
+    }
+    let mut result = sample[..sample.len() - rest.len()].to_vec();
+    // The count of a message has five bits.
+    for triplets in cc_data.as_chunks::<3>().0.chunks(31) {
+        let count = u8::try_from(triplets.len()).unwrap_or(0);
+        let mut unit = vec![SEI, 4, 11 + 3 * count];
+        let header = ATSC_CAPTIONS.into_iter().chain([0xc0 | count, 0xff]);
+        let trailer = [0xff, 0x80];
+        for byte in header
+            .chain(triplets.iter().flatten().copied())
+            .chain(trailer)
+        {
+            if byte <= 3 && unit.ends_with(&[0, 0]) {
+                unit.push(3);
+            }
+            unit.push(byte);
+        }
+        result.extend(u32::try_from(unit.len()).unwrap_or(0).to_be_bytes());
+        result.extend(unit);
+    }
+    result.extend(rest);
+    result
+}
+
 /// Reads an SEI payload type or size: the sum of any number of 255 bytes and one final smaller
 /// byte.
 fn sei_number(bytes: &[u8]) -> Option<(usize, &[u8])> {
@@ -115,6 +154,21 @@ fn without_emulation_prevention(unit: &[u8]) -> Vec<u8> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn captions_are_inserted_once_before_the_first_slice() {
+        let (delimiter, slice) = ([0, 0, 0, 2, 9, 0x10], [0, 0, 0, 2, 0x65, 0x88]);
+        let sample = [delimiter, slice].concat();
+        assert_eq!(insert(&sample, &[]), sample);
+        // The zeros need an emulation prevention byte.
+        let cc_data = [0xfa, 0, 0, 0, 0, 0, 0xfc, 0x94, 0x20];
+        let with = insert(&sample, &cc_data);
+        assert!(with.starts_with(&delimiter) && with.ends_with(&slice));
+        let mut captions = Captions::default();
+        captions.scan(&with);
+        assert_eq!(captions.names(), ["CC1"]);
+        assert_eq!(insert(&with, &cc_data), with);
+    }
 
     /// A sample with these `cc_data` triplets in an SEI message before its slice.
     fn sample_with(triplets: &[[u8; 3]]) -> Vec<u8> {

@@ -23,16 +23,32 @@ impl Fingerprint {
     /// Fingerprint of a frame with 8 to 16 bits per sample; `None` for formats that pack samples in
     /// another way.
     pub(crate) fn of(frame: &gst_video::VideoFrameRef<&gst::BufferRef>) -> Option<Self> {
-        let format = frame.format_info();
-        let depth = *format.depth().first()?;
-        let shift = *format.shift().first()?;
-        let step = usize::try_from(*format.pixel_stride().first()?).ok()?;
-        let offset = usize::try_from(*format.poffset().first()?).ok()?;
-        let plane = *format.plane().first()?;
+        Self::of_component(frame, 0)
+    }
+
+    /// Fingerprints of the luma and both chroma components of the raw frame in a sample.
+    pub(crate) fn of_components(sample: &gst::Sample) -> Option<[Self; 3]> {
+        let info = gst_video::VideoInfo::from_caps(sample.caps()?).ok()?;
+        let frame = gst_video::VideoFrameRef::from_buffer_ref_readable(sample.buffer()?, &info);
+        let frame = frame.ok()?;
+        let of = |component| Self::of_component(&frame, component);
+        Some([of(0)?, of(1)?, of(2)?])
+    }
+
+    fn of_component(
+        frame: &gst_video::VideoFrameRef<&gst::BufferRef>,
+        component: u32,
+    ) -> Option<Self> {
+        let (format, index) = (frame.format_info(), component as usize);
+        let depth = *format.depth().get(index)?;
+        let shift = *format.shift().get(index)?;
+        let step = usize::try_from(*format.pixel_stride().get(index)?).ok()?;
+        let offset = usize::try_from(*format.poffset().get(index)?).ok()?;
+        let plane = *format.plane().get(index)?;
         let stride = frame.plane_stride().get(usize::try_from(plane).ok()?);
         let stride = usize::try_from(*stride?).ok()?;
-        let width = frame.width() as usize;
-        let height = frame.height() as usize;
+        let width = frame.comp_width(component) as usize;
+        let height = frame.comp_height(component) as usize;
         if step == 0 || !(8..=16).contains(&depth) || width == 0 || height == 0 {
             return None;
         }

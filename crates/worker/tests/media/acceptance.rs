@@ -12,7 +12,7 @@ use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition};
 use protocol::preset::Preset;
 use protocol::subclip::{Clock, Mode};
-use protocol::worker::{Encoder, LadderTask, Request, Task};
+use protocol::worker::{LadderTask, Request, Task};
 
 use super::numbered::{NUMBERS, Numbered, read, set};
 use super::probe::probe;
@@ -78,6 +78,7 @@ pub(crate) fn proxy(
         filename: "A001_C002.mov".to_owned(),
         output: text(folder.path()),
         task: task.clone(),
+        gpu: None,
     };
     worker::render(&request, &mut |_| ())
         .map_err(|failure| format!("{}: {} {}", failure.code, failure.message, failure.detail))?;
@@ -327,8 +328,6 @@ fn check_rendition(
         keys: Vec::new(),
         cells: None,
         threads: 2,
-        encoder: Encoder::X264,
-        device: None,
         by_index: false,
     });
     let text = |path: &Path| path.to_str().expect("a plain path").to_owned();
@@ -337,6 +336,7 @@ fn check_rendition(
         filename: "A001_C002.mov".to_owned(),
         output: text(folder.path()),
         task: task.clone(),
+        gpu: None,
     };
     worker::render(&request, &mut |_| ())
         .map_err(|failure| format!("{}: {}", failure.code, failure.detail))?;

@@ -98,17 +98,10 @@ impl BinImpl for Libaom {}
 #[test]
 fn an_encoder_of_av1_passes_its_trial() {
     register();
-    let trial = Task::Hardware(vec![Encoder::X264, Encoder::SvtAv1]);
+    let trial = Task::Hardware { gpus: false };
     let found = render(std::path::Path::new("/"), std::path::Path::new("/"), trial);
-    let Ok(Output::Hardware { devices }) = found else {
-        panic!("{found:?}");
-    };
-    let names: Vec<&str> = devices.iter().map(|device| &*device.element).collect();
-    assert_eq!(names, ["x264enc", ELEMENT]);
-    // An AV1 encoder alone is not reported, because nothing can be rendered without H.264.
-    let alone = Task::Hardware(vec![Encoder::SvtAv1]);
-    let found = render(std::path::Path::new("/"), std::path::Path::new("/"), alone);
-    assert_eq!(found, Ok(Output::Hardware { devices: vec![] }));
+    let (software, gpus) = (vec![Encoder::X264, Encoder::SvtAv1], Vec::new());
+    assert_eq!(found, Ok(Output::Hardware { software, gpus }));
 }
 
 #[test]

@@ -19,6 +19,7 @@ pub(crate) fn probe(path: &Path) -> Result<Probe, Failure> {
         filename: "holiday.mp4".to_owned(),
         output: String::new(),
         task: Task::Probe,
+        gpu: None,
     })
 }
 

@@ -11,7 +11,7 @@ use protocol::media::manifest::{Manifest, Segment, Track};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution, SHORTEST_SEGMENT_MS};
 use protocol::worker::{
-    AudioTask, Cells, Encoder, LadderTask, Output, PROGRESS_FILE_SUFFIX, Request, StillsTask, Task,
+    AudioTask, Cells, LadderTask, Output, PROGRESS_FILE_SUFFIX, Request, StillsTask, Task,
 };
 
 use super::cases::{Case, Expect, Recipe, for_each};
@@ -24,6 +24,7 @@ pub(super) fn render(input: &Path, output: &Path, task: Task) -> Result<Output, 
         filename: "holiday.mp4".to_owned(),
         output: path(output),
         task,
+        gpu: None,
     };
     worker::render(&request, &mut |_| ())
         .map_err(|failure| format!("{}: {}", failure.code, failure.detail))
@@ -69,8 +70,6 @@ pub(super) fn ladder(probe: &Probe, frames: FrameRange) -> LadderTask {
         segment_frames: gop_frames * 2,
         threads: 2,
         cells: Some(cells),
-        encoder: Encoder::X264,
-        device: None,
         by_index: frames.len() != video.frames,
     }
 }
@@ -401,6 +400,7 @@ fn a_video_can_be_watched_before_all_renditions_are_done() {
             filename: "film.mp4".to_owned(),
             output: folder.path().to_str().expect("a plain path").to_owned(),
             task: Task::Ladder(task.clone()),
+            gpu: None,
         };
         let done = worker::render(&request, &mut |_| {
             early.get_or_insert_with(|| fs::read(&list).expect("listed before any progress"));

@@ -44,6 +44,7 @@ pub(crate) fn cut(
         filename: "holiday.mp4".to_owned(),
         output: text(folder.path()),
         task: task.clone(),
+        gpu: None,
     };
     worker::render(&request, &mut |_| ())?;
     let manifest: Manifest = media::verify::unit(folder.path(), &task).expect("the parent agrees");

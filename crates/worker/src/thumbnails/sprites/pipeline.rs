@@ -11,9 +11,8 @@
 
 use protocol::media::Resolution;
 use protocol::media::probe::Probe;
-use protocol::worker::{Cells, Encoder};
+use protocol::worker::Cells;
 
-use crate::encode::encoder;
 use crate::pipeline::Pipeline;
 
 /// Longer side of a thumbnail in pixels.
@@ -56,25 +55,21 @@ fn thumbnail_size(display: Resolution) -> Resolution {
 /// The branch from the lowest of `renditions` renditions to the sink for thumbnails, to be appended
 /// to a ladder.
 pub(crate) fn branch(renditions: usize, cells: &Cells) -> String {
-    branch_with(renditions, cells, "")
+    let lowest = format!("tee{}", renditions.saturating_sub(1));
+    branch_from(&lowest, "", renditions, cells)
 }
 
-/// Like [`branch`], for a ladder whose frames stay in the GPU memory of `encoder`.
-pub(crate) fn branch_on_device(renditions: usize, cells: &Cells, encoder: Encoder) -> String {
-    let download = encoder::download(encoder);
-    branch_with(renditions, cells, &format!("{download} ! video/x-raw ! "))
-}
-
-/// Builds the thumbnail branch. It converts frames to full-range BT.601, the only colour space of
-/// JPEG (JFIF).
-fn branch_with(renditions: usize, cells: &Cells, download: &str) -> String {
+/// Like [`branch`], from `tee` to sink number `sink`. `download` copies the selected frames to
+/// system memory; it ends with `!`, or is empty.
+///
+/// Frames are converted to full-range BT.601, the only colour space of JPEG (JFIF).
+pub(crate) fn branch_from(tee: &str, download: &str, sink: usize, cells: &Cells) -> String {
     format!(
-        " tee{}. ! identity name={} silent=true ! queue max-size-buffers=4 max-size-bytes=0 max-size-time=0 ! {download}videoscale add-borders=false ! video/x-raw,width={},height={},pixel-aspect-ratio=1/1 ! videoconvert ! video/x-raw,format=I420,colorimetry=1:4:7:1 ! appsink name={} sync=false async=false max-buffers=4",
-        renditions.saturating_sub(1),
+        " {tee}. ! identity name={} silent=true ! queue max-size-buffers=4 max-size-bytes=0 max-size-time=0 ! {download}videoscale add-borders=false ! video/x-raw,width={},height={},pixel-aspect-ratio=1/1 ! videoconvert ! video/x-raw,format=I420,colorimetry=1:4:7:1 ! appsink name={} sync=false async=false max-buffers=4",
         Pipeline::CELLS,
         cells.size.width,
         cells.size.height,
-        Pipeline::sink(renditions),
+        Pipeline::sink(sink),
     )
 }
 

@@ -1,6 +1,7 @@
 //! GStreamer element for HDR tone mapping, which GStreamer 1.22 lacks.
 //!
-//! It converts 10-bit 4:2:0 to 8-bit 4:2:0 in BT.709; see [`tone_mapping`].
+//! It converts 10-bit 4:2:0 to 8-bit 4:2:0 in BT.709; see [`tone_mapping`]. Planar frames stay
+//! planar, and P010 from a GPU becomes NV12.
 
 pub mod tone_mapping;
 
@@ -66,19 +67,20 @@ impl ElementImpl for Filter {
 
     fn pad_templates() -> &'static [gst::PadTemplate] {
         static TEMPLATES: LazyLock<Vec<gst::PadTemplate>> = LazyLock::new(|| {
-            let caps = |format| gst_video::VideoCapsBuilder::new().format(format).build();
+            use gst_video::VideoFormat::{I420, I42010le, Nv12, P01010le};
+            let caps = |formats| {
+                gst_video::VideoCapsBuilder::new()
+                    .format_list(formats)
+                    .build()
+            };
             let pads = [
-                (
-                    "sink",
-                    gst::PadDirection::Sink,
-                    gst_video::VideoFormat::I42010le,
-                ),
-                ("src", gst::PadDirection::Src, gst_video::VideoFormat::I420),
+                ("sink", gst::PadDirection::Sink, [I42010le, P01010le]),
+                ("src", gst::PadDirection::Src, [I420, Nv12]),
             ];
             pads.into_iter()
-                .filter_map(|(name, direction, format)| {
+                .filter_map(|(name, direction, formats)| {
                     let presence = gst::PadPresence::Always;
-                    gst::PadTemplate::new(name, direction, presence, &caps(format)).ok()
+                    gst::PadTemplate::new(name, direction, presence, &caps(formats)).ok()
                 })
                 .collect()
         });
@@ -111,13 +113,24 @@ impl BaseTransformImpl for Filter {
             ] {
                 structure.remove_field(gone);
             }
-            if direction == gst::PadDirection::Sink {
-                structure.set("format", "I420");
-                structure.set("colorimetry", "bt709");
-            } else {
-                structure.set("format", "I420_10LE");
+            let formats = structure.value("format").ok().cloned();
+            for (input, output) in [("I420_10LE", "I420"), ("P010_10LE", "NV12")] {
+                let (this, other) = match direction {
+                    gst::PadDirection::Sink => (input, output),
+                    _ => (output, input),
+                };
+                if formats
+                    .as_ref()
+                    .is_none_or(|formats| formats.can_intersect(&this.to_value()))
+                {
+                    let mut structure = structure.clone();
+                    structure.set("format", other);
+                    if direction == gst::PadDirection::Sink {
+                        structure.set("colorimetry", "bt709");
+                    }
+                    known.append_structure(structure);
+                }
             }
-            known.append_structure(structure);
         }
         Some(match filter {
             Some(filter) => filter.intersect_with_mode(&other, gst::CapsIntersectMode::First),
@@ -209,9 +222,11 @@ fn convert(
 ) -> Option<()> {
     let size = |side: u32| usize::try_from(side).ok();
     let (width, height) = (size(from.width())?, size(from.height())?);
-    let (y_in, cb_in, cr_in) = (lines(from, 0)?, lines(from, 1)?, lines(from, 2)?);
-    let stride = |plane: usize| usize::try_from(*to.plane_stride().get(plane)?).ok();
-    let (y_stride, cb_stride, cr_stride) = (stride(0)?, stride(1)?, stride(2)?);
+    let is_semi_planar = from.n_planes() == 2;
+    let last = from.n_planes() - 1;
+    let (y_in, cb_in, cr_in) = (lines(from, 0)?, lines(from, 1)?, lines(from, last)?);
+    let stride = |plane: u32| usize::try_from(*to.plane_stride().get(plane as usize)?).ok();
+    let (y_stride, cb_stride, cr_stride) = (stride(0)?, stride(1)?, stride(last)?);
     let [y_out, cb_out, cr_out, _] = to.planes_data_mut();
     let columns = width.div_ceil(2);
     for row in 0..height.div_ceil(2) {
@@ -220,8 +235,6 @@ fn convert(
             y_in(line.0)?.get(..width * 2)?,
             y_in(line.1)?.get(..width * 2)?,
         );
-        let cb = cb_in(row)?.get(..columns * 2)?;
-        let cr = cr_in(row)?.get(..columns * 2)?;
         let (upper, lower) = y_out.split_at_mut_checked(line.1 * y_stride)?;
         let (first, second) = if line.0 == line.1 {
             (lower.get_mut(..width)?, None)
@@ -229,30 +242,46 @@ fn convert(
             let upper = upper.get_mut(line.0 * y_stride..)?;
             (upper.get_mut(..width)?, Some(lower.get_mut(..width)?))
         };
-        let b_out = cb_out.get_mut(row * cb_stride..)?.get_mut(..columns)?;
-        let r_out = cr_out.get_mut(row * cr_stride..)?.get_mut(..columns)?;
-        block_row(lut, y, (cb, cr), (first, second), (b_out, r_out));
+        let b_out = cb_out.get_mut(row * cb_stride..)?;
+        if is_semi_planar {
+            let chroma = cb_in(row)?.get(..columns * 4)?.chunks_exact(4);
+            let out = b_out.get_mut(..columns * 2)?.as_chunks_mut::<2>().0;
+            let out = out.iter_mut().map(|[b, r]| (b, r));
+            block_row::<6>(
+                lut,
+                y,
+                chroma.map(|it| it.split_at(2)),
+                (first, second),
+                out,
+            );
+        } else {
+            let cb = cb_in(row)?.get(..columns * 2)?.chunks_exact(2);
+            let cr = cr_in(row)?.get(..columns * 2)?.chunks_exact(2);
+            let r_out = cr_out.get_mut(row * cr_stride..)?.get_mut(..columns)?;
+            let out = b_out.get_mut(..columns)?.iter_mut().zip(r_out);
+            block_row::<0>(lut, y, cb.zip(cr), (first, second), out);
+        }
     }
     Some(())
 }
 
-/// Converts one line of chroma, and the two lines of luma that belong to it.
-fn block_row(
+/// Converts one line of chroma, and the two lines of luma that belong to it. Each input sample
+/// has `PADDING` unused low bits.
+fn block_row<'a, const PADDING: u32>(
     lut: &Lut3d,
     (upper, lower): (&[u8], &[u8]),
-    (cb, cr): (&[u8], &[u8]),
+    colours: impl Iterator<Item = (&'a [u8], &'a [u8])>,
     (first, second): (&mut [u8], Option<&mut [u8]>),
-    (b_out, r_out): (&mut [u8], &mut [u8]),
+    chroma_out: impl Iterator<Item = (&'a mut u8, &'a mut u8)>,
 ) {
     let word = |bytes: &[u8]| match bytes {
-        [low, high] => u16::from_le_bytes([*low, *high]),
+        [low, high] => u16::from_le_bytes([*low, *high]) >> PADDING,
         _ => 0,
     };
     let mut unused = [0; 2];
     let mut second = second;
     let pairs = upper.chunks(4).zip(lower.chunks(4));
-    let colours = cb.chunks_exact(2).zip(cr.chunks_exact(2));
-    let outs = b_out.iter_mut().zip(r_out).zip(first.chunks_mut(2));
+    let outs = chroma_out.zip(first.chunks_mut(2));
     for (index, (((upper, lower), (cb, cr)), ((b, r), first))) in
         pairs.zip(colours).zip(outs).enumerate()
     {

@@ -29,6 +29,7 @@ fn clips_are_read_by_an_installed_element() {
         filename: "A001_C001.BRAW".to_owned(),
         output: String::new(),
         task: Task::Probe,
+        gpu: None,
     });
     let facts = facts.expect("there is an element");
     media::verify::facts(&facts).expect("plausible");

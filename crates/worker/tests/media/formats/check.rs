@@ -9,7 +9,7 @@ use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::preset::Preset;
 use protocol::subclip::{Clock, Mode};
-use protocol::worker::{AudioTask, Encoder, LadderTask, Request, StillsTask, Task};
+use protocol::worker::{AudioTask, LadderTask, Request, StillsTask, Task};
 use tempfile::TempDir;
 
 use super::compare::{
@@ -201,8 +201,6 @@ impl<'a> Rendered<'a> {
             segment_frames: gop_frames * 2,
             threads: 2,
             cells: None,
-            encoder: Encoder::X264,
-            device: None,
             by_index,
         });
         let (folder, manifest) = self.render(&task)?;
@@ -344,6 +342,7 @@ impl<'a> Rendered<'a> {
             filename: "holiday.mov".to_owned(),
             output: text(folder.path()),
             task: task.clone(),
+            gpu: None,
         };
         worker::render(&request, &mut |_| ())
             .map_err(|failure| format!("{} {}", failure.code, failure.detail))?;

@@ -1,0 +1,129 @@
+//! Pure: explains why a GPU or one of its stages cannot be used, and what to do about it.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::io;
+
+use protocol::gpu::Api;
+
+use super::devices::Device;
+
+/// Why GStreamer has no elements for `device`. `open_error` is the result of opening its device
+/// file, and `has_uvm` tells whether `/dev/nvidia-uvm` exists.
+pub(super) fn no_elements(
+    device: &Device,
+    open_error: Option<&io::Error>,
+    has_plugin: bool,
+    has_uvm: bool,
+) -> String {
+    let path = device.path();
+    let path = path.display();
+    match open_error {
+        Some(error) if error.kind() == io::ErrorKind::PermissionDenied => format!(
+            "Reelmesh doesn't have permission to open {path}. Add its user to the group that owns this file (usually `render` or `video`), and restart the node."
+        ),
+        Some(error) => format!("{path} can't be opened: {error}. Check that the GPU's kernel driver is loaded."),
+        None if !has_plugin => {
+            "The GStreamer plugin for this GPU is missing. Install gstreamer1.0-plugins-bad.".to_owned()
+        }
+        None if device.api == Api::Nvidia && !has_uvm => {
+            "CUDA can't start because /dev/nvidia-uvm is missing. Run `nvidia-modprobe -u -c 0` as root at boot.".to_owned()
+        }
+        None if device.api == Api::Nvidia => {
+            "CUDA did not start. Install libcuda1, libnvidia-encode1 and libnvcuvid1 in the version of the kernel driver, and check that `nvidia-smi` works.".to_owned()
+        }
+        None => format!("No VA-API driver for video was found for {path}. {}", va_driver(device)),
+    }
+}
+
+pub(super) fn no_encoder(device: &Device) -> String {
+    let advice = match device.api {
+        Api::Nvidia => {
+            "Install libnvidia-encode1; a container needs the `video` driver capability. Some models have no encoder."
+        }
+        _ => va_driver(device),
+    };
+    format!("The driver offers no H.264 encoder, so videos are encoded in software. {advice}")
+}
+
+pub(super) fn no_decoder(device: &Device) -> String {
+    let advice = match device.api {
+        Api::Nvidia => "Install libnvcuvid1; a container needs the `video` driver capability.",
+        _ => va_driver(device),
+    };
+    format!("The driver offers no decoder, so videos are decoded in software. {advice}")
+}
+
+pub(super) fn no_scaler(device: &Device) -> String {
+    let advice = match device.api {
+        Api::Nvidia => {
+            "GStreamer needs libnvrtc.so for that. Install nvidia-cuda-dev, or NVIDIA's cuda-nvrtc-dev package."
+        }
+        _ => va_driver(device),
+    };
+    format!("The GPU can't scale, so frames are scaled on the CPU. {advice}")
+}
+
+/// Describes a stage that failed its trial with GStreamer's `error`.
+pub(super) fn failed(stage: &str, element: &str, error: &str) -> String {
+    let element = element.split(' ').next().unwrap_or(element);
+    let advice = if error.to_lowercase().contains("preset") {
+        "This NVIDIA driver has dropped the presets that this version of GStreamer uses. Upgrade to GStreamer 1.24 or later (Debian 13)."
+    } else {
+        "Check that no other program is using up the GPU, and update its driver."
+    };
+    let error = error.trim_end_matches(['.', ';', ' ']);
+    format!("{stage} with {element} failed its test: {error}. {advice}")
+}
+
+fn va_driver(device: &Device) -> &'static str {
+    match device.driver.as_str() {
+        "i915" | "xe" => {
+            "Install intel-media-va-driver-non-free, or i965-va-driver for GPUs from before 2015."
+        }
+        "amdgpu" | "radeon" => "Install mesa-va-drivers.",
+        "nouveau" | "nvidia" => {
+            "Install NVIDIA's own driver, and make /dev/nvidia0 available to the node."
+        }
+        _ => "Install va-driver-all, and check what `vainfo` lists.",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unusable_gpu_gets_the_first_thing_to_fix() {
+        let device = |api, id: &str, driver: &str| Device {
+            id: id.to_owned(),
+            name: String::new(),
+            api,
+            driver: driver.to_owned(),
+            cuda_index: None,
+            elements: Vec::new(),
+        };
+        let amd = device(Api::Va, "renderD129", "amdgpu");
+        let nvidia = device(Api::Nvidia, "nvidia0", "");
+        let denied = io::ErrorKind::PermissionDenied.into();
+        for (text, expected) in [
+            (
+                no_elements(&amd, Some(&denied), false, false),
+                "permission to open /dev/dri/renderD129",
+            ),
+            (
+                no_elements(&amd, None, false, false),
+                "gstreamer1.0-plugins-bad",
+            ),
+            (no_elements(&amd, None, true, false), "mesa-va-drivers"),
+            (no_elements(&nvidia, None, true, false), "nvidia-modprobe"),
+            (no_elements(&nvidia, None, true, true), "libcuda1"),
+        ] {
+            assert!(text.contains(expected), "{text}");
+        }
+    }
+}

@@ -1,0 +1,185 @@
+//! Finds the GPUs of this machine, and the GStreamer elements that drive each of them.
+
+use std::fs::{self, OpenOptions};
+use std::io;
+use std::path::{Path, PathBuf};
+
+use gst::prelude::*;
+use protocol::gpu::Api;
+use protocol::worker::Encoder;
+
+/// Plug-ins whose elements each belong to one device.
+const PLUGINS: [(&str, Api); 4] = [
+    ("nvcodec", Api::Nvidia),
+    ("va", Api::Va),
+    ("qsv", Api::Va),
+    ("video4linux2", Api::V4l2),
+];
+
+/// A GPU before its trial.
+#[derive(Debug, Clone)]
+pub(super) struct Device {
+    /// Name of its device file.
+    pub(super) id: String,
+    pub(super) name: String,
+    pub(super) api: Api,
+    /// Its kernel driver, such as `i915`; empty if unknown.
+    pub(super) driver: String,
+    /// Its number in CUDA, which counts only the GPUs that this process can use.
+    pub(super) cuda_index: Option<u32>,
+    /// Names of its elements.
+    pub(super) elements: Vec<String>,
+}
+
+impl Device {
+    fn new(api: Api, id: String) -> Self {
+        let driver = fs::read_link(format!("/sys/class/drm/{id}/device/driver")).ok();
+        let driver = driver.as_deref().map(file_name).unwrap_or_default();
+        let name = match (api, driver.as_str()) {
+            (Api::Nvidia, _) => nvidia_model(&id).unwrap_or_else(|| "NVIDIA GPU".to_owned()),
+            (Api::V4l2, _) => "V4L2 encoder".to_owned(),
+            (_, "i915" | "xe") => "Intel GPU".to_owned(),
+            (_, "amdgpu" | "radeon") => "AMD GPU".to_owned(),
+            (_, "nouveau" | "nvidia") => "NVIDIA GPU".to_owned(),
+            (_, "") => "VA-API GPU".to_owned(),
+            (_, driver) => format!("{driver} GPU"),
+        };
+        Self {
+            id,
+            name,
+            api,
+            driver,
+            cuda_index: None,
+            elements: Vec::new(),
+        }
+    }
+
+    pub(super) fn path(&self) -> PathBuf {
+        let folder = if self.api == Api::Va {
+            "/dev/dri"
+        } else {
+            "/dev"
+        };
+        Path::new(folder).join(&self.id)
+    }
+
+    /// Why the device file cannot be opened.
+    pub(super) fn open_error(&self) -> Option<io::Error> {
+        OpenOptions::new()
+            .read(true)
+            .write(true)
+            .open(self.path())
+            .err()
+    }
+
+    /// Whether the GStreamer plug-in for this device is installed.
+    pub(super) fn has_plugin(&self) -> bool {
+        let plugin = PLUGINS.iter().find(|(_, api)| *api == self.api);
+        plugin.is_some_and(|(name, _)| gst::Registry::get().find_plugin(name).is_some())
+    }
+}
+
+/// Every GPU that has a device file or an element, each listed once.
+pub(super) fn find() -> Vec<Device> {
+    // Test each name, because the sandbox does not allow listing `/dev`.
+    let nvidia = (0..32).map(|number| (Api::Nvidia, format!("/dev/nvidia{number}")));
+    let render = (128..192).map(|number| (Api::Va, format!("/dev/dri/renderD{number}")));
+    let files = nvidia
+        .chain(render)
+        .filter(|(_, path)| Path::new(path).exists());
+    let mut devices: Vec<Device> = files
+        .map(|(api, path)| Device::new(api, file_name(path.as_ref())))
+        .collect();
+    let nvidia = devices
+        .iter_mut()
+        .filter(|device| device.api == Api::Nvidia);
+    for (index, device) in (0..).zip(nvidia) {
+        device.cuda_index = Some(index);
+    }
+    for (plugin, api) in PLUGINS {
+        for name in element_names(plugin) {
+            add_element(&mut devices, api, name);
+        }
+    }
+    // NVIDIA's driver also creates a render node for the same chip.
+    if devices.iter().any(|device| device.api == Api::Nvidia) {
+        devices.retain(|device| device.driver != "nvidia");
+    }
+    devices
+}
+
+/// The encoders, decoders and VA-API filters of `plugin`. Those of the first device come first.
+fn element_names(plugin: &str) -> Vec<String> {
+    let features = gst::Registry::get().features_by_plugin(plugin);
+    let is_needed = |name: &String| {
+        let mut suffixes = ["dec", "postproc", "deinterlace"].iter();
+        Encoder::ALL.iter().any(|kind| kind.is_element(name))
+            || (matches!(plugin, "nvcodec" | "va") && suffixes.any(|end| name.ends_with(end)))
+    };
+    let names = features.iter().map(|feature| feature.name().to_string());
+    let mut names: Vec<String> = names.filter(is_needed).collect();
+    names.sort_unstable_by(|a, b| (a.len(), a).cmp(&(b.len(), b)));
+    names
+}
+
+/// Adds the element called `name` to its device, which is created if it has no device file.
+fn add_element(devices: &mut Vec<Device>, api: Api, name: String) {
+    let Ok(element) = gst::ElementFactory::make(&name).build() else {
+        return;
+    };
+    let property = |name: &str| {
+        element
+            .find_property(name)
+            .map(|_| element.property_value(name))
+    };
+    let cuda_index = (api == Api::Nvidia).then(|| {
+        let index = property("cuda-device-id").and_then(|value| value.get::<u32>().ok());
+        index.unwrap_or(0)
+    });
+    let path = property("device-path").or_else(|| property("device"));
+    let path = path.and_then(|value| value.get::<String>().ok());
+    let id = match (cuda_index, path) {
+        (Some(index), _) => format!("nvidia{index}"),
+        (None, Some(path)) => file_name(path.as_ref()),
+        (None, None) => render_node_in(&name).unwrap_or_else(|| {
+            let first = devices.iter().find(|device| device.api == api);
+            first.map_or_else(|| "renderD128".to_owned(), |device| device.id.clone())
+        }),
+    };
+    let found = devices.iter_mut().find(|device| match cuda_index {
+        Some(_) => device.cuda_index == cuda_index,
+        None => device.id == id,
+    });
+    match found {
+        Some(device) => device.elements.push(name),
+        None => devices.push(Device {
+            cuda_index,
+            elements: vec![name],
+            ..Device::new(api, id)
+        }),
+    }
+}
+
+/// The device in an element name such as `varenderD129postproc`.
+fn render_node_in(element: &str) -> Option<String> {
+    let number = element.strip_prefix("varenderD")?.get(..3)?;
+    Some(format!("renderD{number}"))
+}
+
+fn nvidia_model(id: &str) -> Option<String> {
+    let minor = id.strip_prefix("nvidia")?;
+    let mut gpus = fs::read_dir("/proc/driver/nvidia/gpus").ok()?.flatten();
+    gpus.find_map(|gpu| {
+        let text = fs::read_to_string(gpu.path().join("information")).ok()?;
+        let field = |name: &str| text.lines().find_map(|line| line.strip_prefix(name));
+        let model = field("Model:")?.trim().to_owned();
+        (field("Device Minor:")?.trim() == minor).then_some(model)
+    })
+}
+
+fn file_name(path: &Path) -> String {
+    path.file_name()
+        .unwrap_or_default()
+        .to_string_lossy()
+        .into_owned()
+}

@@ -1,0 +1,164 @@
+//! Pure: the parts of a pipeline that decode, scale and transfer frames on a GPU.
+//!
+//! Each part ends with caps that name the memory of its frames. Without them, GStreamer could
+//! negotiate a copy through system memory.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use protocol::gpu::{Api, Decoder};
+use protocol::media::Resolution;
+use protocol::media::probe::VideoTrack;
+
+use super::plan::{ProxyPlan, scaling_steps};
+use crate::codec::VideoCodec;
+use crate::pipeline::Pipeline;
+use crate::video::colour;
+
+/// The pixel formats that all GPUs support, for 8 and 10 bits.
+pub(super) const NV12: &str = "NV12";
+pub(super) const P010: &str = "P010_10LE";
+
+/// Caps of raw frames in the GPU's memory.
+pub(super) const fn gpu_caps(api: Api) -> &'static str {
+    match api {
+        Api::Nvidia => "video/x-raw(memory:CUDAMemory)",
+        Api::Va => "video/x-raw(memory:VAMemory)",
+        Api::V4l2 => "video/x-raw",
+    }
+}
+
+/// Parser and decoder. They output frames with `caps`, in the GPU's or in system memory.
+///
+/// The first error stops the decoder. By default it would go on and output garbage.
+pub(super) fn decode(decoder: &Decoder, caps: &str) -> String {
+    let parser = VideoCodec::named(&decoder.codec).map_or("identity", |codec| codec.parser);
+    format!(
+        "{parser} ! {} max-errors=0 ! {caps} ! identity name={} silent=true",
+        decoder.element,
+        Pipeline::DECODED,
+    )
+}
+
+/// Outputs one progressive frame per coded frame; see [`Pipeline::DEINTERLACER`].
+pub(super) fn deinterlace(api: Api, element: &str) -> String {
+    let caps = gpu_caps(api);
+    format!("{element} name={} ! {caps}", Pipeline::DEINTERLACER)
+}
+
+/// Processes frames on a GPU without changing their colours.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Scaler<'a> {
+    pub(super) api: Api,
+    pub(super) element: &'a str,
+    /// Pixel format of the output.
+    pub(super) format: &'a str,
+    /// Colorimetry of both input and output. Left open, it would change with the frame size.
+    pub(super) colorimetry: &'a str,
+}
+
+impl Scaler<'_> {
+    /// Tags decoded frames with what the probe found, because a decoder may not know it.
+    pub(super) fn tag(self, video: &VideoTrack) -> String {
+        format!(
+            "capssetter caps=\"video/x-raw,framerate={}/{},colorimetry=(string){},interlace-mode=(string)progressive\"",
+            video.frame_rate.num(),
+            video.frame_rate.den(),
+            self.colorimetry,
+        )
+    }
+
+    /// Scales to `to`, with square pixels.
+    pub(super) fn scale(self, from: Resolution, to: Resolution) -> String {
+        let step = |size| format!("{} add-borders=false ! {}", self.element, self.caps(size));
+        let steps: Vec<String> = scaling_steps(from, to).into_iter().map(step).collect();
+        steps.join(" ! ")
+    }
+
+    /// Rotates clockwise by `rotation` degrees, which results in frames of `size`.
+    pub(super) fn rotate(self, element: &str, rotation: u16, size: Resolution) -> String {
+        let direction = match rotation {
+            90 => "90r",
+            180 => "180",
+            _ => "90l",
+        };
+        format!(
+            "{element} video-direction={direction} ! {}",
+            self.caps(size)
+        )
+    }
+
+    /// Converts frames in system memory to the pixel format, and copies them to the GPU.
+    pub(super) fn upload(self) -> String {
+        format!(
+            "videoconvert ! video/x-raw,{fields} ! {} ! {},{fields}",
+            self.transfer("cudaupload"),
+            gpu_caps(self.api),
+            fields = self.fields(),
+        )
+    }
+
+    /// Copies frames to system memory.
+    pub(super) fn download(self) -> String {
+        format!(
+            "{} ! video/x-raw,{}",
+            self.transfer("cudadownload"),
+            self.fields()
+        )
+    }
+
+    /// The element that copies frames. With VA-API, the scaler does that.
+    fn transfer(&self, cuda: &'static str) -> &str {
+        if self.api == Api::Nvidia {
+            cuda
+        } else {
+            self.element
+        }
+    }
+
+    fn fields(self) -> String {
+        format!(
+            "format={},colorimetry=(string){}",
+            self.format, self.colorimetry
+        )
+    }
+
+    fn caps(self, size: Resolution) -> String {
+        format!(
+            "{},{},width={},height={},pixel-aspect-ratio=1/1",
+            gpu_caps(self.api),
+            self.fields(),
+            size.width,
+            size.height,
+        )
+    }
+}
+
+/// Decodes the source of an edit proxy to system memory, scaled to `size` if the plan has a scaler.
+/// Returns `None` if the source is decoded in software.
+pub(crate) fn proxy_decoder(
+    plan: &ProxyPlan<'_>,
+    video: &VideoTrack,
+    size: Resolution,
+) -> Option<String> {
+    let decoder = plan.decoder?;
+    let Some(element) = plan.scale else {
+        return Some(decode(decoder, "video/x-raw"));
+    };
+    let scaler = Scaler {
+        api: plan.api,
+        element,
+        format: if video.bit_depth > 8 { P010 } else { NV12 },
+        colorimetry: &colour::notation(colour::complete(video)),
+    };
+    Some(format!(
+        "{} ! {} ! {} ! {}",
+        decode(decoder, gpu_caps(plan.api)),
+        scaler.tag(video),
+        scaler.scale(video.coded, size),
+        scaler.download(),
+    ))
+}
