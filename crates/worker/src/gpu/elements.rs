@@ -73,7 +73,13 @@ impl Scaler<'_> {
 
     /// Scales to `to`, with square pixels.
     pub(super) fn scale(self, from: Resolution, to: Resolution) -> String {
-        let step = |size| format!("{} add-borders=false ! {}", self.element, self.caps(size));
+        let step = |size| {
+            format!(
+                "{} add-borders=false ! {}",
+                self.element,
+                self.caps(gpu_caps(self.api), size)
+            )
+        };
         let steps: Vec<String> = scaling_steps(from, to).into_iter().map(step).collect();
         steps.join(" ! ")
     }
@@ -87,36 +93,28 @@ impl Scaler<'_> {
         };
         format!(
             "{element} video-direction={direction} ! {}",
-            self.caps(size)
+            self.caps(gpu_caps(self.api), size)
         )
     }
 
-    /// Converts frames in system memory to the pixel format, and copies them to the GPU.
-    pub(super) fn upload(self) -> String {
-        format!(
-            "videoconvert ! video/x-raw,{fields} ! {} ! {},{fields}",
-            self.transfer("cudaupload"),
-            gpu_caps(self.api),
-            fields = self.fields(),
-        )
+    /// Converts frames of `size` in system memory to the pixel format, and copies them to the GPU.
+    pub(super) fn upload(self, size: Resolution) -> String {
+        let transfer = self.transfer("cudaupload", gpu_caps(self.api), size);
+        format!("videoconvert ! video/x-raw,{} ! {transfer}", self.fields())
     }
 
-    /// Copies frames to system memory.
-    pub(super) fn download(self) -> String {
-        format!(
-            "{} ! video/x-raw,{}",
-            self.transfer("cudadownload"),
-            self.fields()
-        )
+    /// Copies frames of `size` to system memory.
+    pub(super) fn download(self, size: Resolution) -> String {
+        self.transfer("cudadownload", "video/x-raw", size)
     }
 
-    /// The element that copies frames. With VA-API, the scaler does that.
-    fn transfer(&self, cuda: &'static str) -> &str {
+    fn transfer(self, cuda_element: &str, caps: &str, size: Resolution) -> String {
         if self.api == Api::Nvidia {
-            cuda
-        } else {
-            self.element
+            return format!("{cuda_element} ! {caps},{}", self.fields());
         }
+        // With VA-API, the scaler copies frames. It would adopt the size of a later scaler if this
+        // one were left open.
+        format!("{} ! {}", self.element, self.caps(caps, size))
     }
 
     fn fields(self) -> String {
@@ -126,14 +124,24 @@ impl Scaler<'_> {
         )
     }
 
-    fn caps(self, size: Resolution) -> String {
+    fn caps(self, memory: &str, size: Resolution) -> String {
         format!(
-            "{},{},width={},height={},pixel-aspect-ratio=1/1",
-            gpu_caps(self.api),
+            "{memory},{},width={},height={},pixel-aspect-ratio=1/1",
             self.fields(),
             size.width,
             size.height,
         )
+    }
+}
+
+/// Follows a download, and copies frames that `video::full_range` will change in place.
+/// `cudadownload` only maps the GPU's frames, so a change would be uploaded again. Starts with `!`,
+/// or is empty.
+pub(super) fn copy_if_changed(video: &VideoTrack) -> &'static str {
+    if colour::complete(video).full_range && video.bit_depth == 8 {
+        " ! videoconvert ! video/x-raw,format=I420"
+    } else {
+        ""
     }
 }
 
@@ -155,10 +163,11 @@ pub(crate) fn proxy_decoder(
         colorimetry: &colour::notation(colour::complete(video)),
     };
     Some(format!(
-        "{} ! {} ! {} ! {}",
+        "{} ! {} ! {} ! {}{}",
         decode(decoder, gpu_caps(plan.api)),
         scaler.tag(video),
         scaler.scale(video.coded, size),
-        scaler.download(),
+        scaler.download(size),
+        copy_if_changed(video),
     ))
 }

@@ -16,7 +16,7 @@ use protocol::media::probe::VideoTrack;
 use protocol::media::{Rendition, Resolution};
 use protocol::worker::LadderTask;
 
-use super::elements::{NV12, P010, Scaler, decode, deinterlace, gpu_caps};
+use super::elements::{NV12, P010, Scaler, copy_if_changed, decode, deinterlace, gpu_caps};
 use super::plan::{LadderPlan, fixed_interval, needs_colour_conversion};
 use crate::elements::{Error, entry, source, upright, video_decoder};
 use crate::encode::encoder::{self, RateControl};
@@ -83,11 +83,11 @@ pub(crate) fn describe(
             software::fewer_frames(index, rendition, video),
             Pipeline::sink(index),
         );
-        last = Some((tee, memory));
+        last = Some((tee, memory, rendition.resolution));
     }
-    if let Some((cells, (tee, memory))) = task.cells.as_ref().zip(last) {
+    if let Some((cells, (tee, memory, size))) = task.cells.as_ref().zip(last) {
         let download = match memory {
-            Memory::Gpu => format!("{} ! ", scaler.download()),
+            Memory::Gpu => format!("{} ! ", scaler.download(size)),
             Memory::System => String::new(),
         };
         let sink = task.renditions.len();
@@ -122,6 +122,7 @@ fn from_gpu(
     } else {
         output
     };
+    let size = turned(top.resolution, video.rotation);
     let mut text = format!("{} ! {decoder} ! ", entry());
     if let Some(element) = plan.deinterlace {
         let _ = write!(text, "{} ! ", deinterlace(plan.api, element));
@@ -131,7 +132,7 @@ fn from_gpu(
         "{} ! identity name={} silent=true ! {}",
         scaler.tag(video),
         Pipeline::GATE,
-        scaler.scale(video.coded, turned(top.resolution, video.rotation)),
+        scaler.scale(video.coded, size),
     );
     if let Some(element) = plan.rotate {
         let rotate = scaler.rotate(element, video.rotation, top.resolution);
@@ -141,7 +142,8 @@ fn from_gpu(
         return (text, Memory::Gpu);
     }
     // The queue lets the GPU decode the next frames while the CPU works.
-    let _ = write!(text, " ! {} ! {QUEUE} ! ", scaler.download());
+    let (download, copy) = (scaler.download(size), copy_if_changed(video));
+    let _ = write!(text, " ! {download}{copy} ! {QUEUE} ! ");
     let reads_p010 = software::needs_tone_mapping(video)
         && scaler.format == P010
         && !colour::complete(video).full_range;
@@ -185,17 +187,19 @@ fn from_system_memory(
             Memory::System,
         ));
     }
-    let (upload, size) = (scaler.upload(), top.resolution);
+    let (size, upright_source) = (top.resolution, turned(video.coded, video.rotation));
     let text = match plan.rotate {
         Some(element) => format!(
-            "{text} ! {QUEUE} ! {upload} ! {} ! {}",
+            "{text} ! {QUEUE} ! {} ! {} ! {}",
+            scaler.upload(video.coded),
             scaler.scale(video.coded, turned(size, video.rotation)),
             scaler.rotate(element, video.rotation, size),
         ),
         None => format!(
-            "{text} ! {QUEUE} ! {}{upload} ! {}",
+            "{text} ! {QUEUE} ! {}{} ! {}",
             upright(video.rotation),
-            scaler.scale(turned(video.coded, video.rotation), size),
+            scaler.upload(upright_source),
+            scaler.scale(upright_source, size),
         ),
     };
     Ok((text, Memory::Gpu))
@@ -282,11 +286,16 @@ impl<'a> Graph<'a> {
     fn start(&mut self, memory: Memory, step: usize) -> Tap {
         let to_i420 = convert("I420", self.scaler);
         let (from, elements, step) = match (self.origin, memory) {
-            (_, Memory::Gpu) => (Self::TOP.to_owned(), self.scaler.upload(), 0),
+            (_, Memory::Gpu) => (
+                Self::TOP.to_owned(),
+                self.scaler.upload(self.ladder[0].resolution),
+                0,
+            ),
             (Memory::System, Memory::System) => (Self::TOP.to_owned(), to_i420, 0),
             // Scale on the GPU for as long as possible, so that the download is small.
             (Memory::Gpu, Memory::System) => {
-                let download = format!("{} ! {to_i420}", self.scaler.download());
+                let size = self.ladder[step].resolution;
+                let download = format!("{} ! {to_i420}", self.scaler.download(size));
                 (self.tee(Memory::Gpu, step), download, step)
             }
         };

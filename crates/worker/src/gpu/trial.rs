@@ -271,15 +271,15 @@ impl Trial<'_> {
             let failed = |error: &String| problems.push(advice::failed(stage, element, error));
             result.inspect_err(failed).ok().map(|()| element.to_owned())
         };
-        let through = |input: Scaler<'_>, elements: &str, output: Scaler<'_>| {
+        let through = |input: Scaler<'_>, elements: &str, output: Scaler<'_>, size| {
             let frames = test_frames(FRAMES, input.format);
             format!(
-                "{frames} ! {} ! {elements} ! {}",
-                input.upload(),
-                output.download()
+                "{frames} ! {} ! {elements} ! {} ! {TO_I420}",
+                input.upload(SIZE),
+                output.download(size)
             )
         };
-        let scale = |from, to: Scaler<'_>| through(from, &to.scale(SIZE, HALF_SIZE), to);
+        let scale = |from, to: Scaler<'_>| through(from, &to.scale(SIZE, HALF_SIZE), to, HALF_SIZE);
         let mut filters = Filters {
             scale: test("Scaling", &element, &scale(nv12, nv12), "identity"),
             ..Filters::default()
@@ -299,13 +299,13 @@ impl Trial<'_> {
                 width: SIZE.height,
                 height: SIZE.width,
             };
-            let text = through(nv12, &nv12.rotate(&element, 90, turned), nv12);
+            let text = through(nv12, &nv12.rotate(&element, 90, turned), nv12, turned);
             filters.rotate = test("Rotation", &element, &text, "videoflip video-direction=90r");
         }
         // Bob, the default method, looks worse than deinterlacing in software.
         let adaptive = named("deinterlace").map(|name| format!("{name} method=adaptive"));
         if let Some(element) = adaptive.filter(|text| gst::parse::launch(text).is_ok()) {
-            let text = through(nv12, &deinterlace(device.api, &element), nv12).replacen(
+            let text = through(nv12, &deinterlace(device.api, &element), nv12, SIZE).replacen(
                 "framerate=",
                 "interlace-mode=interleaved,field-order=top-field-first,framerate=",
                 1,
@@ -346,13 +346,13 @@ impl Trial<'_> {
                 format!(
                     "{decode} ! {} ! {}",
                     scaler.scale(SIZE, HALF_SIZE),
-                    scaler.download()
+                    scaler.download(HALF_SIZE)
                 )
             }
             None => decode(decoder, "video/x-raw"),
         };
         let running = build(&format!(
-            "appsrc name={} ! matroskademux ! {elements}",
+            "appsrc name={} ! matroskademux ! {elements} ! {TO_I420}",
             Pipeline::SOURCE
         ))?;
         let source = running.element(Pipeline::SOURCE).map_err(reason)?;
@@ -425,6 +425,8 @@ impl Trial<'_> {
     }
 }
 
+/// Converts frames to a format whose chroma has a fingerprint.
+const TO_I420: &str = "videoconvert ! video/x-raw,format=I420";
 const WRONG_IMAGE: &str = "its output does not match the test image";
 
 fn test_frames(count: usize, format: &str) -> String {

@@ -26,7 +26,8 @@ impl Fingerprint {
         Self::of_component(frame, 0)
     }
 
-    /// Fingerprints of the luma and both chroma components of the raw frame in a sample.
+    /// Fingerprints of the luma and both chroma components of the raw frame in a sample. It must be
+    /// planar or have 8 bits, because GStreamer lists wrong chroma offsets for formats such as P010.
     pub(crate) fn of_components(sample: &gst::Sample) -> Option<[Self; 3]> {
         let info = gst_video::VideoInfo::from_caps(sample.caps()?).ok()?;
         let frame = gst_video::VideoFrameRef::from_buffer_ref_readable(sample.buffer()?, &info);

@@ -7,6 +7,7 @@ mod av1;
 mod camera_raw;
 mod cases;
 mod formats;
+mod gpu;
 mod numbered;
 mod probe;
 mod pull;

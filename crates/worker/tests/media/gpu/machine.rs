@@ -1,0 +1,156 @@
+//! Runs worker processes on the stand-in GPU drivers of `tests/support/gpu`.
+
+use std::fs;
+use std::io::{BufRead as _, Write as _};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use protocol::failure::Failure;
+use protocol::gpu::Gpu;
+use protocol::media::manifest::Manifest;
+use protocol::worker::{Event, Output, Request, Task, read_frame, write_frame};
+
+const SUPPORT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/support/gpu");
+
+/// A machine with a stand-in driver, and a folder for a test's files.
+pub(super) struct Machine {
+    folder: tempfile::TempDir,
+}
+
+/// The result of a task.
+pub(super) struct Rendered {
+    pub(super) folder: PathBuf,
+    pub(super) manifest: Manifest,
+    /// The worker's standard error.
+    log: String,
+}
+
+impl Rendered {
+    /// A figure of the driver's usage report, such as `decoded`.
+    pub(super) fn usage(&self, name: &str) -> u64 {
+        let mut words = self.log.split_whitespace();
+        let prefix = format!("{name}=");
+        let last = words.rfind(|word| word.starts_with(&prefix));
+        last.map_or(0, |word| word[prefix.len()..].parse().expect("a number"))
+    }
+}
+
+impl Machine {
+    /// `driver` is `nvidia` or `va`, and `settings` is the content of its `standin.conf`.
+    pub(super) fn new(driver: &str, settings: &str) -> Self {
+        let built = Path::new(env!("CARGO_TARGET_TMPDIR")).join("gpu");
+        let status = Command::new(format!("{SUPPORT}/build.sh"))
+            .arg(&built)
+            .status();
+        assert!(
+            status.expect("bash").success(),
+            "run `scripts/setup.sh gpu`"
+        );
+        let machine = Self {
+            folder: tempfile::tempdir().expect("a temporary folder"),
+        };
+        let mut copy = Command::new("cp");
+        copy.arg("-a")
+            .arg(built.join(driver))
+            .arg(machine.path("driver"));
+        assert!(copy.status().expect("cp").success());
+        machine.configure(settings);
+        machine
+    }
+
+    pub(super) fn configure(&self, settings: &str) {
+        fs::write(self.path("driver/standin.conf"), settings).expect("writable");
+    }
+
+    pub(super) fn path(&self, name: &str) -> PathBuf {
+        self.folder.path().join(name)
+    }
+
+    /// The GPUs as the trial finds them.
+    pub(super) fn gpus(&self) -> Vec<Gpu> {
+        match self
+            .run(Path::new("/"), &Task::Hardware { gpus: true }, None)
+            .0
+        {
+            Ok(Output::Hardware { gpus, .. }) => gpus,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    /// Renders `task`, and verifies its output as the node does.
+    pub(super) fn render(&self, input: &Path, task: &Task, gpu: Option<&Gpu>) -> Rendered {
+        let (result, folder, log) = self.run(input, task, gpu);
+        assert_eq!(result, Ok(Output::Manifest), "{}: {log}", input.display());
+        let manifest = media::verify::unit(&folder, task).expect("a valid result");
+        Rendered {
+            folder,
+            manifest,
+            log,
+        }
+    }
+
+    /// Runs `task` in a worker process. Returns its result, output folder and standard error.
+    pub(super) fn run(
+        &self,
+        input: &Path,
+        task: &Task,
+        gpu: Option<&Gpu>,
+    ) -> (Result<Output, Failure>, PathBuf, String) {
+        let folder = tempfile::tempdir_in(self.folder.path())
+            .expect("a folder")
+            .keep();
+        let request = Request {
+            input: input.display().to_string(),
+            filename: "source.mov".to_owned(),
+            output: folder.display().to_string(),
+            task: task.clone(),
+            gpu: gpu.cloned(),
+        };
+        // Test names leave out the name of the crate.
+        let (_, module) = module_path!().split_once("::").expect("not the crate root");
+        let mut child = Command::new(format!("{SUPPORT}/with-gpu.sh"))
+            .arg(self.path("driver"))
+            .args(["timeout", "120"])
+            .arg(std::env::current_exe().expect("this program"))
+            .args([
+                "--exact",
+                &format!("{module}::worker_process"),
+                "--ignored",
+                "--nocapture",
+            ])
+            .env("GST_REGISTRY", self.path("registry"))
+            .env("REELMESH_TEST_WORKER", "1")
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .expect("bash");
+        write_frame(&mut child.stdin.take().expect("piped"), &request).expect("a running worker");
+        let output = child.wait_with_output().expect("a child process");
+        let log = String::from_utf8_lossy(&output.stderr).into_owned();
+        let mut events = output.stdout.as_slice();
+        events.skip_until(0).expect("in memory");
+        loop {
+            match read_frame(&mut events).expect("an event") {
+                Some(Event::Done(output)) => return (Ok(output), folder, log),
+                Some(Event::Failed(failure)) => return (Err(failure), folder, log),
+                Some(_) => {}
+                None => panic!("the worker ended with {}: {log}", output.status),
+            }
+        }
+    }
+}
+
+#[test]
+#[ignore = "the worker process of the other tests"]
+fn worker_process() {
+    if std::env::var_os("REELMESH_TEST_WORKER").is_some() {
+        // A zero byte separates the output of the test harness from the events.
+        let mut stdout = std::io::stdout();
+        stdout
+            .write_all(&[0])
+            .and_then(|()| stdout.flush())
+            .expect("a pipe");
+        worker::main();
+    }
+}

@@ -1,0 +1,288 @@
+//! Renders with GStreamer's real GPU elements on stand-in drivers, and compares the results with
+//! software rendering.
+
+mod conformance;
+mod machine;
+
+use std::path::{Path, PathBuf};
+
+use protocol::cluster::format_level::Since;
+use protocol::gpu::Gpu;
+use protocol::media::{FrameRange, Resolution};
+use protocol::preset::Preset;
+use protocol::subclip::Mode;
+use protocol::worker::{ClipTask, Encoder, LadderTask, Output, Task};
+
+use self::conformance::{assert_similar, check, decode, source};
+use self::machine::{Machine, Rendered};
+use crate::render::{ladder, probe};
+
+const X264: &str = "x264enc speed-preset=superfast key-int-max=20 ! h264parse";
+const X265: &str = "x265enc speed-preset=ultrafast log-level=none ! h265parse";
+/// Writes no colour description, and keeps it from the muxer too.
+const UNTAGGED: &str = "openh264enc bitrate=4000000 ! capssetter replace=true caps=video/x-h264,stream-format=byte-stream,alignment=au,framerate=24/1 ! h264parse";
+/// Number of frames of the sources that test one feature each.
+const FRAMES: u32 = 6;
+
+fn whole(input: &Path) -> LadderTask {
+    let probe = probe(input).expect("readable");
+    let end = probe.video.frames;
+    ladder(&probe, FrameRange { start: 0, end })
+}
+
+/// A short source with `caps` at 512×288, and a task that scales it down.
+fn short(machine: &Machine, name: &str, caps: &str, encoder: &str) -> (PathBuf, LadderTask) {
+    let caps = format!("width=512,height=288,{caps}");
+    let input = source(machine.path(name), FRAMES, &caps, encoder);
+    if name.starts_with("rotated") {
+        rotate(&input);
+    }
+    let mut task = whole(&input);
+    for (rendition, side) in task.renditions.iter_mut().zip([384, 320]) {
+        let Resolution { width, height } = task.probe.video.display;
+        let (width, height) = (width * side / 512, height * side / 512);
+        rendition.resolution = Resolution { width, height };
+    }
+    (input, task)
+}
+
+/// Sets the matrix in the track header to a rotation by 90 degrees.
+fn rotate(file: &Path) {
+    let mut bytes = std::fs::read(file).expect("written");
+    let header = bytes
+        .windows(4)
+        .rposition(|it| it == b"tkhd")
+        .expect("a track");
+    let matrix = [0, 1, 0, -1, 0].map(|value: i32| (value << 16).to_be_bytes());
+    bytes[header + 44..][..20].copy_from_slice(matrix.as_flattened());
+    std::fs::write(file, bytes).expect("writable");
+    assert_eq!(probe(file).expect("readable").video.rotation, 90);
+}
+
+/// The numbers of frames that were decoded, uploaded and encoded on the GPU.
+fn usage(rendered: &Rendered) -> [u64; 3] {
+    ["decoded", "uploaded", "encoded"].map(|name| rendered.usage(name))
+}
+
+/// The only GPU of `machine`, all of whose stages must have passed.
+fn only_gpu(machine: &Machine) -> Gpu {
+    let [gpu] = <[Gpu; 1]>::try_from(machine.gpus()).expect("one GPU");
+    assert_eq!(gpu.problems, [""; 0]);
+    let decoders = gpu
+        .decoders
+        .iter()
+        .map(|it| (&*it.codec, it.bit_depth, it.size_max.width));
+    assert!(
+        decoders.eq([("h264", 8, 4096), ("hevc", 8, 8192), ("hevc", 10, 8192)]),
+        "{gpu:?}"
+    );
+    assert!(gpu.filters.scale_10_bit.is_some(), "{gpu:?}");
+    gpu
+}
+
+#[test]
+fn every_encoder_conforms() {
+    let (nvidia, va) = (Machine::new("nvidia", "sessions=5"), Machine::new("va", ""));
+    let (nv_gpu, va_gpu) = (only_gpu(&nvidia), only_gpu(&va));
+    let mut cuda_gpu = nv_gpu.clone();
+    let encoder = cuda_gpu.encoder.as_mut().expect("an encoder");
+    assert_eq!((&*encoder.element, encoder.sessions), ("nvh264enc", 5));
+    (encoder.kind, encoder.element) = (Encoder::NvCuda, "nvcudah264enc".to_owned());
+    // An untagged HD source must stay BT.709 at SD sizes. 426×240 is not exactly 16:9.
+    let caps = "format=I420,width=1280,height=720";
+    let input = source(nvidia.path("hd.mov"), 48, caps, UNTAGGED);
+    let mut task = whole(&input);
+    assert_eq!(task.probe.video.colour.matrix, 0);
+    for (rendition, (width, height)) in task.renditions.iter_mut().zip([(426, 240), (320, 180)]) {
+        rendition.resolution = Resolution { width, height };
+    }
+    task.renditions[1].skipped = Since(1);
+    check(&nvidia, &input, &task, None);
+    for (machine, gpu) in [(&nvidia, nv_gpu), (&nvidia, cuda_gpu), (&va, va_gpu)] {
+        let [decoded, uploaded, encoded] = usage(&check(machine, &input, &task, Some(&gpu)));
+        // The opening piece adds some frames.
+        assert!(
+            decoded >= 48 && encoded >= 48 + 24 && uploaded == 0,
+            "{gpu:?}"
+        );
+    }
+}
+
+/// Renders a source of every kind, an edit proxy and a subclip.
+fn check_sources_and_tasks(machine: &Machine, gpu: &Gpu) {
+    let frames = u64::from(FRAMES);
+    let rotation_uploads = if gpu.filters.rotate.is_some() {
+        0
+    } else {
+        frames
+    };
+    for (name, caps, encoder, decoded, uploaded) in [
+        (
+            "sdr.mov",
+            "format=I420_10LE,colorimetry=bt709",
+            X265,
+            frames,
+            0,
+        ),
+        (
+            "hdr.mov",
+            "format=I420_10LE,colorimetry=bt2100-hlg",
+            X265,
+            frames,
+            frames,
+        ),
+        (
+            "full.mov",
+            "format=I420,colorimetry=1:3:5:1",
+            X264,
+            frames,
+            frames,
+        ),
+        ("rotated.mov", "format=I420", X264, frames, rotation_uploads),
+        ("prores.mov", "format=I422_10LE", "avenc_prores", 0, frames),
+    ] {
+        let (input, task) = short(machine, name, caps, encoder);
+        let rendered = check(machine, &input, &task, Some(gpu));
+        assert_eq!(usage(&rendered), [decoded, uploaded, 2 * frames], "{name}");
+        let has_captions = rendered.manifest.captions.contains_key("full");
+        assert_eq!(has_captions, encoder.starts_with("x264enc"), "{name}");
+    }
+    let input = machine.path("sdr.mov");
+    let probe = probe(&input).expect("readable");
+    let proxy = |name: &str| {
+        let preset = Preset::built_in()
+            .into_iter()
+            .find(|preset| preset.name == name);
+        let task = worker::proxy::pipeline::task(&probe, &preset.expect("built in"), None, 2);
+        Task::Proxy(Box::new(task.expect("supported")))
+    };
+    let clip = Task::Clip(ClipTask {
+        probe: probe.clone(),
+        recording: None,
+        size_bytes: 1 << 16,
+        frames: FrameRange { start: 2, end: 5 },
+        mode: Mode::Encode,
+        encoder: Some(Encoder::X264),
+        threads: 2,
+    });
+    let frames_of = |Rendered {
+                         folder, manifest, ..
+                     }: Rendered| {
+        let file = manifest.clip.or(manifest.proxy.map(|proxy| proxy.object));
+        decode(&folder.join(file.expect("a file").name))
+    };
+    for (task, encoded) in [
+        (proxy("prores-proxy"), 0),
+        (proxy("h264-intra"), frames),
+        (clip, 3),
+    ] {
+        let rendered = machine.render(&input, &task, Some(gpu));
+        assert!(rendered.usage("decoded") > 0);
+        assert_eq!(rendered.usage("encoded"), encoded);
+        let expected = frames_of(machine.render(&input, &task, None));
+        assert_similar(&frames_of(rendered), &expected, "an export");
+    }
+}
+
+#[test]
+fn nvidia_renders_every_kind_of_source_and_task() {
+    let machine = Machine::new("nvidia", "sessions=2");
+    let mut gpu = only_gpu(&machine);
+    check_sources_and_tasks(&machine, &gpu);
+    // With one session, x264 encodes the second rendition.
+    let (input, frames) = (machine.path("hdr.mov"), u64::from(FRAMES));
+    let task = whole(&input);
+    gpu.encoder.as_mut().expect("an encoder").sessions = 1;
+    assert_eq!(
+        usage(&check(&machine, &input, &task, Some(&gpu))),
+        [frames; 3]
+    );
+    for setting in ["fail_at=3", "decode_fail_at=3"] {
+        machine.configure(setting);
+        let (result, ..) = machine.run(&input, &Task::Ladder(task.clone()), Some(&gpu));
+        assert_ne!(result.expect_err(setting).detail, "");
+    }
+}
+
+#[test]
+fn va_api_renders_every_kind_of_source_and_task() {
+    let machine = Machine::new("va", "sessions=2");
+    let mut gpu = only_gpu(&machine);
+    assert!(gpu.filters.rotate.is_some());
+    check_sources_and_tasks(&machine, &gpu);
+    // The stand-in has only the bob method, which the trial does not accept.
+    gpu.filters.deinterlace = Some("vadeinterlace".to_owned());
+    let (caps, encoder) = (
+        "format=I420,interlace-mode=interleaved",
+        "x264enc interlaced=true ! h264parse",
+    );
+    let (input, task) = short(&machine, "interlaced.mov", caps, encoder);
+    let frames = u64::from(FRAMES);
+    assert_eq!(
+        usage(&check(&machine, &input, &task, Some(&gpu))),
+        [frames, 0, 2 * frames]
+    );
+    // An encoder that answers requests with plain I-frames must not produce sync samples.
+    let input = source(
+        machine.path("long.mov"),
+        60,
+        "format=I420,width=384,height=256",
+        X264,
+    );
+    let encoder = gpu.encoder.as_mut().expect("an encoder");
+    if !std::mem::replace(&mut encoder.keyframes_on_request, true) {
+        let task = Task::Ladder(whole(&input));
+        let (result, folder, _) = machine.run(&input, &task, Some(&gpu));
+        assert!(result.is_err() || media::verify::unit(&folder, &task).is_err());
+    }
+}
+
+#[test]
+fn limited_gpus_do_what_they_can_and_say_why() {
+    let machine = Machine::new(
+        "nvidia",
+        "devices=2\nsessions=2\nnvrtc=0\nmax_decode_size=500",
+    );
+    let gpus = machine.gpus();
+    assert!(
+        gpus.iter().map(|gpu| &gpu.id).eq(["nvidia0", "nvidia1"]),
+        "{gpus:?}"
+    );
+    let gpu = &gpus[1];
+    assert_eq!(gpu.decoders[0].element, "nvh264device1dec");
+    assert!(gpu.problems.concat().contains("libnvrtc.so"), "{gpu:?}");
+    let frames = u64::from(FRAMES);
+    let (input, task) = short(&machine, "oversized.mov", "format=I420", X264);
+    let rendered = check(&machine, &input, &task, Some(gpu));
+    assert_eq!(usage(&rendered), [0, 2 * frames, 2 * frames]);
+    let caps = "format=I420_10LE,width=384,height=256";
+    let input = source(machine.path("small.mov"), FRAMES, caps, X265);
+    let rendered = check(&machine, &input, &whole(&input), Some(gpu));
+    assert_eq!(usage(&rendered), [frames, 2 * frames, 2 * frames]);
+}
+
+#[test]
+fn an_encoder_that_fails_its_trial_is_explained() {
+    let gpu = Machine::new("nvidia", "old_presets=0").gpus().remove(0);
+    let explains = gpu.problems.concat().contains("GStreamer 1.24 or later");
+    // Later versions of GStreamer have the current presets.
+    assert!(
+        gpu.encoder.is_some() != explains && !gpu.decoders.is_empty(),
+        "{gpu:?}"
+    );
+}
+
+#[test]
+#[ignore = "renders eight 1080p videos"]
+fn the_report_finds_no_difference_on_a_working_gpu() {
+    let machine = Machine::new("nvidia", "");
+    let task = Task::GpuReport(Box::new(only_gpu(&machine)));
+    let Ok(Output::GpuReport(comparisons)) = machine.run(Path::new("/"), &task, None).0 else {
+        panic!("no report");
+    };
+    let found: Vec<_> = comparisons
+        .iter()
+        .map(|it| (it.stages.len(), it.problem.as_deref()))
+        .collect();
+    assert_eq!(found, [(3, None), (3, None), (3, None), (2, None)]);
+}
