@@ -121,7 +121,7 @@ impl BaseTransformImpl for Filter {
                 };
                 if formats
                     .as_ref()
-                    .is_none_or(|formats| formats.can_intersect(&this.to_value()))
+                    .is_none_or(|formats| formats.intersect(&this.to_value()).is_some())
                 {
                     let mut structure = structure.clone();
                     structure.set("format", other);
