@@ -149,7 +149,9 @@ fn transfers(text: &str) -> Transfers {
     {
         let was_on_gpu = frames.is_on_gpu;
         match word {
-            _ if previous == "tee" => drop(tees.insert(word.replace("name=", "") + ".", frames)),
+            _ if previous == "tee" => {
+                tees.insert(word.replace("name=", "") + ".", frames);
+            }
             _ if word.ends_with('.') => {
                 frames = tees[word];
                 continue;

@@ -137,7 +137,7 @@ pub(super) struct Frame {
     planes: [Vec<u8>; 3],
 }
 
-/// The frames of a QuickTime or MP4 file with H.264 or ProRes.
+/// The frames of a MOV or MP4 file with H.264 or ProRes.
 pub(super) fn decode(file: &Path) -> Vec<Frame> {
     let is_prores = fs::read(file)
         .expect("written")
