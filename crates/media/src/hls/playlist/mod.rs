@@ -328,8 +328,11 @@ pub fn media(rendition: &Rendition<'_>, lists: Lists) -> String {
     let mut init = "";
     let mut clock = Clock::new(rendition.timescale());
     for part in &rendition.parts {
-        // Timestamps continue from one piece to the next, so a new init segment needs no
-        // discontinuity (RFC 8216, 4.3.2.3).
+        // A change of encoder is signalled by a new init segment (RFC 8216, 4.3.2.5). The format,
+        // tracks and timestamps continue, so a discontinuity is only recommended (4.3.2.3). It is
+        // left out because every rendition would need it at the same time (6.2.4): subtitles are
+        // cut elsewhere, and their playlists have ended before the encoders are known (6.2.1).
+        // hls.js would also derive a new timestamp offset at each one.
         if part.init.name != init {
             init = &part.init.name;
             let _ = writeln!(text, "#EXT-X-MAP:URI=\"{}\"", file(init));

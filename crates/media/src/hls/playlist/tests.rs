@@ -149,6 +149,65 @@ fn a_new_init_segment_is_announced_without_a_break() {
     assert!(!text.contains("DISCONTINUITY"));
 }
 
+/// Pieces from x264, a GPU and x264 again. The GPU uses a higher level and bit rate.
+fn mixed_pieces() -> [Track; 3] {
+    let piece =
+        |init, number, size_bytes| video("720p", (1280, 720), init, number, &[(180, size_bytes)]);
+    let mut gpu = piece("init-gpu.mp4", 1, 3_003_000);
+    gpu.codec = "avc1.640020".to_owned();
+    [
+        piece("init-x264.mp4", 0, 1000),
+        gpu,
+        piece("init-x264.mp4", 2, 1000),
+    ]
+}
+
+#[test]
+fn a_playlist_from_several_encoders_is_only_appended_to() {
+    let pieces = mixed_pieces();
+    let mut before = String::new();
+    for count in 1..=pieces.len() {
+        let rendition = Rendition::join(pieces[..count].iter().collect()).unwrap();
+        let ending = Ending::Open {
+            listed_ns: rendition.duration_ns(),
+        };
+        let text = media(
+            &rendition,
+            Lists {
+                target_s: 6,
+                ending,
+            },
+        );
+        assert!(text.starts_with(&before), "{text}");
+        before = text;
+    }
+    let files: Vec<&str> = (before.lines())
+        .filter(|line| line.contains(".m") || line.contains("DISCONTINUITY"))
+        .collect();
+    assert_eq!(
+        files,
+        [
+            "#EXT-X-MAP:URI=\"init-x264.mp4\"",
+            "000000-x.m4s",
+            "#EXT-X-MAP:URI=\"init-gpu.mp4\"",
+            "000001-x.m4s",
+            "#EXT-X-MAP:URI=\"init-x264.mp4\"",
+            "000002-x.m4s",
+        ]
+    );
+}
+
+#[test]
+fn codecs_and_bandwidth_cover_the_pieces_of_every_encoder() {
+    let pieces = mixed_pieces();
+    let text = master(&[Rendition::join(pieces.iter().collect()).unwrap()], &[], 6).unwrap();
+    assert!(text.contains(":BANDWIDTH=4000000,"), "{text}");
+    assert!(
+        text.contains("CODECS=\"avc1.64001f,avc1.640020\""),
+        "{text}"
+    );
+}
+
 #[test]
 fn multivariant_playlist_is_measured_and_begins_in_the_middle() {
     let high = video(
