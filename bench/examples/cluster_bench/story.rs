@@ -73,11 +73,7 @@ pub(crate) async fn tell(catalog: &Handle) -> anyhow::Result<()> {
     catalog
         .propose(
             Caller::Node,
-            Command::AssignJob(AssignJob {
-                job,
-                node,
-                lease_until: now() + Span::from_secs(60),
-            }),
+            Command::AssignJob(AssignJob::new(job, node, now() + Span::from_secs(60))),
         )
         .await?;
     catalog

@@ -130,11 +130,7 @@ async fn probe(cluster: &Cluster, number: u64) {
         let Some(job) = found else { return };
         match job.state {
             State::Waiting => {
-                let assign = AssignJob {
-                    job: job.id,
-                    node,
-                    lease_until: leader.now() + Settings::default().lease,
-                };
+                let assign = AssignJob::new(job.id, node, leader.now() + Settings::default().lease);
                 propose_with_retry(cluster, Command::AssignJob(assign)).await;
             }
             State::Running { node, .. } => {

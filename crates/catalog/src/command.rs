@@ -4,7 +4,7 @@
 //! an [`Only`], so that it can't enter the log until all nodes can read it.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Only;
+use protocol::cluster::format_level::{Only, Since};
 use protocol::failure::Failure;
 use protocol::id::{BlobHash, ClipId, GenerationId, JobId, NodeId, UploadId, VideoId};
 use protocol::job::{Progress, Unit};
@@ -31,6 +31,7 @@ use crate::editing::proxy::ProxyCommand;
 use crate::editing::proxy_rule::RuleCommand;
 use crate::library::in_place::InPlaceCommand;
 use crate::library::trash::TrashCommand;
+use crate::render::job::Placement;
 use crate::render::priority::PriorityCommand;
 use crate::review::review_link::ShareCommand;
 use crate::upload::card::CardCommand;
@@ -164,6 +165,19 @@ pub struct AssignJob {
     pub job: JobId,
     pub node: NodeId,
     pub lease_until: Timestamp,
+    pub placement: Since<3, Option<Placement>>,
+}
+
+impl AssignJob {
+    /// An assignment that leaves the choice of processor to the node.
+    pub const fn new(job: JobId, node: NodeId, lease_until: Timestamp) -> Self {
+        Self {
+            job,
+            node,
+            lease_until,
+            placement: Since(None),
+        }
+    }
 }
 
 /// Extends the lease of a running job.

@@ -192,11 +192,7 @@ pub fn rendered(catalog: &Catalog, job: &Job, lease_until: Timestamp) -> [Comman
     let (node, epoch) = (NodeId(1), job.epoch + 1);
     let result = result_of(catalog, job);
     [
-        Command::AssignJob(AssignJob {
-            job: job.id,
-            node,
-            lease_until,
-        }),
+        Command::AssignJob(AssignJob::new(job.id, node, lease_until)),
         Command::FinishJob(FinishJob {
             job: job.id,
             epoch,
@@ -481,11 +477,11 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
                 ),
             },
         }),
-        (8 | 9, Some(job), _) => Command::AssignJob(AssignJob {
-            job: job.id,
-            node: NodeId(nodes),
-            lease_until: at + Span::from_secs(15),
-        }),
+        (8 | 9, Some(job), _) => Command::AssignJob(AssignJob::new(
+            job.id,
+            NodeId(nodes),
+            at + Span::from_secs(15),
+        )),
         (10, Some(job), _) => {
             let (epoch, node) = lease_of(job);
             Command::RenewLease(RenewLease {
@@ -601,11 +597,7 @@ pub fn complete(world: &mut World, number: u64) {
 pub fn finish_probe(world: &mut World, number: u64, found: Probe) {
     let job = world.catalog.jobs_of_video(video_id(number)).next();
     let job = job.expect("a probe waits").id;
-    let assign = Command::AssignJob(AssignJob {
-        job,
-        node: NodeId(1),
-        lease_until: at_ms(15_000),
-    });
+    let assign = Command::AssignJob(AssignJob::new(job, NodeId(1), at_ms(15_000)));
     world.apply(at_ms(0), assign).reply.expect("it waits");
     let finish = Command::FinishJob(FinishJob {
         job,

@@ -214,11 +214,11 @@ pub fn waiting(catalog: &Handle, video: VideoId) -> Vec<(JobId, Kind)> {
 }
 
 async fn finish(catalog: &Handle, job: JobId, result: JobResult) {
-    let assign = Command::AssignJob(AssignJob {
+    let assign = Command::AssignJob(AssignJob::new(
         job,
-        node: ME,
-        lease_until: Timestamp::from_millis(i64::MAX / 2),
-    });
+        ME,
+        Timestamp::from_millis(i64::MAX / 2),
+    ));
     let Ok(Reply::JobAssigned { epoch, .. }) = catalog.propose(Caller::Node, assign).await else {
         panic!("the job waits");
     };

@@ -522,11 +522,8 @@ impl Site {
         until("the job waits", || find().is_some_and(|(_, waits)| waits)).await;
         let (job, _) = find().expect("just seen");
         loop {
-            let command = Command::AssignJob(AssignJob {
-                job,
-                node: NODE,
-                lease_until: wall_clock() + Span::from_secs(2),
-            });
+            let command =
+                Command::AssignJob(AssignJob::new(job, NODE, wall_clock() + Span::from_secs(2)));
             match self.catalogue.propose(Caller::Node, command).await {
                 Ok(_) => return job,
                 // The job is not due yet.

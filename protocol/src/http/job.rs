@@ -46,6 +46,10 @@ pub struct Job {
     /// Why the job is still queued, or why a finished job's files aren't in the origin yet, with
     /// one full sentence per reason. Empty otherwise.
     pub waiting_because: Vec<String>,
+    /// Why the last attempt was placed on its node's CPU or GPU, as a full sentence. `null` for
+    /// queued jobs, for jobs other than pieces, subclips and edit proxies, and below format level 3.
+    #[serde(default)]
+    pub placed_because: Option<String>,
     /// The last failed attempt; `null` if none has failed.
     pub failure: Option<Failure>,
     #[serde(default)]

@@ -2,6 +2,8 @@
 
 use crate::command::{AssignJob, RenewLease};
 use bincode::{Decode, Encode};
+use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::cluster::throughput::Processor;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{GenerationId, JobId, NodeId, VideoId};
 use protocol::job::{Priority, Progress, Unit};
@@ -34,6 +36,38 @@ pub struct Job {
     /// Node of the last attempt.
     pub last_node: Option<NodeId>,
     pub priority: Priority,
+    /// Placement of the last attempt; `None` for jobs whose speed isn't measured.
+    pub placement: Since<3, Option<Placement>>,
+}
+
+/// The processor that the scheduler chose on a job's node, and the estimates behind the choice.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct Placement {
+    pub processor: Processor,
+    pub basis: SpeedBasis,
+    /// Estimated duration, including the transfer of the original.
+    pub estimate_ms: u32,
+    /// The fastest other free slot. It can be faster than the chosen one, if that keeps the video
+    /// on one encoder family.
+    pub runner_up: Option<Estimate>,
+}
+
+/// The estimated time in which one processor would finish a job.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct Estimate {
+    pub node: NodeId,
+    pub processor: Processor,
+    pub ms: u32,
+}
+
+/// The evidence for an estimated speed. Append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum SpeedBasis {
+    Assumed = 0,
+    /// The node measured it for another kind of source.
+    SimilarSource = 1,
+    Measured = 2,
 }
 
 /// The task of a job. Append only.
@@ -111,7 +145,7 @@ impl Work {
         }
     }
 
-    /// Whether a hardware encoder speeds it up.
+    /// Whether a hardware encoder is assumed to speed it up on a node that reports no GPUs.
     pub const fn gains_from_hardware(self) -> bool {
         matches!(self, Self::Piece | Self::Clip)
     }
@@ -192,7 +226,13 @@ impl Job {
             failure: None,
             last_node: None,
             priority: Priority::default(),
+            placement: Since(None),
         }
+    }
+
+    /// Where the scheduler placed the current attempt. `None` leaves the choice to the node.
+    pub fn processor(&self) -> Option<Processor> {
+        self.placement.map(|placement| placement.processor)
     }
 
     pub(crate) fn wrong_state(&self) -> Rejection {
@@ -253,6 +293,7 @@ impl Catalog {
             job: id,
             node,
             lease_until,
+            placement,
         } = command;
         let mut job = self.job_or_refuse(id)?;
         match &job.state {
@@ -293,6 +334,9 @@ impl Catalog {
         job.started_at = Some(context.at);
         job.finished_at = None;
         job.last_node = Some(node);
+        if self.level() >= FormatLevel::THIRD {
+            job.placement = placement;
+        }
         self.put_job(context, job);
         Ok(Reply::JobAssigned { job: id, epoch })
     }

@@ -60,11 +60,7 @@ impl Card {
         let job = waiting.next().expect("a probe");
         let (id, epoch, node) = (job.id, job.epoch + 1, NodeId(1));
         drop(waiting);
-        self.apply(Command::AssignJob(AssignJob {
-            job: id,
-            node,
-            lease_until: at_ms(15_000),
-        }));
+        self.apply(Command::AssignJob(AssignJob::new(id, node, at_ms(15_000))));
         let failure = Failure::new(FailureClass::Input, code, "It cannot be read.", "");
         self.apply(Command::FailJob(FailJob {
             job: id,

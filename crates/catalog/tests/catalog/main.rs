@@ -17,5 +17,6 @@ mod review;
 mod safety;
 mod scheduler;
 mod script;
+mod throughput;
 mod users;
 mod webhook;

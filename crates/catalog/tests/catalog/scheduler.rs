@@ -13,7 +13,7 @@ use catalog::render::job::{Class, State, Work};
 use catalog::render::priority::{PriorityCommand, SetPriority};
 use catalog::render::scheduler::avoidance::Bar;
 use catalog::render::scheduler::view::{
-    Load, NodeView, Project, RenderedUnit, RunningJob, UploadView, WaitingJob,
+    EncoderFamily, Gpus, Load, NodeView, Project, RenderedUnit, RunningJob, UploadView, WaitingJob,
 };
 use catalog::render::scheduler::{Decision, Forecast, View, plan};
 use catalog::snapshot::Record;
@@ -21,6 +21,7 @@ use catalog::upload::OpenUpload;
 use proptest::prelude::*;
 use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::cluster::node_status::PauseReason;
+use protocol::cluster::throughput::Processor;
 use protocol::failure::FailureClass;
 use protocol::id::{BinId, GenerationId, JobId, NodeId, ProjectId, UploadId, VideoId};
 use protocol::job::{Priority, Unit};
@@ -29,11 +30,11 @@ use testkit::world::{World, at_ms, failure, fresh_reports, node, result_of};
 
 const CLASSES: [Class; 3] = [Class::Interactive, Class::Sound, Class::Bulk];
 
-fn waiting_because(view: &View, job: JobId, now: Timestamp) -> Vec<String> {
+pub(crate) fn waiting_because(view: &View, job: JobId, now: Timestamp) -> Vec<String> {
     catalog::render::scheduler::waiting_because(view, &Forecast::of(view, now), job, now)
 }
 
-fn node_view(id: u64, slots: u16) -> NodeView {
+pub(crate) fn node_view(id: u64, slots: u16) -> NodeView {
     NodeView {
         id: NodeId(id),
         name: format!("n{id}"),
@@ -46,13 +47,15 @@ fn node_view(id: u64, slots: u16) -> NodeView {
         link_bytes_per_s: 100 << 20,
         software_megapixels_per_s: 100,
         megapixels_per_s: 100,
+        gpus: Gpus::default(),
+        throughputs: Vec::new(),
         rest: None,
         barred: BTreeMap::new(),
         load: Load::default(),
     }
 }
 
-fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
+pub(crate) fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
     WaitingJob {
         id: JobId::derived(at_ms(0), number, 0),
         video: testkit::world::video_id(video),
@@ -67,6 +70,7 @@ fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
         result_bytes: 0,
         source_bytes: 0,
         megapixels: 1000,
+        workload: None,
         due: at_ms(0),
         failed: None,
         suspect: false,
@@ -79,7 +83,7 @@ fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
     }
 }
 
-fn view(nodes: Vec<NodeView>, jobs: Vec<WaitingJob>) -> View {
+pub(crate) fn view(nodes: Vec<NodeView>, jobs: Vec<WaitingJob>) -> View {
     View {
         waiting: jobs.into_iter().map(|job| (job.id, job)).collect(),
         running: BTreeMap::new(),
@@ -90,6 +94,7 @@ fn view(nodes: Vec<NodeView>, jobs: Vec<WaitingJob>) -> View {
         lease: Span::from_secs(15),
         upload_expiry: Span::from_secs(3600),
         shares: BTreeMap::new(),
+        families: BTreeMap::new(),
     }
 }
 
@@ -107,17 +112,28 @@ fn assigned(view: &View, now: Timestamp) -> Vec<(u64, u64)> {
 }
 
 /// The view after `decisions` are applied.
-fn carried_out(mut view: View, decisions: &[Decision], now: Timestamp) -> View {
+pub(crate) fn carried_out(mut view: View, decisions: &[Decision], now: Timestamp) -> View {
     for decision in decisions {
         match decision {
             Decision::Assign {
                 job,
                 node,
                 lease_until,
+                placement,
             } => {
                 let job = view.waiting.remove(job).expect("it waited");
                 let target = view.nodes.get_mut(node).expect("it is known");
-                count(&mut target.load, job.class, 1);
+                match placement.map(|placement| placement.processor) {
+                    Some(Processor::Gpu) => target.load.gpu += 1,
+                    _ => count(&mut target.load, job.class, 1),
+                }
+                if let (Work::Piece, Some(placement)) = (job.work, placement) {
+                    let family = match placement.processor {
+                        Processor::Cpu => EncoderFamily::Software,
+                        Processor::Gpu => target.gpus.family,
+                    };
+                    view.families.entry(job.video).or_default().insert(family);
+                }
                 let running = RunningJob {
                     id: job.id,
                     video: job.video,
@@ -127,6 +143,9 @@ fn carried_out(mut view: View, decisions: &[Decision], now: Timestamp) -> View {
                     node: *node,
                     epoch: 1,
                     lease_until: *lease_until,
+                    started_at: now,
+                    priority: job.priority,
+                    placement: *placement,
                 };
                 view.running.insert(job.id, running);
             }
@@ -194,6 +213,9 @@ fn views() -> impl Strategy<Value = View> {
                 node,
                 epoch: 1,
                 lease_until: at_ms(lease * 1000),
+                started_at: at_ms(0),
+                priority: Priority::Normal,
+                placement: None,
             };
             // Add a running job only if it fits into the node's slots, because the scheduler would
             // not have assigned it otherwise.
@@ -230,7 +252,7 @@ proptest! {
         let decisions = plan(&view, now);
         let mut given = BTreeSet::new();
         for decision in &decisions {
-            if let Decision::Assign { job, node, lease_until } = decision {
+            if let Decision::Assign { job, node, lease_until, .. } = decision {
                 prop_assert!(given.insert(*job), "twice");
                 let waiting = &view.waiting[job];
                 prop_assert!(waiting.due <= now);
@@ -444,6 +466,9 @@ fn an_expired_lease_is_released_one_heartbeat_late_and_frees_its_slot() {
         node: NodeId(1),
         epoch: 7,
         lease_until: at_ms(1000),
+        started_at: at_ms(0),
+        priority: Priority::Normal,
+        placement: None,
     };
     view.running.insert(running.id, running.clone());
     assert_eq!(plan(&view, at_ms(3999)), []);

@@ -345,11 +345,11 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
         "abort" => Command::AbortUpload {
             upload: upload_id(number(words[1])),
         },
-        "assign" => Command::AssignJob(AssignJob {
-            job: job(world, words[1]),
-            node: node_id(words[2]),
-            lease_until: at + Span::from_secs(15),
-        }),
+        "assign" => Command::AssignJob(AssignJob::new(
+            job(world, words[1]),
+            node_id(words[2]),
+            at + Span::from_secs(15),
+        )),
         "renew" => {
             let (done, total) = words[4].split_once('/').expect("done/total");
             Command::RenewLease(RenewLease {

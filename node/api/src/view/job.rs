@@ -42,6 +42,7 @@ pub(crate) fn job(catalog: &Catalog, figures: &LiveStats, job: &Job) -> body::jo
         started_at: job.started_at,
         finished_at: job.finished_at,
         waiting_because: unpublished(catalog, job).into_iter().collect(),
+        placed_because: scheduler::placed_because(job, |node| node_name(catalog, node)),
         failure: job.failure.as_ref().map(reworded),
         priority: job.priority,
     }

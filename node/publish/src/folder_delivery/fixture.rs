@@ -227,11 +227,7 @@ impl Cluster {
         });
         let lease_until = Timestamp::from_millis(i64::MAX / 2);
         let node = ME;
-        let assign = AssignJob {
-            job,
-            node,
-            lease_until,
-        };
+        let assign = AssignJob::new(job, node, lease_until);
         let reply = self.propose(Command::AssignJob(assign)).await;
         let Reply::JobAssigned { epoch, .. } = reply else {
             panic!("the job waits");

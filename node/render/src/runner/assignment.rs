@@ -196,11 +196,7 @@ mod tests {
                 .expect("accepted");
         }
         let job = catalogue.read(|c| c.jobs().next().expect("a probe").id);
-        let assign = Command::AssignJob(AssignJob {
-            job,
-            node,
-            lease_until: Timestamp::from_millis(10_000),
-        });
+        let assign = Command::AssignJob(AssignJob::new(job, node, Timestamp::from_millis(10_000)));
         catalogue
             .propose(Caller::Node, assign)
             .await

@@ -14,16 +14,22 @@ use protocol::worker::Encoder;
 
 use super::generation::{Generation, Stage, UnitState};
 use super::passthrough;
+use super::scheduler::view::is_hardware;
 use crate::Catalog;
 use crate::cluster::node::Node;
 use pieces::{
-    add_early_cut, gop_and_segment, pieces, pieces_between, shared_piece, shared_segment, sound,
-    split_first_gop,
+    add_early_cut, gop_and_segment, merge_for_gpus, pieces, pieces_between, shared_piece,
+    shared_segment, sound, split_first_gop,
 };
 use renditions::{add_av1, add_reduced_frame_rate, below, renditions};
 
+/// Pieces are made longer for GPUs if at least one in this many rendering nodes has one. With
+/// fewer, CPUs render most pieces, and gain nothing from longer ones.
+const NODES_PER_GPU_MAX: usize = 4;
+
 /// Plans the generation that renders a source with `ladder`, with all units pending. `nodes` is the
-/// number of nodes that share the work, and `level` is the cluster's format level.
+/// number of nodes that share the work, and `level` is the cluster's format level. `long_pieces_for`
+/// is the number of slots in the cluster, if pieces should be longer for its GPUs.
 ///
 /// # Errors
 /// The failure to report if there is nothing to render.
@@ -34,6 +40,7 @@ fn generation(
     ladder: &Ladder,
     probe: &Probe,
     (nodes, level): (u64, FormatLevel),
+    long_pieces_for: Option<u64>,
 ) -> Result<Generation, Failure> {
     let track = &probe.video;
     if track.frames == 0 || track.display.width == 0 || track.display.height == 0 {
@@ -70,6 +77,10 @@ fn generation(
     } else {
         below(probe.web.kbps, &mut renditions);
         pieces_between(&cuts, track.frames, shared_piece(cuts.len() as u64, nodes))
+    };
+    let pieces = match long_pieces_for {
+        Some(slots) => merge_for_gpus(&pieces, segment_frames, slots),
+        None => pieces,
     };
     let sound = if probe.audio.is_empty() {
         Vec::new()
@@ -127,7 +138,10 @@ impl Catalog {
         let sharers = self.members().filter(|node| node.renders()).count() as u64;
         let ladder = &self.settings.ladder;
         let level = self.level();
-        let mut planned = generation(id, video, at, ladder, probe, (sharers, level))?;
+        let long = self
+            .slots_with_gpus()
+            .filter(|_| level >= FormatLevel::THIRD);
+        let mut planned = generation(id, video, at, ladder, probe, (sharers, level), long)?;
         if level >= FormatLevel::new(2) {
             add_reduced_frame_rate(&mut planned.renditions, probe.video.frame_rate);
         }
@@ -139,6 +153,16 @@ impl Catalog {
 }
 
 impl Catalog {
+    /// The slots of all rendering nodes, if enough of them announce a hardware encoder. Reports are
+    /// not in the catalogue, so the GPUs of a node count as one slot.
+    fn slots_with_gpus(&self) -> Option<u64> {
+        let nodes = || self.members().filter(|node| node.renders());
+        let with_gpu = nodes().filter(|node| node.encoders.iter().any(|name| is_hardware(name)));
+        let gpus = with_gpu.count();
+        let slots: u64 = nodes().map(|node| u64::from(node.slots)).sum();
+        (gpus > 0 && gpus * NODES_PER_GPU_MAX >= nodes().count()).then_some(slots + gpus as u64)
+    }
+
     /// Whether all rendering nodes can encode AV1, since any of them can be assigned a piece.
     fn encodes_av1(&self) -> bool {
         let is_able = |node: &Node| {
@@ -184,7 +208,7 @@ pub(crate) mod tests {
             let video = VideoId::derived(Timestamp::from_millis(0), 1, 0);
             let at = Timestamp::from_millis(0);
             let shared = (1, FormatLevel::NEWEST);
-            let planned = generation(id, video, at, &Ladder::default(), &probe, shared);
+            let planned = generation(id, video, at, &Ladder::default(), &probe, shared, None);
             planned.unwrap().pieces.len()
         };
         assert_eq!((pieces(true), pieces(false)), (7, 1));

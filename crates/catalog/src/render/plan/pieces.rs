@@ -14,6 +14,8 @@ const SHORT_PIECES: u64 = 2;
 const PIECES_PER_NODE: u64 = 4;
 /// Maximum number of pieces per video; longer videos get longer pieces.
 const PIECES_MAX: u64 = 1024;
+/// Maximum number of segments in a piece that is made longer for GPUs.
+const SEGMENTS_PER_GPU_PIECE: u64 = 8;
 /// Growth factor of audio pieces. The first piece ends with the first segment, and each later one
 /// ends this many times further into the video. Audio is therefore available early and stays ahead
 /// of the video.
@@ -105,6 +107,32 @@ pub(super) fn split_first_gop(mut pieces: Vec<FrameRange>, gop_frames: u32) -> V
         pieces.insert(0, FrameRange { start: 0, end: gop });
     }
     pieces
+}
+
+/// Merges pieces in the middle of a video, because a GPU starts its driver again for each piece.
+///
+/// A merged piece is at most a third as long as the video before it, so playback still starts
+/// early. It is also at most half of one slot's share of the rest (guided self-scheduling), so
+/// fast and slow slots finish at about the same time.
+pub(super) fn merge_for_gpus(
+    pieces: &[FrameRange],
+    segment_frames: u32,
+    slots: u64,
+) -> Vec<FrameRange> {
+    let frames = pieces.last().map_or(0, |piece| piece.end);
+    let longest = |start: u64| {
+        (u64::from(segment_frames) * SEGMENTS_PER_GPU_PIECE)
+            .min(start / 3)
+            .min((frames - start) / (2 * slots.max(1)))
+    };
+    let mut merged: Vec<FrameRange> = Vec::new();
+    for piece in pieces {
+        match merged.last_mut() {
+            Some(last) if piece.end - last.start <= longest(last.start) => last.end = piece.end,
+            _ => merged.push(*piece),
+        }
+    }
+    merged
 }
 
 /// Like `split_first_gop`, but for a copied source, which can only be cut at its own keyframes.
@@ -232,6 +260,18 @@ mod tests {
         assert_eq!(ends(300), [300]);
         assert_eq!(ends(40), [40]);
         assert_eq!(split_first_gop(pieces(700, 50, 2, 13), 50)[0].end, 50);
+    }
+
+    #[test]
+    fn pieces_for_gpus_are_long_only_in_the_middle() {
+        let usual = split_first_gop(pieces(90_000, 150, 2, 13), 50);
+        let merged = merge_for_gpus(&usual, 150, 4);
+        assert_eq!(merged[..6], usual[..6]);
+        assert_eq!(merged[merged.len() - 8..], usual[usual.len() - 8..]);
+        assert!(merged.windows(2).all(|pair| pair[0].end == pair[1].start));
+        assert_eq!(merged.iter().map(|piece| piece.len()).max(), Some(1200));
+        assert!(merged.len() < usual.len() / 2);
+        assert_eq!(merge_for_gpus(&usual, 150, 100), usual, "too few to share");
     }
 
     #[test]

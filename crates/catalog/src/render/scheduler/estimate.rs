@@ -4,6 +4,7 @@ use crate::Catalog;
 use crate::render::generation::Generation;
 use crate::render::job::{Job, Kind};
 use protocol::cluster::format_level::FormatLevel;
+use protocol::cluster::throughput::{Product, SourceKind};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
@@ -16,6 +17,30 @@ const INDEX_BYTES: u64 = 16 << 20;
 const SMALL_MEGAPIXELS: u64 = 200;
 /// Cost of a second of audio, in equivalent megapixels.
 const AUDIO_MEGAPIXELS_PER_S: u64 = 1;
+
+/// The kind and amount of work in a job whose speed is measured.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Workload {
+    pub product: Product,
+    pub source: SourceKind,
+    pub megapixels: u64,
+}
+
+/// Returns `None` for a job whose speed isn't measured.
+pub fn workload(catalog: &Catalog, job: &Job) -> Option<Workload> {
+    let product = match unit_of(catalog, job)?.1 {
+        Unit::Piece(_) => Product::Piece,
+        Unit::Clip => Product::Subclip,
+        Unit::Proxy => Product::Proxy,
+        Unit::Audio(_) | Unit::Stills | Unit::Subtitles => return None,
+    };
+    let probe = catalog.video(job.video)?.probe.as_deref()?;
+    Some(Workload {
+        product,
+        source: SourceKind::of(&probe.video),
+        megapixels: megapixels(catalog, job),
+    })
+}
 
 /// A generous estimate of the result's size. The node reserves this much, and the scheduler skips
 /// nodes with less free space.

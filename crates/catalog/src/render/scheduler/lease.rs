@@ -28,7 +28,11 @@ pub(super) fn lost_units(view: &View, now: Timestamp) -> impl Iterator<Item = &R
 }
 
 pub(super) fn expired_leases(view: &View, now: Timestamp) -> impl Iterator<Item = &RunningJob> {
-    (view.running.values()).filter(move |job| job.lease_until + HEARTBEAT <= now)
+    (view.running.values()).filter(move |job| is_expired(job, now))
+}
+
+pub(super) fn is_expired(job: &RunningJob, now: Timestamp) -> bool {
+    job.lease_until + HEARTBEAT <= now
 }
 
 pub(super) fn expired_uploads(view: &View, now: Timestamp) -> impl Iterator<Item = UploadId> {

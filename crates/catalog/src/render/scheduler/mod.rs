@@ -13,24 +13,29 @@
 )]
 
 pub mod avoidance;
+mod choice;
 pub mod estimate;
 pub mod lease;
 pub mod placement;
 pub mod reason;
 pub mod retry;
+mod speed;
 pub mod view;
 
 use crate::command::{AssignJob, LoseUnit, ReleaseJob};
 use std::collections::BTreeMap;
 
+use protocol::cluster::format_level::Since;
 use protocol::id::{GenerationId, JobId, NodeId, UploadId};
 use protocol::job::Unit;
 use protocol::time::Timestamp;
 
 use crate::Command;
-pub use reason::{Forecast, waiting_because};
+use crate::render::job::Placement;
+use placement::Planned;
+pub use reason::{Forecast, placed_because, waiting_because};
+use view::Load;
 pub use view::View;
-use view::{Load, WaitingJob};
 
 /// A decision to propose as a command.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,6 +44,7 @@ pub enum Decision {
         job: JobId,
         node: NodeId,
         lease_until: Timestamp,
+        placement: Option<Placement>,
     },
     ExpireUpload {
         upload: UploadId,
@@ -63,10 +69,12 @@ impl From<Decision> for Command {
                 job,
                 node,
                 lease_until,
+                placement,
             } => Self::AssignJob(AssignJob {
                 job,
                 node,
                 lease_until,
+                placement: Since(placement),
             }),
             Decision::ExpireUpload { upload } => Self::AbortUpload { upload },
             Decision::LoseUnit {
@@ -95,10 +103,11 @@ pub fn plan(view: &View, now: Timestamp) -> Vec<Decision> {
     });
     let expired = lease::expired_uploads(view, now).map(|upload| Decision::ExpireUpload { upload });
     let assigned = dry_run(view, now).assigned.into_iter();
-    let assigned = assigned.map(|(job, node)| Decision::Assign {
-        job: job.id,
+    let assigned = assigned.map(|(job, node, placement)| Decision::Assign {
+        job,
         node,
         lease_until: now + view.lease,
+        placement,
     });
     let lost = lease::lost_units(view, now).map(|unit| Decision::LoseUnit {
         generation: unit.generation,
@@ -110,21 +119,14 @@ pub fn plan(view: &View, now: Timestamp) -> Vec<Decision> {
         .collect()
 }
 
-/// Planned assignments, and the resulting load of the nodes.
-struct Planned<'a> {
-    assigned: Vec<(&'a WaitingJob, NodeId)>,
-    loads: BTreeMap<NodeId, Load>,
-}
-
-fn dry_run(view: &View, now: Timestamp) -> Planned<'_> {
+fn dry_run(view: &View, now: Timestamp) -> Planned {
     let mut loads: BTreeMap<NodeId, Load> = (view.nodes.iter())
         .map(|(id, node)| (*id, node.load))
         .collect();
     // The slot of an expired job is free: its node has stopped the job or is gone.
     for job in lease::expired_leases(view, now) {
         let load = loads.entry(job.node).or_default();
-        load.remove(job.class, job.result_bytes);
+        load.remove(job.class, job.processor(), job.result_bytes);
     }
-    let assigned = placement::assign(view, &mut loads, now);
-    Planned { assigned, loads }
+    placement::assign(view, loads, now)
 }

@@ -1,8 +1,6 @@
-//! Pure: chooses a node for each queued job.
+//! Pure: takes queued jobs in a fair order, and places them within the limits of each node.
 //!
-//! A job goes to the node that will finish it first. The estimate is the transfer time of the
-//! original over the measured link, plus the encoding time with the node's encoders and current
-//! load.
+//! GPUs have their own slots, and the limits below apply only to a node's other slots.
 //!
 //! Light jobs can run alongside a node's renders: audio can exceed the node's slots by one, and a
 //! probe or poster by two. A poster therefore never waits for an hour-long render, and a node never
@@ -19,28 +17,23 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
 use protocol::cluster::node_status::PauseReason;
-use protocol::id::{NodeId, VideoId};
+use protocol::cluster::throughput::Processor;
+use protocol::id::{JobId, NodeId, VideoId};
 use protocol::job::Priority;
 use protocol::time::{Span, Timestamp};
 
+use super::choice::{Choice, Chooser, Wait};
 use super::view::{Load, NodeView, Project, View, WaitingJob};
-use crate::render::job::{Class, Work};
+use crate::render::job::{Class, Placement, Work};
 
 /// Default for the disk space that a node keeps free, if it does not report a value.
 pub const DISK_RESERVE_MIN_BYTES: u64 = 512 << 20;
 /// A node that reported within this time may just be restarting, so jobs that failed elsewhere wait
 /// for it.
 const RETURNS_WITHIN: Span = Span::from_secs(120);
-
-/// If transferring the original takes longer than this, only a few nodes fetch it. Otherwise many
-/// nodes would each fetch the whole original to render a few seconds of video.
-const LONG_TRANSFER_MS: u64 = 60_000;
-/// Largest original that is fetched in full for an audio or poster job, if a node that already has
-/// it could run the job.
-const LIGHT_SOURCE_MAX_BYTES: u64 = 1 << 30;
-/// Maximum number of nodes without a copy that render a video whose transfer exceeds
-/// `LONG_TRANSFER_MS`.
-const FETCHERS_MAX: usize = 2;
+/// A video whose next piece would add an encoder family counts as having this many more running
+/// jobs. The slot then goes to another video of the project, unless that is clearly unfair.
+const MIXING_HANDICAP: u32 = 2;
 
 /// Why a node cannot take a job now.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -70,17 +63,30 @@ pub(super) enum Obstacle {
     },
 }
 
-/// Assigns queued jobs until jobs or slots run out. `loads` is updated with each assignment.
-pub(super) fn assign<'a>(
-    view: &'a View,
-    loads: &mut BTreeMap<NodeId, Load>,
-    now: Timestamp,
-) -> Vec<(&'a WaitingJob, NodeId)> {
-    let mut running = Running::default();
-    let mut nodes_of: BTreeMap<VideoId, BTreeSet<NodeId>> = BTreeMap::new();
+/// Planned assignments, and the resulting load of the nodes.
+pub(super) struct Planned {
+    pub assigned: Vec<(JobId, NodeId, Option<Placement>)>,
+    /// Jobs that stay queued although a slot is free.
+    pub waits: BTreeMap<JobId, Wait>,
+    pub loads: BTreeMap<NodeId, Load>,
+}
+
+/// Assigns queued jobs until jobs or slots run out, starting from `loads`.
+pub(super) fn assign(view: &View, loads: BTreeMap<NodeId, Load>, now: Timestamp) -> Planned {
+    let mut round = Round {
+        view,
+        now,
+        chooser: Chooser::new(view, now),
+        running: Running::default(),
+        tried: BTreeSet::new(),
+        planned: Planned {
+            assigned: Vec::new(),
+            waits: BTreeMap::new(),
+            loads,
+        },
+    };
     for job in view.running.values() {
-        nodes_of.entry(job.video).or_default().insert(job.node);
-        running.add(job.video, job.project);
+        round.running.add(job.video, job.project);
     }
     let mut waiting: Vec<&WaitingJob> = (view.waiting.values())
         .filter(|job| job.due <= now)
@@ -96,22 +102,51 @@ pub(super) fn assign<'a>(
         )
     });
 
-    let mut assigned = Vec::new();
-    let mut tried = BTreeSet::new();
     for class in [Class::Interactive, Class::Sound, Class::Bulk] {
-        let jobs: Vec<&WaitingJob> = (waiting.iter())
-            .filter(|job| job.class == class)
-            .copied()
-            .collect();
+        let mut jobs = waiting.clone();
+        jobs.retain(|job| job.class == class);
+        loop {
+            let started = round.pass(&jobs);
+            // Each assignment changes the order of the queue, and with it the jobs that should wait
+            // for a faster slot. Repeat until nothing changes, as the next round would.
+            if started.is_empty() || round.planned.waits.is_empty() {
+                break;
+            }
+            jobs.retain(|job| !started.contains(&job.id));
+        }
+    }
+    round.planned
+}
+
+/// The state of one scheduling round.
+struct Round<'a> {
+    view: &'a View,
+    now: Timestamp,
+    chooser: Chooser<'a>,
+    running: Running,
+    /// Barred nodes that have been given a trial job.
+    tried: BTreeSet<(NodeId, Work)>,
+    planned: Planned,
+}
+
+impl<'a> Round<'a> {
+    /// Goes through `jobs`, which are of one class, and returns those that it assigned.
+    fn pass(&mut self, jobs: &[&'a WaitingJob]) -> BTreeSet<JobId> {
+        let (view, now) = (self.view, self.now);
+        self.chooser.clear_bookings();
+        self.planned.waits.clear();
+        self.running.mixing.clear();
         let turn = |running: &Running, position: usize| {
             Reverse((running.turn(view, jobs[position]), position))
         };
         let mut queue: BinaryHeap<_> = (0..jobs.len())
-            .map(|position| turn(&running, position))
+            .map(|position| turn(&self.running, position))
             .collect();
+        let mut started = BTreeSet::new();
+        let mut is_cpu_free = true;
         while let Some(next) = queue.pop() {
             let position = next.0.1;
-            let now_due = turn(&running, position);
+            let now_due = turn(&self.running, position);
             if now_due < next {
                 // The job's sort key is outdated, because other jobs of its video or project have
                 // been assigned since. Requeue it with the new key. An update only ever moves a job
@@ -120,26 +155,58 @@ pub(super) fn assign<'a>(
                 continue;
             }
             let job = jobs[position];
-            if !has_source(view, job, now) {
+            if !has_source(view, job, now) || (!is_cpu_free && job.workload.is_none()) {
                 continue;
             }
-            let at_work = nodes_of.entry(job.video).or_default();
-            let node = choose(view, loads, job, now, at_work)
-                .or_else(|| choose_for_trial(view, loads, job, now, &mut tried));
-            let Some(node) = node else {
-                if has_free_slot(view, loads, class, now) {
-                    // No node for this job, but others may still be placed.
-                    continue;
+            match self.choose(job) {
+                Some(Choice::Start { slot, runner_up }) => {
+                    if slot.mixes_encoders && self.running.handicap(job.video) {
+                        queue.push(next);
+                        continue;
+                    }
+                    let placement = self.chooser.start(job, &slot, runner_up);
+                    let load = self.planned.loads.entry(slot.node.id).or_default();
+                    load.add(job.class, slot.processor, job.result_bytes);
+                    self.running.add(job.video, job.project);
+                    self.planned
+                        .assigned
+                        .push((job.id, slot.node.id, placement));
+                    started.insert(job.id);
                 }
-                break;
-            };
-            at_work.insert(node);
-            loads.entry(node).or_default().add(class, job.result_bytes);
-            running.add(job.video, job.project);
-            assigned.push((job, node));
+                Some(Choice::Wait(wait)) => {
+                    self.planned.waits.insert(job.id, wait);
+                }
+                // No node for this job, but others may still be placed.
+                None => {
+                    is_cpu_free = self.has_free_slot(job.class, Processor::Cpu);
+                    if !is_cpu_free && !self.has_free_slot(job.class, Processor::Gpu) {
+                        break;
+                    }
+                }
+            }
         }
+        started
     }
-    assigned
+
+    fn choose(&mut self, job: &'a WaitingJob) -> Option<Choice<'a>> {
+        let loads = &self.planned.loads;
+        self.chooser.choose(loads, job).or_else(|| {
+            let node = choose_for_trial(self.view, loads, job, self.now, &mut self.tried)?;
+            Some(Choice::Start {
+                slot: self.chooser.own_slot(node, load_of(loads, node), job),
+                runner_up: None,
+            })
+        })
+    }
+
+    /// Whether any node can take one more job of `class` on `processor`.
+    fn has_free_slot(&self, class: Class, processor: Processor) -> bool {
+        self.view.nodes.values().any(|node| {
+            let load = load_of(&self.planned.loads, node);
+            standing_obstacle(node, self.now).is_none()
+                && busy_obstacle(node, load, class, processor).is_none()
+        })
+    }
 }
 
 /// Counts of running jobs, used to choose the next job fairly.
@@ -147,6 +214,8 @@ pub(super) fn assign<'a>(
 struct Running {
     of_video: BTreeMap<VideoId, u32>,
     of_project: BTreeMap<Project, u32>,
+    /// Videos with the `MIXING_HANDICAP`.
+    mixing: BTreeSet<VideoId>,
 }
 
 /// Sort key of a queued job. The lowest goes next.
@@ -156,6 +225,12 @@ impl Running {
     fn add(&mut self, video: VideoId, project: Project) {
         *self.of_video.entry(video).or_default() += 1;
         *self.of_project.entry(project).or_default() += 1;
+    }
+
+    /// Gives `video` the `MIXING_HANDICAP`, and returns whether it is new. A video without running
+    /// jobs is exempt, so that it always makes progress.
+    fn handicap(&mut self, video: VideoId) -> bool {
+        self.of_video.contains_key(&video) && self.mixing.insert(video)
     }
 
     /// The project with the fewest running jobs for its weight goes first. Within it, the video
@@ -170,7 +245,7 @@ impl Running {
             Reverse(job.priority),
             job.suspect,
             view.load_per_share(job.project, of_project),
-            of_video,
+            of_video + MIXING_HANDICAP * u32::from(self.mixing.contains(&job.video)),
         )
     }
 }
@@ -182,65 +257,15 @@ pub(super) fn has_source(view: &View, job: &WaitingJob, now: Timestamp) -> bool 
         || holders.any(|id| view.nodes.get(id).is_some_and(|node| node.is_fresh(now)))
 }
 
-/// Whether any node can take one more job of `class`.
-fn has_free_slot(
-    view: &View,
-    loads: &BTreeMap<NodeId, Load>,
-    class: Class,
-    now: Timestamp,
-) -> bool {
-    let mut nodes = view.nodes.values();
-    nodes.any(|node| {
-        standing_obstacle(node, now).is_none()
-            && busy_obstacle(node, load_of(loads, node), class).is_none()
-    })
-}
-
-/// The node that would finish `job` first, if any can take it now. `at_work` holds the nodes that
-/// are rendering the same video.
-fn choose(
-    view: &View,
-    loads: &BTreeMap<NodeId, Load>,
-    job: &WaitingJob,
-    now: Timestamp,
-    at_work: &BTreeSet<NodeId>,
-) -> Option<NodeId> {
-    let fetchers = at_work.iter().filter(|node| !job.copies.contains(node));
-    let is_fetched_enough = fetchers.take(FETCHERS_MAX).count() == FETCHERS_MAX;
-    // Audio and poster jobs are light, but read the whole file. They wait for a node that has it,
-    // unless the transfer is only a small part of their time.
-    let waits_for_holder = job.class != Class::Bulk
-        && view.nodes.values().any(|node| {
-            job.copies.contains(&node.id) && lasting_obstacle(node, job, now).is_none()
-        });
-    let is_worth_it = |node: &NodeView| {
-        let transfer_ms = transfer_ms(node, job);
-        if waits_for_holder {
-            return transfer_ms == 0
-                || (job.source_bytes <= LIGHT_SOURCE_MAX_BYTES
-                    && transfer_ms.saturating_mul(4) <= encoding_ms(node, job));
-        }
-        !is_fetched_enough || at_work.contains(&node.id) || transfer_ms <= LONG_TRANSFER_MS
-    };
-    (view.nodes.values())
-        .filter(|node| is_worth_it(node))
-        .filter(|node| obstacle(view, node, load_of(loads, node), job, now).is_none())
-        .min_by_key(|node| {
-            let load = load_of(loads, node);
-            (cost_ms(node, load, job), share(node, load), node.id)
-        })
-        .map(|node| node.id)
-}
-
 /// Chooses a barred node for a trial job. A node gets one trial at a time, and never a job that has
 /// failed before.
-fn choose_for_trial(
-    view: &View,
+fn choose_for_trial<'a>(
+    view: &'a View,
     loads: &BTreeMap<NodeId, Load>,
     job: &WaitingJob,
     now: Timestamp,
     tried: &mut BTreeSet<(NodeId, Work)>,
-) -> Option<NodeId> {
+) -> Option<&'a NodeView> {
     let mut nodes = view.nodes.values();
     let node = nodes.find(|node| {
         let load = load_of(loads, node);
@@ -250,48 +275,19 @@ fn choose_for_trial(
             && !tried.contains(&(node.id, job.work))
             && lasting_obstacle(node, job, now).is_none()
             && disk_obstacle(node, load.result_bytes, job).is_none()
-            && busy_obstacle(node, load, job.class).is_none()
+            && busy_obstacle(node, load, job.class, Processor::Cpu).is_none()
     })?;
     tried.insert((node.id, job.work));
-    Some(node.id)
+    Some(node)
 }
 
-/// Estimated time for `job` on `node`. This is the transfer time if the node lacks the original,
-/// plus the encoding time scaled by the node's load.
-fn cost_ms(node: &NodeView, load: Load, job: &WaitingJob) -> u64 {
-    let slowed_ms = encoding_ms(node, job).saturating_mul(1000 + share(node, load)) / 1000;
-    transfer_ms(node, job).saturating_add(slowed_ms)
-}
-
-/// Encoding time for `job` on an otherwise idle `node`.
-fn encoding_ms(node: &NodeView, job: &WaitingJob) -> u64 {
-    let speed = if job.work.gains_from_hardware() {
-        node.megapixels_per_s
-    } else {
-        node.software_megapixels_per_s
-    };
-    job.megapixels.saturating_mul(1000) / speed.max(1)
-}
-
-/// Time for the transfer of the original to `node`.
-fn transfer_ms(node: &NodeView, job: &WaitingJob) -> u64 {
-    if job.copies.is_empty() || job.copies.contains(&node.id) {
-        return 0;
-    }
-    job.source_bytes.saturating_mul(1000) / node.link_bytes_per_s.max(1)
-}
-
-/// Share of busy slots in permille, so that nodes of different sizes compare fairly.
-fn share(node: &NodeView, load: Load) -> u64 {
-    u64::from(load.total()) * 1000 / u64::from(node.slots.max(1))
-}
-
-/// Why `node` cannot take `job` in addition to `load`.
+/// Why `node` cannot take `job` on `processor` in addition to `load`.
 pub(super) fn obstacle(
     view: &View,
     node: &NodeView,
     load: Load,
     job: &WaitingJob,
+    processor: Processor,
     now: Timestamp,
 ) -> Option<Obstacle> {
     let failed_on = |id| matches!(&job.failed, Some((Some(node), _)) if *node == id);
@@ -317,11 +313,15 @@ pub(super) fn obstacle(
             (failed_on(node.id) && elsewhere(bar.is_some())).then_some(Obstacle::FailedThere)
         })
         .or_else(|| disk_obstacle(node, load.result_bytes, job))
-        .or_else(|| busy_obstacle(node, load, job.class))
+        .or_else(|| busy_obstacle(node, load, job.class, processor))
 }
 
 /// Returns a reason why `node` could not take `job` even after finishing its current jobs.
-fn lasting_obstacle(node: &NodeView, job: &WaitingJob, now: Timestamp) -> Option<Obstacle> {
+pub(super) fn lasting_obstacle(
+    node: &NodeView,
+    job: &WaitingJob,
+    now: Timestamp,
+) -> Option<Obstacle> {
     if let Some(obstacle) = standing_obstacle(node, now) {
         return Some(obstacle);
     }
@@ -378,8 +378,17 @@ fn disk_obstacle(node: &NodeView, promised_bytes: u64, job: &WaitingJob) -> Opti
     })
 }
 
-fn busy_obstacle(node: &NodeView, load: Load, class: Class) -> Option<Obstacle> {
-    let slots = u32::from(node.slots);
+fn busy_obstacle(
+    node: &NodeView,
+    load: Load,
+    class: Class,
+    processor: Processor,
+) -> Option<Obstacle> {
+    let slots = node.slots_of(processor);
+    if processor == Processor::Gpu {
+        let busy = load.gpu;
+        return (busy >= slots).then_some(Obstacle::SlotsBusy { busy, slots });
+    }
     // Each tuple holds the number of running jobs that count against a limit, the limit, and
     // whether that limit applies to the new job.
     let limits = [

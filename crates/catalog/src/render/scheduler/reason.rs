@@ -1,14 +1,17 @@
-//! Pure: explains in full sentences why a job is waiting.
+//! Pure: explains in full sentences why a job is waiting, or why it was placed on its node.
 
 use std::collections::BTreeMap;
 
 use protocol::cluster::node_status::PauseReason;
+use protocol::cluster::throughput::Processor;
 use protocol::id::{JobId, NodeId};
 use protocol::time::Timestamp;
 
-use super::placement::{self, Obstacle};
-use super::view::{Load, View, WaitingJob};
-use super::{Planned, dry_run};
+use super::choice::Wait;
+use super::dry_run;
+use super::placement::{self, Obstacle, Planned};
+use super::view::{Load, NodeView, View, WaitingJob};
+use crate::render::job::{Job, Phase, SpeedBasis};
 use crate::wording::reword;
 
 /// Maximum number of nodes listed by name; the rest are counted.
@@ -18,15 +21,21 @@ const NODES_NAMED_MAX: usize = 8;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Forecast {
     assigned: BTreeMap<JobId, NodeId>,
+    waits: BTreeMap<JobId, Wait>,
     loads: BTreeMap<NodeId, Load>,
 }
 
 impl Forecast {
     pub fn of(view: &View, now: Timestamp) -> Self {
-        let Planned { assigned, loads } = dry_run(view, now);
-        let assigned = assigned.into_iter().map(|(job, node)| (job.id, node));
+        let Planned {
+            assigned,
+            waits,
+            loads,
+        } = dry_run(view, now);
+        let assigned = assigned.into_iter().map(|(job, node, _)| (job, node));
         Self {
             assigned: assigned.collect(),
+            waits,
             loads,
         }
     }
@@ -69,12 +78,18 @@ pub fn waiting_because(
         let name = view.nodes.get(node).map_or("", |node| &node.name);
         return vec![format!("About to start on node {name}.")];
     }
+    if let Some(wait) = forecast.waits.get(&job.id) {
+        return vec![wait_sentence(view, wait)];
+    }
     let mut sentences: Vec<String> = (view.nodes.values())
         .take(NODES_NAMED_MAX)
-        .filter_map(|node| {
+        .flat_map(|node| {
             let load = placement::load_of(&forecast.loads, node);
-            let obstacle = placement::obstacle(view, node, load, job, now)?;
-            Some(obstacle_sentence(&node.name, &obstacle))
+            let obstacle = placement::obstacle(view, node, load, job, Processor::Cpu, now);
+            let is_full = matches!(obstacle, Some(Obstacle::SlotsBusy { .. }));
+            let own = obstacle.map(|obstacle| obstacle_sentence(&node.name, &obstacle));
+            own.into_iter()
+                .chain(gpu_sentence(node, load, job).filter(|_| is_full))
         })
         .collect();
     if view.nodes.len() > NODES_NAMED_MAX {
@@ -91,6 +106,72 @@ pub fn waiting_because(
         sentences.push(turn.to_owned());
     }
     sentences
+}
+
+/// Explains the placement of the job's last attempt; `None` if the job is queued or has no
+/// placement. `name_of` returns the name of a node.
+pub fn placed_because(job: &Job, name_of: impl Fn(NodeId) -> String) -> Option<String> {
+    let placement = job
+        .placement
+        .filter(|_| job.state.phase() != Phase::Waiting)?;
+    let chosen = processor_name(&name_of(job.last_node?), placement.processor);
+    let time = seconds(placement.estimate_ms);
+    let basis = match placement.basis {
+        SpeedBasis::Measured => "its measured speed",
+        SpeedBasis::SimilarSource => "its measured speed for a similar source",
+        SpeedBasis::Assumed => "an assumed speed, because it had not been measured yet",
+    };
+    let comparison = placement.runner_up.map_or_else(
+        || "no other slot was available".to_owned(),
+        |other| {
+            let name = processor_name(&name_of(other.node), other.processor);
+            let time = seconds(other.ms);
+            if other.ms < placement.estimate_ms {
+                format!("{name} would have taken {time}, but with a different encoder than the video's other pieces")
+            } else {
+                format!("the next best was {name} with {time}")
+            }
+        },
+    );
+    Some(format!(
+        "Placed on {chosen}: estimated {time} from {basis}; {comparison}."
+    ))
+}
+
+fn wait_sentence(view: &View, Wait { busy, free }: &Wait) -> String {
+    let name = |id| view.nodes.get(id).map_or("", |node| &node.name);
+    format!(
+        "Waiting for {}, which is busy but should finish this job in {}; {} is free but would take {}.",
+        processor_name(name(&busy.node), busy.processor),
+        seconds(busy.ms),
+        processor_name(name(&free.node), free.processor),
+        seconds(free.ms),
+    )
+}
+
+/// Says why the GPUs of `node` cannot take `job`, if they otherwise could.
+fn gpu_sentence(node: &NodeView, load: Load, job: &WaitingJob) -> Option<String> {
+    let (name, busy, slots) = (&node.name, load.gpu, node.gpus.slots);
+    if node.offers(Processor::Gpu, job) {
+        return (busy >= slots).then(|| {
+            format!("Waiting for a free GPU slot on node {name} ({busy} of {slots} in use).")
+        });
+    }
+    (node.gpus.is_busy && job.workload.is_some())
+        .then(|| format!("Another program is using the GPU of node {name}."))
+}
+
+fn processor_name(node: &str, processor: Processor) -> String {
+    match processor {
+        Processor::Cpu => format!("the CPU of {node}"),
+        Processor::Gpu => format!("the GPU of {node}"),
+    }
+}
+
+/// Formats a duration with one decimal, rounded up.
+fn seconds(ms: u32) -> String {
+    let tenths = ms.div_ceil(100);
+    format!("{}.{} s", tenths / 10, tenths % 10)
 }
 
 fn retry_sentence(job: &WaitingJob) -> String {

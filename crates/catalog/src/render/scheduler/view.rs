@@ -2,19 +2,22 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use protocol::cluster::format_level::FormatLevel;
 use protocol::cluster::node_status::{PauseReason, StatusReport};
+use protocol::cluster::throughput::{Processor, Throughput};
 use protocol::failure::{Failure, FailureClass};
+use protocol::gpu::{GpuState, GpuStatus};
 use protocol::id::{BinId, BlobHash, GenerationId, JobId, NodeId, ProjectId, UploadId, VideoId};
 use protocol::job::{Priority, Unit};
 use protocol::time::{Span, Timestamp};
 
 use super::avoidance::{self, Bar};
-use super::estimate;
+use super::estimate::{self, Workload};
 use crate::Catalog;
 use crate::access::users::SHARE_DEFAULT;
 use crate::cluster::node::Node;
 use crate::library::video::Video;
-use crate::render::job::{Class, Job, Phase, State, Work};
+use crate::render::job::{Class, Job, Kind, Phase, Placement, State, Work};
 
 /// Maximum number of queued jobs of each class in one view, split between the projects. Jobs are
 /// taken by priority and then due time, and the rest appear in later views.
@@ -42,6 +45,8 @@ pub struct View {
     pub upload_expiry: Span,
     /// Scheduling weights of the projects that do not use the default.
     pub shares: BTreeMap<ProjectId, u32>,
+    /// The encoder families of the running and finished pieces of videos that have queued pieces.
+    pub families: BTreeMap<VideoId, BTreeSet<EncoderFamily>>,
 }
 
 /// A job waiting to be assigned.
@@ -60,6 +65,8 @@ pub struct WaitingJob {
     pub source_bytes: u64,
     /// Estimated encoding work.
     pub megapixels: u64,
+    /// `None` below format level 3, and for jobs whose speed isn't measured.
+    pub workload: Option<Workload>,
     /// Earliest time of the next assignment.
     pub due: Timestamp,
     /// Node and failure of the last attempt, if it failed.
@@ -117,6 +124,17 @@ pub struct RunningJob {
     pub node: NodeId,
     pub epoch: u32,
     pub lease_until: Timestamp,
+    pub started_at: Timestamp,
+    pub priority: Priority,
+    pub placement: Option<Placement>,
+}
+
+impl RunningJob {
+    /// The processor whose slot it uses. A job without a placement uses one of the node's own.
+    pub fn processor(&self) -> Processor {
+        self.placement
+            .map_or(Processor::Cpu, |placement| placement.processor)
+    }
 }
 
 /// A node and its state.
@@ -136,14 +154,63 @@ pub struct NodeView {
     pub disk_reserve_bytes: u64,
     /// Measured transfer rate of originals from other nodes.
     pub link_bytes_per_s: u64,
-    /// Encoding rate of one slot, in software and with hardware encoders.
+    /// Assumed encoding rate of one slot in software.
     pub software_megapixels_per_s: u64,
+    /// The same, or higher if the node has a hardware encoder but reports no GPUs.
     pub megapixels_per_s: u64,
+    pub gpus: Gpus,
+    pub throughputs: Vec<Throughput>,
     /// Why the node accepts no work now.
     pub rest: Option<PauseReason>,
     /// Kinds of work at which it fails repeatedly.
     pub barred: BTreeMap<Work, Bar>,
     pub load: Load,
+}
+
+/// The GPUs of a node, taken together.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Gpus {
+    /// Slots of the available GPUs, in addition to the node's own.
+    pub slots: u32,
+    /// Whether an available GPU has a decoder.
+    pub can_decode: bool,
+    /// Whether another program is using a GPU.
+    pub is_busy: bool,
+    pub family: EncoderFamily,
+}
+
+/// Encoders that produce similar streams.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum EncoderFamily {
+    #[default]
+    Software,
+    /// The common prefix of the elements' names, such as `nv`.
+    Hardware(&'static str),
+}
+
+impl EncoderFamily {
+    fn of(element: &str) -> Self {
+        // The planner depends on this list, so a change needs a new format level.
+        ["nv", "va", "qsv", "amf", "msdk", "v4l2", "vtenc"]
+            .into_iter()
+            .find(|prefix| element.starts_with(prefix))
+            .map_or(Self::Software, Self::Hardware)
+    }
+}
+
+impl Gpus {
+    fn of(gpus: &[GpuStatus]) -> Self {
+        let available = || gpus.iter().filter(|gpu| gpu.state == GpuState::Available);
+        let encoder = available()
+            .chain(gpus)
+            .find_map(|gpu| gpu.encoder.as_deref());
+        Self {
+            slots: available().map(|gpu| u32::from(gpu.slots)).sum(),
+            can_decode: available().any(|gpu| !gpu.decodes.is_empty()),
+            is_busy: gpus.iter().any(|gpu| gpu.state == GpuState::Busy),
+            family: encoder.map(EncoderFamily::of).unwrap_or_default(),
+        }
+    }
 }
 
 /// Running jobs of a node by class, and the disk space reserved for their results.
@@ -152,6 +219,8 @@ pub struct Load {
     pub interactive: u32,
     pub sound: u32,
     pub bulk: u32,
+    /// Jobs in GPU slots. They are not counted in their class.
+    pub gpu: u32,
     pub result_bytes: u64,
 }
 
@@ -173,23 +242,32 @@ pub struct UploadView {
 }
 
 impl Load {
+    /// Jobs in the node's own slots.
     pub const fn total(self) -> u32 {
         self.interactive + self.sound + self.bulk
     }
 
-    pub(super) fn add(&mut self, class: Class, result_bytes: u64) {
-        *self.of(class) += 1;
+    pub(super) const fn on(self, processor: Processor) -> u32 {
+        match processor {
+            Processor::Cpu => self.total(),
+            Processor::Gpu => self.gpu,
+        }
+    }
+
+    pub(super) fn add(&mut self, class: Class, processor: Processor, result_bytes: u64) {
+        *self.of(class, processor) += 1;
         self.result_bytes = self.result_bytes.saturating_add(result_bytes);
     }
 
-    pub(super) fn remove(&mut self, class: Class, result_bytes: u64) {
-        let count = self.of(class);
+    pub(super) fn remove(&mut self, class: Class, processor: Processor, result_bytes: u64) {
+        let count = self.of(class, processor);
         *count = count.saturating_sub(1);
         self.result_bytes = self.result_bytes.saturating_sub(result_bytes);
     }
 
-    fn of(&mut self, class: Class) -> &mut u32 {
+    fn of(&mut self, class: Class, processor: Processor) -> &mut u32 {
         match class {
+            _ if processor == Processor::Gpu => &mut self.gpu,
             Class::Interactive => &mut self.interactive,
             Class::Sound => &mut self.sound,
             Class::Bulk => &mut self.bulk,
@@ -201,15 +279,18 @@ impl Load {
 const LINK_BYTES_PER_S: u64 = 50 << 20;
 /// Encoding rate of one core, measured with the settings of the worker.
 const CORE_MEGAPIXELS_PER_S: u64 = 90;
-/// Speed-up of a hardware encoder over all cores of a slot.
+/// Assumed speed-up of a hardware encoder on a node that reports no GPUs, or below format level 3.
 const HARDWARE_GAIN: u64 = 4;
 
 impl NodeView {
-    fn of(node: &Node, report: Option<&StatusReport>, now: Timestamp) -> Self {
+    fn of(node: &Node, report: Option<&StatusReport>, level: FormatLevel, now: Timestamp) -> Self {
+        // Below format level 3, an assignment can't name a processor.
+        let measured = report.filter(|_| level >= FormatLevel::THIRD);
+        let gpus = measured.map_or(&[][..], |report| report.gpus.as_slice());
         let known = |number: u64, otherwise: u64| if number > 0 { number } else { otherwise };
         let cores = u64::from(node.cpu_cores.max(1));
         let software = (cores * CORE_MEGAPIXELS_PER_S / u64::from(node.slots.max(1))).max(1);
-        let in_hardware = node.encoders.iter().any(|name| is_hardware(name));
+        let in_hardware = gpus.is_empty() && node.encoders.iter().any(|name| is_hardware(name));
         let link = report.map_or(0, |report| report.link_bytes_per_s);
         Self {
             id: node.id,
@@ -230,9 +311,38 @@ impl NodeView {
             } else {
                 software
             },
+            gpus: Gpus::of(gpus),
+            throughputs: measured.map_or_else(Vec::new, |report| report.throughputs.0.clone()),
             rest: report.and_then(|report| report.rest),
             barred: BTreeMap::new(),
             load: Load::default(),
+        }
+    }
+
+    /// Whether the node decides by itself when to use its hardware encoder.
+    pub(super) fn has_unreported_gpu(&self) -> bool {
+        self.megapixels_per_s > self.software_megapixels_per_s
+    }
+
+    pub(super) fn slots_of(&self, processor: Processor) -> u32 {
+        match processor {
+            Processor::Cpu => self.slots.into(),
+            Processor::Gpu => self.gpus.slots,
+        }
+    }
+
+    /// Whether `processor` is of use to `job`. Subclips and edit proxies need a GPU that decodes.
+    pub(super) fn offers(&self, processor: Processor, job: &WaitingJob) -> bool {
+        processor == Processor::Cpu
+            || (self.gpus.slots > 0
+                && job.workload.is_some()
+                && (job.work == Work::Piece || self.gpus.can_decode))
+    }
+
+    pub(super) fn family(&self, processor: Processor) -> EncoderFamily {
+        match processor {
+            Processor::Cpu => EncoderFamily::Software,
+            Processor::Gpu => self.gpus.family,
         }
     }
 
@@ -247,7 +357,12 @@ impl View {
     pub fn of(catalog: &Catalog, vitals: &BTreeMap<NodeId, StatusReport>, now: Timestamp) -> Self {
         let settings = catalog.settings();
         let mut nodes: BTreeMap<NodeId, NodeView> = (catalog.members())
-            .map(|node| (node.id, NodeView::of(node, vitals.get(&node.id), now)))
+            .map(|node| {
+                (
+                    node.id,
+                    NodeView::of(node, vitals.get(&node.id), catalog.level(), now),
+                )
+            })
             .collect();
         for (node, work, bar) in avoidance::standing(catalog, now) {
             if let Some(node) = nodes.get_mut(&node) {
@@ -262,10 +377,6 @@ impl View {
             else {
                 continue;
             };
-            if let Some(node) = nodes.get_mut(&node) {
-                node.load
-                    .add(job.kind.class(), estimate::result_bytes(catalog, job));
-            }
             let view = RunningJob {
                 result_bytes: estimate::result_bytes(catalog, job),
                 id: job.id,
@@ -275,7 +386,13 @@ impl View {
                 node,
                 epoch: job.epoch,
                 lease_until,
+                started_at: job.started_at.unwrap_or_default(),
+                priority: job.priority,
+                placement: *job.placement,
             };
+            if let Some(node) = nodes.get_mut(&node) {
+                (node.load).add(view.class, view.processor(), view.result_bytes);
+            }
             running.insert(job.id, view);
         }
         let suspects = suspects(catalog, now);
@@ -288,6 +405,7 @@ impl View {
             .map(|job| (job.id, WaitingJob::of(catalog, job, &suspects, now)))
             .collect();
         Self {
+            families: families(catalog, &nodes, &waiting),
             waiting,
             running,
             nodes,
@@ -359,6 +477,8 @@ impl WaitingJob {
                 estimate::source_bytes(catalog, job, video.size_bytes)
             }),
             megapixels: estimate::megapixels(catalog, job),
+            workload: estimate::workload(catalog, job)
+                .filter(|_| catalog.level() >= FormatLevel::THIRD),
             due: job.not_before,
             failed: (job.failure.clone()).map(|failure| (job.last_node, failure)),
             suspect: suspects.contains(&job.video),
@@ -372,6 +492,43 @@ impl WaitingJob {
             priority: job.priority,
         }
     }
+}
+
+/// Finds the encoder families that have rendered pieces of the same generations as `waiting`.
+fn families(
+    catalog: &Catalog,
+    nodes: &BTreeMap<NodeId, NodeView>,
+    waiting: &BTreeMap<JobId, WaitingJob>,
+) -> BTreeMap<VideoId, BTreeSet<EncoderFamily>> {
+    if (nodes.values()).all(|node| node.gpus.family == EncoderFamily::Software) {
+        return BTreeMap::new();
+    }
+    let generation_of = |job: &Job| match job.kind {
+        Kind::Unit {
+            generation,
+            unit: Unit::Piece(_),
+        } => Some(generation),
+        _ => None,
+    };
+    let generations: BTreeMap<VideoId, GenerationId> = (waiting.values())
+        .filter_map(|job| Some((job.video, generation_of(catalog.job(job.id)?)?)))
+        .collect();
+    let mut families: BTreeMap<VideoId, BTreeSet<EncoderFamily>> = BTreeMap::new();
+    for (video, generation) in generations {
+        for job in catalog.jobs_of_video(video) {
+            if generation_of(job) == Some(generation)
+                && matches!(job.state.phase(), Phase::Running | Phase::Done)
+                && let Some(processor) = job.processor()
+                && let Some(node) = job.last_node.and_then(|id| nodes.get(&id))
+            {
+                families
+                    .entry(video)
+                    .or_default()
+                    .insert(node.family(processor));
+            }
+        }
+    }
+    families
 }
 
 /// Videos with a recent failure that their file may have caused.
@@ -389,7 +546,5 @@ fn suspects(catalog: &Catalog, now: Timestamp) -> BTreeSet<VideoId> {
 
 /// Whether this is the name of a hardware encoder.
 pub fn is_hardware(name: &str) -> bool {
-    ["nv", "va", "qsv", "amf", "msdk", "v4l2", "vtenc"]
-        .iter()
-        .any(|family| name.starts_with(family))
+    EncoderFamily::of(name) != EncoderFamily::Software
 }

@@ -74,6 +74,7 @@ use testkit::world::{
 mod audio_sync;
 mod colour_transforms;
 mod in_place;
+mod placement;
 mod reviews;
 mod rules;
 mod safety;
@@ -542,11 +543,7 @@ fn commands() -> Vec<Command> {
         Command::AbortUpload {
             upload: upload_id(1),
         },
-        Command::AssignJob(AssignJob {
-            job,
-            node: NodeId(300),
-            lease_until: at_ms(15_000),
-        }),
+        Command::AssignJob(AssignJob::new(job, NodeId(300), at_ms(15_000))),
         Command::RenewLease(RenewLease {
             job,
             epoch,
@@ -1081,6 +1078,7 @@ fn records() -> Vec<(&'static str, Record)> {
         failure: Some(failure(FailureClass::Crashed)),
         last_node: Some(NodeId(2)),
         priority: Priority::Low,
+        placement: Since::default(),
     };
     let running = State::Running {
         node: NodeId(2),
@@ -1274,6 +1272,7 @@ fn stored_bytes_never_change() {
             "no hash of a password is logged"
         );
     }
+    golden.check("command_assign_job_placed", &placement::command());
     let request = Request {
         id: Some(request_id()),
         once: Some(once()),

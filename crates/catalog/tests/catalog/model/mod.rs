@@ -170,11 +170,7 @@ impl Studio {
         let probes = self.catalog.jobs().filter(|job| job.kind == Kind::Probe);
         for job in probes.map(|job| job.id).collect::<Vec<_>>() {
             let lease_until = self.now + Span::from_secs(60);
-            let assign = Command::AssignJob(AssignJob {
-                job,
-                node,
-                lease_until,
-            });
+            let assign = Command::AssignJob(AssignJob::new(job, node, lease_until));
             if let Ok(Reply::JobAssigned { epoch, .. }) = self.apply(None, assign) {
                 let result = JobResult::Probe(Box::new(probe(640, 360, 25, false)));
                 self.must(

@@ -122,11 +122,11 @@ impl World {
         }
         let probes: Vec<_> = world.catalog.jobs().cloned().collect();
         for job in probes {
-            let assign = Command::AssignJob(catalog::command::AssignJob {
-                job: job.id,
-                node: NodeId(1),
-                lease_until: at_ms(1_000_000),
-            });
+            let assign = Command::AssignJob(catalog::command::AssignJob::new(
+                job.id,
+                NodeId(1),
+                at_ms(1_000_000),
+            ));
             world.apply(None, assign).expect("assigned");
             let epoch = world.catalog.job(job.id).expect("the job").epoch;
             let finish = Command::FinishJob(FinishJob {
