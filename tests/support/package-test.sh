@@ -31,6 +31,10 @@ inside() {
   systemctl enable --now reelmesh
   until_ready
   say "The unit starts a node."
+  for group in render video; do
+    grep '^Groups:' "/proc/$(main_pid)/status" | grep -w "$(getent group "$group" | cut -d: -f3)" >/dev/null ||
+      fail "the node is not in the group $group, so it can't open a GPU"
+  done
   curl -fsS "$url/" | grep '<script' >/dev/null || fail "the program was built without the page"
 
   reelmesh __reel /tmp/short.mp4 --seconds 5

@@ -245,6 +245,7 @@ impl Service {
             filename: String::new(),
             output: String::new(),
             task: Task::Signatures,
+            gpu: None,
         };
         let stop = CancellationToken::new();
         let clocks = TimeLimits::of(&request.task);

@@ -3,13 +3,14 @@
 pub mod audio_sync;
 pub mod carry_comments;
 pub mod colour_transform;
-pub mod gpu_devices;
+pub mod gpu;
 pub mod job_log;
 pub mod outbox;
 pub mod preview;
 pub mod process;
 pub mod runner;
 pub mod sandbox;
+mod speeds;
 pub mod task;
 
-pub use runner::{Capabilities, Error, Handle, Options, Service, encoders};
+pub use runner::{Capabilities, Error, Handle, Hardware, Options, Service, device_files};

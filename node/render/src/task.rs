@@ -10,16 +10,17 @@ use catalog::Catalog;
 use catalog::library::video::Video;
 use catalog::render::generation::Generation;
 use catalog::render::job::{Job, Kind};
-use catalog::render::scheduler::estimate;
+use catalog::render::scheduler::estimate::{self, Workload};
+use protocol::cluster::throughput::Processor;
 use protocol::failure::{Failure, FailureClass};
+use protocol::gpu::Gpu;
 use protocol::id::{BlobHash, GenerationId, JobId, VideoId};
 use protocol::job::Unit;
 use protocol::media::probe::Probe;
-use protocol::media::{Resolution, VideoCodec};
 use protocol::preset::Lut;
 use protocol::subclip::Mode;
 use protocol::worker::{
-    AudioTask, ClipTask, Device, Encoder, LadderTask, Recording, StillsTask, SubtitlesTask, Task,
+    AudioTask, ClipTask, Encoder, LadderTask, Recording, StillsTask, SubtitlesTask, Task,
 };
 
 use super::colour_transform;
@@ -28,13 +29,11 @@ use worker::ladder::pipeline::KeyframeInterval;
 /// Widths of the posters in pixels.
 pub const STILL_WIDTHS: [u32; 3] = [320, 640, 1280];
 
-/// The encoders and threads that a node gives to a worker.
+/// The encoder and threads that a node gives to a worker.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Resources {
     /// The software encoder.
     pub encoder: Option<Encoder>,
-    /// The hardware encoder for a ladder, if any.
-    pub device: Option<Device>,
     /// Threads per ladder.
     pub threads: u16,
     /// All of the node's threads, for jobs that a user requested and is waiting for.
@@ -56,6 +55,12 @@ pub struct AttemptTask {
     pub task: Task,
     /// Disk space that the result may need.
     pub needed_bytes: u64,
+    /// Where the scheduler placed it; `None` leaves the choice to this node.
+    pub processor: Option<Processor>,
+    /// The GPU that the worker can use, once one is leased.
+    pub gpu: Option<Gpu>,
+    /// `None` if its speed isn't measured.
+    pub workload: Option<Workload>,
 }
 
 impl AttemptTask {
@@ -94,6 +99,9 @@ impl AttemptTask {
             recording: recording.map(|(hash, _)| hash),
             task,
             needed_bytes: estimate::result_bytes(catalog, job),
+            processor: job.processor(),
+            gpu: None,
+            workload: estimate::workload(catalog, job),
         })
     }
 
@@ -109,26 +117,6 @@ impl AttemptTask {
     /// finishes.
     pub fn is_opening(&self) -> bool {
         matches!(&self.task, Task::Ladder(task) if task.frames.start == 0)
-    }
-
-    /// Number of encode sessions that the task needs on a hardware encoder, or 0 if it cannot use
-    /// one.
-    pub fn sessions(&self) -> u16 {
-        match &self.task {
-            Task::Ladder(task) => {
-                let renditions = task.renditions.iter();
-                let of_h264 = renditions.filter(|rendition| *rendition.codec == VideoCodec::H264);
-                let sizes: Vec<Resolution> =
-                    of_h264.map(|rendition| rendition.resolution).collect();
-                let fits = sizes
-                    .iter()
-                    .copied()
-                    .all(worker::encode::encoder::supports_size);
-                let count = if fits { sizes.len() } else { 0 };
-                u16::try_from(count).unwrap_or(u16::MAX)
-            }
-            _ => 0,
-        }
     }
 }
 
@@ -239,9 +227,7 @@ pub(super) fn ladder(
         .ok()
         .and_then(|number| generation.pieces.get(number))
         .ok_or_else(|| missing("its piece"))?;
-    let device = resources.device.as_ref();
-    let encoder = device.map(|device| device.encoder).or(resources.encoder);
-    let encoder = encoder.ok_or_else(no_encoder)?;
+    resources.encoder.ok_or_else(no_encoder)?;
     let whole = frames.start == 0 && frames.end == probe.video.frames;
     let kept = generation.keeps_top();
     let (kept, renditions) = match generation.renditions.split_first() {
@@ -266,8 +252,6 @@ pub(super) fn ladder(
         segment_frames: generation.segment_frames,
         threads: resources.threads,
         cells: Some(worker::thumbnails::sprites::pipeline::plan(probe)),
-        encoder,
-        device: device.cloned(),
         by_index: !whole || kept_top,
     })
 }

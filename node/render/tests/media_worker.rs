@@ -7,6 +7,7 @@
 #![expect(clippy::print_stderr, reason = "the parent reads the worker's stderr")]
 
 use std::io::Write as _;
+use std::os::unix::net::{UnixDatagram, UnixListener};
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
 use std::process::ExitCode;
@@ -27,12 +28,14 @@ use libtest_mimic::{Arguments, Trial};
 use media::verify;
 use node_base::config::YieldPolicy;
 use node_core::blob;
+use node_render::gpu::pool::Sizing;
 use node_render::process::{
     End, Launcher, Options, PREPARE_FLAG, Parts, SPARE_FLAG, SUBCOMMAND, TimeLimits,
 };
 use node_render::sandbox::{self, Enforcement, Limits};
 use protocol::cluster::node_status::PauseReason;
 use protocol::failure::{Failure, FailureClass};
+use protocol::gpu::{Api, Filters, Gpu};
 use protocol::id::{BlobHash, JobId, NodeId, UploadId, VideoId};
 use protocol::job::{Progress, Unit};
 use protocol::media::Resolution;
@@ -40,8 +43,9 @@ use protocol::media::manifest::{Manifest, Object, Still};
 use protocol::media::probe::Probe;
 use protocol::time::{Span, Timestamp};
 use protocol::worker::{
-    AvailableChunks, Device, Encoder, Event, Output, Request, Task, read_frame, write_frame,
+    AvailableChunks, Encoder, Event, Output, Request, Task, read_frame, write_frame,
 };
+use rustix::net::{AddressFamily, SocketAddrUnix, SocketType};
 use rustix::process::Signal;
 use testkit::cluster::render_node;
 use testkit::probe::ProbeBuilder;
@@ -68,6 +72,9 @@ fn main() -> ExitCode {
             || Box::pin(the_attempts_are_real()),
         ),
         ("spares_are_confined", || Box::pin(spares_are_confined())),
+        ("gpu_workers_are_confined", || {
+            Box::pin(gpu_workers_are_confined())
+        }),
         ("level", || Box::pin(level())),
         ("landlock_refused", || {
             Box::pin(async { landlock_refused() })
@@ -143,6 +150,7 @@ fn request(dir: &Path, what: &str) -> Request {
         filename: what.to_owned(),
         output: text("output"),
         task: Task::Probe,
+        gpu: None,
     }
 }
 
@@ -259,6 +267,74 @@ async fn spares_are_confined() {
     }
     let failure = place.failure("exit 3", SHORT).await;
     assert!(!failure.detail.contains("spare"), "{failure:?}");
+}
+
+/// Only a worker with an NVIDIA GPU can do what CUDA needs, and no worker reaches the test's sockets.
+async fn gpu_workers_are_confined() {
+    let place = place(Limits::default());
+    let dir = place.dir.path();
+    let listen = |address: SocketAddrUnix| {
+        let socket = packet_socket().expect("a socket");
+        rustix::net::bind(&socket, &address).expect("bound");
+        rustix::net::listen(&socket, 8).expect("listening");
+        socket
+    };
+    let _by_path = listen(SocketAddrUnix::new(dir.join("packets")).expect("short"));
+    let _by_name = listen(abstract_address(dir));
+    let _datagrams = UnixDatagram::bind(dir.join("datagrams")).expect("bound");
+    let tcp = std::net::TcpListener::bind("127.0.0.1:0").expect("bound");
+    let address = tcp.local_addr().expect("bound").to_string();
+    std::fs::write(dir.join("input"), address).expect("written");
+
+    let cuda = "create a socket, listen, name a thread";
+    let everything = format!(
+        "{cuda}, accept, connect by path, connect by name, connect by TCP, send a datagram, \
+         send a datagram from a pair, read the node's data, write its own memory"
+    );
+    // The `mem` file of a non-dumpable process belongs to root.
+    let nvidia = if rustix::process::geteuid().is_root() {
+        format!("{cuda}, write its own memory")
+    } else {
+        cuda.to_owned()
+    };
+    // The first three workers are spares.
+    place.launcher.stand_by().await.expect("started");
+    for (what, api, expected) in [
+        ("lists its access", Some(Api::Nvidia), nvidia.as_str()),
+        ("lists its access", Some(Api::Va), ""),
+        ("lists its access", None, ""),
+        ("lists its access", Some(Api::Nvidia), nvidia.as_str()),
+        ("lists its access, free", None, everything.as_str()),
+    ] {
+        let mut request = request(dir, what);
+        request.gpu = api.map(|api| Gpu {
+            id: "gpu0".to_owned(),
+            name: "Test GPU".to_owned(),
+            api,
+            encoder: None,
+            decoders: Vec::new(),
+            filters: Filters::default(),
+            problems: Vec::new(),
+        });
+        let stop = CancellationToken::new();
+        let End::Failed(failure) = place.launcher.run(&request, SHORT, |_| {}, &stop).await else {
+            panic!("the worker returns its list as a failure");
+        };
+        assert_eq!(
+            (failure.code.as_str(), failure.detail.as_str()),
+            ("access", expected),
+            "{api:?}"
+        );
+    }
+}
+
+fn packet_socket() -> rustix::io::Result<std::os::fd::OwnedFd> {
+    rustix::net::socket(AddressFamily::UNIX, SocketType::SEQPACKET, None)
+}
+
+/// An abstract socket address that is unique to a test's folder.
+fn abstract_address(path: &Path) -> SocketAddrUnix {
+    SocketAddrUnix::new_abstract_name(path.as_os_str().as_encoded_bytes()).expect("short")
 }
 
 async fn level() {
@@ -488,6 +564,12 @@ impl Site {
             rest: resting,
             yields,
             hardware: true,
+            gpu_sizing: Sizing {
+                ladder_sessions: 4,
+                slots: None,
+                slots_by_memory: 1,
+            },
+            status: node_core::node_status::Rendering::default(),
             keep_location: false,
             early: node_render::preview::uploading::Handle::none(),
             so_far: node_render::preview::rendering::Handle::default(),
@@ -549,15 +631,6 @@ impl Site {
     }
 }
 
-fn software() -> Device {
-    Device {
-        encoder: Encoder::X264,
-        element: "x264enc".to_owned(),
-        sessions: None,
-        whole: false,
-    }
-}
-
 fn description() -> Node {
     Node {
         name: "node-1".to_owned(),
@@ -585,7 +658,7 @@ async fn jobs_are_carried_out() {
     let site = Site::new("probes, makes stills, crashes otherwise").await;
     site.probe().await;
     let abilities = site.media.abilities().borrow().clone().expect("known");
-    assert_eq!(abilities.devices, [software()]);
+    assert_eq!(abilities.encoders, ["x264enc"]);
 
     let stills = site.assign(|kind| is_unit(kind, Unit::Stills)).await;
     until("the stills are done", || {
@@ -799,7 +872,7 @@ fn worker(flag: Option<&str>) -> ExitCode {
             .expect("started");
         publish(output, "grandchild", child.id());
     }
-    if what != "tries everything, free"
+    if !what.ends_with(", free")
         && let Err(error) = match &told {
             Some(policy) => sandbox::enter_with_policy(policy),
             None => sandbox::enter(),
@@ -809,9 +882,9 @@ fn worker(flag: Option<&str>) -> ExitCode {
         return ExitCode::from(sandbox::EXIT_UNCONFINED);
     }
     let what = match (&request.task, what.strip_prefix("probes, ")) {
-        (Task::Hardware(_), _) => {
-            let devices = vec![software()];
-            say(&Event::Done(Output::Hardware { devices }));
+        (Task::Hardware { .. }, _) => {
+            let (software, gpus) = (vec![Encoder::X264], Vec::new());
+            say(&Event::Done(Output::Hardware { software, gpus }));
             return ExitCode::SUCCESS;
         }
         (Task::Probe, Some(_)) => {
@@ -864,6 +937,15 @@ fn worker(flag: Option<&str>) -> ExitCode {
                 let list = violations.join(", ");
                 say(&Event::Failed(Failure::new(class, "violations", "", list)));
             }
+        }
+        "lists its access" | "lists its access, free" => {
+            let list = access(&request).join(", ");
+            say(&Event::Failed(Failure::new(
+                FailureClass::Internal,
+                "access",
+                "",
+                list,
+            )));
         }
         "closes its pipe" => {
             let _ = rustix::stdio::dup2_stdout(std::fs::File::open("/dev/null").expect("allowed"));
@@ -1011,6 +1093,57 @@ fn publish(output: &Path, name: &str, id: u32) {
     std::fs::rename(temp, output.join(name)).expect("renamed");
 }
 
+/// Lists the operations that succeed, of those that a GPU could make possible.
+fn access(request: &Request) -> Vec<&'static str> {
+    let dir = Path::new(&request.input).parent().expect("in a folder");
+    let tcp = std::fs::read_to_string(&request.input).expect("readable");
+    let listener = packet_socket().and_then(|socket| {
+        rustix::net::bind(&socket, &abstract_address(&dir.join("worker")))?;
+        rustix::net::listen(&socket, 1)?;
+        rustix::io::ioctl_fionbio(&socket, true)?;
+        Ok(socket)
+    });
+    // No connection is pending, so a permitted call fails with EAGAIN.
+    let accepts = listener
+        .as_ref()
+        .is_ok_and(|socket| rustix::net::accept(socket).err() == Some(rustix::io::Errno::AGAIN));
+    let connects = |address: SocketAddrUnix| {
+        packet_socket().is_ok_and(|socket| rustix::net::connect(&socket, &address).is_ok())
+    };
+    let sends = |socket: UnixDatagram| socket.send_to(b"x", dir.join("datagrams")).is_ok();
+    let names_thread = std::thread::spawn(|| std::fs::write("/proc/thread-self/comm", "cuda"));
+    let _dumpable =
+        rustix::process::set_dumpable_behavior(rustix::process::DumpableBehavior::Dumpable);
+    let memory = std::fs::File::options()
+        .write(true)
+        .open("/proc/thread-self/mem");
+    let by_path = SocketAddrUnix::new(dir.join("packets")).expect("short");
+    let results = [
+        ("create a socket", packet_socket().is_ok()),
+        ("listen", listener.is_ok()),
+        (
+            "name a thread",
+            names_thread.join().expect("no panic").is_ok(),
+        ),
+        ("accept", accepts),
+        ("connect by path", connects(by_path)),
+        ("connect by name", connects(abstract_address(dir))),
+        ("connect by TCP", std::net::TcpStream::connect(tcp).is_ok()),
+        ("send a datagram", UnixDatagram::unbound().is_ok_and(sends)),
+        (
+            "send a datagram from a pair",
+            UnixDatagram::pair().is_ok_and(|(socket, _peer)| sends(socket)),
+        ),
+        (
+            "read the node's data",
+            std::fs::read(dir.join("node/secret")).is_ok(),
+        ),
+        ("write its own memory", memory.is_ok()),
+    ];
+    let possible = results.into_iter().filter(|(_, works)| *works);
+    possible.map(|(what, _)| what).collect()
+}
+
 /// Tries the operations that the sandbox must allow and those it must deny. Returns all violations.
 #[expect(clippy::too_many_lines, reason = "one list of attempts")]
 fn violations(request: &Request) -> Vec<String> {
@@ -1102,7 +1235,7 @@ fn violations(request: &Request) -> Vec<String> {
         std::net::UdpSocket::bind("127.0.0.1:0").is_ok(),
     );
     must_not("open a socket in the file system", {
-        std::os::unix::net::UnixListener::bind(output.join("sock")).is_ok()
+        UnixListener::bind(output.join("sock")).is_ok()
     });
     must_not("start a program", {
         std::process::Command::new("/bin/true").spawn().is_ok()

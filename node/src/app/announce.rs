@@ -56,7 +56,7 @@ impl Service {
         let known = self.catalog.node();
         let before = self.catalog.read(|catalog| catalog.node(known).cloned());
         let abilities = abilities.unwrap_or_else(|| Capabilities {
-            devices: Vec::new(),
+            encoders: Vec::new(),
             sandbox: "not known yet".to_owned(),
         });
         let node = Node {
@@ -71,11 +71,7 @@ impl Service {
             .to_string(),
             slots: self.node.slots.count(self.cores),
             cpu_cores: self.cores,
-            encoders: abilities
-                .devices
-                .iter()
-                .map(|device| device.element.clone())
-                .collect(),
+            encoders: abilities.encoders,
             sandbox: abilities.sandbox,
             draining: before.is_some_and(|node| node.draining),
             announced_at: Timestamp::default(),

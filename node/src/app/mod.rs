@@ -38,7 +38,7 @@ use identity::identify;
 use services::Services;
 
 pub(crate) use data_folder::TooNew;
-pub(crate) use doctor::examine;
+pub(crate) use doctor::{GpuReport, examine};
 pub(crate) use identity::{JoinToken, found, join_only};
 pub(crate) use restore::restore;
 

@@ -25,6 +25,16 @@ pub(super) fn bounded(wanted: Slots, cores: u16, memory_bytes: u64) -> Slots {
     Slots::Count(slots)
 }
 
+/// Number of renders on GPUs that fit into the memory that `cpu_slots` renders leave free. A
+/// `memory_bytes` of 0 means unknown.
+pub(super) fn left_for_gpus(cpu_slots: u16, memory_bytes: u64) -> u16 {
+    if memory_bytes == 0 {
+        return u16::MAX;
+    }
+    let by_memory = u16::try_from(memory_bytes / MEMORY_BYTES).unwrap_or(u16::MAX);
+    by_memory.saturating_sub(cpu_slots)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

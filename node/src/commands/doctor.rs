@@ -24,6 +24,9 @@ use crate::app;
 pub(crate) struct Args {
     #[command(flatten)]
     machine: machine::Args,
+    /// Render sample videos on each GPU and in software, and print a report that compares them.
+    #[arg(long)]
+    gpu: bool,
 }
 
 /// Response of `/readyz`.
@@ -41,6 +44,9 @@ const VARIABLES: &str = "/etc/reelmesh/environment";
 
 pub(crate) async fn run(shared: &Shared, args: &Args) -> Result<(), Error> {
     let (config, node) = load(&args.machine)?;
+    if args.gpu {
+        return gpu_report(shared, &config, &node).await;
+    }
     // Check the node of this configuration, whatever `--server` says.
     let mut address = node.http;
     if address.ip().is_unspecified() {
@@ -75,6 +81,24 @@ pub(crate) async fn run(shared: &Shared, args: &Args) -> Result<(), Error> {
         Kind::Failed,
         format!("{failures} of {tried} checks failed"),
     ))
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+async fn gpu_report(shared: &Shared, config: &Config, node: &config::Node) -> Result<(), Error> {
+    let report = app::GpuReport::create(config, node).await;
+    let report = report.map_err(|message| Error::new(Kind::Failed, message))?;
+    if shared.json {
+        println!("{}", serde_json::json!(report));
+    } else {
+        print!("{report}");
+    }
+    if report.has_mismatch() {
+        let message = "a GPU failed to render a sample, or its result differs from software";
+        return Err(Error::new(Kind::Failed, message.to_owned()).hint(
+            "include this report in a bug report; to stop using GPUs, set hardware = \"never\" in [render]",
+        ));
+    }
+    Ok(())
 }
 
 /// Loads the configuration of the node to check. Re-executes this command if it needs the user or

@@ -50,7 +50,7 @@ pub(crate) enum Command {
     #[command(subcommand, after_help = examples!("origin check --config cluster.toml"))]
     Origin(origin::Origin),
     /// Check that this machine can run a node, and suggest fixes.
-    #[command(after_help = examples!("doctor", "doctor --config cluster.toml --node node-1"))]
+    #[command(after_help = examples!("doctor", "doctor --gpu", "doctor --config cluster.toml --node node-1"))]
     Doctor(doctor::Args),
     /// Media worker: reads one job from standard input. Started by the node, not by hand.
     #[command(name = "__worker", hide = true)]

@@ -3053,6 +3053,16 @@ export interface paths {
 export type webhooks = Record<string, never>;
 export interface components {
   schemas: {
+    Gpu: {
+      decodes: string[];
+      encoder?: string | null;
+      filters: string[];
+      id: string;
+      name: string;
+      problems: string[];
+      slots: number;
+      state: string;
+    };
     /**
      * @description A member's role in a project. Each role includes the permissions of the roles before it.
      * @enum {string}
@@ -3926,6 +3936,7 @@ export interface components {
        *     one full sentence per reason. Empty otherwise.
        */
       waiting_because: string[];
+      placed_because?: string | null;
     };
     JobEvent: {
       data: components["schemas"]["Job"];
@@ -4539,6 +4550,8 @@ export interface components {
        *     encoder.
        */
       gpu_sessions?: number | null;
+      /** @description Its GPUs, including those that it can't use. Empty below format level 3. */
+      gpus?: components["schemas"]["Gpu"][];
       id: components["schemas"]["NodeId"];
       /** @description The installed version that will run after a restart; `null` if it is already running. */
       installed_version?: string | null;
@@ -4911,6 +4924,7 @@ export interface components {
          *     one full sentence per reason. Empty otherwise.
          */
         waiting_because: string[];
+        placed_because?: string | null;
       }[];
       /** @description Pass it as `cursor` to get the next page; `null` on the last page. */
       next_cursor?: string | null;
@@ -5022,6 +5036,8 @@ export interface components {
          *     encoder.
          */
         gpu_sessions?: number | null;
+        /** @description Its GPUs, including those that it can't use. Empty below format level 3. */
+        gpus?: components["schemas"]["Gpu"][];
         id: components["schemas"]["NodeId"];
         /** @description The installed version that will run after a restart; `null` if it is already running. */
         installed_version?: string | null;

@@ -120,6 +120,7 @@ export type Job = Body<"Job">;
 export type JobLog = Body<"JobLog">;
 export type Priority = Body<"Priority">;
 export type Node = Body<"Node">;
+export type Gpu = Body<"Gpu">;
 export type ClusterLevel = Body<"ClusterLevel">;
 export type JoinToken = Body<"JoinToken">;
 export type Problem = Body<"Problem">;

@@ -4,7 +4,7 @@ import { useMemo } from "react";
 import "../render/work.css";
 import { useTopic } from "../api/connection";
 import { useLevel, useNodes } from "./queries";
-import { UNNAMED_SITE, type ClusterLevel, type Node } from "../api/types";
+import { UNNAMED_SITE, type ClusterLevel, type Gpu, type Node } from "../api/types";
 import { alertsFor, bySite } from "./alerts";
 import { roundTrip, siteLinks, type SiteLink } from "./networkLinks";
 import { NodeActions, TokenForm } from "./NodeActions";
@@ -172,6 +172,7 @@ interface NodeCardProps {
 
 function NodeCard({ node, now, allNodes }: NodeCardProps) {
   const up = node.state === "up";
+  const slots = node.gpus.reduce((sum, gpu) => sum + gpu.slots, node.slots);
   const memory = permilleOf(node.memory_used_bytes, node.memory_total_bytes);
   const disk = permilleOf(
     node.disk_total_bytes !== null && node.disk_free_bytes !== null
@@ -204,8 +205,8 @@ function NodeCard({ node, now, allNodes }: NodeCardProps) {
         <div className="meters numeric">
           <Meter
             name={NODES.jobs}
-            value={NODES.slots(node.slots_busy, node.slots)}
-            permille={node.slots > 0 ? Math.floor((node.slots_busy * 1000) / node.slots) : 0}
+            value={NODES.slots(node.slots_busy, slots)}
+            permille={slots > 0 ? Math.floor((node.slots_busy * 1000) / slots) : 0}
           />
           {node.cpu_permille !== null && (
             <Meter
@@ -240,7 +241,10 @@ function NodeCard({ node, now, allNodes }: NodeCardProps) {
           <dt>{NODES.sandbox}</dt>
           <dd>{node.sandbox === "full" ? NODES.sandboxFull : node.sandbox}</dd>
         </div>
-        {node.gpu_sessions !== null && (
+        {node.gpus.map((gpu) => (
+<GpuFacts key={gpu.id} gpu={gpu} />
+))}
+        {node.gpus.length === 0 && node.gpu_sessions !== null && (
           <div>
             <dt>{NODES.gpu}</dt>
             <dd className="numeric">{NODES.renders(node.gpu_sessions)}</dd>
@@ -267,6 +271,26 @@ function NodeCard({ node, now, allNodes }: NodeCardProps) {
       </dl>
       {allNodes && <NodeActions node={node} nodes={allNodes} />}
     </li>
+  );
+}
+
+function GpuFacts({ gpu }: { gpu: Gpu }) {
+  const filters = gpu.filters.map((filter) => NODES.gpuFilterNames[filter] ?? filter);
+  return (
+    <div>
+      <dt>{`${NODES.gpu} ${gpu.id}`}</dt>
+      <dd>
+        <p>{`${gpu.name} · ${NODES.gpuStates[gpu.state] ?? gpu.state}`}</p>
+        {gpu.decodes.length > 0 && <p>{NODES.gpuDecodes(gpu.decodes.join(", "))}</p>}
+        {filters.length > 0 && <p>{NODES.gpuFilters(filters.join(", "))}</p>}
+        {gpu.encoder && <p>{NODES.gpuEncodes(gpu.encoder)}</p>}
+        {gpu.problems.map((problem) => (
+          <p key={problem} className="hint">
+            {problem}
+          </p>
+        ))}
+      </dd>
+    </div>
   );
 }
 

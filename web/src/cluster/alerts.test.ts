@@ -40,6 +40,7 @@ const node = (name: string, part: Partial<Node> = {}): Node => ({
   barred: [],
   damaged_originals: [],
   gpu_sessions: null,
+  gpus: [],
   cache_bytes: null,
   scratch_bytes: null,
   links: [],

@@ -56,6 +56,9 @@ export function alertsFor(nodes: readonly Node[], upgrade: Upgrade | null, nowMs
     if (node.encoders.length === 0 && node.slots > 0) {
       add("warn", `encoder-${name}`, ALERTS.noEncoder(name), ALERTS.noEncoderAdvice);
     }
+    for (const gpu of node.gpus.filter(({ state }) => state === "disabled")) {
+      add("warn", `gpu-${name}-${gpu.id}`, ALERTS.gpuDisabled(name, gpu.name), ALERTS.gpuDisabledAdvice);
+    }
     for (const { work, until, why } of node.barred) {
       add(
         "warn",

@@ -17,6 +17,7 @@ const job = (video: string, part: Partial<Job>): Job => ({
   started_at: null,
   finished_at: null,
   waiting_because: [],
+  placed_because: null,
   failure: null,
   priority: "normal",
   ...part,

@@ -14,6 +14,7 @@ use coordinator::raft::Handle;
 use node_core::cluster::settings;
 use node_core::telemetry::metrics;
 use protocol::cluster::format_level::FormatLevel;
+use protocol::gpu::GpuState;
 use protocol::id::{NodeId, VideoId};
 use protocol::time::Span;
 use serde::Serialize;
@@ -118,6 +119,21 @@ fn no_leader(api: &Api) -> String {
     )
 }
 
+fn disabled_gpus(api: &Api) -> Vec<String> {
+    let report = api.live.vitals.borrow().get(&api.catalog.node()).cloned();
+    let gpus = report.into_iter().flat_map(|report| report.gpus.0);
+    gpus.filter(|gpu| gpu.state == GpuState::Disabled)
+        .map(|gpu| {
+            format!(
+                "GPU {} ({}) is disabled. {}",
+                gpu.id,
+                gpu.name,
+                gpu.problems.join(" ")
+            )
+        })
+        .collect()
+}
+
 /// Warnings about wrong clocks. The catalogue follows the clocks of a majority of voters.
 fn clocks(api: &Api) -> Vec<String> {
     let mut warnings = Vec::new();
@@ -145,6 +161,7 @@ const AHEAD_MAX: Span = Span::from_secs(60);
 fn warnings(api: &Api) -> Vec<String> {
     let mut warnings = clocks(api);
     warnings.extend(damaged_originals(api));
+    warnings.extend(disabled_gpus(api));
     let file = api.file.borrow().clone();
     warnings.extend(file.and_then(|file| settings::warning(&api.catalog, &file)));
     let parts = api.warnings.iter();
@@ -240,7 +257,7 @@ async fn measure(api: &Api) {
     metrics::raft(api.catalog.is_leader(), *api.catalog.changes().borrow());
     let nodes = super::node::all(api);
     if let Some(node) = nodes.iter().find(|node| node.id == me) {
-        metrics::slots(node.slots, node.slots_busy);
+        metrics::slots(node.total_slots(), node.slots_busy);
     }
     if let Some(vitals) = figures.vitals.get(&me) {
         metrics::vitals(vitals);

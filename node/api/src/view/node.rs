@@ -7,6 +7,7 @@ use catalog::render::scheduler::view::is_hardware;
 use coordinator::raft::Member;
 use node_ingest::watch_folder;
 use protocol::cluster::node_status::{Link, PauseReason};
+use protocol::cluster::throughput::Processor;
 use protocol::http as body;
 use protocol::id::NodeId;
 use protocol::time::{Span, Timestamp};
@@ -98,9 +99,16 @@ pub(crate) fn node(
         damaged_originals: Vec::new(),
         gpu_sessions: (node.encoders.iter().any(|name| is_hardware(name))).then(|| {
             let renders = catalog.jobs_running_on(node.id);
-            let gaining = renders.filter(|job| job.kind.work().gains_from_hardware());
+            let gaining = renders.filter(|job| match job.processor() {
+                Some(processor) => processor == Processor::Gpu,
+                None => job.kind.work().gains_from_hardware(),
+            });
             u16::try_from(gaining.count()).unwrap_or(u16::MAX)
         }),
+        gpus: (vitals.into_iter())
+            .flat_map(|vitals| &vitals.gpus.0)
+            .map(body::cluster::node::Gpu::from)
+            .collect(),
         cache_bytes: vitals.map(|vitals| vitals.cache_bytes),
         scratch_bytes: vitals.map(|vitals| vitals.scratch_bytes),
         links: (vitals.filter(|_| up).into_iter())

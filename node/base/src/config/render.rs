@@ -10,9 +10,9 @@ use protocol::preset::{self, BurnIn, EditCodec};
 use protocol::upload::card::is_raw;
 use serde::{Deserialize, Serialize};
 
-use super::Error;
 use super::units;
 use super::units::{ByteSize, Span};
+use super::{Error, Slots};
 
 /// The default ladder. Its bit rates are 1.5 to 2 times apart, so that a player uses at least half
 /// of the bandwidth it has.
@@ -53,8 +53,10 @@ pub struct Render {
     /// Limit of one worker's address space.
     pub worker_memory: ByteSize,
     pub sandbox: Sandbox,
-    /// Whether to use hardware encoders that pass a test at startup.
+    /// Whether to use GPUs that pass a test.
     pub hardware: Hardware,
+    /// Number of jobs that each GPU runs at once, in addition to the node's slots.
+    pub gpu_slots: Slots,
     /// Whether to keep the recording location in a video's metadata.
     pub keep_location: bool,
     /// Camera raw formats for which the machines have a decoder, by file extension.
@@ -95,13 +97,13 @@ pub enum Sandbox {
     Strict,
 }
 
-/// Which encoders a node uses.
+/// Whether a node uses its GPUs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Hardware {
-    /// Working hardware encoders up to their capacity, and software for the rest.
+    /// Working GPUs up to their capacity, and software for the rest.
     Auto,
-    /// Only software encoders.
+    /// Only software.
     Never,
 }
 
@@ -122,6 +124,7 @@ impl Default for Render {
             worker_memory: ByteSize::from_bytes(8 << 30),
             sandbox: Sandbox::Strict,
             hardware: Hardware::Auto,
+            gpu_slots: Slots::Auto,
             keep_location: false,
             raw: BTreeSet::new(),
             presets: Vec::new(),
@@ -233,6 +236,9 @@ impl Render {
                 "render.segment",
                 "a segment must be at least one GOP long; increase render.segment or reduce render.gop",
             ));
+        }
+        if let Slots::Count(count) = self.gpu_slots {
+            within("render.gpu_slots", count.get().into(), 1, 32)?;
         }
         within("render.audio_kbps", self.audio_kbps.into(), 32, 512)?;
         within("render.max_attempts", self.max_attempts.into(), 1, 100)?;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use clap::Subcommand;
 use node_base::runtime::now;
 use protocol::http::Page;
-use protocol::http::cluster::node::Node;
+use protocol::http::cluster::node::{Gpu, Node};
 use protocol::http::cluster::{ClusterLevel, Drain};
 use protocol::time::Timestamp;
 use reqwest::Method;
@@ -169,6 +169,14 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     }
     let rows: Vec<_> = page.items.iter().map(row).collect();
     table::print_released(HEAD, &rows);
+    if table::is_terminal() && page.items.iter().any(|node| !node.gpus.is_empty()) {
+        println!("\nGPUs:");
+        for node in &page.items {
+            for gpu in &node.gpus {
+                println!("  {}: {}", node.name, describe_gpu(gpu));
+            }
+        }
+    }
     if !page.items.iter().any(|node| node.leader) {
         println!(
             "\nThe cluster has no leader, so it is read-only. A majority of the voters must be running and able to reach each other. If they are permanently lost, run `reelmesh cluster recover` on a remaining node."
@@ -193,8 +201,14 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
             node.seen_at.map_or_else(String::new, table::time),
         ),
     ]);
+    fields.extend(node.gpus.iter().map(|gpu| ("gpu", describe_gpu(gpu))));
     table::details(shared, &node, &fields);
     Ok(())
+}
+
+fn describe_gpu(gpu: &Gpu) -> String {
+    let text = format!("{}. {}", gpu.summary(), gpu.problems.join(" "));
+    text.trim_end().to_owned()
 }
 
 const HEAD: [&str; 11] = [
@@ -261,7 +275,7 @@ fn row(node: &Node) -> [String; 11] {
         },
         state,
         node.lag.to_string(),
-        format!("{} of {} busy", node.slots_busy, node.slots),
+        format!("{} of {} busy", node.slots_busy, node.total_slots()),
         node.cpu_permille.map_or_else(String::new, table::percent),
         node.disk_free_bytes.map_or_else(String::new, table::bytes),
         node.encoders.join(" "),

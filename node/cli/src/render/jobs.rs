@@ -198,6 +198,13 @@ async fn list(shared: &Shared, client: &Client, args: &ListArgs) -> Result<(), E
         for reason in &job.waiting_because {
             println!("{} ({}): {reason}", job.filename, name(&job));
         }
+        // Only for running jobs, to keep the list short.
+        if let Some(reason) = &job.placed_because
+            && job.state == JobState::Running
+            && table::is_terminal()
+        {
+            println!("{} ({}): {reason}", job.filename, name(&job));
+        }
         if let Some(failure) = &job.failure {
             println!("{} ({}): {}", job.filename, name(&job), failure.message);
         }
@@ -262,6 +269,7 @@ async fn show(shared: &Shared, client: &Client, id: &str) -> Result<(), Error> {
         ("error", failure.unwrap_or_default()),
         ("priority", priority_name(job.priority)),
         ("node", job.node.clone().unwrap_or_default()),
+        ("placement", job.placed_because.clone().unwrap_or_default()),
         (
             "attempts",
             format!("{} of {}", job.attempts, job.max_attempts),

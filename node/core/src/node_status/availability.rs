@@ -15,15 +15,15 @@ use protocol::time::{Span, Timestamp};
 pub struct MachineUse {
     /// Processor load, in thousandths.
     pub processors_permille: u16,
-    /// Load of the busiest hardware encoder, in thousandths.
-    pub encoder_permille: u16,
+    /// Load of the busiest GPU, in thousandths.
+    pub gpu_permille: u16,
     /// Whether there was keyboard or mouse input.
     pub touched: bool,
 }
 
 impl MachineUse {
     fn is_work(self) -> bool {
-        self.touched || self.processors_permille.max(self.encoder_permille) > IN_USE_PERMILLE
+        self.touched || self.processors_permille.max(self.gpu_permille) > IN_USE_PERMILLE
     }
 }
 
@@ -97,13 +97,13 @@ mod tests {
     }
 
     #[test]
-    fn mouse_input_and_other_encodes_count_as_use() {
+    fn mouse_input_and_gpu_load_count_as_use() {
         let touched = MachineUse {
             touched: true,
             ..MachineUse::default()
         };
         let encodes = MachineUse {
-            encoder_permille: 300,
+            gpu_permille: 300,
             ..MachineUse::default()
         };
         for others in [touched, encodes] {

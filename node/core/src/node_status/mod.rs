@@ -4,7 +4,7 @@
 //! return. Reports do not go through the Raft log: a lost report is replaced by the next one.
 
 mod availability;
-mod encoders;
+mod gpu_load;
 mod links;
 mod neighbours;
 mod report;
@@ -26,6 +26,8 @@ use node_base::config::Work;
 use node_base::runtime::{Reading, now};
 use protocol::cluster::format_level::Since;
 use protocol::cluster::node_status::{PauseReason, StatusReport, VitalsReply, WrongPasswords};
+use protocol::cluster::throughput::Throughput;
+use protocol::gpu::{GpuState, GpuStatus};
 use protocol::id::{ClusterId, NodeId};
 use protocol::time::Timestamp;
 pub use report::Server;
@@ -65,12 +67,24 @@ pub struct Options {
     pub wrong_passwords: Reading<Vec<WrongPasswords>>,
 }
 
+/// The values that the renderer and the status reports exchange. Cheap to clone.
+#[derive(Debug, Clone, Default)]
+pub struct Rendering {
+    /// Set by the renderer.
+    pub gpus: watch::Sender<Vec<GpuStatus>>,
+    /// Set by the renderer.
+    pub throughputs: watch::Sender<Vec<Throughput>>,
+    /// Load that other programs put on each GPU, in thousandths by GPU id. Read by the renderer.
+    pub gpu_load: watch::Sender<BTreeMap<String, u16>>,
+}
+
 /// Background task that samples and reports.
 #[derive(Debug)]
 pub struct Service {
     options: Options,
     handle: Handle,
     rest: watch::Sender<Option<PauseReason>>,
+    rendering: Rendering,
 }
 
 /// Handle to the latest reports. Cheap to clone.
@@ -157,8 +171,14 @@ impl Service {
             options,
             handle: handle.clone(),
             rest,
+            rendering: Rendering::default(),
         };
         (service, handle)
+    }
+
+    /// The handle to give to the renderer.
+    pub fn rendering(&self) -> Rendering {
+        self.rendering.clone()
     }
 
     /// Samples and reports until `shutdown`.
@@ -190,15 +210,19 @@ impl Service {
                 // The link measurements end only on shutdown, so stop this loop too.
                 () = &mut looks => return,
             }
+            let gpus = self.rendering.gpus.borrow().clone();
+            let needs_gpu_load =
+                work == Work::Idle || gpus.iter().any(|gpu| gpu.state != GpuState::Unusable);
             // Sampling reads only a few small kernel files, but can block if the data disk is a
             // slow network mount.
             let sampled = tokio::task::spawn_blocking(move || {
                 let sample = sampler.sample();
-                (sampler, sample)
+                let gpu_load = needs_gpu_load.then(|| sampler.gpu_load());
+                (sampler, sample, gpu_load.unwrap_or_default())
             });
-            let (back, sample) = sampled.await.expect("a sample does not panic");
+            let (back, sample, gpu_load) = sampled.await.expect("a sample does not panic");
             sampler = back;
-            let (mut vitals, others) = match sample {
+            let (mut vitals, mut others) = match sample {
                 Ok(sample) => sample,
                 Err(error) => {
                     warn!(%error, "cannot read this machine's resource usage");
@@ -212,6 +236,10 @@ impl Service {
             vitals.cache_bytes = cache.read();
             vitals.installed = Since(installed.borrow().clone());
             vitals.wrong_passwords = Since(wrong_passwords.read());
+            vitals.gpus = Since(gpus);
+            vitals.throughputs = Since(self.rendering.throughputs.borrow().clone());
+            others.gpu_permille = gpu_load.values().copied().max().unwrap_or(0);
+            self.rendering.gpu_load.send_replace(gpu_load);
             let rest = resting.check(vitals.at, others);
             vitals.rest = rest;
             self.handle.take(vitals.clone(), vitals.at);

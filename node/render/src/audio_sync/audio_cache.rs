@@ -171,6 +171,7 @@ impl AudioCache {
             filename: String::new(),
             output: process::path_text(&output)?,
             task: Task::Sound,
+            gpu: None,
         };
         let (written, folder) = (input.clone(), output.clone());
         let prepare = move || {

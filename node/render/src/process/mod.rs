@@ -20,6 +20,7 @@ use std::io;
 use std::os::unix::process::ExitStatusExt as _;
 use std::path::{Path, PathBuf};
 use std::process::ExitStatus;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use protocol::failure::{Failure, FailureClass};
@@ -79,7 +80,7 @@ pub enum Error {
     Spawn { program: PathBuf, source: io::Error },
     #[error("cannot start the worker launcher thread: {0}")]
     Thread(io::Error),
-    #[error("cannot create a folder for the GStreamer plugin registry: {0}")]
+    #[error("cannot write the GStreamer plugin registry: {0}")]
     Registry(io::Error),
     #[error("the path {} is not UTF-8", .0.display())]
     Path(PathBuf),
@@ -102,6 +103,7 @@ pub struct Launcher {
     spawner: Spawner,
     /// Whether all attempts are paused.
     paused: watch::Sender<bool>,
+    gstreamer: OnceLock<String>,
 }
 
 impl Launcher {
@@ -120,7 +122,13 @@ impl Launcher {
             spares: Spares::default(),
             spawner,
             paused: watch::Sender::new(false),
+            gstreamer: OnceLock::new(),
         })
+    }
+
+    /// The GStreamer version that the first worker reported.
+    pub fn gstreamer_version(&self) -> Option<&str> {
+        self.gstreamer.get().map(String::as_str)
     }
 
     /// Pauses or resumes all attempts. Their time limits do not run while they are paused.
@@ -137,11 +145,31 @@ impl Launcher {
     /// # Errors
     /// The worker could not be started, failed or took too long.
     pub async fn prepare(&self) -> Result<(), Error> {
-        if let Some(folder) = self.options.registry.parent() {
+        self.write_registry(&self.options.registry).await
+    }
+
+    /// Builds the plug-in registry from scratch, to find the elements of a new GPU driver. Running
+    /// workers are not affected, because the file is replaced atomically.
+    ///
+    /// # Errors
+    /// Same as [`Launcher::prepare`], or the file cannot be replaced.
+    pub async fn rescan(&self) -> Result<(), Error> {
+        let fresh = self.options.registry.with_extension("new");
+        // An interrupted scan may have left this file behind.
+        drop(std::fs::remove_file(&fresh));
+        self.write_registry(&fresh).await?;
+        std::fs::rename(&fresh, &self.options.registry).map_err(Error::Registry)?;
+        // Spare workers have loaded the old registry.
+        self.spares.clear();
+        Ok(())
+    }
+
+    async fn write_registry(&self, path: &Path) -> Result<(), Error> {
+        if let Some(folder) = path.parent() {
             std::fs::create_dir_all(folder).map_err(Error::Registry)?;
         }
         let mut command = command::unconfined(&self.options);
-        command.arg(PREPARE_FLAG);
+        command.arg(PREPARE_FLAG).env("GST_REGISTRY", path);
         self.output_of(command).await.map(drop)
     }
 
@@ -293,7 +321,7 @@ impl Launcher {
                 event = events.next() => event,
             };
             match event {
-                Ok(Some(Event::Started { gstreamer })) => debug!(%gstreamer, "worker started"),
+                Ok(Some(Event::Started { gstreamer })) => self.worker_started(gstreamer),
                 Ok(Some(Event::Progress(progress))) if progress.done > done_most => {
                     done_most = progress.done;
                     stall.as_mut().reset(Instant::now() + clocks.stall);
@@ -313,6 +341,11 @@ impl Launcher {
         };
         let ended = group.end(grace).await;
         Ok(exit_reason.end(ended, clocks, stderr.text().await))
+    }
+
+    fn worker_started(&self, gstreamer: String) {
+        debug!(%gstreamer, "worker started");
+        self.gstreamer.get_or_init(|| gstreamer);
     }
 
     /// Runs a worker without a request, and returns what it writes to standard output.
@@ -365,8 +398,8 @@ impl Launcher {
         if !request.output.is_empty() {
             policy = policy.writing(&request.output);
         }
-        if task_profile::uses_device(&request.task) {
-            policy = policy.with_devices();
+        for api in task_profile::gpu_apis(request) {
+            policy = policy.with_gpu(api);
         }
         policy
     }

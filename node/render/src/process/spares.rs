@@ -26,6 +26,11 @@ impl Spares {
         self.0.lock().expect("no holder panics").push(group);
     }
 
+    /// Kills all spare workers.
+    pub(super) fn clear(&self) {
+        self.0.lock().expect("no holder panics").clear();
+    }
+
     /// Number of workers needed to fill the pool.
     pub(super) fn missing(&self) -> usize {
         SPARES.saturating_sub(self.0.lock().expect("no holder panics").len())

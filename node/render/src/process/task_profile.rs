@@ -8,7 +8,8 @@
 
 use std::time::Duration;
 
-use protocol::worker::{Encoder, Task};
+use protocol::gpu::Api;
+use protocol::worker::{Request, Task};
 
 /// Time limits of an attempt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,10 +48,18 @@ impl TimeLimits {
                 let wall = Duration::from_mins(10);
                 return Self { wall, stall: wall };
             }
-            // Some devices need many trial encodes.
-            Task::Hardware(_) => {
-                let wall = Duration::from_mins(2);
-                return Self { wall, stall: wall };
+            // These run many short trials, and report progress after each.
+            Task::Hardware { .. } => {
+                return Self {
+                    wall: Duration::from_mins(10),
+                    stall: Duration::from_mins(1),
+                };
+            }
+            Task::GpuReport(_) => {
+                return Self {
+                    wall: Duration::from_mins(30),
+                    stall: Duration::from_mins(5),
+                };
             }
         };
         let wall = Duration::from_nanos(source_ns.saturating_mul(20));
@@ -72,7 +81,7 @@ pub(super) fn niceness(task: &Task) -> i32 {
     const NEXT: i32 = 7;
     const LATER: i32 = 9;
     match task {
-        Task::Clip(_) | Task::Hardware(_) | Task::Probe => PLAYBACK_START,
+        Task::Clip(_) | Task::Hardware { .. } | Task::GpuReport(_) | Task::Probe => PLAYBACK_START,
         Task::Audio(audio) if audio.frames.start == 0 => PLAYBACK_START,
         Task::Ladder(ladder) if ladder.frames.start == 0 => PLAYBACK_START,
         Task::Ladder(ladder) if ladder.frames.start < u64::from(ladder.segment_frames) => NEXT,
@@ -81,13 +90,12 @@ pub(super) fn niceness(task: &Task) -> i32 {
     }
 }
 
-/// Whether the worker needs access to devices such as a GPU.
-pub(super) fn uses_device(task: &Task) -> bool {
-    let is_hardware = |encoder: &Encoder| !encoder.is_software();
-    match task {
-        Task::Hardware(kinds) => kinds.iter().any(is_hardware),
-        Task::Ladder(ladder) => is_hardware(&ladder.encoder),
-        _ => false,
+/// The kinds of GPU that the worker needs access to.
+pub(super) fn gpu_apis(request: &Request) -> Vec<Api> {
+    match &request.task {
+        Task::Hardware { gpus: true } => vec![Api::Nvidia, Api::Va, Api::V4l2],
+        Task::GpuReport(gpu) => vec![gpu.api],
+        _ => request.gpu.iter().map(|gpu| gpu.api).collect(),
     }
 }
 

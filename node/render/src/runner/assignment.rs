@@ -13,14 +13,12 @@ use coordinator::raft;
 use node_core::telemetry::metrics::{self, AttemptEnd};
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::JobId;
-use protocol::job::Progress;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use super::Running;
 use super::attempt::{AttemptContext, Outcome};
-use super::encoder_lease::{DeviceFailure, EncoderLease};
 use crate::task::AttemptTask;
 
 /// An attempt to run a job that is assigned to this node.
@@ -37,37 +35,25 @@ pub(super) struct Assignment {
 }
 
 impl Assignment {
-    /// Runs the `hardware` task if there is one. Falls back to the `software` task if there is none
-    /// or it fails.
-    pub(super) async fn run(
-        self,
-        software: Result<AttemptTask, Failure>,
-        hardware: Option<(AttemptTask, EncoderLease)>,
-    ) -> JobId {
+    /// Runs `task`, or reports why it could not be built.
+    pub(super) async fn run(self, task: Result<AttemptTask, Failure>) -> JobId {
         let job = self.job;
         let on_progress = |progress| {
             self.progress.send_modify(|running| {
                 Arc::make_mut(running).insert(job, progress);
             });
         };
-        let tried = match hardware {
-            Some((task, lease)) => self.try_device(&task, lease, on_progress).await,
-            None => Err(None),
-        };
-        let outcome = match (tried, software) {
-            (Ok(outcome), _) => outcome,
-            (Err(failed), Ok(task)) => {
-                let outcome = self.context.run(&task, on_progress, &self.stop).await;
-                if let (Outcome::Finished(_), Some(failed)) = (&outcome, failed) {
-                    failed.blame_device();
-                }
-                outcome
+        let outcome = match task {
+            Ok(task) => {
+                self.context
+                    .run_on_processor(&task, on_progress, &self.stop)
+                    .await
             }
-            (Err(_), Err(failure)) => Outcome::Failed(failure),
+            Err(failure) => Outcome::Failed(failure),
         };
         self.has_ended.store(true, Ordering::Relaxed);
         let end = match &outcome {
-            Outcome::Finished(_) => AttemptEnd::Done,
+            Outcome::Finished(..) => AttemptEnd::Done,
             Outcome::Failed(_) => AttemptEnd::Failed,
             Outcome::Stopped => AttemptEnd::Stopped,
         };
@@ -75,7 +61,7 @@ impl Assignment {
         let node = self.catalogue.node();
         let epoch = self.epoch;
         let command = match outcome {
-            Outcome::Finished(mut result) => {
+            Outcome::Finished(mut result, _) => {
                 info!(%job, epoch, "attempt finished");
                 if let JobResult::Probe(probe) = &mut result {
                     fit_into_command(probe, self.catalogue.read(Catalog::level));
@@ -104,33 +90,6 @@ impl Assignment {
         let reported = report(&self.catalogue, command);
         self.stop.run_until_cancelled(reported).await;
         job
-    }
-
-    /// Runs the task on a hardware encoder, and returns an error if it fails. The software retry
-    /// then shows whether the device or the file was the cause.
-    async fn try_device(
-        &self,
-        task: &AttemptTask,
-        lease: EncoderLease,
-        on_progress: impl FnMut(Progress),
-    ) -> Result<Outcome, Option<DeviceFailure>> {
-        let element = lease.device().element.clone();
-        let job = self.job;
-        self.context
-            .log_line(job, &format!("Encoding with {element}."));
-        let outcome = self.context.run(task, on_progress, &self.stop).await;
-        let Outcome::Failed(failure) = &outcome else {
-            if matches!(outcome, Outcome::Finished(_)) {
-                lease.succeeded();
-            }
-            return Ok(outcome);
-        };
-        warn!(%job, element, code = %failure.code, detail = %failure.detail, "hardware encoder failed, falling back to software");
-        self.context.log_line(
-            job,
-            &format!("{element} failed. Retrying with software encoding."),
-        );
-        Err(lease.failed())
     }
 }
 

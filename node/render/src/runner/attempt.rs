@@ -2,13 +2,14 @@
 
 use std::io;
 use std::path::Path;
-use std::sync::Mutex;
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use catalog::command::{JobResult, UnitTotals};
 use futures::future::BoxFuture;
 use media::verify;
 use node_core::blob;
+use protocol::cluster::node_status::PauseReason;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, GenerationId, JobId};
 use protocol::job::{Progress, Unit};
@@ -16,14 +17,18 @@ use protocol::media::FrameRange;
 use protocol::media::manifest::Manifest;
 use protocol::media::probe::Recording;
 use protocol::worker::{AvailableChunks, Output, Request, Task};
+use tokio::sync::watch;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
+use super::gpu_lease::SharedPool;
 use crate::job_log::Logs;
 use crate::outbox::{self, Outbox};
 use crate::preview::rendering;
 use crate::preview::uploading;
 use crate::process::{self, End, Launcher, TimeLimits};
+use crate::speeds::Speeds;
 use crate::task::AttemptTask;
 
 /// State shared by all attempts on a node.
@@ -41,13 +46,19 @@ pub(super) struct AttemptContext {
     pub(super) so_far: rendering::Handle,
     /// The job logs that users see.
     pub(super) logs: Logs,
+    pub(super) gpus: SharedPool,
+    pub(super) speeds: Mutex<Speeds>,
+    /// Why rendering is paused on this node, if it is.
+    pub(super) rest: watch::Receiver<Option<PauseReason>>,
+    pub(super) began: Instant,
 }
 
 /// How an attempt ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Outcome {
-    /// The result is verified, durable and in the outbox.
-    Finished(JobResult),
+    /// The result is verified, durable and in the outbox. The render time excludes transfers, and is
+    /// `None` for a part that was rendered during the upload.
+    Finished(JobResult, Option<Duration>),
     Failed(Failure),
     /// Stopped by this node; there is nothing to report.
     Stopped,
@@ -74,6 +85,15 @@ impl AttemptContext {
         self.logs.log_line(job, line);
     }
 
+    /// Milliseconds since the runner started.
+    pub(super) fn now_ms(&self) -> u64 {
+        u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX)
+    }
+
+    pub(super) fn speeds(&self) -> MutexGuard<'_, Speeds> {
+        self.speeds.lock().expect("no holder panics")
+    }
+
     /// Runs `attempt`. Removes its scratch folder in any case.
     pub(super) async fn run(
         &self,
@@ -82,7 +102,6 @@ impl AttemptContext {
         stop: &CancellationToken,
     ) -> Outcome {
         let (logs, job) = (self.logs.clone(), attempt.job);
-        logs.log_line(job, &format!("Attempt {} started.", attempt.epoch));
         let mut tenths = 0;
         let on_progress = |progress: Progress| {
             let now = progress.permille() / 100;
@@ -104,7 +123,7 @@ impl AttemptContext {
             },
         );
         match result {
-            Ok(result) => Outcome::Finished(result),
+            Ok((result, took)) => Outcome::Finished(result, took),
             Err(StopReason::Failed(failure)) => Outcome::Failed(failure),
             Err(StopReason::Stopped) => Outcome::Stopped,
         }
@@ -115,14 +134,15 @@ impl AttemptContext {
         attempt: &AttemptTask,
         on_progress: impl FnMut(Progress),
         stop: &CancellationToken,
-    ) -> Result<JobResult, StopReason> {
+    ) -> Result<(JobResult, Option<Duration>), StopReason> {
         let (job, epoch) = (attempt.job, attempt.epoch);
         let begin = self.outbox.clone();
         let folder = blocking(move || begin.begin(job, epoch)).await?;
         let taken = self.early.take(attempt.video, &attempt.task, &folder);
         let result = if stop.run_until_cancelled(taken).await == Some(true) {
             self.log_line(job, "This part was already rendered during the upload.");
-            self.hand_over(attempt, &folder, stop).await
+            let handed_over = self.hand_over(attempt, &folder, stop).await;
+            handed_over.map(|result| (result, None))
         } else {
             let playing = attempt.unit.filter(|_| attempt.is_opening());
             let on_progress = self.showing(playing, &folder, on_progress);
@@ -131,7 +151,7 @@ impl AttemptContext {
             if let (Err(_), Some((generation, _))) = (&made, playing) {
                 self.so_far.forget(generation);
             }
-            made
+            made.map(|(result, took)| (result, Some(took)))
         };
         // On success, the folder has already been moved to the outbox.
         let left = folder.clone();
@@ -171,7 +191,7 @@ impl AttemptContext {
         folder: &Path,
         on_progress: impl FnMut(Progress),
         stop: &CancellationToken,
-    ) -> Result<JobResult, StopReason> {
+    ) -> Result<(JobResult, Duration), StopReason> {
         let parts = self.parts(attempt, stop).await?;
         let whole = parts.is_none().then_some(attempt.original);
         for original in whole.into_iter().chain(attempt.recording) {
@@ -183,8 +203,15 @@ impl AttemptContext {
         };
         self.log_line(attempt.job, here);
         self.check_space(attempt.needed_bytes)?;
+        let began = Instant::now();
         let produced = self.produce(attempt, parts.as_ref(), folder, on_progress, stop);
-        produced.await
+        let result = produced.await?;
+        let took = began.elapsed();
+        // Transfers can overlap rendering, so at least a quarter of the time counts as rendering.
+        let waited = parts
+            .as_ref()
+            .map_or(Duration::ZERO, FetchedParts::transfer_time);
+        Ok((result, took.saturating_sub(waited).max(took / 4)))
     }
 
     /// Opens the original for on-demand fetching, if the task reads only part of it and it is not
@@ -284,6 +311,7 @@ impl AttemptContext {
             filename: attempt.filename.clone(),
             output: process::path_text(folder).map_err(|error| not_started(&error))?,
             task,
+            gpu: attempt.gpu.clone(),
         };
         let mut clocks = TimeLimits::of(&attempt.task);
         if !matches!(attempt.task, Task::Probe) {
@@ -402,6 +430,8 @@ struct FetchedParts {
     parts: blob::Parts,
     /// Why a chunk could not be fetched.
     error: Mutex<Option<blob::transfer::Error>>,
+    /// The time during which any chunk was being fetched, and the end of the last transfer.
+    transfers: Mutex<(Duration, Instant)>,
 }
 
 impl FetchedParts {
@@ -409,7 +439,19 @@ impl FetchedParts {
         Self {
             parts,
             error: Mutex::default(),
+            transfers: Mutex::new((Duration::ZERO, Instant::now())),
         }
+    }
+
+    fn transfer_time(&self) -> Duration {
+        self.transfers.lock().expect("no holder panics").0
+    }
+
+    /// Adds a transfer that has just ended, without counting concurrent transfers twice.
+    fn transfer_ended(&self, began: Instant) {
+        let mut transfers = self.transfers.lock().expect("no holder panics");
+        let (total, last_end) = *transfers;
+        *transfers = (total + began.max(last_end).elapsed(), Instant::now());
     }
 
     fn path(&self) -> Result<String, StopReason> {
@@ -432,7 +474,9 @@ impl process::Parts for FetchedParts {
 
     fn bring(&self, index: u32) -> BoxFuture<'_, bool> {
         Box::pin(async move {
+            let began = Instant::now();
             let brought = self.parts.bring(index).await;
+            self.transfer_ended(began);
             let is_here = brought.is_ok();
             if let Err(error) = brought {
                 *self.error.lock().expect("no holder panics") = Some(error);

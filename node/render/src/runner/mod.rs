@@ -10,14 +10,16 @@ mod assignment;
 mod attempt;
 mod capabilities;
 mod clock;
-mod encoder_lease;
+mod gpu_lease;
+mod gpu_monitor;
+mod processor;
 mod reconcile;
 mod release;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use catalog::Command;
@@ -25,8 +27,9 @@ use catalog::access::caller::Caller;
 use catalog::command::RenewLease;
 use coordinator::raft;
 use node_base::config::YieldPolicy;
-use node_core::blob;
+use node_core::{blob, node_status};
 use protocol::cluster::node_status::PauseReason;
+use protocol::cluster::throughput::Processor;
 use protocol::id::JobId;
 use protocol::job::Progress;
 use protocol::time::Span;
@@ -39,11 +42,11 @@ use tracing::{error, info, warn};
 
 use self::assignment::Assignment;
 use self::attempt::AttemptContext;
-pub use self::capabilities::{Capabilities, encoders};
+pub use self::capabilities::{Capabilities, Hardware, device_files};
 use self::clock::LeaderClock;
-use self::encoder_lease::Pool;
+use self::gpu_lease::SharedPool;
 use self::reconcile::{Action, Assigned, Attempt, Rules, StopCause};
-use super::gpu_devices::Devices;
+use super::gpu::pool::{Pool, Sizing};
 use super::job_log::Logs;
 use super::outbox::Outbox;
 use super::process::{self, Launcher};
@@ -67,8 +70,11 @@ pub struct Options {
     pub rest: watch::Receiver<Option<PauseReason>>,
     /// How to handle running attempts when rendering is paused.
     pub yields: YieldPolicy,
-    /// Whether to use hardware encoders.
+    /// Whether to use GPUs.
     pub hardware: bool,
+    pub gpu_sizing: Sizing,
+    /// The renderer's part of this node's status reports.
+    pub status: node_status::Rendering,
     /// Whether to keep the location in a video's recording metadata.
     pub keep_location: bool,
     /// The pieces that this node rendered during uploads.
@@ -126,8 +132,14 @@ pub struct Service {
     abilities: watch::Sender<Option<Capabilities>>,
 
     resources: Resources,
-    pool: Pool,
-    began: Instant,
+    /// The software encoders that passed their trial.
+    software: Vec<Encoder>,
+    sandbox: String,
+    /// The GPUs' device files when they were last polled.
+    device_files: BTreeSet<String>,
+    devices_polled_ms: u64,
+    /// The running GPU trial, if any.
+    trials: JoinSet<Result<Hardware, process::Error>>,
     /// When rendering was paused because the machine is needed for something else.
     paused_since: Option<Instant>,
     clock: LeaderClock,
@@ -189,13 +201,16 @@ impl Service {
             early: options.early.clone(),
             so_far: options.so_far.clone(),
             logs: Logs::default(),
+            gpus: SharedPool::new(Pool::new(options.gpu_sizing)),
+            speeds: Mutex::default(),
+            rest: options.rest.clone(),
+            began: Instant::now(),
         };
         let logs = context.logs.clone();
         let (progress, progress_seen) = watch::channel(Running::default());
         let (abilities, abilities_seen) = watch::channel(None);
         let resources = Resources {
             encoder: None,
-            device: None,
             threads: options.threads,
             whole: options.threads.saturating_mul(options.slots.max(1)),
         };
@@ -206,8 +221,11 @@ impl Service {
             progress,
             abilities,
             resources,
-            pool: Pool::default(),
-            began: Instant::now(),
+            software: Vec::new(),
+            sandbox: String::new(),
+            device_files: BTreeSet::new(),
+            devices_polled_ms: 0,
+            trials: JoinSet::new(),
             paused_since: None,
             clock: LeaderClock::default(),
             running: BTreeMap::new(),
@@ -233,6 +251,7 @@ impl Service {
         while !shutdown.is_cancelled() {
             let why = *rest.borrow_and_update();
             self.yield_machine(why);
+            self.monitor_gpus();
             self.reconcile();
             let tick = self.tick();
             tokio::select! {
@@ -240,6 +259,7 @@ impl Service {
                 () = shutdown.cancelled() => {}
                 Some(ended) = self.attempts.join_next() => self.attempt_ended(ended),
                 Some(renewal) = self.renewals.join_next() => self.renewed(renewal),
+                Some(ended) = self.trials.join_next() => self.trial_ended(ended),
                 changed = changes.changed() => {
                     if changed.is_err() {
                         break;
@@ -259,17 +279,13 @@ impl Service {
         let mut trials_left = ENCODER_TRIALS;
         loop {
             trials_left = trials_left.saturating_sub(1);
-            match Capabilities::detect(&self.context.launcher, self.options.hardware).await {
-                Ok(abilities) => {
-                    let mut kinds = abilities.devices.iter().map(|device| device.encoder);
-                    self.resources.encoder = kinds.find(|kind| *kind == Encoder::X264);
-                    self.pool = Pool::new(Devices::new(&abilities.devices));
+            match self.detect().await {
+                Ok(()) => {
                     let has_encoder = self.resources.encoder.is_some();
                     if !has_encoder && trials_left > 0 {
                         // Retry, because a busy machine may have exceeded the time limit of the
                         // encoder test.
                         info!("no working encoder found, retrying");
-                        self.abilities.send_replace(Some(abilities));
                         tokio::time::sleep(SETUP_RETRY).await;
                         continue;
                     }
@@ -277,24 +293,40 @@ impl Service {
                         warn!("no working encoder found: this node cannot render");
                     }
                     info!(
-                        devices = ?abilities.devices,
-                        sandbox = %abilities.sandbox,
+                        software = ?self.software,
+                        gpus = ?*self.options.status.gpus.borrow(),
+                        sandbox = %self.sandbox,
                         "ready to render"
                     );
-                    self.abilities.send_replace(Some(abilities));
                     return;
                 }
                 Err(error) => {
                     error!(%error, "cannot render, retrying later");
                     // The catalogue limits the length of this text.
                     let sandbox = error.to_string().chars().take(120).collect();
-                    let devices = Vec::new();
+                    let encoders = Vec::new();
                     self.abilities
-                        .send_replace(Some(Capabilities { devices, sandbox }));
+                        .send_replace(Some(Capabilities { encoders, sandbox }));
                     tokio::time::sleep(SETUP_RETRY).await;
                 }
             }
         }
+    }
+
+    /// Tests the sandbox, the encoders and the GPUs, and announces the result.
+    async fn detect(&mut self) -> Result<(), process::Error> {
+        self.sandbox = self.context.launcher.level().await?.to_string();
+        self.device_files = device_files();
+        let Hardware { software, gpus } =
+            Hardware::test(&self.context.launcher, self.options.hardware).await?;
+        self.resources.encoder = software.contains(&Encoder::X264).then_some(Encoder::X264);
+        self.software = software;
+        self.context
+            .gpus
+            .lock()
+            .trial_ended(Some(gpus), self.now_ms());
+        self.publish_status();
+        Ok(())
     }
 
     fn reconcile(&mut self) {
@@ -305,7 +337,15 @@ impl Service {
                 .jobs_running_on(node)
                 .map(|job| {
                     let (epoch, class) = (job.epoch, job.kind.class());
-                    (job.id, Assigned { epoch, class })
+                    let on_gpu = job.processor() == Some(Processor::Gpu);
+                    (
+                        job.id,
+                        Assigned {
+                            epoch,
+                            class,
+                            on_gpu,
+                        },
+                    )
                 })
                 .collect();
             (catalog.settings().lease, catalog.at(), assigned)
@@ -334,25 +374,18 @@ impl Service {
     fn start(&mut self, job: JobId, epoch: u32, now_ms: u64) {
         let found = self.catalogue.read(|catalog| {
             let record = catalog.job(job).filter(|record| record.epoch == epoch)?;
-            let software = AttemptTask::new(catalog, record, &self.resources);
-            let sessions = software.as_ref().map_or(0, AttemptTask::sessions);
-            let hardware = self.pool.lend(sessions).and_then(|lease| {
-                let resources = Resources {
-                    device: Some(lease.device().clone()),
-                    ..self.resources.clone()
-                };
-                Some((AttemptTask::new(catalog, record, &resources).ok()?, lease))
-            });
-            Some((record.kind, software, hardware))
+            let on_gpu = record.processor() == Some(Processor::Gpu);
+            let task = AttemptTask::new(catalog, record, &self.resources);
+            Some((record.kind, on_gpu, task))
         });
         // The job has changed in the meantime, and that change wakes the loop again.
-        let Some((kind, software, hardware)) = found else {
+        let Some((kind, on_gpu, task)) = found else {
             return;
         };
         info!(%job, epoch, "attempt started");
         let stop = CancellationToken::new();
         let has_ended = Arc::new(AtomicBool::new(false));
-        let task = Assignment {
+        let assignment = Assignment {
             context: Arc::clone(&self.context),
             catalogue: self.catalogue.clone(),
             progress: self.progress.clone(),
@@ -362,10 +395,11 @@ impl Service {
             epoch,
             work: kind.work(),
         };
-        let task = self.attempts.spawn(task.run(software, hardware)).id();
+        let task = self.attempts.spawn(assignment.run(task)).id();
         let attempt = Attempt {
             epoch,
             class: kind.class(),
+            on_gpu,
             stopping: false,
             renewing: false,
             renewed_ms: now_ms,
@@ -471,12 +505,13 @@ impl Service {
     }
 
     fn now_ms(&self) -> u64 {
-        u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX)
+        self.context.now_ms()
     }
 
     /// Starts spare workers while this node is idle, so that the next job begins sooner.
     async fn start_spares(&self) {
         if self.running.is_empty()
+            && self.trials.is_empty()
             && self.resources.encoder.is_some()
             && let Err(error) = self.context.launcher.stand_by().await
         {

@@ -19,6 +19,8 @@ use protocol::id::JobId;
 pub(super) struct Assigned {
     pub(super) epoch: u32,
     pub(super) class: Class,
+    /// Whether it was placed on a GPU slot.
+    pub(super) on_gpu: bool,
 }
 
 /// An attempt that runs here, or whose result is being reported.
@@ -26,6 +28,8 @@ pub(super) struct Assigned {
 pub(super) struct Attempt {
     pub(super) epoch: u32,
     pub(super) class: Class,
+    /// Whether it was placed on a GPU slot.
+    pub(super) on_gpu: bool,
     /// Whether the attempt has been cancelled but has not ended yet.
     pub(super) stopping: bool,
     /// Whether a lease renewal is in flight.
@@ -59,11 +63,16 @@ pub(super) struct Rules {
     pub(super) slots: usize,
 }
 
+/// Limit on attempts that were placed on GPUs. It ignores the current GPU slots, because an
+/// attempt must still run, in software, if its GPU has become unavailable since the assignment.
+const GPU_ATTEMPTS_MAX: usize = 256;
+
 impl Rules {
     /// Maximum number of concurrent attempts of a class. The scheduler distributes the work; this
     /// limit only keeps a scheduler bug from overloading the node.
-    fn room(self, class: Class) -> usize {
+    fn room(self, class: Class, on_gpu: bool) -> usize {
         match class {
+            _ if on_gpu => GPU_ATTEMPTS_MAX,
             Class::Bulk => self.slots,
             Class::Sound | Class::Interactive => self.slots * 2 + 2,
         }
@@ -101,17 +110,21 @@ pub(super) fn decide(
             actions.push(Action::Renew { job, epoch });
         }
     }
-    let mut taken: BTreeMap<Class, usize> = BTreeMap::new();
+    let mut taken: BTreeMap<(Class, bool), usize> = BTreeMap::new();
     for attempt in running.values() {
-        *taken.entry(attempt.class).or_default() += 1;
+        *taken.entry((attempt.class, attempt.on_gpu)).or_default() += 1;
     }
     for (&job, wanted) in assigned {
-        let Assigned { epoch, class } = *wanted;
+        let Assigned {
+            epoch,
+            class,
+            on_gpu,
+        } = *wanted;
         if running.contains_key(&job) || ended.get(&job) == Some(&epoch) {
             continue;
         }
-        let taken = taken.entry(class).or_default();
-        if *taken < rules.room(class) {
+        let taken = taken.entry((class, on_gpu)).or_default();
+        if *taken < rules.room(class, on_gpu) {
             *taken += 1;
             actions.push(Action::Start { job, epoch });
         }
@@ -135,7 +148,17 @@ mod tests {
 
     fn assigned(jobs: &[(u64, u32, Class)]) -> BTreeMap<JobId, Assigned> {
         jobs.iter()
-            .map(|&(index, epoch, class)| (job(index), Assigned { epoch, class }))
+            .map(|&(index, epoch, class)| {
+                let on_gpu = false;
+                (
+                    job(index),
+                    Assigned {
+                        epoch,
+                        class,
+                        on_gpu,
+                    },
+                )
+            })
             .collect()
     }
 
@@ -143,6 +166,7 @@ mod tests {
         Attempt {
             epoch,
             class: Class::Bulk,
+            on_gpu: false,
             stopping: false,
             renewing: false,
             renewed_ms,
@@ -249,6 +273,18 @@ mod tests {
                 "{what}"
             );
         }
+    }
+
+    #[test]
+    fn renders_on_a_gpu_take_no_cpu_slot() {
+        let mut wanted = assigned(&[1, 2, 3].map(|index| (index, 1, Class::Bulk)));
+        wanted.get_mut(&job(1)).unwrap().on_gpu = true;
+        let started = decide(0, RULES, &wanted, &BTreeMap::new(), &BTreeMap::new());
+        let start = |index| Action::Start {
+            job: job(index),
+            epoch: 1,
+        };
+        assert_eq!(started, [start(1), start(2)]);
     }
 
     #[test]

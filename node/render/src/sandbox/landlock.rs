@@ -33,6 +33,13 @@ pub(super) fn restrict(policy: &Policy) -> Result<Vec<String>, Error> {
     for path in policy.devices.iter().filter(|path| path.exists()) {
         rules = allow(rules, path, read | AccessFs::WriteFile | AccessFs::IoctlDev)?;
     }
+    if policy.cuda {
+        // CUDA writes `TID/comm` for threads that don't exist yet, so the rule covers the folder.
+        let threads = Path::new("/proc/self/task");
+        // Keep the folder open: procfs would otherwise be free to replace the inode of the rule.
+        std::mem::forget(std::fs::File::open(threads));
+        rules = allow(rules, threads, AccessFs::WriteFile | AccessFs::Truncate)?;
+    }
     if let Some(folder) = &policy.write {
         let write = read
             | AccessFs::WriteFile

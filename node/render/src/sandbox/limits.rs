@@ -3,7 +3,7 @@
 //! `RLIMIT_NPROC` is not used: it counts all processes of the user, so workers would fail on a busy
 //! machine. The seccomp filter forbids new processes instead.
 
-use rustix::process::{Pid, Resource, Rlimit, Signal};
+use rustix::process::{DumpableBehavior, Pid, Resource, Rlimit, Signal};
 use rustix::thread::{CapabilitySet, CapabilitySets};
 use serde::{Deserialize, Serialize};
 
@@ -95,6 +95,15 @@ pub(super) fn drop_capabilities() -> Result<(), Error> {
     system(
         "an empty capability set",
         rustix::thread::set_capabilities(None, none),
+    )
+}
+
+/// Makes this process non-dumpable, so that its files in `/proc` belong to root. Unless it runs as
+/// root, it then cannot open its own `mem` file. The kernel still lets it name its threads.
+pub(super) fn protect_memory_file() -> Result<(), Error> {
+    system(
+        "the dumpable flag",
+        rustix::process::set_dumpable_behavior(DumpableBehavior::NotDumpable),
     )
 }
 

@@ -14,6 +14,7 @@ mod seccomp;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
+use protocol::gpu::Api;
 use serde::{Deserialize, Serialize};
 
 pub use self::limits::Limits;
@@ -34,6 +35,9 @@ pub struct Policy {
     pub write: Option<PathBuf>,
     /// Accessible device files and folders of them. Paths that do not exist are ignored.
     pub devices: Vec<PathBuf>,
+    /// Whether the worker can do what CUDA needs in order to start: listen on an abstract Unix
+    /// socket, without accepting connections, and name its threads through `/proc`.
+    pub cuda: bool,
     pub limits: Limits,
     /// Process id of the node. The worker exits if its parent has a different id.
     pub parent: u32,
@@ -140,44 +144,54 @@ impl Policy {
             read: Self::COMMON.iter().map(PathBuf::from).collect(),
             write: None,
             devices: Vec::new(),
+            cuda: false,
             limits,
             parent: std::process::id(),
             purpose: Purpose::Work,
         }
     }
 
-    /// Device folders of hardware encoders and decoders, and the paths that their drivers read.
-    const HARDWARE: [&str; 3] = ["/dev/dri", "/dev/nvidia-caps", "/dev/dma_heap"];
-    const DRIVERS: [&str; 8] = [
+    /// Paths that all GPU drivers read.
+    const DRIVERS: [&str; 6] = [
         "/sys/bus",
         "/sys/class",
         "/sys/dev",
         "/sys/devices",
-        "/proc/driver/nvidia",
         "/proc/devices",
         "/proc/modules",
-        "/etc/libva.conf",
     ];
-    /// Name prefixes of such devices in `/dev`.
-    const NAMES: [&str; 3] = ["nvidia", "video", "media"];
+    /// Paths that NVIDIA's driver also reads.
+    const NVIDIA: [&str; 5] = [
+        "/proc/driver/nvidia",
+        "/proc/driver/nvidia-uvm",
+        "/proc/sys/vm/mmap_min_addr",
+        "/sys/module/nvidia",
+        "/sys/module/nvidia_uvm",
+    ];
 
-    /// Lets the child use this machine's GPUs and other video hardware. NVIDIA's driver maps all
-    /// GPU memory into the address space, so the address space limit is lifted if that driver is
-    /// present.
+    /// Lets the child use this machine's GPUs of one kind.
     #[must_use]
-    pub fn with_devices(mut self) -> Self {
-        self.devices = Self::HARDWARE.iter().map(PathBuf::from).collect();
+    pub fn with_gpu(mut self, api: Api) -> Self {
+        let (prefixes, paths): (&[&str], &[&str]) = match api {
+            Api::Nvidia => (&["nvidia"], &Self::NVIDIA),
+            Api::Va => (&["dri"], &["/etc/libva.conf"]),
+            Api::V4l2 => (&["video", "media", "dma_heap"], &[]),
+        };
         for entry in std::fs::read_dir("/dev").into_iter().flatten().flatten() {
             let name = entry.file_name();
             let name = name.to_string_lossy();
-            let fits = Self::NAMES.iter().any(|begin| name.starts_with(begin));
-            if fits && !entry.path().is_dir() {
+            if prefixes.iter().any(|prefix| name.starts_with(prefix)) {
                 self.devices.push(entry.path());
             }
         }
         self.read.extend(Self::DRIVERS.iter().map(PathBuf::from));
-        if Path::new("/dev/nvidiactl").exists() {
-            self.limits.address_space_bytes = u64::MAX;
+        self.read.extend(paths.iter().map(PathBuf::from));
+        if api == Api::Nvidia {
+            self.cuda = true;
+            // The driver maps all GPU memory into the address space.
+            if Path::new("/dev/nvidiactl").exists() {
+                self.limits.address_space_bytes = u64::MAX;
+            }
         }
         self
     }
@@ -241,9 +255,12 @@ pub fn confine(policy: &Policy) -> Result<Confinement, Error> {
     limits::apply(&policy.limits)?;
     limits::drop_capabilities()?;
     limits::die_with(policy.parent)?;
+    if policy.cuda {
+        limits::protect_memory_file()?;
+    }
 
     let mut missing = landlock::restrict(policy)?;
-    match seccomp::restrict() {
+    match seccomp::restrict(policy.cuda) {
         Ok(()) => {}
         Err(_) if policy.enforcement == Enforcement::BestEffort => {
             missing.push("system call filter".to_owned());

@@ -4,6 +4,9 @@
 //! libc starts using must not break rendering. Denied calls fail with EPERM. `clone3` fails with
 //! ENOSYS instead, because a filter cannot follow the pointer to its flags. libc then falls back to
 //! `clone`, whose flags the filter can check. Threads are allowed, processes are not.
+//!
+//! Landlock does not restrict connections to sockets in the file system, so this filter denies
+//! `connect` and all datagram sockets, which can send without connecting.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +21,8 @@ use super::Error;
 /// Calls that are denied regardless of their arguments.
 const DENIED: &[c_long] = &[
     // Access to the network or to other processes.
-    libc::SYS_socket,
+    libc::SYS_accept,
+    libc::SYS_accept4,
     libc::SYS_ptrace,
     libc::SYS_process_vm_readv,
     libc::SYS_process_vm_writev,
@@ -121,18 +125,27 @@ const DENIED_ON_THIS_ARCH: &[c_long] = &[];
 /// yet.
 const SYS_FCHMODAT2: c_long = 452;
 
-/// Filters the system calls of this process.
-pub(super) fn restrict() -> Result<(), Error> {
+/// The bits of a socket's type that are not flags.
+const SOCKET_TYPE_MASK: u64 = 0xf;
+
+/// Filters the system calls of this process. With `cuda`, it can create the socket that CUDA needs.
+pub(super) fn restrict(cuda: bool) -> Result<(), Error> {
     let no_such_call = BTreeMap::from([(libc::SYS_clone3, Vec::new())]);
-    let refused = refusals().map_err(|error| Error::Seccomp(error.to_string()))?;
-    for (rules, errno) in [(no_such_call, libc::ENOSYS), (refused, libc::EPERM)] {
+    // CUDA tries to connect to optional services, and continues only if they don't exist.
+    let no_such_socket = BTreeMap::from([(libc::SYS_connect, Vec::new())]);
+    let refused = refusals(cuda).map_err(|error| Error::Seccomp(error.to_string()))?;
+    for (rules, errno) in [
+        (no_such_call, libc::ENOSYS),
+        (no_such_socket, libc::ENOENT),
+        (refused, libc::EPERM),
+    ] {
         let program = program(rules, errno).map_err(|error| Error::Seccomp(error.to_string()))?;
         seccompiler::apply_filter(&program).map_err(|error| Error::Seccomp(error.to_string()))?;
     }
     Ok(())
 }
 
-fn refusals() -> Result<BTreeMap<c_long, Vec<SeccompRule>>, BackendError> {
+fn refusals(cuda: bool) -> Result<BTreeMap<c_long, Vec<SeccompRule>>, BackendError> {
     let mut rules: BTreeMap<c_long, Vec<SeccompRule>> =
         [DENIED, DENIED_ON_THIS_ARCH, &[SYS_FCHMODAT2]]
             .concat()
@@ -148,10 +161,33 @@ fn refusals() -> Result<BTreeMap<c_long, Vec<SeccompRule>>, BackendError> {
     rules.insert(libc::SYS_tgkill, vec![rule(0, Op::Ne, own)?]);
     // Deny clearing the parent-death signal, so that the worker cannot outlive the node.
     let death = value(libc::PR_SET_PDEATHSIG);
-    rules.insert(libc::SYS_prctl, vec![rule(0, Op::Eq, death)?]);
+    let mut prctl = vec![rule(0, Op::Eq, death)?];
+    // An empty list denies every call.
+    let mut socket = Vec::new();
+    if cuda {
+        // Deny becoming dumpable again, which would make the `mem` file writable.
+        prctl.push(rule(0, Op::Eq, value(libc::PR_SET_DUMPABLE))?);
+        socket = other_sockets(&[libc::SOCK_SEQPACKET])?;
+    }
+    rules.insert(libc::SYS_prctl, prctl);
+    rules.insert(libc::SYS_socket, socket);
+    // GStreamer wakes its threads through connected pairs.
+    let pairs = other_sockets(&[libc::SOCK_STREAM, libc::SOCK_SEQPACKET])?;
+    rules.insert(libc::SYS_socketpair, pairs);
     // Deny injecting input into an inherited terminal.
     let type_in = libc::TIOCSTI;
     rules.insert(libc::SYS_ioctl, vec![rule(1, Op::Eq, type_in)?]);
+    Ok(rules)
+}
+
+/// Matches all sockets except Unix sockets of the `allowed` types.
+fn other_sockets(allowed: &[libc::c_int]) -> Result<Vec<SeccompRule>, BackendError> {
+    let mut rules = vec![rule(0, Op::Ne, value(libc::AF_UNIX))?];
+    for kind in 0..=SOCKET_TYPE_MASK {
+        if allowed.iter().all(|allowed| value(*allowed) != kind) {
+            rules.push(rule(1, Op::MaskedEq(SOCKET_TYPE_MASK), kind)?);
+        }
+    }
     Ok(rules)
 }
 
@@ -185,7 +221,9 @@ mod tests {
 
     #[test]
     fn the_filters_compile_for_this_machine() {
-        let program = program(refusals().expect("valid rules"), libc::EPERM);
-        assert!(!program.expect("a known architecture").is_empty());
+        for cuda in [false, true] {
+            let program = program(refusals(cuda).expect("valid rules"), libc::EPERM);
+            assert!(!program.expect("a known architecture").is_empty());
+        }
     }
 }

@@ -37,6 +37,7 @@ pub(crate) struct Core {
     pub(crate) origin: Origin,
     pub(crate) edge: Edge,
     pub(crate) statuses: node_status::Handle,
+    pub(crate) render_status: node_status::Rendering,
     pub(crate) passwords: Passwords,
 }
 
@@ -113,6 +114,7 @@ pub(crate) async fn start(
             Reading::new(move || passwords.wrong())
         },
     });
+    let render_status = status_service.rendering();
     services.add("node status", |stop| status_service.run(stop));
     services.add("binary upgrade", |stop| {
         binary_upgrade::watch(replaced, stop)
@@ -137,6 +139,7 @@ pub(crate) async fn start(
         origin,
         edge,
         statuses,
+        render_status,
         passwords,
     })
 }

@@ -4,6 +4,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use node_base::config::{self, Config};
+use node_core::node_status::{self, sample::memory};
+use node_render::gpu::pool::Sizing;
 use node_render::preview::{rendering, uploading};
 use node_render::{audio_sync, carry_comments};
 use protocol::cluster::node_status::PauseReason;
@@ -12,7 +14,7 @@ use tokio::sync::watch;
 use super::core::Core;
 use super::ingest::Ingest;
 use crate::app::services::Services;
-use crate::app::{binary_upgrade, preview};
+use crate::app::{binary_upgrade, preview, slots};
 
 pub(crate) struct Render {
     pub(crate) runner: node_render::Handle,
@@ -36,6 +38,7 @@ pub(crate) fn start(
         core.cores,
         core.statuses.rest(),
     );
+    options.status = core.render_status.clone();
     // A node without the catalogue accepts no uploads, so it has none to preview.
     if core.node.has_catalogue() {
         options.early = uploading.clone();
@@ -97,8 +100,22 @@ pub(crate) fn options(
         rest,
         yields: node.yields,
         hardware: config.render.hardware == config::Hardware::Auto,
+        gpu_sizing: Sizing {
+            ladder_sessions: ladder_sessions(config),
+            slots: match config.render.gpu_slots {
+                config::Slots::Auto => None,
+                config::Slots::Count(count) => Some(count.get()),
+            },
+            slots_by_memory: slots::left_for_gpus(slots, memory::total_bytes()),
+        },
+        status: node_status::Rendering::default(),
         keep_location: config.render.keep_location,
         early: uploading::Handle::none(),
         so_far: rendering::Handle::default(),
     }
+}
+
+/// Number of encoder sessions that a full ladder needs on a GPU.
+pub(crate) fn ladder_sessions(config: &Config) -> u16 {
+    u16::try_from(config.render.ladder.len()).unwrap_or(u16::MAX)
 }

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::format_level::FormatLevels;
+use crate::gpu::{GpuState, GpuStatus};
 use crate::id::NodeId;
 use crate::time::Timestamp;
 
@@ -44,7 +45,7 @@ pub struct Node {
     pub seen_at: Option<Timestamp>,
     /// Number of log entries by which its copy of the catalogue lags behind the leader's.
     pub lag: u64,
-    /// Number of jobs that it can run at once.
+    /// Number of jobs that it can run at once on its CPU. Each of its `gpus` has further slots.
     pub slots: u16,
     /// Number of jobs that it is running now.
     pub slots_busy: u16,
@@ -77,12 +78,84 @@ pub struct Node {
     /// Number of its running jobs that can use the hardware encoder; `null` if it has no hardware
     /// encoder.
     pub gpu_sessions: Option<u16>,
+    /// Its GPUs, including those that it can't use. Empty below format level 3.
+    #[serde(default)]
+    pub gpus: Vec<Gpu>,
     /// Disk space used by cached segments.
     pub cache_bytes: Option<u64>,
     /// Disk space used by unfinished work.
     pub scratch_bytes: Option<u64>,
     /// Connections to other nodes, as measured by this node.
     pub links: Vec<Link>,
+}
+
+impl Node {
+    /// Number of jobs that it can run at once, on its CPU and its GPUs.
+    pub fn total_slots(&self) -> u16 {
+        let on_gpus = self.gpus.iter().map(|gpu| gpu.slots);
+        on_gpus.fold(self.slots, u16::saturating_add)
+    }
+}
+
+/// A GPU of a node, and the stages of rendering that it runs.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Gpu {
+    /// Name of its device file, such as `nvidia0` or `renderD128`.
+    pub id: String,
+    /// Model or driver name.
+    pub name: String,
+    /// `available`, `busy` (another program is using it), `disabled` (it failed repeatedly and will
+    /// be tested again) or `unusable` (no stage passed the test).
+    pub state: String,
+    /// Number of jobs that it can run at once; 0 unless it is available.
+    pub slots: u16,
+    /// Its H.264 encoder, such as `nvh264enc`; `null` if none is in use.
+    pub encoder: Option<String>,
+    /// The sources that it decodes, such as `HEVC 10-bit`.
+    pub decodes: Vec<String>,
+    /// The other stages that it runs, such as `scale`.
+    pub filters: Vec<String>,
+    /// Why the GPU or one of its stages is unused, and what to do, in full sentences.
+    pub problems: Vec<String>,
+}
+
+impl From<&GpuStatus> for Gpu {
+    fn from(status: &GpuStatus) -> Self {
+        let state = match status.state {
+            GpuState::Available => "available",
+            GpuState::Busy => "busy",
+            GpuState::Disabled => "disabled",
+            GpuState::Unusable => "unusable",
+        };
+        Self {
+            id: status.id.clone(),
+            name: status.name.clone(),
+            state: state.to_owned(),
+            slots: status.slots,
+            encoder: status.encoder.clone(),
+            decodes: status.decodes.clone(),
+            filters: status.filters.clone(),
+            problems: status.problems.clone(),
+        }
+    }
+}
+
+impl Gpu {
+    /// Its name, state and stages on one line, without its problems.
+    pub fn summary(&self) -> String {
+        let mut parts = vec![format!("{} ({}) is {}", self.id, self.name, self.state)];
+        if !self.decodes.is_empty() {
+            parts.push(format!("decodes {}", self.decodes.join(", ")));
+        }
+        if !self.filters.is_empty() {
+            parts.push(format!("can {}", self.filters.join(", ")));
+        }
+        if let Some(encoder) = &self.encoder {
+            parts.push(format!("encodes H.264 with {encoder}"));
+        }
+        parts.join("; ")
+    }
 }
 
 /// A job type for which the scheduler temporarily prefers other nodes.

@@ -2,6 +2,7 @@
 
 pub mod memory;
 
+use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -12,7 +13,7 @@ use protocol::id::NodeId;
 use sysinfo::System;
 
 use super::availability::MachineUse;
-use super::encoders::Encoders;
+use super::gpu_load::GpuLoad;
 use super::user_activity::UserActivity;
 
 /// Why sampling failed.
@@ -34,9 +35,9 @@ pub struct Sampler {
     system: System,
     /// Processor times at the previous sample.
     ticks: Option<Ticks>,
-    /// Detectors for user input and encoder load; `None` unless the node renders only while the
-    /// machine is idle.
-    activity_detectors: Option<(UserActivity, Encoders)>,
+    /// `None` unless the node renders only while the machine is idle.
+    user_activity: Option<UserActivity>,
+    gpu_load: GpuLoad,
 }
 
 /// Time of all processors, in kernel ticks.
@@ -69,7 +70,7 @@ impl Ticks {
 }
 
 impl Sampler {
-    /// Creates a sampler. With `polite`, it also detects user input and encodes by other programs.
+    /// Creates a sampler. With `polite`, it also detects user input.
     pub fn new(node: NodeId, data_dir: PathBuf, polite: bool) -> Self {
         let mut system = System::new();
         system.refresh_cpu_usage();
@@ -78,8 +79,14 @@ impl Sampler {
             data_dir,
             system,
             ticks: None,
-            activity_detectors: polite.then(|| (UserActivity::new(), Encoders::new())),
+            user_activity: polite.then(UserActivity::new),
+            gpu_load: GpuLoad::default(),
         }
+    }
+
+    /// Load that other programs have put on each GPU since the last call, in thousandths.
+    pub(super) fn gpu_load(&mut self) -> BTreeMap<String, u16> {
+        self.gpu_load.others_permille()
     }
 
     /// Processor load of processes with normal priority since the last call.
@@ -106,16 +113,10 @@ impl Sampler {
             source: errno.into(),
         })?;
         let processors_permille = self.others_permille();
-        let others = match &mut self.activity_detectors {
-            None => MachineUse {
-                processors_permille,
-                ..MachineUse::default()
-            },
-            Some((hands, encoders)) => MachineUse {
-                processors_permille,
-                encoder_permille: encoders.others_permille(),
-                touched: hands.moved(),
-            },
+        let others = MachineUse {
+            processors_permille,
+            touched: self.user_activity.as_mut().is_some_and(UserActivity::moved),
+            ..MachineUse::default()
         };
         let memory = memory::available(Memory {
             total_bytes: self.system.total_memory(),

@@ -166,7 +166,6 @@ impl Service {
             slots: usize::from(options.slots.max(1)),
             resources: Resources {
                 encoder: Some(Encoder::X264),
-                device: None,
                 threads: options.threads,
                 whole: options.threads,
             },
@@ -433,6 +432,7 @@ impl Context {
             filename: file.upload.filename(),
             output: process::path_text(folder)?,
             task,
+            gpu: None,
         };
         let clocks = TimeLimits::of(&request.task);
         let stop = CancellationToken::new();

@@ -128,7 +128,7 @@ impl EarlyRender {
     }
 }
 
-/// Whether both tasks produce the same frames, regardless of the encoder. Other metadata is
+/// Whether both tasks produce the same frames, regardless of the threads. Other metadata is
 /// ignored, because the complete file can reveal more of it than the partial file.
 fn is_same(one: &LadderTask, other: &LadderTask) -> bool {
     let bare = |task: &LadderTask| LadderTask {
@@ -138,8 +138,6 @@ fn is_same(one: &LadderTask, other: &LadderTask) -> bool {
             ..one.probe.clone()
         },
         threads: 0,
-        encoder: one.encoder,
-        device: None,
         ..task.clone()
     };
     bare(one) == bare(other)
@@ -186,7 +184,6 @@ mod tests {
         let piece = |probe: &Probe, number, threads| {
             let resources = Resources {
                 encoder: Some(Encoder::X264),
-                device: None,
                 threads,
                 whole: threads,
             };

@@ -1,55 +1,60 @@
-//! Measures the load that other programs put on the hardware encoders.
+//! Measures the load that other programs put on each GPU.
 //!
 //! AMD and Intel drivers list the usage of each process and engine in `/proc` (`drm-usage-stats` in
 //! the kernel documentation); NVIDIA provides it through NVML.
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Instant;
 
 use nvml_wrapper::Nvml;
 
-/// Cumulative encoder time in nanoseconds, by device, DRM client and engine.
-type EncoderUse = BTreeMap<(String, String, String), u64>;
+/// Cumulative engine time in nanoseconds, by PCI address, DRM client and engine.
+type EngineUse = BTreeMap<(String, String, String), u64>;
 
-#[derive(Debug)]
-pub(super) struct Encoders {
-    /// Path of `/proc`; `None` if the machine has no GPU.
-    processes: Option<PathBuf>,
-    before: Option<(Instant, EncoderUse)>,
+#[derive(Debug, Default)]
+pub(super) struct GpuLoad {
+    before: Option<(Instant, EngineUse)>,
     nvidia: Option<Nvidia>,
 }
 
-impl Encoders {
-    pub(super) fn new() -> Self {
-        Self {
-            processes: Path::new("/dev/dri").exists().then(|| "/proc".into()),
-            before: None,
-            nvidia: Nvidia::open(),
+impl GpuLoad {
+    /// Load of each GPU's busiest engine since the last call, in thousandths by the name of its
+    /// device file, without the child processes of this node.
+    pub(super) fn others_permille(&mut self) -> BTreeMap<String, u16> {
+        if self.nvidia.is_none() && Path::new("/dev/nvidiactl").exists() {
+            self.nvidia = Nvidia::open();
         }
-    }
-
-    /// Load of the busiest encoder since the last call, in thousandths, without the child processes
-    /// of this node.
-    pub(super) fn others_permille(&mut self) -> u16 {
-        let nvidia = self.nvidia.as_mut().map_or(0, Nvidia::others_permille);
-        let Some(processes) = &self.processes else {
-            return nvidia;
-        };
-        let now = (Instant::now(), uses(processes, std::process::id()));
-        let before = self.before.replace(now);
-        let (Some((then, before)), Some((now, uses))) = (before, &self.before) else {
-            return nvidia;
-        };
-        let passed_ns = now.duration_since(then).as_nanos();
-        nvidia.max(busiest(&before, uses, passed_ns))
+        let nvidia = self.nvidia.as_mut().map(Nvidia::others_permille);
+        let mut load = nvidia.unwrap_or_default();
+        if !Path::new("/dev/dri").exists() {
+            return load;
+        }
+        let (now, uses) = (Instant::now(), uses(Path::new("/proc"), std::process::id()));
+        if let Some((then, before)) = &self.before {
+            let passed_ns = now.duration_since(*then).as_nanos();
+            for (address, permille) in busiest(before, &uses, passed_ns) {
+                load.insert(render_node(&address).unwrap_or(address), permille);
+            }
+        }
+        self.before = Some((now, uses));
+        load
     }
 }
 
-/// Encoder usage of processes that are not children of `own`.
-fn uses(processes: &Path, own: u32) -> EncoderUse {
-    let mut uses = EncoderUse::new();
+/// The name of the render node of the GPU at a PCI address, such as `renderD128`.
+fn render_node(address: &str) -> Option<String> {
+    let entries = fs::read_dir(format!("/sys/bus/pci/devices/{address}/drm")).ok()?;
+    entries
+        .flatten()
+        .filter_map(|entry| entry.file_name().into_string().ok())
+        .find(|name| name.starts_with("renderD"))
+}
+
+/// GPU usage of processes that are not children of `own`.
+fn uses(processes: &Path, own: u32) -> EngineUse {
+    let mut uses = EngineUse::new();
     let Ok(entries) = fs::read_dir(processes) else {
         return uses;
     };
@@ -84,9 +89,9 @@ fn parent(process: &Path) -> Option<u32> {
     rest.split_whitespace().nth(1)?.parse().ok()
 }
 
-/// Parses the encoder engines from the `fdinfo` of one open device. Several file descriptors of a
+/// Parses the engines from the `fdinfo` of one open device. Several file descriptors of a
 /// process can belong to the same DRM client, which the driver identifies by a number.
-fn engines(text: &str) -> EncoderUse {
+fn engines(text: &str) -> EngineUse {
     let fields: BTreeMap<&str, &str> = (text.lines())
         .filter_map(|line| line.split_once(':'))
         .map(|(key, value)| (key, value.trim()))
@@ -95,15 +100,14 @@ fn engines(text: &str) -> EncoderUse {
     let (device, client) = (field("drm-pdev"), field("drm-client-id"));
     let engines = fields.iter().filter_map(|(key, value)| {
         let engine = key.strip_prefix("drm-engine-")?;
-        // Intel's `video` engine encodes and decodes; AMD has `enc`, `enc_1` and so on.
-        let encodes = engine == "video" || engine.starts_with("enc");
         let used_ns = value.strip_suffix(" ns")?.parse().ok()?;
-        encodes.then(|| ((device.clone(), client.clone(), engine.to_owned()), used_ns))
+        Some(((device.clone(), client.clone(), engine.to_owned()), used_ns))
     });
     engines.collect()
 }
 
-fn busiest(before: &EncoderUse, now: &EncoderUse, passed_ns: u128) -> u16 {
+/// The load of the busiest engine in thousandths, by PCI address.
+fn busiest(before: &EngineUse, now: &EngineUse, passed_ns: u128) -> BTreeMap<String, u16> {
     let mut engines: BTreeMap<(&str, &str), u128> = BTreeMap::new();
     for (key, used_ns) in now {
         // A new DRM client has no earlier reading, so its usage counts from the next call on.
@@ -112,11 +116,16 @@ fn busiest(before: &EncoderUse, now: &EncoderUse, passed_ns: u128) -> u16 {
             .map_or(0, |then| used_ns.saturating_sub(*then));
         *engines.entry((&key.0, &key.2)).or_default() += u128::from(since);
     }
-    let most_ns = engines.into_values().max().unwrap_or(0);
-    u16::try_from(most_ns * 1000 / passed_ns.max(1)).map_or(1000, |share| share.min(1000))
+    let mut load: BTreeMap<String, u16> = BTreeMap::new();
+    for ((address, _), used_ns) in engines {
+        let permille = u16::try_from(used_ns * 1000 / passed_ns.max(1)).unwrap_or(u16::MAX);
+        let most = load.entry(address.to_owned()).or_default();
+        *most = permille.min(1000).max(*most);
+    }
+    load
 }
 
-/// Owner of a process that uses the encoder.
+/// Owner of a process that uses a GPU.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Owner {
     Node,
@@ -137,7 +146,7 @@ fn owner(processes: &Path, own: u32, id: u32) -> Owner {
     }
 }
 
-/// Load that other programs put on one GPU's encoder, from `uses` in percent. Unknown processes
+/// Load that other programs put on one GPU, from `uses` in percent. Unknown processes
 /// count as this node's while it encodes on the GPU; otherwise the node would pause because of its
 /// own renders.
 fn others_percent(uses: &[(Owner, u32)], node_encodes: bool) -> u32 {
@@ -150,7 +159,8 @@ fn others_percent(uses: &[(Owner, u32)], node_encodes: bool) -> u32 {
     others.map(|(_, percent)| percent).sum()
 }
 
-/// Whether a child of `own` has an NVIDIA GPU open.
+/// Whether a child of `own` has an NVIDIA GPU open. The sandbox makes only CUDA workers
+/// non-dumpable, so a child whose open files are hidden counts as one.
 fn has_gpu_open(processes: &Path, own: u32) -> bool {
     let is_gpu = |file: &fs::DirEntry| {
         fs::read_link(file.path())
@@ -159,8 +169,10 @@ fn has_gpu_open(processes: &Path, own: u32) -> bool {
     let processes = fs::read_dir(processes).into_iter().flatten().flatten();
     processes
         .filter(|process| parent(&process.path()) == Some(own))
-        .filter_map(|process| fs::read_dir(process.path().join("fd")).ok())
-        .any(|files| files.flatten().any(|file| is_gpu(&file)))
+        .any(|process| match fs::read_dir(process.path().join("fd")) {
+            Ok(files) => files.flatten().any(|file| is_gpu(&file)),
+            Err(error) => error.kind() == std::io::ErrorKind::PermissionDenied,
+        })
 }
 
 /// NVIDIA GPUs, whose driver reports the usage of each process.
@@ -184,9 +196,9 @@ impl Nvidia {
         })
     }
 
-    fn others_permille(&mut self) -> u16 {
+    fn others_permille(&mut self) -> BTreeMap<String, u16> {
         let (processes, own) = (Path::new("/proc"), std::process::id());
-        let mut most = 0;
+        let mut load = BTreeMap::new();
         for gpu in 0..self.library.device_count().unwrap_or(0) {
             let Ok(device) = self.library.device_by_index(gpu) else {
                 continue;
@@ -197,16 +209,19 @@ impl Nvidia {
             let mut newest = BTreeMap::new();
             for sample in &samples {
                 *seen = sample.timestamp.max(*seen);
-                newest.insert(sample.pid, sample.enc_util.min(100));
+                let percent = sample.sm_util.max(sample.enc_util).max(sample.dec_util);
+                newest.insert(sample.pid, percent.min(100));
             }
             let uses: Vec<_> = (newest.into_iter())
                 .map(|(id, percent)| (owner(processes, own, id), percent))
                 .collect();
             let is_unknown = uses.iter().any(|(owner, _)| *owner == Owner::Unknown);
             let node_encodes = is_unknown && has_gpu_open(processes, own);
-            most = most.max(others_percent(&uses, node_encodes));
+            let percent = others_percent(&uses, node_encodes).min(100);
+            let id = format!("nvidia{}", device.minor_number().unwrap_or(gpu));
+            load.insert(id, u16::try_from(percent * 10).unwrap_or(1000));
         }
-        u16::try_from(most.min(100) * 10).unwrap_or(1000)
+        load
     }
 }
 
@@ -235,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn only_encodes_of_other_programs_count() {
+    fn only_the_load_of_other_programs_count() {
         let folder = tempfile::tempdir().unwrap();
         let look = || uses(folder.path(), 100);
         process(folder.path(), 7, 1, &client(1, 500));
@@ -244,9 +259,9 @@ mod tests {
         process(folder.path(), 7, 1, &client(1, 800));
         process(folder.path(), 101, 100, &client(2, 1500));
         process(folder.path(), 8, 1, &client(3, 900));
-        assert_eq!(busiest(&before, &look(), 1000), 300);
-        assert_eq!(busiest(&before, &before, 1000), 0);
-        assert_eq!(busiest(&before, &EncoderUse::new(), 0), 0);
+        assert_eq!(busiest(&before, &look(), 1000)["0000:03:00.0"], 300);
+        assert_eq!(busiest(&before, &before, 1000)["0000:03:00.0"], 0);
+        assert!(busiest(&before, &EngineUse::new(), 0).is_empty());
     }
 
     /// Regression: a node in a container paused its own renders while they were running.
@@ -266,13 +281,15 @@ mod tests {
     }
 
     #[test]
-    fn a_machine_without_a_gpu_has_no_busy_encoder() {
-        let mut encoders = Encoders {
-            processes: None,
-            before: None,
-            nvidia: None,
+    fn a_3d_render_counts_for_its_own_gpu() {
+        let other = client(2, 0).replace("03:00.0", "00:02.0");
+        let sample = |text: &str| -> EngineUse {
+            engines(text).into_iter().chain(engines(&other)).collect()
         };
-        assert_eq!(encoders.others_permille(), 0);
+        let before = sample(&client(1, 0));
+        let after = sample(&client(1, 0).replace("9000 ns", "9900 ns"));
+        let load = busiest(&before, &after, 1000);
+        assert_eq!((load["0000:03:00.0"], load["0000:00:02.0"]), (900, 0));
         assert!(engines("pos:\t0\nflags:\t02\n").is_empty());
     }
 }

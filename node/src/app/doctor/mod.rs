@@ -1,5 +1,8 @@
 //! Checks of `reelmesh doctor` on the machine of a node, whether or not the node is running.
 
+mod gpu_report;
+mod rendering;
+
 use std::io::Write as _;
 use std::net::{SocketAddr, TcpListener, UdpSocket};
 use std::path::{Path, PathBuf};
@@ -12,9 +15,8 @@ use node_core::origin::check;
 use node_core::origin::check::{Outcome, Step};
 use node_ingest::in_place;
 use node_publish::folder_delivery;
-use node_render::process::{End, Launcher, TimeLimits};
-use protocol::worker::{Device, Encoder, Output, Request, Task};
-use tokio_util::sync::CancellationToken;
+
+pub(crate) use self::gpu_report::GpuReport;
 
 /// A disk sync that takes longer than this counts as slow, because it delays every upload.
 const SLOW_SYNC: Duration = Duration::from_millis(100);
@@ -86,7 +88,11 @@ pub(crate) async fn examine(
         timed("mail", began, mail(&config.mail.server, mailer).await);
     }
     let began = Instant::now();
-    timed("rendering", began, worker(config, node).await);
+    let (encoders, gpus) = rendering::check(config, node).await;
+    timed("rendering", began, encoders);
+    for gpu in gpus {
+        timed("gpu", Instant::now(), gpu);
+    }
     let page = "https://player.example";
     let report = check::run(&config.origin, &node.data_dir, environment, page).await;
     for mut step in report.steps {
@@ -283,29 +289,6 @@ async fn bucket(
     ))
 }
 
-/// Whether the worker has a GStreamer element that reads this camera raw format.
-async fn reads_raw(launcher: &Launcher, scratch: &Path, format: &str) -> bool {
-    let (clip, output) = (scratch.join("clip"), scratch.join("output"));
-    let text = |path: &Path| path.to_string_lossy().into_owned();
-    if std::fs::write(&clip, "no clip").is_err() || std::fs::create_dir_all(&output).is_err() {
-        return false;
-    }
-    let request = Request {
-        input: text(&clip),
-        filename: format!("clip.{format}"),
-        output: text(&output),
-        task: Task::Probe,
-    };
-    let clocks = TimeLimits::of(&request.task);
-    let stop = CancellationToken::new();
-    // Without such an element, the worker treats the file as an ordinary container and fails with
-    // `not_media`.
-    match launcher.run(&request, clocks, |_| {}, &stop).await {
-        End::Failed(failure) => failure.code != "not_media",
-        _ => true,
-    }
-}
-
 /// The nearest parent folder that exists.
 fn existing_ancestor(path: &Path) -> &Path {
     let parents = path.ancestors().find(|path| path.is_dir());
@@ -389,87 +372,6 @@ fn keys(node: &config::Node, config: &Config) -> CheckResult {
         }
     }
     ok("the node's keys exist and are readable only by their owner")
-}
-
-/// Describes an encoder, for example `nvh264enc (8 at once)`.
-fn describe_encoder(device: &Device) -> String {
-    match device.sessions {
-        Some(sessions) => format!("{} ({sessions} at once)", device.element),
-        None => device.element.clone(),
-    }
-}
-
-/// Starts a worker in the sandbox used for renders, to test the encoders.
-async fn worker(config: &Config, node: &config::Node) -> CheckResult {
-    let missing = "install GStreamer with its base, good, bad, ugly and libav plugins; in a source checkout, `scripts/setup.sh run` installs them";
-    let broken =
-        |error: &dyn std::fmt::Display| failed(format!("cannot run a worker: {error}"), missing);
-    let scratch = match tempfile::tempdir() {
-        Ok(scratch) => scratch,
-        Err(error) => return broken(&error),
-    };
-    let at_work = tokio::sync::watch::channel(None).1;
-    let options = super::start::render::options(config, node, scratch.path(), 1, at_work);
-    let launcher = match Launcher::new(options.process) {
-        Ok(launcher) => launcher,
-        Err(error) => return broken(&error),
-    };
-    let level = match launcher.level().await {
-        Ok(level) => level,
-        Err(error) => {
-            return failed(
-                format!("the worker sandbox does not work: {error}"),
-                "use a kernel (and container runtime, if any) that supports Landlock and seccomp, or set sandbox = \"best-effort\" in [render]",
-            );
-        }
-    };
-    // The plug-in registry only saves time, so a failure does not matter.
-    drop(launcher.prepare().await);
-    let request = Request {
-        input: String::new(),
-        filename: String::new(),
-        output: String::new(),
-        task: Task::Hardware(node_render::encoders(
-            config.render.hardware == config::Hardware::Auto,
-        )),
-    };
-    let clocks = TimeLimits::of(&request.task);
-    let stop = CancellationToken::new();
-    match launcher.run(&request, clocks, |_| {}, &stop).await {
-        End::Done(Output::Hardware { devices }) if devices.is_empty() => {
-            failed("no encoder works on this machine", missing)
-        }
-        End::Done(Output::Hardware { devices }) => {
-            let names: Vec<String> = devices.iter().map(describe_encoder).collect();
-            let mut seen = format!(
-                "{} passed the test; worker sandbox: {level}",
-                names.join(", ")
-            );
-            let encodes_av1 = |device: &Device| device.encoder == Encoder::SvtAv1;
-            if config.render.av1 && !devices.iter().any(encodes_av1) {
-                return warning(
-                    format!(
-                        "{seen}; none of these encoders supports AV1, so this node cannot create AV1 renditions"
-                    ),
-                    "install the GStreamer element svtav1enc (in gstreamer1.0-plugins-bad on Debian 13) on every machine that renders, or set render.av1 to false",
-                );
-            }
-            for format in &config.render.raw {
-                if !reads_raw(&launcher, scratch.path(), format).await {
-                    return failed(
-                        format!(
-                            "no GStreamer decoder is installed for the camera raw format {format}"
-                        ),
-                        "install a decoder on this machine (see docs/reference/rendering.md), or remove the format from render.raw",
-                    );
-                }
-                seen = format!("{seen}; decodes camera raw: {format}");
-            }
-            ok(seen)
-        }
-        End::Failed(failure) => broken(&failure.message),
-        _ => broken(&"it did not respond"),
-    }
 }
 
 #[cfg(test)]

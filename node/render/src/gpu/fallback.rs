@@ -1,0 +1,73 @@
+//! Pure: the pipelines that an attempt tries on a GPU, and which stage a failure is attributed to.
+
+use protocol::gpu::{Filters, Gpu, Stages};
+
+/// One pipeline to try.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Step {
+    /// The GPU, without the stages that this step runs in software.
+    pub gpu: Gpu,
+    pub stages: Stages,
+}
+
+/// The steps to try before software: every stage, then only encoding, then all but encoding.
+/// `plan` returns the stages that the task would run on a GPU.
+pub fn steps(gpu: &Gpu, plan: impl Fn(&Gpu) -> Stages) -> Vec<Step> {
+    let mut steps: Vec<Step> = Vec::new();
+    for gpu in [gpu.clone(), only_encoder(gpu), without_encoder(gpu)] {
+        let stages = plan(&gpu);
+        if stages != Stages::default() && steps.iter().all(|step| step.stages != stages) {
+            steps.push(Step { gpu, stages });
+        }
+    }
+    steps
+}
+
+pub(super) fn only_encoder(gpu: &Gpu) -> Gpu {
+    Gpu {
+        decoders: Vec::new(),
+        filters: Filters::default(),
+        ..gpu.clone()
+    }
+}
+
+pub(super) fn without_encoder(gpu: &Gpu) -> Gpu {
+    Gpu {
+        encoder: None,
+        ..gpu.clone()
+    }
+}
+
+/// The names of the stages that run on the GPU, in pipeline order.
+pub fn names(stages: Stages) -> Vec<&'static str> {
+    let all = [
+        ("decode", stages.decode),
+        ("deinterlace", stages.deinterlace),
+        ("scale", stages.scale),
+        ("rotate", stages.rotate),
+        ("encode", stages.sessions > 0),
+    ];
+    let used = all.into_iter().filter(|(_, is_used)| *is_used);
+    used.map(|(name, _)| name).collect()
+}
+
+/// The part of a GPU that caused a failure.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Cause {
+    Encoder,
+    /// The decoder or a filter, which can't handle this source.
+    Source,
+}
+
+/// Attributes the failure of a step, given the stages that later succeeded on the same file.
+/// Returns `None` if more than one part could have failed.
+pub(super) fn cause(failed: Stages, succeeded: Stages) -> Option<Cause> {
+    let processes = |s: Stages| s.decode || s.deinterlace || s.rotate || s.scale;
+    let encoder_dropped = failed.sessions > 0 && succeeded.sessions == 0;
+    let source_dropped = processes(failed) && !processes(succeeded);
+    match (encoder_dropped, source_dropped) {
+        (true, false) if !processes(failed) => Some(Cause::Encoder),
+        (false, true) => Some(Cause::Source),
+        _ => None,
+    }
+}

@@ -1,0 +1,262 @@
+//! Tests of the GPU pool and the fallback, in virtual time.
+
+use std::collections::BTreeMap;
+
+use protocol::gpu::{Api, Decoder, Filters, Gpu, GpuEncoder, GpuState, Stages};
+use protocol::id::VideoId;
+use protocol::media::Resolution;
+use protocol::time::Timestamp;
+use protocol::worker::Encoder;
+
+use super::fallback::names;
+use super::pool::{Grant, Pool, Refusal, Sizing};
+
+const MINUTE: u64 = 60_000;
+const SIZING: Sizing = Sizing {
+    ladder_sessions: 4,
+    slots: None,
+    slots_by_memory: 16,
+};
+
+fn gpu(id: &str, api: Api, sessions: u16) -> Gpu {
+    Gpu {
+        id: id.to_owned(),
+        name: "Test GPU".to_owned(),
+        api,
+        encoder: Some(GpuEncoder {
+            kind: Encoder::Nv,
+            element: "nvh264enc".to_owned(),
+            sessions,
+            keyframes_on_request: true,
+        }),
+        decoders: vec![Decoder {
+            codec: "hevc".to_owned(),
+            bit_depth: 10,
+            chroma: "4:2:0".to_owned(),
+            size_max: Resolution {
+                width: 8192,
+                height: 8192,
+            },
+            element: "nvh265dec".to_owned(),
+        }],
+        filters: Filters::default(),
+        problems: Vec::new(),
+    }
+}
+
+fn nvidia(sessions: u16) -> Gpu {
+    gpu("nvidia0", Api::Nvidia, sessions)
+}
+
+fn sized(sizing: Sizing, gpus: Vec<Gpu>) -> Pool {
+    let mut pool = Pool::new(sizing);
+    pool.trial_ended(Some(gpus), 0);
+    pool
+}
+
+fn pool(gpus: Vec<Gpu>) -> Pool {
+    sized(SIZING, gpus)
+}
+
+fn ladder(gpu: &Gpu) -> Stages {
+    Stages {
+        decode: !gpu.decoders.is_empty(),
+        sessions: if gpu.encoder.is_some() { 4 } else { 0 },
+        ..Stages::default()
+    }
+}
+
+fn video(index: u64) -> VideoId {
+    VideoId::derived(Timestamp::from_millis(1), index, 0)
+}
+
+fn take(pool: &mut Pool, index: u64, now_ms: u64) -> Grant {
+    pool.take(video(index), true, now_ms, ladder).unwrap()
+}
+
+fn first_step(grant: &Grant) -> String {
+    let step = &grant.steps[0];
+    format!("{}: {}", step.gpu.id, names(step.stages).join(" "))
+}
+
+fn slots(pool: &Pool, now_ms: u64) -> Vec<u16> {
+    let statuses = pool.statuses(now_ms);
+    statuses.iter().map(|status| status.slots).collect()
+}
+
+/// Runs an attempt with steps that succeed if `works` says so, and returns the steps that it tried.
+fn attempt(pool: &mut Pool, index: u64, now_ms: u64, works: fn(Stages) -> bool) -> Vec<String> {
+    let mut grant = take(pool, index, now_ms);
+    let mut all: Vec<Stages> = grant.steps.iter().map(|step| step.stages).collect();
+    all.push(Stages::default());
+    let mut tried = Vec::new();
+    for (number, stages) in all.iter().copied().enumerate() {
+        tried.push(names(stages).join(" "));
+        if works(stages) {
+            pool.succeeded(&grant, stages, now_ms);
+            break;
+        }
+        if let Some(next) = all.get(number + 1) {
+            pool.step_failed(&mut grant, stages, *next, "out of memory");
+        }
+    }
+    pool.release(&grant);
+    tried
+}
+
+fn broken_encoder(stages: Stages) -> bool {
+    stages.sessions == 0
+}
+
+#[test]
+fn slots_follow_sessions_memory_and_the_setting() {
+    let both = || vec![gpu("renderD128", Api::Va, 16), nvidia(8)];
+    assert_eq!(slots(&pool(both()), 0), [2, 3]);
+    let small = Sizing {
+        slots_by_memory: 3,
+        ..SIZING
+    };
+    assert_eq!(slots(&sized(small, both()), 0), [2, 1]);
+    let configured = Sizing {
+        slots: Some(5),
+        ..small
+    };
+    assert_eq!(slots(&sized(configured, both()), 0), [5, 5]);
+}
+
+#[test]
+fn nvidia_gpus_share_one_session_limit() {
+    let mut pool = pool(vec![nvidia(8), gpu("nvidia1", Api::Nvidia, 8)]);
+    assert_eq!(slots(&pool, 0), [1, 1]);
+    let grants = [1, 2, 3].map(|index| take(&mut pool, index, 0));
+    assert_eq!(
+        grants.each_ref().map(first_step),
+        [
+            "nvidia0: decode encode",
+            "nvidia1: decode encode",
+            "nvidia0: decode"
+        ]
+    );
+    assert!(grants[2].notes[0].contains("0 of 8 free, 4 needed"));
+    let unplaced = pool.take(video(4), false, 0, ladder);
+    assert_eq!(unplaced.unwrap_err(), Refusal::Unavailable);
+}
+
+#[test]
+fn the_gpu_with_more_stages_is_preferred_and_then_the_discrete_one() {
+    let integrated = gpu("renderD128", Api::Va, 16);
+    let best = |gpus| first_step(&take(&mut pool(gpus), 1, 0));
+    let equal = vec![integrated.clone(), nvidia(8)];
+    assert_eq!(best(equal), "nvidia0: decode encode");
+    let old = Gpu {
+        decoders: Vec::new(),
+        ..nvidia(8)
+    };
+    assert_eq!(best(vec![integrated, old]), "renderD128: decode encode");
+}
+
+#[test]
+fn an_encoder_that_is_too_small_for_the_ladder_is_not_announced() {
+    let status = pool(vec![nvidia(3)]).statuses(0).remove(0);
+    assert_eq!((status.encoder, status.slots), (None, 1));
+    assert_eq!(status.decodes, ["HEVC 10-bit"]);
+    assert!(status.problems[0].contains("session limit is 3"));
+}
+
+#[test]
+fn an_undecodable_video_fails_once_and_keeps_the_encoder() {
+    let mut pool = pool(vec![nvidia(8)]);
+    for index in 1..5 {
+        let mut piece = || attempt(&mut pool, index, 0, |stages| !stages.decode);
+        assert_eq!(piece(), ["decode encode", "encode"]);
+        assert_eq!(piece(), ["encode"]);
+    }
+    assert_eq!(attempt(&mut pool, 9, 0, |_| true), ["decode encode"]);
+    let later = attempt(&mut pool, 1, 10 * MINUTE, |_| true);
+    assert_eq!(later, ["decode encode"]);
+}
+
+#[test]
+fn videos_that_also_fail_in_software_do_not_count() {
+    let mut pool = pool(vec![nvidia(8)]);
+    for _ in 0..5 {
+        let tried = attempt(&mut pool, 1, 0, |_| false);
+        assert_eq!(tried, ["decode encode", "encode", "decode", ""]);
+    }
+    assert_eq!(slots(&pool, 0), [2]);
+}
+
+#[test]
+fn an_encoder_failure_beside_other_sessions_lowers_the_limit_for_a_while() {
+    let mut pool = pool(vec![nvidia(12)]);
+    let running = take(&mut pool, 1, 0);
+    attempt(&mut pool, 2, 0, broken_encoder);
+    assert_eq!(attempt(&mut pool, 2, 0, broken_encoder), ["decode"]);
+    pool.release(&running);
+    assert_eq!(slots(&pool, 10 * MINUTE - 1), [1]);
+    assert_eq!(slots(&pool, 10 * MINUTE), [3]);
+}
+
+#[test]
+fn a_failing_encoder_is_disabled_and_tested_again_with_backoff() {
+    let mut pool = pool(vec![nvidia(8)]);
+    let mut now_ms = 0;
+    for minutes in [1, 2, 4, 8, 10, 10] {
+        for _ in 0..2 {
+            let tried = attempt(&mut pool, 1, now_ms, broken_encoder);
+            assert_eq!(tried, ["decode encode", "encode", "decode"]);
+        }
+        let status = pool.statuses(now_ms).remove(0);
+        assert_eq!((status.state, status.slots), (GpuState::Disabled, 0));
+        assert_eq!(status.encoder, None);
+        assert!(status.problems[0].ends_with("out of memory"));
+        now_ms += minutes * MINUTE;
+        assert!(!pool.begin_trial(now_ms - 1));
+        assert!(pool.begin_trial(now_ms));
+        assert!(!pool.begin_trial(now_ms));
+        pool.trial_ended(Some(vec![nvidia(8)]), now_ms);
+    }
+}
+
+#[test]
+fn an_unusable_gpu_is_tested_until_its_driver_works() {
+    let unusable = Gpu {
+        encoder: None,
+        decoders: Vec::new(),
+        ..nvidia(0)
+    };
+    assert!(!pool(Vec::new()).begin_trial(1000 * MINUTE));
+    let mut pool = pool(vec![unusable]);
+    for due_ms in [10_000, 30_000, 70_000] {
+        assert!(!pool.begin_trial(due_ms - 1));
+        assert!(pool.begin_trial(due_ms));
+        pool.trial_ended(None, due_ms);
+    }
+    assert!(pool.begin_trial(150_000));
+    pool.trial_ended(Some(vec![nvidia(8)]), 150_000);
+    assert_eq!(slots(&pool, 150_000), [2]);
+    assert!(!pool.begin_trial(1000 * MINUTE));
+}
+
+#[test]
+fn a_trial_waits_for_running_attempts() {
+    let mut pool = pool(vec![nvidia(8)]);
+    let running = take(&mut pool, 1, 0);
+    pool.request_trial();
+    assert!(!pool.begin_trial(0));
+    assert_eq!(slots(&pool, 0), [0]);
+    pool.release(&running);
+    assert!(pool.begin_trial(0));
+}
+
+#[test]
+fn a_gpu_that_another_program_uses_has_no_slots() {
+    let mut pool = pool(vec![nvidia(8), gpu("renderD128", Api::Va, 4)]);
+    let load = [("nvidia0".to_owned(), 900), ("renderD128".to_owned(), 100)];
+    pool.observe_load(&BTreeMap::from(load), 0);
+    assert_eq!(slots(&pool, 29_999), [0, 1]);
+    let busy = pool.statuses(0).remove(0);
+    assert_eq!(busy.state, GpuState::Busy);
+    assert!(busy.encoder.is_some());
+    assert_eq!(slots(&pool, 30_000), [2, 1]);
+}

@@ -1,0 +1,60 @@
+//! Shares the GPU pool between attempts, and returns a GPU when its attempt ends.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use protocol::gpu::Stages;
+use worker::gpu::plan;
+
+use crate::gpu::pool::{Grant, Pool, Refusal};
+use crate::task::AttemptTask;
+
+#[derive(Debug, Clone)]
+pub(super) struct SharedPool(Arc<Mutex<Pool>>);
+
+/// A lease on a GPU, which is released on drop.
+#[derive(Debug)]
+pub(super) struct GpuLease {
+    pool: SharedPool,
+    pub(super) grant: Grant,
+}
+
+impl SharedPool {
+    pub(super) fn new(pool: Pool) -> Self {
+        Self(Arc::new(Mutex::new(pool)))
+    }
+
+    /// See [`Pool::take`].
+    pub(super) fn lend(
+        &self,
+        attempt: &AttemptTask,
+        placed: bool,
+        now_ms: u64,
+    ) -> Result<GpuLease, Refusal> {
+        let grant = self.lock().take(attempt.video, placed, now_ms, |gpu| {
+            plan::stages(&attempt.task, gpu)
+        })?;
+        let pool = self.clone();
+        Ok(GpuLease { pool, grant })
+    }
+
+    pub(super) fn lock(&self) -> MutexGuard<'_, Pool> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl GpuLease {
+    pub(super) fn step_failed(&mut self, stages: Stages, next: Stages, reason: &str) {
+        let mut pool = self.pool.lock();
+        pool.step_failed(&mut self.grant, stages, next, reason);
+    }
+
+    pub(super) fn succeeded(&self, stages: Stages, now_ms: u64) {
+        self.pool.lock().succeeded(&self.grant, stages, now_ms);
+    }
+}
+
+impl Drop for GpuLease {
+    fn drop(&mut self) {
+        self.pool.lock().release(&self.grant);
+    }
+}

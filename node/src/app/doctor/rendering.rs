@@ -1,0 +1,154 @@
+//! Checks the worker sandbox, the encoders and the GPUs, with the workers that renders use.
+
+use std::path::Path;
+
+use node_base::config::{self, Config};
+use node_render::Hardware;
+use node_render::gpu::status;
+use node_render::process::{End, Launcher, TimeLimits};
+use node_render::sandbox::Confinement;
+use protocol::gpu::Gpu;
+use protocol::http::cluster::node as body;
+use protocol::worker::{Encoder, Request, Task};
+use tempfile::TempDir;
+use tokio_util::sync::CancellationToken;
+
+use super::{CheckResult, failed, ok, warning};
+use crate::app::start::render;
+
+const INSTALL_GSTREAMER: &str = "install GStreamer with its base, good, bad, ugly and libav plugins; in a source checkout, `scripts/setup.sh run` installs them";
+
+/// A completed trial of this machine's hardware, with a plug-in registry of its own.
+pub(super) struct Trial {
+    pub(super) launcher: Launcher,
+    pub(super) scratch: TempDir,
+    pub(super) sandbox: Confinement,
+    pub(super) hardware: Hardware,
+}
+
+impl Trial {
+    /// Tests the software encoders and, with `gpus`, the GPUs.
+    pub(super) async fn run(
+        config: &Config,
+        node: &config::Node,
+        gpus: bool,
+    ) -> Result<Self, CheckResult> {
+        let scratch = tempfile::tempdir().map_err(|error| broken(&error))?;
+        let at_work = tokio::sync::watch::channel(None).1;
+        let options = render::options(config, node, scratch.path(), 1, at_work);
+        let launcher = Launcher::new(options.process).map_err(|error| broken(&error))?;
+        let sandbox = launcher.level().await.map_err(|error| {
+            failed(
+                format!("the worker sandbox does not work: {error}"),
+                "use a kernel (and container runtime, if any) that supports Landlock and seccomp, or set sandbox = \"best-effort\" in [render]",
+            )
+        })?;
+        let hardware = Hardware::test(&launcher, gpus).await;
+        let hardware = hardware.map_err(|error| broken(&error))?;
+        Ok(Self {
+            launcher,
+            scratch,
+            sandbox,
+            hardware,
+        })
+    }
+}
+
+fn broken(error: &dyn std::fmt::Display) -> CheckResult {
+    failed(format!("cannot run a worker: {error}"), INSTALL_GSTREAMER)
+}
+
+/// Returns the result for the encoders, and one for each GPU.
+pub(super) async fn check(config: &Config, node: &config::Node) -> (CheckResult, Vec<CheckResult>) {
+    let uses_gpus = config.render.hardware == config::Hardware::Auto;
+    let trial = match Trial::run(config, node, uses_gpus).await {
+        Ok(trial) => trial,
+        Err(result) => return (result, Vec::new()),
+    };
+    let gpus = trial.hardware.gpus.iter();
+    let mut gpus: Vec<_> = gpus.map(|gpu| check_gpu(config, gpu)).collect();
+    if !uses_gpus && !node_render::device_files().is_empty() {
+        gpus.push(warning(
+            "this machine has a GPU, but render.hardware is \"never\"",
+            "to use it, set hardware = \"auto\" under [render] in cluster.toml",
+        ));
+    }
+    (check_encoders(config, &trial).await, gpus)
+}
+
+/// Describes a GPU as the API does.
+pub(super) fn describe(config: &Config, gpu: &Gpu) -> body::Gpu {
+    body::Gpu::from(&status::describe(gpu, render::ladder_sessions(config)))
+}
+
+fn check_gpu(config: &Config, gpu: &Gpu) -> CheckResult {
+    let described = describe(config, gpu);
+    if gpu.is_usable() && described.problems.is_empty() {
+        ok(described.summary())
+    } else {
+        warning(described.summary(), described.problems.join(" "))
+    }
+}
+
+async fn check_encoders(config: &Config, trial: &Trial) -> CheckResult {
+    let Hardware { software, gpus } = &trial.hardware;
+    if software.is_empty() {
+        return failed(
+            "no software encoder works on this machine",
+            INSTALL_GSTREAMER,
+        );
+    }
+    let mut names: Vec<String> = (gpus.iter())
+        .filter_map(|gpu| gpu.encoder.as_ref())
+        .map(|encoder| format!("{} ({} at once)", encoder.element, encoder.sessions))
+        .collect();
+    let elements = software.iter().filter_map(|kind| kind.software_element());
+    names.extend(elements.map(str::to_owned));
+    let mut seen = format!(
+        "{} passed the test; worker sandbox: {}",
+        names.join(", "),
+        trial.sandbox
+    );
+    if config.render.av1 && !software.contains(&Encoder::SvtAv1) {
+        return warning(
+            format!(
+                "{seen}; none of these encoders supports AV1, so this node cannot create AV1 renditions"
+            ),
+            "install the GStreamer element svtav1enc (in gstreamer1.0-plugins-bad on Debian 13) on every machine that renders, or set render.av1 to false",
+        );
+    }
+    for format in &config.render.raw {
+        if !reads_raw(&trial.launcher, trial.scratch.path(), format).await {
+            return failed(
+                format!("no GStreamer decoder is installed for the camera raw format {format}"),
+                "install a decoder on this machine (see docs/reference/rendering.md), or remove the format from render.raw",
+            );
+        }
+        seen = format!("{seen}; decodes camera raw: {format}");
+    }
+    ok(seen)
+}
+
+/// Whether the worker has a GStreamer element that reads this camera raw format.
+async fn reads_raw(launcher: &Launcher, scratch: &Path, format: &str) -> bool {
+    let (clip, output) = (scratch.join("clip"), scratch.join("output"));
+    let text = |path: &Path| path.to_string_lossy().into_owned();
+    if std::fs::write(&clip, "no clip").is_err() || std::fs::create_dir_all(&output).is_err() {
+        return false;
+    }
+    let request = Request {
+        input: text(&clip),
+        filename: format!("clip.{format}"),
+        output: text(&output),
+        task: Task::Probe,
+        gpu: None,
+    };
+    let clocks = TimeLimits::of(&request.task);
+    let stop = CancellationToken::new();
+    // Without such an element, the worker treats the file as an ordinary container and fails with
+    // `not_media`.
+    match launcher.run(&request, clocks, |_| {}, &stop).await {
+        End::Failed(failure) => failure.code != "not_media",
+        _ => true,
+    }
+}
