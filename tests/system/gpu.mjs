@@ -101,6 +101,9 @@ const working = await nodeOn("doctor", nvidia.through);
 const usable = (await doctor(working)).find(({ name }) => name === "gpu");
 assert.match(usable.seen, /nvidia0 .* is available.*encodes H\.264 with nv/);
 if (decodes) assert.match(usable.seen, /decodes H\.264, HEVC/);
+const [report] = await doctor(working, "--gpu");
+assert.match(report.gstreamer, /^1\./);
+assert.ok(report.gpus[0].comparisons.some(({ stages }) => stages.includes("encode")));
 
 await onNewNode(await driver("nvidia", { sessions: 1 }), async (node) => {
   const { log } = await renderChecked(node, "session-limit", 2);
@@ -115,7 +118,10 @@ const failing = await driver("nvidia");
 await onNewNode(failing, async (node) => {
   failing.configure({ fail_at: 5 });
   const { log } = await renderChecked(node, "failure-in-mid-piece", 2);
-  assert.match(log, /GPU nvidia0 failed\. Retrying with (GPU decoding and software encoding|software only)\. Reason: \S/);
+  assert.match(
+    log,
+    /GPU nvidia0 failed\. Retrying with (GPU decoding and software encoding|software only)\. Reason: \S/,
+  );
 });
 
 if (decodes) {

@@ -242,8 +242,8 @@ function NodeCard({ node, now, allNodes }: NodeCardProps) {
           <dd>{node.sandbox === "full" ? NODES.sandboxFull : node.sandbox}</dd>
         </div>
         {node.gpus.map((gpu) => (
-<GpuFacts key={gpu.id} gpu={gpu} />
-))}
+          <GpuFacts key={gpu.id} gpu={gpu} />
+        ))}
         {node.gpus.length === 0 && node.gpu_sessions !== null && (
           <div>
             <dt>{NODES.gpu}</dt>

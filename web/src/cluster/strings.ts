@@ -45,11 +45,21 @@ export const NODES = texts("NODES", {
   sandbox: "Sandbox",
   sandboxFull: "Fully enabled",
   gpu: "GPU",
-gpuStates: { available: "Available", busy: "In use by another program", disabled: "Disabled after failures", unusable: "Unusable" } as Record<string, string>,
-gpuFilterNames: { scale: "scaling", "scale 10-bit": "10-bit scaling", rotate: "rotation", deinterlace: "deinterlacing" } as Record<string, string>,
-gpuDecodes: (sources: string) => `Decodes ${sources}`,
-gpuFilters: (filters: string) => `Filters: ${filters}`,
-gpuEncodes: (encoder: string) => `Encodes H.264 with ${encoder}`,
+  gpuStates: {
+    available: "Available",
+    busy: "In use by another program",
+    disabled: "Disabled after failures",
+    unusable: "Unusable",
+  } as Record<string, string>,
+  gpuFilterNames: {
+    scale: "scaling",
+    "scale 10-bit": "10-bit scaling",
+    rotate: "rotation",
+    deinterlace: "deinterlacing",
+  } as Record<string, string>,
+  gpuDecodes: (sources: string) => `Decodes ${sources}`,
+  gpuFilters: (filters: string) => `Filters: ${filters}`,
+  gpuEncodes: (encoder: string) => `Encodes H.264 with ${encoder}`,
   renders: (number: number) => count(number, "encode session"),
   scratch: "Temporary files",
   cache: "Segment cache",
@@ -82,9 +92,11 @@ export const ALERTS = texts("ALERTS", {
   disk: (name: string, free: string, percent: string) =>
     `${name} has ${free} of disk space left (${percent}).`,
   diskAdvice: ReelmeshDiskNearlyFull.advice,
-  gpuDisabled: (name: string, gpu: string) => `${name} has disabled its GPU (${gpu}), because encoding failed repeatedly.`,
-gpuDisabledAdvice: "The node renders without this GPU and tests it again within ten minutes. Run “reelmesh doctor --gpu” on the node for details.",
-noEncoder: (name: string) => `${name} can’t render, because none of its encoders passed the startup test.`,
+  gpuDisabled: (name: string, gpu: string) =>
+    `${name} has disabled its GPU (${gpu}), because encoding failed repeatedly.`,
+  gpuDisabledAdvice:
+    "The node renders without this GPU and tests it again within ten minutes. Run “reelmesh doctor --gpu” on the node for details.",
+  noEncoder: (name: string) => `${name} can’t render, because none of its encoders passed the startup test.`,
   noEncoderAdvice:
     "Install GStreamer’s x264 or openh264 plugin on the node and restart it, or set its slots to 0.",
   barred: (name: string, work: string, until: string, reason: string) =>

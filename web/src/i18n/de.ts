@@ -1233,11 +1233,21 @@ export default {
     sandbox: "Sandbox",
     sandboxFull: "Vollständig",
     gpu: "GPU",
-gpuStates: { available: "Verfügbar", busy: "Von einem anderen Programm belegt", disabled: "Nach Fehlern deaktiviert", unusable: "Nicht nutzbar" },
-gpuFilterNames: { scale: "Skalierung", "scale 10-bit": "10-Bit-Skalierung", rotate: "Drehung", deinterlace: "Deinterlacing" },
-gpuDecodes: (sources) => `Decodiert ${sources}`,
-gpuFilters: (filters) => `Filter: ${filters}`,
-gpuEncodes: (encoder) => `Codiert H.264 mit ${encoder}`,
+    gpuStates: {
+      available: "Verfügbar",
+      busy: "Von einem anderen Programm belegt",
+      disabled: "Nach Fehlern deaktiviert",
+      unusable: "Nicht nutzbar",
+    },
+    gpuFilterNames: {
+      scale: "Skalierung",
+      "scale 10-bit": "10-Bit-Skalierung",
+      rotate: "Drehung",
+      deinterlace: "Deinterlacing",
+    },
+    gpuDecodes: (sources) => `Decodiert ${sources}`,
+    gpuFilters: (filters) => `Filter: ${filters}`,
+    gpuEncodes: (encoder) => `Codiert H.264 mit ${encoder}`,
     renders: (number) => n(number, "Encoder-Sitzung", "Encoder-Sitzungen"),
     scratch: "Temporäre Dateien",
     cache: "Segment-Cache",
@@ -1271,9 +1281,11 @@ gpuEncodes: (encoder) => `Codiert H.264 mit ${encoder}`,
     disk: (name, free, percent) => `Auf ${name} sind noch ${free} Speicherplatz frei (${percent}).`,
     diskAdvice:
       "Löschen Sie nicht mehr benötigte Videos oder erweitern Sie den Speicherplatz. Ein Knoten mit voller Festplatte kann weder Uploads annehmen noch rendern.",
-    gpuDisabled: (name, gpu) => `${name} hat seine GPU (${gpu}) deaktiviert, weil die Codierung wiederholt fehlgeschlagen ist.`,
-gpuDisabledAdvice: "Der Knoten rendert ohne diese GPU und testet sie innerhalb von zehn Minuten erneut. Details zeigt „reelmesh doctor --gpu“ auf dem Knoten.",
-noEncoder: (name) =>
+    gpuDisabled: (name, gpu) =>
+      `${name} hat seine GPU (${gpu}) deaktiviert, weil die Codierung wiederholt fehlgeschlagen ist.`,
+    gpuDisabledAdvice:
+      "Der Knoten rendert ohne diese GPU und testet sie innerhalb von zehn Minuten erneut. Details zeigt „reelmesh doctor --gpu“ auf dem Knoten.",
+    noEncoder: (name) =>
       `${name} kann nicht rendern, weil keiner seiner Encoder den Test beim Start bestanden hat.`,
     noEncoderAdvice:
       "Installieren Sie auf dem Knoten das GStreamer-Plugin x264 oder openh264 und starten Sie ihn neu, oder setzen Sie seine Slots auf 0.",

@@ -1228,11 +1228,21 @@ export default {
     sandbox: "Sandbox",
     sandboxFull: "Complète",
     gpu: "GPU",
-gpuStates: { available: "Disponible", busy: "Utilisé par un autre programme", disabled: "Désactivé après des échecs", unusable: "Inutilisable" },
-gpuFilterNames: { scale: "mise à l’échelle", "scale 10-bit": "mise à l’échelle 10 bits", rotate: "rotation", deinterlace: "désentrelacement" },
-gpuDecodes: (sources) => `Décode ${sources}`,
-gpuFilters: (filters) => `Filtres : ${filters}`,
-gpuEncodes: (encoder) => `Encode en H.264 avec ${encoder}`,
+    gpuStates: {
+      available: "Disponible",
+      busy: "Utilisé par un autre programme",
+      disabled: "Désactivé après des échecs",
+      unusable: "Inutilisable",
+    },
+    gpuFilterNames: {
+      scale: "mise à l’échelle",
+      "scale 10-bit": "mise à l’échelle 10 bits",
+      rotate: "rotation",
+      deinterlace: "désentrelacement",
+    },
+    gpuDecodes: (sources) => `Décode ${sources}`,
+    gpuFilters: (filters) => `Filtres : ${filters}`,
+    gpuEncodes: (encoder) => `Encode en H.264 avec ${encoder}`,
     renders: (number) => n(number, "session d’encodage", "sessions d’encodage"),
     scratch: "Fichiers temporaires",
     cache: "Cache de segments",
@@ -1267,9 +1277,11 @@ gpuEncodes: (encoder) => `Encode en H.264 avec ${encoder}`,
     disk: (name, free, percent) => `${name} n’a plus que ${free} d’espace disque (${percent}).`,
     diskAdvice:
       "Supprimez les vidéos dont vous n’avez plus besoin ou ajoutez de l’espace disque. Un nœud dont le disque est plein ne peut ni accepter d’importations ni effectuer de rendus.",
-    gpuDisabled: (name, gpu) => `${name} a désactivé son GPU (${gpu}), car l’encodage a échoué plusieurs fois.`,
-gpuDisabledAdvice: "Le nœud effectue le rendu sans ce GPU et le teste à nouveau dans les dix minutes. Exécutez « reelmesh doctor --gpu » sur le nœud pour en savoir plus.",
-noEncoder: (name) =>
+    gpuDisabled: (name, gpu) =>
+      `${name} a désactivé son GPU (${gpu}), car l’encodage a échoué plusieurs fois.`,
+    gpuDisabledAdvice:
+      "Le nœud effectue le rendu sans ce GPU et le teste à nouveau dans les dix minutes. Exécutez « reelmesh doctor --gpu » sur le nœud pour en savoir plus.",
+    noEncoder: (name) =>
       `${name} ne peut pas effectuer de rendu, car aucun de ses encodeurs n’a réussi le test de démarrage.`,
     noEncoderAdvice:
       "Installez le plug-in GStreamer x264 ou openh264 sur le nœud et redémarrez-le, ou réglez son nombre de slots sur 0.",

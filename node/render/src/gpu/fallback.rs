@@ -31,7 +31,7 @@ pub(super) fn only_encoder(gpu: &Gpu) -> Gpu {
     }
 }
 
-pub(super) fn without_encoder(gpu: &Gpu) -> Gpu {
+fn without_encoder(gpu: &Gpu) -> Gpu {
     Gpu {
         encoder: None,
         ..gpu.clone()

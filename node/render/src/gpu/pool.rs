@@ -6,7 +6,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use protocol::gpu::{Api, Gpu, GpuState, GpuStatus, Stages};
+use protocol::gpu::{Api, Gpu, GpuEncoder, GpuState, GpuStatus, Stages};
 use protocol::id::VideoId;
 
 use super::fallback::{self, Cause, Step};
@@ -188,12 +188,14 @@ impl Pool {
                 gpu.id
             ));
         }
-        let (needed, limit) = (plan(&gpu).sessions, self.session_limit(index, now_ms));
+        // The plan gives the offered sessions to the largest renditions.
+        let needed = plan(&with_sessions(&gpu, u16::MAX)).sessions;
+        let limit = self.session_limit(index, now_ms);
         let free = limit.saturating_sub(self.sessions_in_use(index));
         if needed > free {
-            gpu = fallback::without_encoder(&gpu);
+            gpu = with_sessions(&gpu, free);
             notes.push(format!(
-                "Encoding in software, because GPU {} has reached its session limit: {free} of {limit} free, {needed} needed.",
+                "GPU {} has reached its session limit: {free} of {limit} free, {needed} needed. The remaining renditions are encoded in software.",
                 gpu.id
             ));
         }
@@ -376,6 +378,18 @@ impl Pool {
             .filter(|(_, expiry_ms)| now_ms < *expiry_ms)
             .map(|(limit, _)| limit)
             .fold(encoder.map_or(0, |encoder| encoder.sessions), u16::min)
+    }
+}
+
+/// A copy of `gpu` whose encoder has `sessions` sessions, or that has no encoder if they are 0.
+fn with_sessions(gpu: &Gpu, sessions: u16) -> Gpu {
+    let encoder = gpu.encoder.clone().filter(|_| sessions > 0);
+    Gpu {
+        encoder: encoder.map(|encoder| GpuEncoder {
+            sessions,
+            ..encoder
+        }),
+        ..gpu.clone()
     }
 }
 

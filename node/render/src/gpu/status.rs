@@ -10,10 +10,10 @@ const PROBLEM_CHARS_MAX: usize = 500;
 pub fn describe(gpu: &Gpu, ladder_sessions: u16) -> GpuStatus {
     let problems = gpu.problems.iter().take(PROBLEMS_MAX);
     let mut problems: Vec<String> = problems.map(|problem| shorten(problem)).collect();
-    let mut encoder = gpu.encoder.as_ref();
-    if let Some(limited) = encoder.take_if(|encoder| encoder.sessions < ladder_sessions) {
+    let encoder = gpu.encoder.as_ref();
+    if let Some(limited) = encoder.filter(|encoder| encoder.sessions < ladder_sessions) {
         problems.push(format!(
-            "Its encoder's session limit is {}, but a full ladder needs {ladder_sessions} sessions and is encoded in software. Update the driver, or remove rungs from render.ladder.",
+            "Its encoder's session limit is {}, but a full ladder needs {ladder_sessions} sessions, so its smaller renditions are encoded in software. Update the driver, or remove rungs from render.ladder.",
             limited.sessions
         ));
     }

@@ -61,7 +61,7 @@ fn pool(gpus: Vec<Gpu>) -> Pool {
 fn ladder(gpu: &Gpu) -> Stages {
     Stages {
         decode: !gpu.decoders.is_empty(),
-        sessions: if gpu.encoder.is_some() { 4 } else { 0 },
+        sessions: gpu.encoder.as_ref().map_or(0, |it| it.sessions.min(4)),
         ..Stages::default()
     }
 }
@@ -156,9 +156,13 @@ fn the_gpu_with_more_stages_is_preferred_and_then_the_discrete_one() {
 }
 
 #[test]
-fn an_encoder_that_is_too_small_for_the_ladder_is_not_announced() {
-    let status = pool(vec![nvidia(3)]).statuses(0).remove(0);
-    assert_eq!((status.encoder, status.slots), (None, 1));
+fn an_encoder_with_few_sessions_encodes_part_of_the_ladder() {
+    let mut pool = pool(vec![nvidia(3)]);
+    let grant = take(&mut pool, 1, 0);
+    assert_eq!(grant.steps[0].stages.sessions, 3);
+    assert!(grant.notes[0].contains("3 of 3 free, 4 needed"));
+    let status = pool.statuses(0).remove(0);
+    assert_eq!(status.slots, 1);
     assert_eq!(status.decodes, ["HEVC 10-bit"]);
     assert!(status.problems[0].contains("session limit is 3"));
 }

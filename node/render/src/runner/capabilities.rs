@@ -50,7 +50,7 @@ impl Hardware {
         }
         match Self::run_trial(launcher, gpus).await {
             // A driver that crashes or hangs must not prevent software rendering.
-            Err(error) if !devices.is_empty() => Ok(Self {
+            Err(error) if gpus => Ok(Self {
                 gpus: devices.iter().filter_map(|id| failed(id, &error)).collect(),
                 ..Self::run_trial(launcher, false).await?
             }),

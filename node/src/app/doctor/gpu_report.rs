@@ -17,7 +17,6 @@ pub(crate) struct GpuReport {
     reelmesh: &'static str,
     gstreamer: Option<String>,
     kernel: Option<String>,
-    /// The name of a VA-API driver is part of its GPU's name.
     nvidia_driver: Option<String>,
     sandbox: String,
     gpus: Vec<TestedGpu>,
