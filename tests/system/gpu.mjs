@@ -1,8 +1,9 @@
 // Renders on stand-in GPUs with the real GStreamer elements and sandbox: detection, fallback and a mixed cluster.
 //
-//   node tests/system/gpu.mjs PROGRAM [--decode no]
+//   node tests/system/gpu.mjs PROGRAM [--decode no] [--report yes]
 //
 // With `--decode no`, the GPUs only encode. The stand-ins' decoders and scaler need GStreamer 1.22.
+// `--report yes` also runs `doctor --gpu`, which is slow because it renders 1080p samples.
 //
 // @setup test gpu
 
@@ -15,7 +16,7 @@ import { TestCluster, TestNode } from "../support/node.mjs";
 import { run, step, temporaryFolder } from "../support/process.mjs";
 import { createDriver, gpuInState, render } from "../support/standin-gpu.mjs";
 
-const [given, program] = readArguments("gpu.mjs PROGRAM [--decode no]", { decode: "yes" });
+const [given, program] = readArguments("gpu.mjs PROGRAM [--decode no] [--report yes]", { decode: "yes", report: "no" });
 const decodes = given.decode === "yes";
 const FPS = 10;
 const work = temporaryFolder("gpu");
@@ -101,9 +102,11 @@ const working = await nodeOn("doctor", nvidia.through);
 const usable = (await doctor(working)).find(({ name }) => name === "gpu");
 assert.match(usable.seen, /nvidia0 .* is available.*encodes H\.264 with nv/);
 if (decodes) assert.match(usable.seen, /decodes H\.264, HEVC/);
-const [report] = await doctor(working, "--gpu");
-assert.match(report.gstreamer, /^1\./);
-assert.ok(report.gpus[0].comparisons.some(({ stages }) => stages.includes("encode")));
+if (given.report === "yes") {
+  const [report] = await doctor(working, "--gpu");
+  assert.match(report.gstreamer, /^1\./);
+  assert.ok(report.gpus[0].comparisons.some(({ stages }) => stages.includes("encode")));
+}
 
 await onNewNode(await driver("nvidia", { sessions: 1 }), async (node) => {
   const { log } = await renderChecked(node, "session-limit", 2);

@@ -27,5 +27,5 @@ cp "$REELMESH" "$root/usr/bin/reelmesh"
 unshare --mount bash -ec '
   mount --bind "$1" "$1"
   for folder in dev proc sys; do mount --rbind "/$folder" "$1/$folder"; done
-  exec chroot "$1" env --chdir=/reelmesh TMPDIR=/tmp node tests/system/gpu.mjs /usr/bin/reelmesh --decode no
+  exec chroot "$1" env --chdir=/reelmesh TMPDIR=/tmp node tests/system/gpu.mjs /usr/bin/reelmesh --decode no --report yes
 ' - "$root"
