@@ -174,11 +174,12 @@ impl<'a> LadderPlan<'a> {
 
     pub(crate) fn stages(&self) -> Stages {
         let sessions = self.encoders.iter().flatten().count();
+        let encodes_below_top = self.encoders.iter().skip(1).any(Option::is_some);
         Stages {
             decode: self.decoder.is_some(),
             deinterlace: self.deinterlace.is_some(),
             rotate: self.rotate.is_some(),
-            scale: self.scale_source.or(self.scale).is_some(),
+            scale: self.scale_source.is_some() || (self.scale.is_some() && encodes_below_top),
             sessions: u16::try_from(sessions).unwrap_or(u16::MAX),
         }
     }

@@ -366,7 +366,7 @@ proptest! {
         let stages = stages(&Task::Ladder(task), &gpu);
         prop_assert_eq!(usize::from(stages.sessions), text.matches("gpuenc").count());
         prop_assert_eq!(stages.decode, !text.contains("avdec_") && !text.contains(" av1dec"));
-        prop_assert_eq!(stages.scale, text.contains("gpuscale"));
+        prop_assert_eq!(stages.scale, text.contains("gpuscale add-borders"));
         prop_assert_eq!(stages.rotate, text.contains("gpurotate"));
         prop_assert_eq!(is_hdr, text.contains("reelmeshtosdr"));
         prop_assert_eq!(usize::from(rotation != 0), text.matches("video-direction").count());
