@@ -6,7 +6,7 @@
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readArguments } from "../support/arguments.mjs";
 import { makeFilm, randomFile } from "../support/files.mjs";
@@ -133,6 +133,17 @@ section("bins", () => {
   assert.deepEqual(one("show", "interview").bins, []);
 });
 
+section("a project before the first user", () => {
+  const error = fails(NOT_FOUND, "tokens", "create", "--api", "--name", "ingest", "--project", "Library");
+  assert.match(error, /no projects until the first user is created\nhint: .*users create/);
+});
+
+section("origin check", () => {
+  const check = ["origin", "check", "--config", node.config];
+  assert.match(text(...check), /ok +conditional create /);
+  assert(pluck(one(...check).steps, "name").includes("create_once"));
+});
+
 section("comments", () => {
   const create = (...args) => one("comments", "create", "interview", ...args);
   const frame = create("Boom in shot\nTop \u202eleft", "--at", "30", "--as", "Kim", "--colour", "blue");
@@ -173,6 +184,10 @@ section("comments", () => {
   assert.equal(one("comments", "import", ...file).new_markers, 1);
   assert.equal(one("markers", "import", ...file).new_markers, 0);
   assert.equal(list("comments", "ls", "interview").find((each) => each.text === "Check focus").in_frame, 60);
+
+  assert.match(text("comments", "export", "interview"), /\|M:.*Check focus/);
+  assert.equal(one("comments", "export", "interview", "--format", "csv", "-o", "comments.csv").format, "csv");
+  fails(USAGE, "comments", "export", "interview", "--format", "otio");
 });
 
 section("versions", () => {
@@ -282,4 +297,12 @@ section("login with a piped password", () => {
 
 await node.stop();
 section("status of a stopped server", () => fails(UNREACHABLE, "status"));
+
+appendFileSync(node.config, '\n[http]\npublic_url = "https://reels.example"\n');
+await node.start();
+section("links use the public URL instead of loopback", () => {
+  assert.match(admin.text("users", "invite", "cleo"), /^https:\/\/reels\.example\/api\//);
+  assert.match(admin.text("show", "interview.mp4"), /https:\/\/reels\.example\/videos\//);
+});
+await node.stop();
 await node.remove();

@@ -122,9 +122,30 @@ pub(crate) fn print_step(shared: &Shared, step: &Step) {
         Outcome::Failed => "FAILED",
         Outcome::Skipped => "-",
     };
-    println!("  {outcome:<8} {:<15} {}", step.name, step.seen);
+    println!("  {outcome:<8} {:<18} {}", label(step.name), step.seen);
     if let Some(mend) = &step.mend {
-        println!("  {:<24} hint: {mend}", "");
+        println!("  {:<27} hint: {mend}", "");
+    }
+}
+
+/// The name of a check for users. JSON output keeps the original name.
+fn label(name: &str) -> &str {
+    match name {
+        "put" => "write",
+        "mark" => "cluster marker",
+        "look" => "metadata",
+        "range" => "range read",
+        "create_once" => "conditional create",
+        "stale_update" => "conditional update",
+        "multipart" => "multipart upload",
+        "abort" => "abort upload",
+        "unfinished" => "incomplete uploads",
+        "public" => "public access",
+        "cors_preflight" => "CORS preflight",
+        "cors_get" => "CORS request",
+        "delete_missing" => "repeated delete",
+        "versions" => "versioning",
+        name => name,
     }
 }
 

@@ -126,11 +126,7 @@ inEachLayout(() => {
     await context.clearCookies();
     await page.goto("/");
     await expect(page).toHaveURL(/\/sign-in$/);
-    // Known bug: this page has no <main> element.
-    await expectAccessible(page, "sign-in", {
-      "landmark-one-main": { enabled: false },
-      region: { enabled: false },
-    });
+    await expectAccessible(page, "sign-in");
     await page.getByRole("textbox").first().fill("ben@studio.example");
     await page.getByLabel("Password").fill(PASSWORD);
     await press(page, "Enter");

@@ -77,7 +77,7 @@ test(
     await choose("Download", /^As a ZIP archive/);
     await poll(() => names[2]).toBe("videos.zip");
 
-    await choose("Proxies", /^H\.264 All-Intra/);
+    await choose("Proxies", /^Create H\.264 All-Intra proxies/);
     await expectText(page, "Creating H.264 All-Intra proxies for 2 videos.");
     for (const { id } of selected)
       await poll(() => api.list(`/videos/${id}/proxies`)).toMatchObject([{ status: "ready" }]);

@@ -53,8 +53,7 @@ export const test = base.extend({
    */
   errors: async ({ node }, use) => {
     const [uncaught, logged] = [[], []];
-    // Known bug: the sign-in page declares no icon, so the browser asks for one that doesn't exist.
-    const allowed = [/404.*\/favicon\.ico$/];
+    const allowed = [];
     await use({
       allow: (pattern) => allowed.push(pattern),
       watch(context) {

@@ -1794,7 +1794,7 @@ export interface paths {
      * @description A page can be empty even though more follow. The list ends only when `next_cursor` is `null`.
      *
      *     Managers see the entries of their projects. Administrators also see entries about the cluster,
-     *     but not those of a sealed project that they are not a member of. `total` counts the entries that
+     *     but not those of a restricted project that they are not a member of. `total` counts the entries that
      *     the caller can see. If the caller cannot see all entries, it excludes those that were archived
      *     to the origin.
      *

@@ -473,6 +473,7 @@ export default {
       `Der Download wurde abgebrochen, weil ${path} bereits existiert. Wählen Sie einen anderen Ordner.`,
     downloaded: (number) => `${files(number)} heruntergeladen.`,
     proxies: "Proxys",
+    createProxies: (preset) => `Proxys (${preset}) erstellen`,
     downloadProxies: "Fertige Proxys herunterladen",
     proxiesRequested: (number, preset) => `Proxys (${preset}) für ${videos(number)} werden erstellt.`,
     proxiesArchive: (videos) => `${videos} Proxys`,

@@ -470,6 +470,7 @@ export default {
     exists: (path) => `Le téléchargement s’est arrêté, car ${path} existe déjà. Choisissez un autre dossier.`,
     downloaded: (number) => `${n(number, "fichier téléchargé", "fichiers téléchargés")}.`,
     proxies: "Proxys",
+    createProxies: (preset) => `Créer les proxys ${preset}`,
     downloadProxies: "Télécharger les proxys terminés",
     proxiesRequested: (number, preset) => `Création des proxys ${preset} pour ${videos(number)}.`,
     proxiesArchive: (videos) => `${videos} proxys`,

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use axum::extract::State;
-use axum::http::{HeaderValue, StatusCode, header};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use catalog::Catalog;
 use catalog::cluster::node::{Node, Role};
@@ -19,6 +19,7 @@ use protocol::id::{NodeId, VideoId};
 use protocol::time::Span;
 use serde::Serialize;
 
+use super::node_urls::url_for_links;
 use crate::state::Api;
 
 /// Liveness check: succeeds whenever the process can respond.
@@ -38,10 +39,14 @@ struct Readiness {
     reasons: Vec<String>,
     /// Problems that do not keep the node from serving, as whole sentences.
     warnings: Vec<String>,
+    /// The address at which users open the web UI. Only clients on loopback get it, and only if it
+    /// is better than their own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    page_url: Option<String>,
 }
 
 /// Readiness: whether this node should get requests, and if not, why.
-pub(crate) async fn readyz(State(api): State<Api>) -> Response {
+pub(crate) async fn readyz(State(api): State<Api>, headers: HeaderMap) -> Response {
     let reasons = reasons(&api);
     let ready = reasons.is_empty();
     let status = if ready {
@@ -53,6 +58,7 @@ pub(crate) async fn readyz(State(api): State<Api>) -> Response {
         ready,
         reasons,
         warnings: warnings(&api),
+        page_url: url_for_links(&api, &headers),
     };
     uncached((status, axum::Json(body)))
 }
@@ -63,6 +69,7 @@ pub(crate) fn starting() -> Response {
         ready: false,
         reasons: vec!["This node is starting.".to_owned()],
         warnings: Vec::new(),
+        page_url: None,
     };
     uncached((StatusCode::SERVICE_UNAVAILABLE, axum::Json(body)))
 }

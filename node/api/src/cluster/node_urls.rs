@@ -3,8 +3,24 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use axum::http::HeaderValue;
+use axum::http::{HeaderMap, HeaderValue, header};
 use node_base::config::WebOrigin;
+
+use crate::server::allowed_hosts::is_loopback;
+use crate::server::extract::text;
+use crate::state::Api;
+
+/// The address to put in links for a client that connected over loopback, which other machines
+/// can't reach. `None` if the client's own address is the best one.
+pub(crate) fn url_for_links(api: &Api, headers: &HeaderMap) -> Option<String> {
+    let host = text(headers, &header::HOST)?;
+    let me = api.catalog.node();
+    let name = api
+        .catalog
+        .read(|catalog| catalog.node(me).map(|node| node.name.clone()));
+    let url = api.pages.instead_of(host, &name.unwrap_or_default());
+    url.map(str::to_owned)
+}
 
 /// Addresses of the web UI by node name; cheap to clone.
 #[derive(Debug, Clone)]
@@ -52,6 +68,19 @@ impl Pages {
     /// Address of the web UI on `node`, if it is configured.
     pub(crate) fn of(&self, node: &str) -> Option<&str> {
         self.by_node.get(node).map(String::as_str)
+    }
+
+    /// A better address for the web UI on `node` than `host`, if that is a loopback address.
+    fn instead_of(&self, host: &str, node: &str) -> Option<&str> {
+        if !is_loopback(host) {
+            return None;
+        }
+        // Plain HTTP on loopback is no better, and the client's port may be that of an SSH tunnel.
+        let is_better = |url: &&str| !url.strip_prefix("http://").is_some_and(is_loopback);
+        match &self.public {
+            Some(public) => Some(public.as_str()),
+            None => self.of(node).filter(is_better),
+        }
     }
 
     /// The `Content-Security-Policy` header (CSP level 3).
@@ -192,6 +221,21 @@ mod tests {
         let public = WebOrigin::try_from("https://reels.example".to_owned()).expect("an origin");
         let behind = pages.clone().behind(Some(public));
         assert!(behind.beside("10.0.0.1:8080").is_empty() && behind.origins().is_empty());
+    }
+
+    #[test]
+    fn links_replace_a_loopback_address_with_a_better_one() {
+        let (tls, local) = ("https://node-1.example:8080", "http://127.0.0.1:8080");
+        let pages = pages(&[tls, local]);
+        assert_eq!(pages.instead_of("127.0.0.1:8080", tls), Some(tls));
+        assert_eq!(pages.instead_of("10.0.0.1:8080", tls), None);
+        assert_eq!(pages.instead_of("localhost:9000", local), None);
+        assert_eq!(pages.instead_of("localhost:9000", "unknown"), None);
+        let public = "https://reels.example";
+        let origin = WebOrigin::try_from(public.to_owned()).expect("an origin");
+        let behind = pages.behind(Some(origin));
+        assert_eq!(behind.instead_of("[::1]:8080", tls), Some(public));
+        assert_eq!(behind.instead_of("10.0.0.1:8080", tls), None);
     }
 
     #[test]

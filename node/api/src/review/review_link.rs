@@ -18,6 +18,7 @@ use super::guest::link;
 use crate::access::permissions::Access;
 use crate::access::session::new_secret;
 use crate::access::sign_in::is_tls;
+use crate::cluster::node_urls::url_for_links;
 use crate::error::Error;
 use crate::server::extract::{Id, Json, text};
 use crate::server::idempotency::new_id;
@@ -267,7 +268,8 @@ struct LinkContext {
 }
 
 impl LinkContext {
-    /// Uses the public address, or else the host of the request.
+    /// Uses the public address, or else the host of the request. A loopback host is replaced with
+    /// the node's own address.
     fn of(api: &Api, access: &Access, headers: &HeaderMap) -> Self {
         let asked = || {
             let host = text(headers, &header::HOST)?;
@@ -275,9 +277,10 @@ impl LinkContext {
             Some(format!("{scheme}://{host}"))
         };
         let public = api.pages.public().map(ToString::to_string);
+        let known = public.or_else(|| url_for_links(api, headers));
         Self {
             access: access.clone(),
-            origin: public.or_else(asked).unwrap_or_default(),
+            origin: known.or_else(asked).unwrap_or_default(),
             now: api.catalog.now(),
         }
     }

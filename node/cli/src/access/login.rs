@@ -146,7 +146,7 @@ async fn by_browser(shared: &Shared) -> Result<Credentials, Error> {
         }
         if !is_asked {
             is_asked = true;
-            let base = client.shown().trim_end_matches('/');
+            let base = client.page_url().await;
             eprintln!(
                 "Open this URL in a browser:\n\n  {base}/terminal?key={hash}&name={name}\n\nCheck that the page shows the code {}.",
                 protocol::api_token::device_code(&hash)

@@ -5,7 +5,7 @@ use node_base::config::Span;
 use node_base::runtime::now;
 use protocol::http::Page;
 use protocol::http::access::users::{
-    Member, MemberLevel, MovePreview, Moved, NewProject, Project, ProjectChange,
+    Me, Member, MemberLevel, MovePreview, Moved, NewProject, Project, ProjectChange,
 };
 use protocol::name::is_same;
 use protocol::role::AccessLevel;
@@ -129,10 +129,21 @@ pub(crate) struct Settings {
 pub(crate) async fn find_project(client: &Client, name: &str) -> Result<Project, Error> {
     let page: Page<Project> = client.fetch("/projects", &[]).await?;
     let is_wanted = |one: &Project| is_same(&one.name, name) || one.id.to_string() == name;
-    page.items.into_iter().find(is_wanted).ok_or_else(|| {
+    if let Some(project) = page.items.into_iter().find(is_wanted) {
+        return Ok(project);
+    }
+    // The default project, Library, is created together with the first user.
+    let me = client.fetch::<Me>("/me", &[]).await;
+    if me.is_ok_and(|me| !me.has_people && me.projects.is_empty()) {
+        let message = format!(
+            "cannot use project {name:?}: there are no projects until the first user is created"
+        );
+        return Err(Error::new(Kind::NotFound, message).hint("create an administrator with `reelmesh users create NAME --admin`; this turns on sign-in and puts all videos in the project \"Library\""));
+    }
+    Err(
         Error::new(Kind::NotFound, format!("there is no project {name:?}"))
-            .hint("run `reelmesh projects ls` to list your projects")
-    })
+            .hint("run `reelmesh projects ls` to list your projects"),
+    )
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {

@@ -133,14 +133,14 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                 is_admin: admin,
             };
             let invitation = create(&client, &new).await?;
-            show_link(shared, &client, &invitation);
+            show_link(shared, &client.page_url().await, &invitation);
             Ok(())
         }
         Action::Invite { name } => {
             let user = find_user(&client, &name).await?;
             let path = format!("/people/{}/invitation", user.id);
             let invitation: Invitation = client.post_json(&path, &()).await?;
-            show_link(shared, &client, &invitation);
+            show_link(shared, &client.page_url().await, &invitation);
             Ok(())
         }
         Action::Admin { name, admin } => change(&name, Some(admin == "yes"), None).await,
@@ -215,12 +215,8 @@ pub(crate) fn print(shared: &Shared, value: &impl serde::Serialize, text: impl F
 /// Prints the link alone on its line, so that it can be copied and piped.
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 #[expect(clippy::print_stderr, reason = "an explanation beside the output")]
-fn show_link(shared: &Shared, client: &Client, invitation: &Invitation) {
-    let url = format!(
-        "{}{}",
-        client.shown().trim_end_matches('/'),
-        invitation.path
-    );
+fn show_link(shared: &Shared, base: &str, invitation: &Invitation) {
+    let url = format!("{base}{}", invitation.path);
     if shared.json {
         let mut value = serde_json::json!(invitation);
         value["url"] = url.into();

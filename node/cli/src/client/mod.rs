@@ -115,6 +115,19 @@ impl Client {
         &self.node().shown
     }
 
+    /// The address of the web UI for links that users open. It differs from [`Self::shown`] if
+    /// that is a loopback address and the node knows a better one.
+    pub(crate) async fn page_url(&self) -> String {
+        #[derive(serde::Deserialize)]
+        struct Readiness {
+            page_url: String,
+        }
+        match Box::pin(self.readiness::<Readiness>()).await {
+            Some(node) => crate::table::printable(&node.page_url),
+            None => self.shown().to_owned(),
+        }
+    }
+
     /// Whether a node responds at this address.
     pub(crate) async fn answers(&self) -> bool {
         self.node().answers().await

@@ -66,12 +66,14 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
     // Only the node that responds reports its watch folders.
     let responding = nodes.iter().find(|node| node.watches.is_some());
     let responding = responding.or_else(|| nodes.iter().find(|node| node.leader));
+    let mut all_alerts = alerts(&client).await;
+    all_alerts.extend(offline_alerts(&nodes));
     let status = Status {
         server: client.shown().to_owned(),
         version: responding.map(|node| node.version.clone()),
         me,
         nodes,
-        alerts: alerts(&client).await,
+        alerts: all_alerts,
         jobs: JobCounts {
             waiting: count(&client, "/jobs", Some(("state", "waiting"))).await?,
             running: count(&client, "/jobs", Some(("state", "running"))).await?,
@@ -92,6 +94,36 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
 async fn alerts(client: &Client) -> Vec<String> {
     let Readiness { reasons, warnings } = client.readiness().await.unwrap_or_default();
     [reasons, warnings].concat()
+}
+
+/// `/readyz` reports only on the responding node, so it doesn't mention these.
+fn offline_alerts(nodes: &[Node]) -> Vec<String> {
+    let is_offline = |node: &&Node| node.state != "up";
+    let mut alerts: Vec<String> = (nodes.iter().filter(is_offline))
+        .map(|node| format!("Node {} is offline.", node.name))
+        .collect();
+    let voters = nodes.iter().filter(|node| node.role == "voter");
+    let (all, offline) = (voters.clone().count(), voters.filter(is_offline).count());
+    if offline > 0 && all - offline == all / 2 + 1 {
+        alerts.push("If another voter fails, the cluster will become read-only.".to_owned());
+    }
+    alerts
+}
+
+/// Lists the GPUs that have problems, if there are any. Reports of offline nodes are outdated.
+fn describe_gpus(nodes: &[Node]) -> Option<String> {
+    let mut parts = Vec::new();
+    for node in nodes.iter().filter(|node| node.state == "up") {
+        for gpu in &node.gpus {
+            let state = match gpu.state.as_str() {
+                "available" if gpu.problems.is_empty() => continue,
+                "available" => "only partly usable",
+                state => state,
+            };
+            parts.push(format!("{} on {} is {state}", gpu.id, node.name));
+        }
+    }
+    (!parts.is_empty()).then(|| format!("{} (see `reelmesh nodes show NODE`)", parts.join(", ")))
 }
 
 /// Counts the items of a list that the account can see.
@@ -132,6 +164,7 @@ fn describe(shared: &Shared, status: &Status) -> Vec<String> {
             videos.failed
         ),
     ];
+    lines.extend(describe_gpus(&status.nodes).map(|gpus| format!("GPUs     {gpus}")));
     if status.alerts.is_empty() {
         lines.push("Alerts   none".to_owned());
     }
@@ -154,4 +187,61 @@ fn describe_nodes(nodes: &[Node]) -> String {
         None => "no leader".to_owned(),
     });
     parts.join(", ")
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::id::NodeId;
+    use serde_json::json;
+
+    use super::*;
+
+    fn voter(name: &str, state: &str, gpus: &[(&str, &[&str])]) -> Node {
+        let gpus = gpus.iter().enumerate().map(|(index, (state, problems))| {
+            json!({
+                "id": format!("nvidia{index}"), "name": "", "state": state, "slots": 0,
+                "decodes": [], "filters": [], "problems": problems,
+            })
+        });
+        let node = json!({
+            "id": NodeId(1), "name": name, "site": "", "role": "voter", "member": "voter",
+            "leader": false, "address": "", "draining": false, "version": "", "state": state,
+            "lag": 0, "slots": 0, "slots_busy": 0, "cpu_cores": 1, "encoders": [], "sandbox": "",
+            "barred": [], "links": [], "gpus": gpus.collect::<Vec<_>>(),
+        });
+        serde_json::from_value(node).unwrap()
+    }
+
+    #[test]
+    fn an_offline_voter_is_an_alert() {
+        let alerts = |states: &[&str]| {
+            let nodes: Vec<Node> = states.iter().map(|state| voter("a", state, &[])).collect();
+            offline_alerts(&nodes)
+        };
+        let offline = "Node a is offline.";
+        let at_risk = "If another voter fails, the cluster will become read-only.";
+        assert!(alerts(&["up"]).is_empty());
+        assert_eq!(alerts(&["away", "up", "up"]), [offline, at_risk]);
+        assert_eq!(alerts(&["away", "up", "up", "up", "up"]), [offline]);
+    }
+
+    #[test]
+    fn only_gpus_with_problems_are_listed() {
+        assert_eq!(
+            describe_gpus(&[voter("a", "up", &[("available", &[])])]),
+            None
+        );
+        let nodes = [
+            voter(
+                "a",
+                "up",
+                &[("disabled", &[]), ("available", &["No encoder."])],
+            ),
+            voter("b", "away", &[("unusable", &[])]),
+        ];
+        assert_eq!(
+            describe_gpus(&nodes).unwrap(),
+            "nvidia0 on a is disabled, nvidia1 on a is only partly usable (see `reelmesh nodes show NODE`)"
+        );
+    }
 }

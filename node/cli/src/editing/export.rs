@@ -1,4 +1,4 @@
-//! `reelmesh subclips export`: exports subclips in NLE interchange formats.
+//! `reelmesh subclips export` and `comments export`: write NLE interchange formats.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -34,6 +34,42 @@ pub(crate) struct Args {
     /// File to write [default: standard output].
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
+}
+
+/// The formats of `comments export`. The first is the default.
+const COMMENT_FORMATS: [Format; 4] = [
+    Format::ResolveMarkers,
+    Format::PremiereMarkers,
+    Format::AvidMarkers,
+    Format::Csv,
+];
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct CommentArgs {
+    /// Name or ID of the video.
+    video: String,
+    /// Export format.
+    #[arg(long, value_parser = COMMENT_FORMATS.map(Format::as_str), default_value = COMMENT_FORMATS[0].as_str())]
+    format: String,
+    /// Start a CSV with a byte-order mark, so that Excel reads accented letters correctly.
+    #[arg(long)]
+    bom: bool,
+    /// File to write [default: standard output].
+    #[arg(short, long, value_name = "FILE")]
+    output: Option<PathBuf>,
+}
+
+impl From<CommentArgs> for Args {
+    fn from(args: CommentArgs) -> Self {
+        Self {
+            videos: vec![args.video],
+            format: args.format,
+            media: "originals".to_owned(),
+            media_folder: None,
+            bom: args.bom,
+            output: args.output,
+        }
+    }
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {

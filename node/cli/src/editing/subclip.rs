@@ -159,11 +159,12 @@ async fn create(shared: &Shared, args: CreateArgs, is_for_script: bool) -> Resul
         if let Some(path) = file {
             output::report(file, format!("{}\nwrote {}", clip.made_by, path.display()));
         } else if let Some(url) = &clip.hls_url {
-            output::report(file, format!("{}{url}", client.shown()));
+            let base = client.page_url().await;
+            output::report(file, format!("{base}{url}"));
         }
     } else {
         let (points, frames) = (points(&clip), table::count(clip.duration_frames, "frame"));
-        let (name, url) = (&clip.name, url(&client, &clip));
+        let (name, url) = (&clip.name, url(&client, &clip).await);
         output::report(
             file,
             format!("Created subclip {name:?}: {points}, {frames}.\n{url}"),
@@ -221,7 +222,7 @@ async fn show(shared: &Shared, id: ClipId) -> Result<(), Error> {
         ("method", clip.made_by.clone()),
         ("status", status(&clip, NOT_RENDERED)),
         ("created", table::time(clip.created_at)),
-        ("url", url(&client, &clip)),
+        ("url", url(&client, &clip).await),
     ];
     table::details(shared, &clip, &fields);
     Ok(())
@@ -249,13 +250,9 @@ async fn download(shared: &Shared, id: ClipId, target: &Target) -> Result<(), Er
 }
 
 /// The subclip's address in the web UI.
-fn url(client: &Client, clip: &Clip) -> String {
-    format!(
-        "{}/videos/{}?clip={}",
-        client.shown(),
-        clip.video_id,
-        clip.id
-    )
+async fn url(client: &Client, clip: &Clip) -> String {
+    let base = client.page_url().await;
+    format!("{base}/videos/{}?clip={}", clip.video_id, clip.id)
 }
 
 /// Creates, renders and downloads a subclip. If that fails, the subclip is deleted again.

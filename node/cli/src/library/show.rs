@@ -42,7 +42,8 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     }
     let query = [("video", video.id.to_string())];
     let page: Page<Job> = client.fetch("/jobs", &query).await?;
-    for (name, value) in facts(&video, client.shown()) {
+    let base = client.page_url().await;
+    for (name, value) in facts(&video, &base) {
         println!("{name:<12} {value}");
     }
     if !video.bins.is_empty() {

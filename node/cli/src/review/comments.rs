@@ -14,7 +14,7 @@ use serde_json::json;
 
 use crate::access::users::print;
 use crate::client::Client;
-use crate::editing::marker_import;
+use crate::editing::{export, marker_import};
 use crate::table::{print_list, printable, printable_lines};
 use crate::{Error, Kind, Shared, position, table};
 
@@ -130,6 +130,13 @@ enum Action {
         after_help = "Examples:\n  reelmesh comments import cut_v3.mov markers.edl\n  reelmesh comments import cut_v3.mov markers.csv --dry-run"
     )]
     Import(marker_import::Args),
+    /// Export a video's comments as markers for an NLE, or as CSV.
+    ///
+    /// For timeline formats such as FCPXML, use `reelmesh subclips export`.
+    #[command(
+        after_help = "Examples:\n  reelmesh comments export cut_v3.mov -o comments.edl\n  reelmesh comments export cut_v3.mov --format avid-markers -o comments.txt"
+    )]
+    Export(export::CommentArgs),
 }
 
 #[derive(Debug, clap::Args)]
@@ -224,6 +231,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             Ok(())
         }
         Action::Import(args) => marker_import::run(shared, args).await,
+        Action::Export(args) => export::run(shared, args.into()).await,
     }
 }
 
@@ -240,7 +248,7 @@ async fn list(
     let row = |comment: &Marker| {
         [
             location(comment, &video),
-            comment.author.clone(),
+            author_name(&comment.author, comment.guest),
             comment.text.clone(),
             status(comment).to_owned(),
             audience(comment.shared).to_owned(),

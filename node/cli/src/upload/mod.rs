@@ -232,7 +232,7 @@ async fn one(
                 Kind::Refused,
                 format!("{} was not uploaded: {error}", path.display()),
             )
-            .hint(error.advice())
+            .hint(as_hint(error.advice()))
         })?;
     }
     let source = open(item, login::token(shared), project).await?;
@@ -302,6 +302,15 @@ async fn one(
         )
         .hint(format!("run `reelmesh show {}` for details", video.id))),
     }
+}
+
+/// Converts a full sentence to the style of hints: no capital and no full stop.
+fn as_hint(sentence: &str) -> String {
+    let mut hint = sentence.trim_end_matches('.').to_owned();
+    if let Some(first) = hint.get_mut(..1) {
+        first.make_ascii_lowercase();
+    }
+    hint
 }
 
 async fn open(

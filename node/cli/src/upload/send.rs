@@ -158,7 +158,7 @@ async fn reach(
     Ok(chosen.node)
 }
 
-/// Shows the node and the reason for choosing it, unless it was shown before.
+/// Shows the node, unless it was shown before. JSON output also has the reason for choosing it.
 fn show_node(progress: &Progress, retry: &mut RetryState, node: &ConnectedNode, why: &str) {
     let name = &node.outlook.node;
     progress.to(name);
@@ -171,9 +171,10 @@ fn show_node(progress: &Progress, retry: &mut RetryState, node: &ConnectedNode, 
         "node",
         json!({ "node": name, "site": node.outlook.site, "why": why, "rtt_us": rtt_us }),
     );
-    // Do not explain the choice if there is only one node.
+    // Do not name the node if there is only one.
     if !is_first || !node.outlook.peers.is_empty() {
-        progress.detail(&format!("Uploading to node {name}: {why}"));
+        let rtt_ms = node.connection.rtt().as_secs_f64() * 1000.0;
+        progress.detail(&format!("Uploading to {name} (latency {rtt_ms:.1} ms)."));
     }
 }
 
@@ -187,14 +188,13 @@ async fn attempt(
     let (shown, moved) = (progress.clone(), Arc::clone(alive));
     let copies = Arc::new(AtomicU8::new(0));
     let shared = Arc::clone(source);
-    let is_among_others = !node.outlook.peers.is_empty();
     let on_event = move |event| {
         // Reopening the upload does not count as progress. Otherwise a node that accepts no data
         // would be retried forever.
         if !matches!(event, Event::Opened { .. }) {
             moved.store(true, Ordering::Relaxed);
         }
-        show(&shown, event, &shared, is_among_others, &copies);
+        show(&shown, event, &shared, &copies);
     };
     if node.outlook.has_same_size_file && !retry.has_asked {
         let known = upload_client::known(&node.connection, source, on_event.clone()).await?;
@@ -206,13 +206,7 @@ async fn attempt(
     upload_client::upload(&node.connection, source, retry.begin, on_event).await
 }
 
-fn show(
-    progress: &Progress,
-    event: Event,
-    source: &Source,
-    is_among_others: bool,
-    copies_said: &AtomicU8,
-) {
+fn show(progress: &Progress, event: Event, source: &Source, copies_said: &AtomicU8) {
     let size_bytes = source.size_bytes();
     match event {
         Event::Opened {
@@ -242,10 +236,6 @@ fn show(
                 progress.detail(&format!(
                     "Writing to {copies} nodes, so the upload can resume if one of them fails."
                 ));
-            } else if is_among_others {
-                progress.detail(
-                    "Writing to one node only. If it fails, the data has to be sent again.",
-                );
             }
         }
         Event::Hashing { done_bytes } => {

@@ -189,7 +189,7 @@ export default function SelectionBar({ videos, total, onAll, onClear, onDelete }
           items={[
             ...presets.map(({ name, codec }) => ({
               key: name,
-              name: presetName(name),
+              name: SELECTION.createProxies(presetName(name)),
               note: codecNote(name, codec),
               run: () => void makeProxies(name),
             })),

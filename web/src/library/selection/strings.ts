@@ -24,6 +24,7 @@ export const SELECTION = texts("SELECTION", {
   exists: (path: string) => `The download stopped, because ${path} already exists. Choose another folder.`,
   downloaded: (number: number) => `${count(number, "file")} downloaded.`,
   proxies: "Proxies",
+  createProxies: (preset: string) => `Create ${preset} proxies`,
   downloadProxies: "Download finished proxies",
   proxiesRequested: (number: number, preset: string) =>
     `Creating ${preset} proxies for ${count(number, "video")}.`,

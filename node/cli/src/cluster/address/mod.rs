@@ -161,6 +161,7 @@ mod tests {
                     }
                     for text in texts {
                         assert!(!text.contains(['<', '>']), "{text}");
+                        assert_ne!(text.matches("CHANGE").count(), 1, "{text}");
                     }
                 }
             }

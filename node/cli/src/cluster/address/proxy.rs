@@ -64,6 +64,7 @@ fn common(config: &Config) -> Result<(Values, Vec<Server<'_>>), Error> {
     values.keep("plain", !public.is_https());
     values.keep("redirect", public.is_https() && port == "443");
     values.keep("node-tls", own.is_some());
+    values.keep("changes", public.is_https() || own.is_some());
     values.set("scheme", [if own.is_some() { "https" } else { "http" }]);
     values.set("url", [public.as_str()]);
     values.set("name", [name]);
@@ -72,6 +73,7 @@ fn common(config: &Config) -> Result<(Values, Vec<Server<'_>>), Error> {
     let files = own
         .map(|node| [&node.certificate, &node.private_key].map(|file| file.display().to_string()));
     let pair = files.as_ref().map(|files| files.join(" "));
+    values.keep("own-pair", pair.is_some() && public.is_https());
     values.set("pair", pair.filter(|_| public.is_https()));
     let [certificate, key] =
         files.unwrap_or_else(|| ["pem", "key"].map(|kind| format!("/etc/ssl/{name}.{kind}")));
