@@ -61,7 +61,7 @@ fix: ## Format all code
 	scripts/lint.sh --fix
 
 setup: ## Install what `make run` and `make test` need
-	@scripts/setup.sh run web test python nextest linters
+	@scripts/setup.sh run web test gpu python nextest linters
 
 clean: ## Remove build output and installed tools (keeps ./data)
 	rm -rf target web/dist web/node_modules

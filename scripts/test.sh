@@ -59,13 +59,13 @@ check_lint() {
 
 check_rust() {
   step "Rust tests"
-  scripts/setup.sh run test nextest
+  scripts/setup.sh run test gpu nextest
   cargo nextest run --locked "$@"
 }
 
 case ${1:-all} in
   all)
-    scripts/setup.sh run web test python nextest linters
+    scripts/setup.sh run web test gpu python nextest linters
     check_runner
     check_web
     check_lint

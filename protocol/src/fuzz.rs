@@ -155,6 +155,8 @@ fn samples() -> Vec<Vec<u8>> {
             scratch_bytes: 0,
             installed: Since::default(),
             wrong_passwords: Since::default(),
+            gpus: Since::default(),
+            throughputs: Since::default(),
         }),
     ]
 }

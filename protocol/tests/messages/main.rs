@@ -2,10 +2,12 @@
 
 use protocol::api_token::Secret;
 use protocol::blob::{RangeResponse, ReadRange};
-use protocol::cluster::format_level::Since;
+use protocol::cluster::format_level::{Only, Since};
 use protocol::cluster::node_status::{Link, PauseReason, StatusReport, VitalsReply};
+use protocol::cluster::throughput::{Processor, Product, SourceKind, Throughput};
 use protocol::cluster::{join, raft};
 use protocol::error_code::ErrorCode;
+use protocol::gpu::{GpuState, GpuStatus};
 use protocol::id::{BlobHash, CardId, NodeId, UploadId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::{self, ChunkHash, ChunkMap, FileKey, Proof, Refused};
@@ -246,8 +248,33 @@ fn reports(golden: &mut Golden) {
         scratch_bytes: 2,
         installed: Since::default(),
         wrong_passwords: Since::default(),
+        gpus: Since::default(),
+        throughputs: Since::default(),
     };
     golden.check("vitals", &vitals);
+    let gpu = GpuStatus {
+        id: "nvidia0".to_owned(),
+        name: "GPU".to_owned(),
+        state: GpuState::Busy,
+        slots: 2,
+        encoder: Some("nvh264enc".to_owned()),
+        decodes: vec!["HEVC".to_owned()],
+        filters: vec!["scale".to_owned()],
+        problems: vec!["None.".to_owned()],
+    };
+    golden.check("gpu_status", &Only::<3, _>(gpu));
+    let throughput = Throughput {
+        product: Product::Proxy,
+        source: SourceKind {
+            codec: "hevc".to_owned(),
+            bit_depth: 10,
+            is_hdr: true,
+            is_large: false,
+        },
+        processor: Processor::Gpu,
+        megapixels_per_s: 700,
+    };
+    golden.check("throughput", &Only::<3, _>(throughput));
     let reply = VitalsReply {
         now: at(1),
         reports: vec![vitals],

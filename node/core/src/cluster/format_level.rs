@@ -85,6 +85,8 @@ impl LeaderTask for Raiser {
             return Ok(());
         }
         match raise_fully(catalog).await {
+            // A new cluster starts at the first level, which isn't an upgrade.
+            Ok(()) if catalog.read(is_unused) => {}
             Ok(()) => {
                 info!(level = %catalog.level(), "finalised the upgrade to a new format level; older versions can no longer read its data");
             }

@@ -37,6 +37,8 @@ pub(super) fn unconfined(options: &Options) -> Command {
         .env("PATH", "/usr/local/bin:/usr/bin:/bin")
         .env("HOME", "/nonexistent")
         .env("LANG", "C.UTF-8")
+        // Number NVIDIA GPUs as `nvidia-smi` does, instead of fastest first.
+        .env("CUDA_DEVICE_ORDER", "PCI_BUS_ID")
         .env("GIO_USE_VFS", "local")
         .env("GSETTINGS_BACKEND", "memory")
         .env("GST_DEBUG_NO_COLOR", "1")
