@@ -103,10 +103,10 @@ pub(crate) enum Command {
     /// List or rotate the keys that sign playback URLs.
     #[command(subcommand, aliases = ["signing-key", "delivery"], after_help = examples!("signing-keys ls"))]
     SigningKeys(playback::signing_keys::Action),
-    /// Give the cluster one address, using keepalived or a reverse proxy.
+    /// Generate a keepalived or reverse proxy configuration for a single cluster address.
     ///
-    /// Prints a configuration file for the software that you choose. The address keeps working when
-    /// a node fails.
+    /// The configuration is printed to standard output. The address keeps working when a node
+    /// fails.
     #[command(after_help = examples!("address haproxy --config cluster.toml", "address keepalived --config cluster.toml --node node-1 --address 10.0.0.100"))]
     Address(cluster::address::Args),
 

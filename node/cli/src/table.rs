@@ -32,7 +32,7 @@ const HEADINGS: [(&str, &str); 15] = [
     ("MARKER", "RESULT"),
     ("SOUND", "STATE"),
     ("TRIES", "ATTEMPTS"),
-    ("VIDEOS WITH", "FILTER"),
+    ("VIDEOS WITH", "CONDITIONS"),
     ("WAITING", "QUEUED"),
     ("WORK", "JOB"),
 ];

@@ -17,7 +17,7 @@ use crate::app::restore::{ItemCounts, Restored};
 pub(crate) struct BackupArgs {
     /// File to write. An existing file is replaced only once the new backup is complete.
     file: PathBuf,
-    /// Back up even if the cluster has no leader. This node's copy of the catalogue may be out of
+    /// Back up even if the cluster has no leader. This node's copy of the database may be out of
     /// date.
     #[arg(long)]
     without_leader: bool,
@@ -29,8 +29,8 @@ pub(crate) struct RestoreArgs {
     machine: machine::Args,
     /// File written by `reelmesh backup`.
     file: PathBuf,
-    /// Restore even if the data folder already has a catalogue, intact or damaged. The old
-    /// catalogue is moved to the `replaced` subfolder.
+    /// Restore even if the data folder already has a database, intact or damaged. The old database
+    /// is moved to the `replaced` subfolder.
     #[arg(long)]
     replace: bool,
 }

@@ -24,14 +24,15 @@ pub(crate) enum Cluster {
     Init(machine::Args),
     /// Recover a cluster that has permanently lost most of its nodes.
     ///
-    /// This node keeps all its data and becomes the first node of a new cluster. Stop it before you
-    /// run this command.
+    /// This node keeps all its data and becomes the first node of a new cluster. Stop the node
+    /// before you run this command.
     #[command(after_help = examples!("cluster recover --config cluster.toml --node node-1 --confirm-nodes-lost"))]
     Recover(recover::Args),
     /// Finalise an upgrade. Afterwards, nodes cannot be downgraded.
     ///
-    /// This raises the data format level to the highest that all nodes support. It also happens
-    /// automatically an hour after the last node is upgraded.
+    /// This raises the data format level (the version of the format in which the cluster stores its
+    /// data) to the highest that all nodes support. By default, this happens automatically an hour
+    /// after the last node is upgraded.
     #[command(aliases = ["finalize", "raise"], after_help = examples!("cluster finalise"))]
     Finalise,
 }

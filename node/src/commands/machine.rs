@@ -15,7 +15,8 @@ pub(crate) struct Args {
     /// This node's name in the configuration file.
     #[arg(long, value_name = "NAME", env = "REELMESH_NODE")]
     node: Option<String>,
-    /// This node's data folder [default: `data_dir` in the configuration file].
+    /// Path to this node's data folder, where it stores its database and originals [default:
+    /// `data_dir` in the configuration file].
     #[arg(long, value_name = "DIR", env = "REELMESH_DATA_DIR")]
     data_dir: Option<PathBuf>,
 }

@@ -38,15 +38,15 @@ pub(crate) enum Command {
     /// Apply a configuration file to the running cluster.
     #[command(after_help = examples!("apply cluster.toml"))]
     Apply(cluster::ApplyArgs),
-    /// Back up the catalogue (the cluster's database) to a file.
+    /// Back up the cluster's database (the catalogue) to a file.
     ///
     /// Run this command on a running node.
     #[command(after_help = examples!("backup catalogue.backup"))]
     Backup(backup::BackupArgs),
-    /// Restore a catalogue backup into an empty data folder.
+    /// Restore the cluster's database from a backup into an empty data folder.
     #[command(after_help = examples!("restore catalogue.backup --config cluster.toml --node node-1"))]
     Restore(backup::RestoreArgs),
-    /// Check or clean up the origin, which stores all rendered files.
+    /// Check or clean up the origin, the bucket or folder that stores all rendered files.
     #[command(subcommand, after_help = examples!("origin check --config cluster.toml"))]
     Origin(origin::Origin),
     /// Check that this machine can run a node, and suggest fixes.

@@ -15,12 +15,12 @@ use super::machine;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Origin {
-    /// Test access to the origin, and suggest fixes.
+    /// Test access to the origin (the storage for rendered files), and suggest fixes.
     ///
     /// Run this command on a node, with the same environment variables as `reelmesh serve`.
     #[command(after_help = examples!("origin check --config cluster.toml"))]
     Check(CheckArgs),
-    /// Delete unreferenced objects from the origin.
+    /// Delete rendered files that are no longer in use from the origin.
     ///
     /// Run this command on a node.
     #[command(after_help = examples!("origin sweep --dry-run"))]
@@ -34,10 +34,10 @@ pub(crate) enum Origin {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct SweepArgs {
-    /// List the unreferenced objects, without deleting them.
+    /// List the unused files, without deleting them.
     #[arg(long)]
     dry_run: bool,
-    /// Maximum number of objects to list. The rest are only counted.
+    /// Maximum number of files to list. The rest are only counted.
     #[arg(long, value_name = "N", default_value_t = 1000)]
     limit: usize,
 }

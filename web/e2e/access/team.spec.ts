@@ -113,7 +113,7 @@ test.describe("with users", () => {
     await selectVideos(page, 0);
     await chooseFromMenu(page, "Move to another project", "Coast");
     const dialog = page.getByRole("dialog");
-    for (const text of ["Move 2 videos to Coast?", "Selects", "Masters", "The deletion lock moves"])
+    for (const text of ["Move 2 videos to Coast?", "Selects", "Masters", "Locked originals stay locked"])
       await expectText(dialog, text);
     await button(dialog, "Move").click();
     await expectText(page, "2 videos moved to Coast.");

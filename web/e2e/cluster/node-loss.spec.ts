@@ -58,7 +58,7 @@ test("the web UI fails over to another node during playback, and returns", async
 
   await home.kill();
   await limit(-1);
-  await expectText(page, "Using north-2");
+  await expectText(page, "Switched to north-2");
   await page.$eval("video", (video) => {
     video.playbackRate = 8;
   });
@@ -87,7 +87,7 @@ test("the web UI fails over to another node during playback, and returns", async
   });
 
   await home.start();
-  await expect(page.getByText("Using north-2")).toHaveCount(0);
+  await expect(page.getByText("Switched to north-2")).toHaveCount(0);
   await expect(page.getByText("north-1 is offline")).toHaveCount(0);
   servedElsewhere.length = 0;
   await navigate("Library");

@@ -131,7 +131,7 @@ test("reorders subclips and zooms the timeline", { tag: "@long" }, async ({ page
   await expect(page.getByText("moved to position 2 of 3")).toBeAttached();
   await page.locator(".clip-grip").first().dragTo(page.locator(".clip").nth(2));
   await order.toBe("321");
-  await button(page, "Sort by time").click();
+  await button(page, "Sort by in point").click();
   await order.toBe("123");
 
   const clipWidth = () =>

@@ -62,7 +62,7 @@ test.describe("on a phone", () => {
 
     // The draft stays on the frame where it was started.
     await seek(page, 150);
-    await expect(button(page, "Move to 01:00:06:00")).toBeVisible();
+    await expect(button(page, "Move comment to 01:00:06:00")).toBeVisible();
     await button(page, "Draw on frame").click();
     await expectPosition(page, "01:00:04:00");
 

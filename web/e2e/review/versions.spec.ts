@@ -103,7 +103,7 @@ test("approves, requests changes and asks for approval", async ({ page, api, vid
   await expectAccessible(page);
 
   await openLibrary(page, "?review=waiting");
-  await expect(page.locator("a.card")).toHaveText([/Waiting for Ruth/]);
+  await expect(page.locator("a.card")).toHaveText([/Awaiting Ruth/]);
   await page.goto(path);
   await stopWaiting.press("Enter");
   await expect(stopWaiting).toHaveCount(0);

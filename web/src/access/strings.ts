@@ -102,7 +102,7 @@ export const PROJECTS = texts("PROJECTS", {
   roleHints: {
     viewer: "Can watch videos and read comments",
     reviewer: "Can also comment and approve",
-    editor: "Can also upload, tag, create subclips and delete",
+    editor: "Can also upload, tag and delete videos, and create subclips",
     manager: "Can also manage members and settings",
   },
   archived: "Archived",

@@ -29,7 +29,7 @@ export const SHELL = texts("SHELL", {
   search: "Search or run a command",
   searchKey: /mac/i.test(globalThis.navigator?.platform ?? "") ? "⌘K" : "Ctrl K",
   reconnecting: "Reconnecting",
-  elsewhere: (node: string) => `Using ${node}`,
+  elsewhere: (node: string) => `Switched to ${node}`,
   elsewhereHint: (node: string) =>
     `The node that served this page is not responding. Using ${node} until it is back.`,
   signIn: (node: string) => `Sign in at ${node}`,

@@ -23,7 +23,7 @@ export const NODES = texts("NODES", {
   offline: "Offline",
   leader: "Leader",
   draining: "Draining",
-  leaderNote: "Schedules jobs and commits changes. Any voter can take over.",
+  leaderNote: "Schedules jobs and commits changes. If it fails, the voting nodes elect a new leader.",
   roles: { voter: "Voter", learner: "Learner", worker: "Worker" } as Record<string, string>,
   roleNotes: {
     voter: "Stores a copy of the cluster’s database and votes in leader elections.",
@@ -98,15 +98,15 @@ export const ALERTS = texts("ALERTS", {
     "The node renders without this GPU and tests it again within ten minutes. Run “reelmesh doctor --gpu” on the node for details.",
   noEncoder: (name: string) => `${name} can’t render, because none of its encoders passed the startup test.`,
   noEncoderAdvice:
-    "Install GStreamer’s x264 or openh264 plugin on the node and restart it, or set its slots to 0.",
+    "Install GStreamer’s x264 or openh264 plugin on the node and restart it, or set its slots (the number of jobs it runs at once) to 0.",
   barred: (name: string, work: string, until: string, reason: string) =>
-    `${name} failed several jobs in a row (${work}), so other nodes are preferred until ${until}. Last error: ${reason}`,
+    `${name} failed several jobs in a row (${work}). Until ${until}, these jobs will go to other nodes where possible. Last error: ${reason}`,
   barredAdvice:
-    "Check the node’s log, disk and GStreamer installation. It still gets an occasional job, and returns to normal once one succeeds.",
+    "Check the node’s log, disk and GStreamer installation. The node is still sent an occasional job, and returns to normal as soon as a job succeeds.",
   damaged: (name: string, video: string) => `The copy of ${video} on ${name} is corrupt.`,
   damagedAdvice: ReelmeshOriginalDamaged.advice,
   sandbox: (name: string, missing: string) =>
-    `The sandbox for media workers on ${name} is incomplete: ${missing}.`,
+    `Media processing on ${name} is not fully sandboxed: ${missing}.`,
   sandboxAdvice: "Upgrade the node’s kernel. Until then, render only trusted files on it.",
   draining: (name: string) => `${name} is draining and is not accepting new jobs.`,
   drainingAdvice: (name: string) =>

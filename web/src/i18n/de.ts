@@ -37,10 +37,10 @@ const RELINK_RULES: Record<string, string> = {
   audio: "Audiospuren und Kanäle",
   reel: "Reel-Name",
   field_order: "Halbbildfolge",
-  size: "Framegröße",
+  size: "Auflösung",
   pixel_aspect: "Pixel-Seitenverhältnis",
   colour: "Farbraum",
-  pictures: "Frame-Inhalt",
+  pictures: "Bildinhalt jedes Frames",
 };
 const named = (rules: readonly string[]) => rules.map((rule) => RELINK_RULES[rule] ?? rule).join(", ");
 
@@ -82,7 +82,7 @@ export default {
     name: "Ihr Name",
   },
   REVIEWERS: {
-    waitsFor: "Wartet auf",
+    waitsFor: "Wartet auf Freigabe von",
     ask: "Freigabe anfordern",
     askThem: "Anfordern",
     name: "Name des Reviewers",
@@ -258,7 +258,7 @@ export default {
     search: "Suchen oder Befehl ausführen",
     searchKey: /mac/i.test(globalThis.navigator?.platform ?? "") ? "⌘K" : "Strg K",
     reconnecting: "Verbindung wird wiederhergestellt",
-    elsewhere: (node) => `Über ${node}`,
+    elsewhere: (node) => `Zu ${node} gewechselt`,
     elsewhereHint: (node) =>
       `Der Knoten, von dem diese Seite geladen wurde, antwortet nicht. Bis er wieder erreichbar ist, wird ${node} verwendet.`,
     signIn: (node) => `Bei ${node} anmelden`,
@@ -340,7 +340,8 @@ export default {
       terminal: "oder über die Kommandozeile hochladen",
     },
     deleted: (number, name) => `${plural(number, name, videos(number))} in den Papierkorb verschoben.`,
-    deleteFailed: "Verschieben in den Papierkorb fehlgeschlagen.",
+    deleteFailed: (number, name) =>
+      `${number === 1 ? `${name} konnte` : `${n(number, "Video", "Videos")} konnten`} nicht in den Papierkorb verschoben werden.`,
   },
   SIDEBAR: {
     label: "Seitenleiste",
@@ -476,7 +477,7 @@ export default {
     createProxies: (preset) => `Proxys (${preset}) erstellen`,
     downloadProxies: "Fertige Proxys herunterladen",
     proxiesRequested: (number, preset) => `Proxys (${preset}) für ${videos(number)} werden erstellt.`,
-    proxiesArchive: (videos) => `${videos} Proxys`,
+    proxiesArchive: (name) => `${name} Proxys`,
     proxiesDownloading: (number) => `${n(number, "Proxy wird", "Proxys werden")} heruntergeladen.`,
     share: "Teilen",
     stack: "Als Versionen stapeln",
@@ -556,7 +557,7 @@ export default {
     restore: "Wiederherstellen",
     loadFailed: "Das Video konnte nicht geladen werden",
     loading: "Das Video wird geladen",
-    notices: "Hinweise zum Original",
+    notices: "Warnungen zur Originaldatei",
     pending: {
       uploading: "Der Upload läuft noch.",
       probing: "Die Datei wird analysiert…",
@@ -676,7 +677,7 @@ export default {
     frame: (frame, all) => `Frame ${frame} von ${all}`,
     frames,
     goTo: "Zu Timecode springen (T)",
-    goToLabel: "Timecode. Geben Sie einen Timecode ein oder + bzw. - und eine Anzahl Frames.",
+    goToLabel: "Timecode. Geben Sie einen Timecode oder einen Versatz in Frames ein, etwa +10 oder -10.",
     limits: (first, last) => `Geben Sie einen Timecode zwischen ${first} und ${last} ein.`,
     mute: "Stummschalten",
     unmute: "Stummschaltung aufheben",
@@ -774,7 +775,7 @@ export default {
     move: (name) => `${name} verschieben: ziehen oder Alt und Pfeil nach oben bzw. unten drücken`,
     moved: (name, place, total) => `${name} an Position ${place} von ${total} verschoben.`,
     orderFailed: "Die Reihenfolge konnte nicht gespeichert werden.",
-    sortByTime: "Nach Zeit sortieren",
+    sortByTime: "Nach In-Punkt sortieren",
     sorted: "Subclips nach In-Punkt sortiert.",
     play: (name) => `${name} abspielen`,
     render: "Rendern",
@@ -828,7 +829,7 @@ export default {
     marking: "Markieren",
     marks: "In / Out setzen",
     goto: "Zu In / Out springen",
-    markClip: "Subclip am Abspielkopf oder ganzes Video markieren",
+    markClip: "In und Out um den Subclip am Abspielkopf setzen (ohne Subclip: um das ganze Video)",
     clear: "In und Out löschen (einzeln mit Alt I oder Alt O)",
     trim: "Anfang / Ende des ausgewählten Subclips bis zum Abspielkopf trimmen",
     save: "Subclip speichern (auch S)",
@@ -984,7 +985,7 @@ export default {
     hidden: "Nicht hochgeladen: versteckte Datei oder versteckter Ordner.",
     unreadable: "Nicht hochgeladen: Der Browser kann diese Datei nicht lesen.",
     tooMany: "Nicht hochgeladen: zu viele Dateien auf einmal. Verwenden Sie stattdessen „reelmesh upload“.",
-    notAdded: "Diese leere Datei konnte der Karte nicht hinzugefügt werden.",
+    notAdded: "Nicht hochgeladen: Diese leere Datei konnte nicht mit ihrem Ordner gespeichert werden.",
     total: "Gesamtfortschritt der Uploads",
     openPage: "Upload-Seite öffnen",
     close: "Schließen",
@@ -1212,7 +1213,8 @@ export default {
     offline: "Offline",
     leader: "Leader",
     draining: "Wird geleert",
-    leaderNote: "Verteilt Jobs und schreibt Änderungen fest. Jeder Voter kann diese Aufgabe übernehmen.",
+    leaderNote:
+      "Verteilt Jobs und schreibt Änderungen fest. Fällt er aus, wählen die stimmberechtigten Knoten einen neuen Leader.",
     roles: { voter: "Voter", learner: "Learner", worker: "Worker" },
     roleNotes: {
       voter: "Speichert eine Kopie der Cluster-Datenbank und nimmt an der Wahl des Leaders teil.",
@@ -1289,7 +1291,7 @@ export default {
     noEncoder: (name) =>
       `${name} kann nicht rendern, weil keiner seiner Encoder den Test beim Start bestanden hat.`,
     noEncoderAdvice:
-      "Installieren Sie auf dem Knoten das GStreamer-Plugin x264 oder openh264 und starten Sie ihn neu, oder setzen Sie seine Slots auf 0.",
+      "Installieren Sie auf dem Knoten das GStreamer-Plugin x264 oder openh264 und starten Sie ihn neu, oder setzen Sie seine Slots (die Zahl gleichzeitiger Jobs) auf 0.",
     barred: (name, work, until, reason) =>
       `Auf ${name} sind mehrere Jobs in Folge fehlgeschlagen (${work}). Bis ${until} werden daher andere Knoten bevorzugt. Letzter Fehler: ${reason}`,
     barredAdvice:
@@ -1297,7 +1299,8 @@ export default {
     damaged: (name, video) => `Die Kopie von ${video} auf ${name} ist beschädigt.`,
     damagedAdvice:
       "Ein beschädigtes Original wird automatisch aus der Kopie eines anderen Knotens repariert. Gibt es keine weitere Kopie, laden Sie die Datei erneut hoch. Prüfen Sie außerdem die Festplatte.",
-    sandbox: (name, missing) => `Die Sandbox der Medien-Worker auf ${name} ist unvollständig: ${missing}.`,
+    sandbox: (name, missing) =>
+      `Die Medienverarbeitung auf ${name} ist nicht vollständig durch die Sandbox geschützt: ${missing}.`,
     sandboxAdvice:
       "Aktualisieren Sie den Kernel des Knotens. Rendern Sie dort bis dahin nur vertrauenswürdige Dateien.",
     draining: (name) => `${name} wird geleert und nimmt keine neuen Jobs an.`,
@@ -1475,7 +1478,7 @@ export default {
     roleHints: {
       viewer: "Kann Videos ansehen und Kommentare lesen",
       reviewer: "Kann auch kommentieren und freigeben",
-      editor: "Kann auch hochladen, taggen, Subclips erstellen und löschen",
+      editor: "Kann auch Videos hochladen, taggen und löschen sowie Subclips erstellen",
       manager: "Kann auch Mitglieder und Einstellungen verwalten",
     },
     archived: "Archiviert",
@@ -1513,7 +1516,7 @@ export default {
     bins: "Diese Bins enthalten die verschobenen Videos dann nicht mehr:",
     undoHint: "Wenn Sie die Videos zurückverschieben, erscheinen sie wieder in ihren Bins und Review-Links.",
     locked: (day) =>
-      `Die Löschsperre gilt weiter. Gesperrte Originale können bis ${day} nicht endgültig gelöscht werden.`,
+      `Gesperrte Originale bleiben nach dem Verschieben gesperrt. Sie können bis ${day} nicht endgültig gelöscht werden.`,
     alreadyThere: (project) => `Die ausgewählten Videos sind bereits im Projekt ${project}.`,
     confirm: "Verschieben",
     cancel: "Abbrechen",
@@ -1622,7 +1625,7 @@ export default {
     secretHint:
       "Mit diesem Schlüssel verifizieren Sie die Signaturen. Kopieren Sie ihn jetzt, denn er wird nicht noch einmal angezeigt.",
     newSecret: "Schlüssel erneuern",
-    newSecretNote: "Zustellungen werden 24 Stunden lang mit beiden Schlüsseln signiert.",
+    newSecretNote: "Der alte Schlüssel bleibt 24 Stunden gültig.",
     test: "Testereignis senden",
     turnOn: "Aktivieren",
     turnOff: "Deaktivieren",

@@ -35,10 +35,10 @@ const RELINK_RULES: Record<string, string> = {
   audio: "Pistes et canaux audio",
   reel: "Nom de bobine",
   field_order: "Ordre des trames",
-  size: "Taille d’image",
+  size: "Résolution",
   pixel_aspect: "Format des pixels",
   colour: "Espace colorimétrique",
-  pictures: "Contenu des images",
+  pictures: "Contenu de chaque image",
 };
 const named = (rules: readonly string[]) =>
   rules.map((rule) => (RELINK_RULES[rule] ?? rule).toLowerCase()).join(", ");
@@ -81,7 +81,7 @@ export default {
     name: "Votre nom",
   },
   REVIEWERS: {
-    waitsFor: "En attente de",
+    waitsFor: "En attente de validation par",
     ask: "Demander une validation",
     askThem: "Demander",
     name: "Nom du réviseur",
@@ -257,7 +257,7 @@ export default {
     search: "Rechercher ou exécuter une commande",
     searchKey: /mac/i.test(globalThis.navigator?.platform ?? "") ? "⌘K" : "Ctrl K",
     reconnecting: "Reconnexion",
-    elsewhere: (node) => `Via ${node}`,
+    elsewhere: (node) => `Basculé sur ${node}`,
     elsewhereHint: (node) =>
       `Le nœud qui a fourni cette page ne répond pas. ${node} prend le relais jusqu’à son retour.`,
     signIn: (node) => `Se connecter à ${node}`,
@@ -338,7 +338,8 @@ export default {
     },
     deleted: (number, name) =>
       `${plural(number, `${name} placée`, `${videos(number)} placées`)} dans la corbeille.`,
-    deleteFailed: "Impossible de placer dans la corbeille.",
+    deleteFailed: (number, name) =>
+      `Impossible de placer ${number === 1 ? name : n(number, "vidéo", "vidéos")} dans la corbeille.`,
   },
   SIDEBAR: {
     label: "Barre latérale",
@@ -473,7 +474,7 @@ export default {
     createProxies: (preset) => `Créer les proxys ${preset}`,
     downloadProxies: "Télécharger les proxys terminés",
     proxiesRequested: (number, preset) => `Création des proxys ${preset} pour ${videos(number)}.`,
-    proxiesArchive: (videos) => `${videos} proxys`,
+    proxiesArchive: (name) => `${name} proxys`,
     proxiesDownloading: (number) => `Téléchargement de ${n(number, "proxy", "proxys")}.`,
     share: "Partager",
     stack: "Empiler les versions",
@@ -675,7 +676,7 @@ export default {
     frame: (frame, all) => `image ${frame} sur ${all}`,
     frames,
     goTo: "Aller au timecode (T)",
-    goToLabel: "Timecode. Saisissez un timecode, ou + ou - suivi d’un nombre d’images.",
+    goToLabel: "Timecode. Saisissez un timecode, ou un décalage en images tel que +10 ou -10.",
     limits: (first, last) => `Saisissez un timecode compris entre ${first} et ${last}.`,
     mute: "Couper le son",
     unmute: "Rétablir le son",
@@ -773,7 +774,7 @@ export default {
     move: (name) => `Déplacer ${name} : faites-le glisser, ou appuyez sur Alt et la flèche haut ou bas`,
     moved: (name, place, total) => `${name} déplacé en position ${place} sur ${total}.`,
     orderFailed: "Impossible d’enregistrer l’ordre.",
-    sortByTime: "Trier par timecode",
+    sortByTime: "Trier par point d’entrée",
     sorted: "Sous-clips triés par point d’entrée.",
     play: (name) => `Lire ${name}`,
     render: "Lancer le rendu",
@@ -821,7 +822,8 @@ export default {
     marking: "Marquage",
     marks: "Marquer l’entrée / la sortie",
     goto: "Aller à l’entrée / à la sortie",
-    markClip: "Marquer le sous-clip sous la tête de lecture, ou toute la vidéo",
+    markClip:
+      "Placer l’entrée et la sortie autour du sous-clip sous la tête de lecture (à défaut, de toute la vidéo)",
     clear: "Effacer l’entrée et la sortie (Alt I ou Alt O pour une seule)",
     trim: "Ajuster le début / la fin du sous-clip sélectionné à la tête de lecture",
     save: "Enregistrer le sous-clip (aussi S)",
@@ -981,7 +983,7 @@ export default {
     hidden: "Non importé : fichier ou dossier masqué.",
     unreadable: "Non importé : le navigateur ne peut pas lire ce fichier.",
     tooMany: "Non importé : trop de fichiers à la fois. Utilisez plutôt « reelmesh upload ».",
-    notAdded: "Ce fichier vide n’a pas pu être ajouté à la carte.",
+    notAdded: "Ce fichier vide n’a pas pu être importé avec le reste de son dossier.",
     total: "Progression totale",
     openPage: "Ouvrir la page des importations",
     close: "Fermer",
@@ -1207,7 +1209,8 @@ export default {
     offline: "Hors ligne",
     leader: "Leader",
     draining: "Drainage en cours",
-    leaderNote: "Planifie les tâches et enregistre les modifications. Tout votant peut prendre le relais.",
+    leaderNote:
+      "Planifie les tâches et enregistre les modifications. S’il tombe en panne, les nœuds votants élisent un nouveau leader.",
     roles: { voter: "Votant", learner: "Observateur", worker: "Worker" },
     roleNotes: {
       voter: "Stocke une copie de la base de données du cluster et participe à l’élection du leader.",
@@ -1285,7 +1288,7 @@ export default {
     noEncoder: (name) =>
       `${name} ne peut pas effectuer de rendu, car aucun de ses encodeurs n’a réussi le test de démarrage.`,
     noEncoderAdvice:
-      "Installez le plug-in GStreamer x264 ou openh264 sur le nœud et redémarrez-le, ou réglez son nombre de slots sur 0.",
+      "Installez le plug-in GStreamer x264 ou openh264 sur le nœud et redémarrez-le, ou réglez son nombre de slots (tâches simultanées) sur 0.",
     barred: (name, work, until, reason) =>
       `Plusieurs tâches de suite ont échoué sur ${name} (${work}). Les autres nœuds sont donc prioritaires jusqu’à ${until}. Dernière erreur : ${reason}`,
     barredAdvice:
@@ -1473,7 +1476,7 @@ export default {
     roleHints: {
       viewer: "Peut visionner les vidéos et lire les commentaires",
       reviewer: "Peut aussi commenter et valider",
-      editor: "Peut aussi importer, ajouter des tags, créer des sous-clips et supprimer",
+      editor: "Peut aussi importer, taguer et supprimer des vidéos, et créer des sous-clips",
       manager: "Peut aussi gérer les membres et les réglages",
     },
     archived: "Archivé",
@@ -1513,7 +1516,7 @@ export default {
     undoHint:
       "Si vous remettez les vidéos dans leur projet, elles retrouvent leurs chutiers et leurs liens de révision.",
     locked: (day) =>
-      `Le verrouillage suit les vidéos. Les originaux verrouillés ne peuvent pas être supprimés définitivement avant le ${day}.`,
+      `Les originaux verrouillés le restent après le déplacement. Ils ne peuvent pas être supprimés définitivement avant le ${day}.`,
     alreadyThere: (project) => `Les vidéos sélectionnées sont déjà dans le projet ${project}.`,
     confirm: "Déplacer",
     cancel: "Annuler",
@@ -1621,7 +1624,7 @@ export default {
     secretHint:
       "Utilisez ce secret pour vérifier les signatures. Copiez-le maintenant, car il ne sera plus affiché.",
     newSecret: "Renouveler le secret",
-    newSecretNote: "Les envois sont signés avec les deux secrets pendant 24 heures.",
+    newSecretNote: "L’ancien secret reste valide pendant 24 heures.",
     test: "Envoyer un événement de test",
     turnOn: "Activer",
     turnOff: "Désactiver",

@@ -73,7 +73,7 @@ export function Library() {
       send: deleteVideo,
       text: LIBRARY.deleted(ids.length, name),
       undo: SHELL.undo,
-      failed: LIBRARY.deleteFailed,
+      failed: LIBRARY.deleteFailed(ids.length, name),
     });
   };
   const selectAll = async () => {

@@ -61,5 +61,6 @@ export const LIBRARY = texts("LIBRARY", {
     terminal: "or upload from the command line",
   },
   deleted: (number: number, name: string) => `${plural(number, name, videos(number))} moved to the trash.`,
-  deleteFailed: "Could not move to the trash.",
+  deleteFailed: (number: number, name: string) =>
+    `Could not move ${plural(number, name, videos(number))} to the trash.`,
 } as const);

@@ -14,7 +14,7 @@ export const PLAYER = texts("PLAYER", {
   frame: (frame: string, frames: string) => `frame ${frame} of ${frames}`,
   frames: (number: number) => count(number, "frame"),
   goTo: "Go to timecode (T)",
-  goToLabel: "Timecode. Enter a timecode, or + or - and a number of frames.",
+  goToLabel: "Timecode. Enter a timecode, or a frame offset such as +10 or -10.",
   limits: (first: string, last: string) => `Enter a timecode between ${first} and ${last}.`,
   mute: "Mute",
   unmute: "Unmute",

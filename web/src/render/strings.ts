@@ -67,7 +67,7 @@ export const ADVICE: Record<Failure["class"], string> = texts("ADVICE", {
   input: "Retrying won’t help. Export or copy the file again, then upload the new copy.",
   crashed: "Try again. If it also fails on another node, the file is probably the cause.",
   resource:
-    "Check the technical details to see what is missing, such as disk space. Fix that, then try again.",
+    "Check the technical details for the cause, such as low disk space. Fix the problem, then try again.",
   verification: "Try again. If it still fails, report it with the technical details.",
   cancelled: "This job was cancelled. Retry it if you still need it.",
   internal: "This is a bug in Reelmesh. Try again, and report it with the technical details.",

@@ -19,10 +19,10 @@ export const APPROVAL_WORDS = texts("APPROVAL_WORDS", {
   waiting: "Awaiting approval",
   waitingFor: ([first, second, ...others]: readonly (string | undefined)[]) =>
     others.length > 0
-      ? `Waiting for ${first} and ${count(others.length + 1, "other")}`
+      ? `Awaiting ${first} and ${count(others.length + 1, "other")}`
       : second === undefined
-        ? `Waiting for ${first}`
-        : `Waiting for ${first} and ${second}`,
+        ? `Awaiting ${first}`
+        : `Awaiting ${first} and ${second}`,
 });
 
 export const JOB_WORDS: Record<JobState, string> = texts("JOB_WORDS", {

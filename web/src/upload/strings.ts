@@ -15,7 +15,7 @@ export const UPLOAD = texts("UPLOAD", {
   hidden: "Not uploaded: hidden file or folder.",
   unreadable: "Not uploaded: the browser can’t read this file.",
   tooMany: "Not uploaded: too many files at once. Use “reelmesh upload” instead.",
-  notAdded: "This empty file could not be added to the card.",
+  notAdded: "Not uploaded: this empty file could not be saved with the rest of its folder.",
   total: "Total upload progress",
   openPage: "Open uploads page",
   close: "Close",

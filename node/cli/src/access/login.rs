@@ -19,8 +19,8 @@ const BROWSER_WITHIN: Duration = Duration::from_mins(10);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Username, to sign in with a password. The password can be piped to standard input. Without a
-    /// username, you sign in through a browser.
+    /// Username for password sign-in. The password can be piped to standard input. Omit the
+    /// username to sign in through a browser.
     name: Option<String>,
 }
 

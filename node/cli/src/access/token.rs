@@ -26,7 +26,7 @@ pub(crate) struct Args {
 
 #[derive(Debug, Subcommand)]
 enum TokenAction {
-    /// List API tokens and their storage use.
+    /// List API tokens and their storage usage.
     #[command(after_help = examples!("tokens ls"))]
     Ls,
     /// Create a join token for one new node, or an API token with `--api`.
@@ -76,10 +76,11 @@ enum TokenAction {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct CreateArgs {
-    /// Role for the new node.
+    /// Role for the new node. A voter stores the cluster's database and votes in leader elections,
+    /// a learner stores it but does not vote, and a worker only renders.
     #[arg(long, default_value = "voter", value_parser = ["voter", "learner", "worker"])]
     role: String,
-    /// How long the join token is valid.
+    /// Time until the join token expires. For an API token, use `--expires` instead.
     #[arg(
         long = "valid-for",
         alias = "valid",

@@ -43,8 +43,9 @@ enum Action {
         #[arg(long)]
         no_wait: bool,
     },
-    /// Restart a node so that it runs the Reelmesh version now installed on it. This happens
-    /// automatically after an upgrade. All other nodes must be online.
+    /// Restart a node, for example to pick up a newly installed version.
+    ///
+    /// By default, nodes restart automatically after an upgrade. All other nodes must be online.
     #[command(after_help = examples!("nodes restart node-2"))]
     Restart {
         /// Node name.

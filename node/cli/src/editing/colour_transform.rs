@@ -31,7 +31,7 @@ enum Action {
         #[arg(short, long, value_name = "FILE")]
         output: Option<PathBuf>,
     },
-    /// Apply a LUT to a video, its camera or its project.
+    /// Apply a LUT to one video, or to all videos from the same camera or project.
     #[command(after_help = examples!("luts set A001C003.mov s-log3", "luts set A001C003.mov off --for project"))]
     Set {
         /// Name or ID of the video.

@@ -24,8 +24,8 @@ pub(crate) struct Args {
     /// Media to link to: the originals, or the latest proxy of each video.
     #[arg(long, value_parser = ["originals", "proxies"], default_value = "originals")]
     media: String,
-    /// Media folder on the editing machine. Files from a card keep their paths within it, and
-    /// `{card}` is replaced by the card's name [default: file names without a folder].
+    /// Media folder on the editing machine. Each card's folder structure is kept under this folder,
+    /// and `{card}` is replaced with the card's name [default: file names without a folder].
     #[arg(long, value_name = "FOLDER")]
     media_folder: Option<String>,
     /// Start a CSV with a byte-order mark, so that Excel reads accented letters correctly.

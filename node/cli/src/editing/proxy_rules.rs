@@ -328,7 +328,7 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
         ("name", rule.name.clone()),
         ("id", rule.id.to_string()),
         ("state", state(&rule)),
-        ("filter", which(&rule)),
+        (table::term("conditions", "filter"), which(&rule)),
         ("preset", rule.preset.clone()),
         ("priority", priority_name(rule.priority)),
         ("videos", rule.videos.to_string()),
@@ -349,7 +349,7 @@ fn state(rule: &ProxyRule) -> String {
     }
 }
 
-/// The filters, as they are written in `cluster.toml`.
+/// The conditions, as they are written in `cluster.toml`.
 fn which(rule: &ProxyRule) -> String {
     let filters = rule.filter.iter();
     let filters: Vec<String> = filters
@@ -364,9 +364,10 @@ fn which(rule: &ProxyRule) -> String {
 
 fn line(rule: &ProxyRule) -> String {
     format!(
-        "{:?} (preset: {}; filter: {}; {}).",
+        "{:?} (preset: {}; {}: {}; {}).",
         rule.name,
         rule.preset,
+        table::term("conditions", "filter"),
         which(rule),
         state(rule)
     )

@@ -21,8 +21,8 @@ pub(crate) struct Args {
     /// Download the latest proxy of each video instead of its original.
     #[arg(long)]
     proxies: bool,
-    /// Output file, normally a ZIP archive. To download a single video unzipped, use the video's
-    /// file extension (`.mov` with `--proxies`).
+    /// Output file. To save a single video directly instead of as a ZIP archive, give this file the
+    /// same extension as the video (`.mov` with `--proxies`).
     #[arg(short, long, value_name = "FILE", default_value = "videos.zip")]
     output: PathBuf,
 }

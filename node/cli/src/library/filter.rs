@@ -57,7 +57,7 @@ pub(crate) struct Filter {
     /// Only videos with this frame rate, such as 25 or 29.97.
     #[arg(long, value_name = "FPS")]
     rate: Option<String>,
-    /// Only videos with this approval status.
+    /// Only videos with this approval status. Use `pending` for videos that are awaiting approval.
     #[arg(long = "approval", alias = "review", value_name = "STATUS", value_parser = [
         PossibleValue::new("pending").alias("waiting"),
         PossibleValue::new("changes-requested").alias("needs_changes"),

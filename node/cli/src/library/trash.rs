@@ -36,7 +36,7 @@ enum Action {
         #[arg(required = true)]
         videos: Vec<String>,
     },
-    /// Permanently delete all videos and card files in the trash.
+    /// Permanently delete everything in the trash, including files from removed camera cards.
     #[command(after_help = examples!("trash empty"))]
     Empty,
     /// List or restore deleted comments.

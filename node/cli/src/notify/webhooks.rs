@@ -71,8 +71,7 @@ enum Webhooks {
         /// Webhook ID, or a unique part of its URL.
         webhook: String,
     },
-    /// Rotate the signing secret and print the new one. Deliveries are signed with both secrets for
-    /// 24 hours.
+    /// Rotate the signing secret and print the new one. The old secret stays valid for 24 hours.
     #[command(after_help = examples!("webhooks secret hooks.example"))]
     Secret {
         /// Webhook ID, or a unique part of its URL.

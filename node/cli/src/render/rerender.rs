@@ -12,7 +12,7 @@ pub(crate) struct Args {
     /// Names or IDs of the videos.
     #[arg(required_unless_present = "missing")]
     videos: Vec<String>,
-    /// Render only what is missing from the origin: renditions, subclip files and proxies. If no
+    /// Render only the renditions, subclip files and proxies that are missing from storage. If no
     /// videos are given, all videos are checked.
     #[arg(long)]
     missing: bool,

@@ -50,7 +50,7 @@ enum Action {
     /// Request changes to a video.
     #[command(after_help = "Examples:\n  reelmesh approvals request-changes cut_v3.mov")]
     RequestChanges(Target),
-    /// Withdraw your decision, or cancel a request for approval.
+    /// Withdraw your approval or change request, or cancel a request for approval.
     #[command(
         aliases = ["delete", "remove"],
         after_help = "Examples:\n  reelmesh approvals rm cut_v3.mov\n  reelmesh approvals rm cut_v3.mov --reviewer ben"
@@ -58,7 +58,8 @@ enum Action {
     Rm {
         /// Exact name or ID of the video.
         video: String,
-        /// Cancel the request sent to this reviewer instead of withdrawing your own decision.
+        /// Cancel the request sent to this reviewer, instead of withdrawing your own approval or
+        /// change request.
         #[arg(long, value_name = "USER")]
         reviewer: Option<String>,
         #[command(flatten)]
@@ -178,7 +179,10 @@ async fn decide(
     let done = match decision {
         Some(Decision::Approved) => "Approved",
         Some(Decision::NeedsChanges) => "Requested changes to",
-        None => "Withdrew your decision on",
+        None => table::term(
+            "Withdrew your approval or change request for",
+            "Withdrew your decision on",
+        ),
     };
     print(shared, &value, || printable(&format!("{done} {filename}.")));
     Ok(())

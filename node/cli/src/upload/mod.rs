@@ -47,7 +47,8 @@ const POLL_EVERY: Duration = Duration::from_millis(500);
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Files and folders to upload. A folder becomes one card, and its files keep their paths.
+    /// Files and folders to upload. Each folder is treated as a camera card, and its folder
+    /// structure is kept.
     #[arg(required = true, value_name = "PATH")]
     paths: Vec<PathBuf>,
     /// Cluster configuration file to read the node list from. By default, nodes are discovered

@@ -47,7 +47,7 @@ export const PROXIES = texts("PROXIES", {
         : name
           ? "burned-in name"
           : "",
-  lut: "preset LUT baked in",
+  lut: "preset’s LUT baked in",
   videoLut: "video’s LUT baked in",
   syncedAudio: "synced audio",
   ofProject: "project default",
@@ -77,10 +77,10 @@ export const RELINK_RULES: Record<string, string> = texts("RELINK_RULES", {
   audio: "Audio tracks and channels",
   reel: "Reel name",
   field_order: "Field order",
-  size: "Frame size",
+  size: "Resolution",
   pixel_aspect: "Pixel aspect ratio",
   colour: "Colour space",
-  pictures: "Frame content",
+  pictures: "Image in each frame",
 });
 
 const listed = (rules: readonly string[]) =>

@@ -12,7 +12,7 @@ export const SUBCLIPS = texts("SUBCLIPS", {
   move: (name: string) => `Reorder ${name}: drag, or press Alt and the up or down arrow`,
   moved: (name: string, place: number, total: number) => `${name} moved to position ${place} of ${total}.`,
   orderFailed: "Could not save the order.",
-  sortByTime: "Sort by time",
+  sortByTime: "Sort by in point",
   sorted: "Subclips sorted by in point.",
   play: (name: string) => `Play ${name}`,
   render: "Render",

@@ -41,7 +41,7 @@ export default {
   wholeVideo: "Ganzes Video",
   unpin: (place) => `Timecode ${place} entfernen und das ganze Video kommentieren`,
   pin: "Kommentar an diesen Frame anheften",
-  pinHere: (place) => `Nach ${place} verschieben`,
+  pinHere: (place) => `Kommentar nach ${place} verschieben`,
   send: "Senden",
   goTo: (place) => `Zu ${place} springen`,
   team: "Team",

@@ -43,7 +43,7 @@ export default {
   wholeVideo: "Toute la vidéo",
   unpin: (place) => `Retirer le timecode ${place} et commenter toute la vidéo`,
   pin: "Associer le commentaire à cette image",
-  pinHere: (place) => `Déplacer à ${place}`,
+  pinHere: (place) => `Déplacer le commentaire à ${place}`,
   send: "Envoyer",
   goTo: (place) => `Aller à ${place}`,
   team: "Équipe",

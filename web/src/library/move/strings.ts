@@ -10,7 +10,7 @@ export const MOVE = texts("MOVE", {
   bins: "These bins will no longer contain the moved videos:",
   undoHint: "If you move the videos back, they return to their bins and review links.",
   locked: (day: string) =>
-    `The deletion lock moves with the videos. Locked originals can’t be deleted permanently until ${day}.`,
+    `Locked originals stay locked after the move. They can’t be deleted permanently until ${day}.`,
   alreadyThere: (project: string) => `The selected videos are already in ${project}.`,
   confirm: "Move",
   cancel: "Cancel",

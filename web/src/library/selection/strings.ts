@@ -29,7 +29,7 @@ export const SELECTION = texts("SELECTION", {
   proxiesRequested: (number: number, preset: string) =>
     `Creating ${preset} proxies for ${count(number, "video")}.`,
   /** Name of an archive. */
-  proxiesArchive: (videos: string) => `${videos} proxies`,
+  proxiesArchive: (name: string) => `${name} proxies`,
   proxiesDownloading: (number: number) => `Downloading ${count(number, "proxy", "proxies")}.`,
   share: "Share",
   stack: "Stack as versions",

@@ -16,7 +16,7 @@ export const SIDEBAR = texts("SIDEBAR", {
   cards: "Cards",
   storages: "External storage",
   inside: (folder: string) => `Folders in ${folder}`,
-  away: (folder: string) => `${folder} is offline: no online node can read it.`,
+  away: (folder: string) => `${folder} is offline. None of the available nodes can access it.`,
 } as const);
 
 export const SEARCHES = texts("SEARCHES", {

@@ -24,7 +24,7 @@ export const WEBHOOKS = texts("WEBHOOKS", {
   secret: (host: string) => `Signing secret for ${host}`,
   secretHint: "Use this secret to verify signatures. Copy it now, because it won’t be shown again.",
   newSecret: "Rotate secret",
-  newSecretNote: "Deliveries are signed with both secrets for 24 hours.",
+  newSecretNote: "The old secret stays valid for 24 hours.",
   test: "Send test event",
   turnOn: "Enable",
   turnOff: "Disable",

@@ -20,7 +20,7 @@ export const KEY_TEXTS = texts("KEY_TEXTS", {
   marking: "Marking",
   marks: "Mark in / out",
   goto: "Go to in / out",
-  markClip: "Mark the subclip at the playhead, or the whole video",
+  markClip: "Mark in and out around the subclip at the playhead (or the whole video if there is none)",
   clear: "Clear in and out (Alt I or Alt O clears one)",
   trim: "Trim the selected subclip’s start / end to the playhead",
   save: "Save subclip (also S)",
@@ -33,7 +33,7 @@ export const KEY_TEXTS = texts("KEY_TEXTS", {
   mute: "Mute / unmute",
   tracks: "Show or hide audio tracks",
   lut: "Toggle LUT",
-  zoom: "Zoom the timeline in / out (also Ctrl and scroll)",
+  zoom: "Zoom the timeline in / out (also Ctrl+scroll)",
   fullscreen: "Full screen",
   help: "Show these shortcuts",
 } as const);

@@ -108,7 +108,7 @@ function Actions({ video, onRename, onLabels }: ActionsProps) {
       send: deleteVideo,
       text: LIBRARY.deleted(1, video.filename),
       undo: SHELL.undo,
-      failed: LIBRARY.deleteFailed,
+      failed: LIBRARY.deleteFailed(1, video.filename),
       onUndo: () => navigate(`/videos/${video.id}`),
     });
     navigate("/");

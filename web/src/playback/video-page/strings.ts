@@ -19,7 +19,7 @@ export const VIDEO = texts("VIDEO", {
   restore: "Restore",
   loadFailed: "Could not load the video",
   loading: "Loading the video",
-  notices: "Notices about the original",
+  notices: "Original file warnings",
   pending: {
     uploading: "The upload is still in progress.",
     probing: "Analysing the file…",
@@ -123,7 +123,7 @@ export const FACTS = texts("FACTS", {
   copies: "Stored on",
   site: (site: string) => `site ${site}`,
   storage: "Original",
-  storageAway: "This storage is offline: no online node can read it.",
+  storageAway: "This storage is offline. None of the available nodes can access it.",
   fileListed: "This file is on external storage and is waiting to be analysed.",
   fileMissing: (since: string) =>
     `The original has been missing since ${since}. You can still play the video.`,

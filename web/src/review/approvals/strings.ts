@@ -14,7 +14,7 @@ export const APPROVALS = texts("APPROVALS", {
 } as const);
 
 export const REVIEWERS = texts("REVIEWERS", {
-  waitsFor: "Waiting for",
+  waitsFor: "Awaiting approval from",
   ask: "Request approval",
   askThem: "Request",
   name: "Reviewer’s name",

@@ -37,7 +37,7 @@ pub(crate) struct Args {
     /// Frames to add before and after each event.
     #[arg(long, value_name = "FRAMES", default_value_t = 0)]
     handles: u64,
-    /// List only matched events, not ambiguous or missing ones.
+    /// List only matched events, not those that need review or have no match.
     #[arg(long = "matched-only", alias = "sure-only")]
     sure_only: bool,
     /// Render each event as a file, and download it into this folder.
@@ -59,8 +59,8 @@ pub(crate) struct Args {
     /// Media that the new timeline links to: the originals, or the latest proxy of each video.
     #[arg(long, value_parser = ["originals", "proxies"], default_value = "originals")]
     media: String,
-    /// Media folder on the editing machine. Files from a card keep their paths within it, and
-    /// `{card}` is replaced by the card's name.
+    /// Media folder on the editing machine. Each card's folder structure is kept under this folder,
+    /// and `{card}` is replaced with the card's name.
     #[arg(long, value_name = "FOLDER")]
     media_folder: Option<String>,
 }
@@ -249,8 +249,8 @@ fn show(args: &Args, import: &Import) {
     let row = |line: &ImportLine| {
         let matched = match line.matched {
             ImportMatch::Sure => table::term("matched", "sure"),
-            ImportMatch::Doubtful => table::term("ambiguous", "doubtful"),
-            ImportMatch::Missing => "missing",
+            ImportMatch::Doubtful => table::term("needs review", "doubtful"),
+            ImportMatch::Missing => table::term("no match", "missing"),
             ImportMatch::Marker => "marker",
         };
         let video = line.candidates.first();
@@ -345,7 +345,11 @@ fn print_summary(
         lines.count()
     };
     let (doubtful, missing) = (count(ImportMatch::Doubtful), count(ImportMatch::Missing));
-    let summary = format!("{done}. Skipped: {doubtful} ambiguous, {missing} missing.");
+    let summary = format!(
+        "{done}. Skipped: {doubtful} {}, {missing} {}.",
+        table::term("needing review", "ambiguous"),
+        table::term("with no match", "missing")
+    );
     output::report(args.output.as_deref(), summary);
 }
 
