@@ -82,7 +82,7 @@ test("the first administrator invites an editor, who works in one project until 
     await button(ben, `Restore: ${videos.main.filename}`).click();
     await expectText(ben, "The trash is empty");
     await ana.goto("/history");
-    await expectText(ana, `Ben Ito restored from the trash: ${videos.main.filename}`);
+    await expectText(ana, `Ben Ito restored ${videos.main.filename} from the trash`);
   });
 
   await ben.goto("about:blank");
