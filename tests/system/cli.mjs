@@ -6,7 +6,7 @@
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readArguments } from "../support/arguments.mjs";
 import { makeFilm, randomFile } from "../support/files.mjs";
@@ -51,6 +51,14 @@ const range = (item) => [item.in_frame, item.out_frame];
 const local = session();
 const { text, list, one, fails } = local;
 
+/** Runs `command`, a shell fragment after the program's name, on a terminal. */
+const onTerminal = (command, input = "") =>
+  spawnSync("script", ["-qec", `"$PROGRAM" ${command}`, "/dev/null"], {
+    ...options,
+    input,
+    env: { ...env, PROGRAM: node.program, SHELL: "/bin/sh", NO_COLOR: "1" },
+  });
+
 function section(name, check) {
   check();
   console.log(`ok: ${name}`);
@@ -85,10 +93,7 @@ section("partial names and positions in seconds", () => {
 
 section("ls puts the name first on a terminal, and the id first in a pipe", () => {
   assert.match(text("ls", "interview"), new RegExp(`^ID .*\n${interview.id} .*interview\\.mp4\n`));
-  const terminal = spawnSync("script", ["-qec", '"$PROGRAM" ls interview', "/dev/null"], {
-    ...options,
-    env: { ...env, PROGRAM: node.program, SHELL: "/bin/sh", NO_COLOR: "1" },
-  });
+  const terminal = onTerminal("ls interview");
   assert.equal(terminal.status, 0, `${terminal.error ?? terminal.stdout}`);
   assert.match(terminal.stdout, /^NAME .*\r?\ninterview\.mp4 /m);
 });
@@ -105,6 +110,7 @@ section("status and whoami with sign-in off", () => {
 section("tags", () => {
   assert.deepEqual(one("tags", "add", "interview", "day 1", "selects").tags, ["day 1", "selects"]);
   assert.equal(list("tags", "add", "cut_v1", "selects", "--also", "cut_v2").length, 2);
+  assert.match(fails(USAGE, "tags", "add", "cut_v1", "cut_v2.mp4", "selects"), /--also/);
   assert.match(text("tags"), /^NAME +VIDEOS\nday 1 +1\nselects +3\n$/);
   assert.deepEqual(pluck(list("tags", "list", "cut_v1"), "name"), ["selects"]);
   assert.deepEqual(one("tags", "rm", "interview.mp4", "SELECTS").tags, ["day 1"]);
@@ -118,11 +124,12 @@ section("bins", () => {
   text("bins", "create", "Day 2/Sit-downs");
   fails(REFUSED, "bins", "create", "Selects");
   fails(USAGE, "bins", "create", "Day 1//Empty");
-  assert.match(fails(USAGE, "bins", "show", "Sit-downs"), /Day 1\/Sit-downs.*Day 2\/Sit-downs/);
+  assert.match(fails(USAGE, "bins", "show", "Sit-downs"), /Day 1\/Sit-downs.*\n.*Day 2\/Sit-downs/);
   text("bins", "add-videos", "Day 1/Sit-downs", "interview", "cut_v1");
   text("bins", "remove-videos", "Day 1/Sit-downs", "cut_v1");
   fails(NOT_FOUND, "bins", "remove-videos", "Day 1/Sit-downs", "cut_v1");
   assert.equal(one("bins", "show", "day 1").id, interview.id);
+  fails(USAGE, "bins", "rename", "Day 2", "a/b");
   text("bins", "rename", "Day 1/Sit-downs", "Talks");
   text("bins", "mv", "Talks", "Selects");
   text("bins", "mv", "Sit-downs", "/");
@@ -136,6 +143,11 @@ section("bins", () => {
 section("a project before the first user", () => {
   const error = fails(NOT_FOUND, "tokens", "create", "--api", "--name", "ingest", "--project", "Library");
   assert.match(error, /no projects until the first user is created\nhint: .*users create/);
+});
+
+section("a join token has no project", () => {
+  assert.match(fails(USAGE, "tokens", "create", "--project", "Library"), /--api/);
+  fails(USAGE, "tokens", "create", "--expires", "1d", "--valid-for", "1h");
 });
 
 section("origin check", () => {
@@ -196,10 +208,12 @@ section("versions", () => {
   assert.match(text("versions", "add", "cut_v1", "cut_v2"), /version 2 of 2/);
   text("versions", "add", "cut_v1", "interview");
   assert.deepEqual(stack(), ["cut_v1.mp4", "cut_v2.mp4", "interview.mp4"]);
-  text("versions", "add", "cut_v1", "interview", "--insert");
+  assert.match(fails(REFUSED, "versions", "add", "cut_v1", "interview", "--insert"), /--force to reorder/);
+  text("versions", "add", "cut_v1", "interview", "--insert", "--force");
   assert.deepEqual(stack(), ["cut_v1.mp4", "interview.mp4", "cut_v2.mp4"]);
   text("versions", "rm", "interview.mp4");
   fails(NOT_FOUND, "versions", "rm", "interview.mp4");
+  assert.match(fails(REFUSED, "versions", "add", "interview", "cut_v2"), /--force to merge/);
   assert.match(text("versions", "ls", "cut_v2"), /^NAME .*\ncut_v1\.mp4 +v1 .*\ncut_v2\.mp4 +v2 .*\n$/);
 });
 
@@ -209,6 +223,52 @@ section("approvals by name with sign-in off", () => {
   assert.match(fails(USAGE, "approvals", "approve", "interview"), /--as NAME/);
   text("approvals", "approve", "interview", "--as", "Kim");
   assert.equal(one("show", "interview").review, "approved");
+});
+
+section("download selects a video by its name or ID, and asks before it replaces a file", () => {
+  const content = (name) => readFileSync(join(home, name));
+  const comment = one("comments", "create", "interview", "Replaces missing.mp4 and cut_v1.mp4");
+  fails(NOT_FOUND, "download", "missing.mp4", "-o", "copy.mp4");
+  text("download", "cut_v1.mp4", "-o", "copy.mp4");
+  assert.equal(onTerminal("download interview.mp4 -o copy.mp4", "n").status, REFUSED);
+  assert(content("copy.mp4").equals(content("cut_v1.mp4")));
+  text("download", interview.id, "-o", "copy.mp4");
+  assert(content("copy.mp4").equals(content("interview.mp4")));
+  assert.equal(onTerminal("download cut_v1.mp4 -o copy.mp4 --force").status, 0);
+  text("comments", "rm", comment.id);
+});
+
+section("review links with the same title", () => {
+  fails(NOT_FOUND, "links", "create", "interv");
+  const ids = ["interview", "cut_v1"].map((name) => one("links", "create", name, "--title", "Review").id);
+  for (const verb of ["show", "enable", "disable", "rm"]) {
+    const error = fails(USAGE, "links", verb, "Review");
+    for (const id of ids) assert(error.includes(id), error);
+  }
+  assert(onTerminal("links ls").stdout.includes(ids[0]));
+  for (const id of ids) text("links", "rm", id);
+});
+
+for (const [folder, source] of Object.entries({ day1: "testsrc", day2: "yuvtestsrc" })) {
+  mkdirSync(join(home, folder, "A001"), { recursive: true });
+  await makeFilm(join(home, folder, "A001", "v1.mp4"), `${source}=s=160x90:r=25:d=1`, 25);
+  text("upload", join(folder, "A001"), "--wait");
+}
+
+section("cards and deleted videos with the same name", () => {
+  fails(USAGE, "ls", "--card", "A001");
+  const ids = list("cards", "ls").map((card) => one("ls", "--card", card.id).id);
+  assert.match(onTerminal(`rm ${ids[0]}`).stdout, /Moved v1\.mp4 to the trash/);
+  const error = fails(USAGE, "rm", "--permanently", "v1.mp4");
+  for (const id of ids) assert(error.includes(id), error);
+  text("rm", "v1.mp4");
+  for (const verb of ["rm", "restore"]) fails(USAGE, "trash", verb, "v1.mp4");
+  // Neither name may select cut_v1.mp4.
+  for (const name of ["v1.mp4", "v1"]) assert.match(fails(NOT_FOUND, "show", name), /is in the trash/);
+  text("rm", "--permanently", ...ids);
+  assert.match(fails(NOT_FOUND, "show", "v1.mp4"), /did you mean "cut_v1\.mp4"/);
+  assert.match(local.spawn(["show", "v1"]).stderr, /^Using cut_v1\.mp4$/m);
+  assert.doesNotMatch(local.spawn(["show", "v1", "--json"]).stderr, /Using/);
 });
 
 section("rename", () => {
@@ -230,6 +290,7 @@ section("mv, and bins in a project", () => {
   admin.text("bins", "create", "Cuts");
   admin.text("bins", "add", "Cuts", "cut_v1");
   admin.text("links", "create", "cut_v2.mp4", "--title", "For the client");
+  admin.fails(NOT_FOUND, "mv", "v2", "--project", "Promo");
   const preview = admin.text("mv", "cut_v2", "--project", "Promo", "--dry-run");
   assert.match(preview, /^Would move 2 videos to Promo[\s\S]*bins:\n {2}Cuts\n.*links:\n {2}For the client\n/);
   assert.deepEqual(viewer.list("ls"), []);

@@ -18,9 +18,33 @@ pub(crate) fn frame(text: &str, video: &Video) -> Result<u64, Error> {
         let message = format!("{} has not been analysed yet", video.filename);
         Error::new(Kind::Refused, message).hint("wait until its frame rate is known, and try again")
     })?;
+    check_start(text, video)?;
     frame_at(text, rate, video.start_timecode.as_deref()).map_err(|reason| {
         Error::new(Kind::Usage, format!("invalid position {text:?}: {reason}")).hint(HINT)
     })
+}
+
+/// Fails if `text` is a timecode before the first frame of `video`.
+pub(crate) fn check_start(text: &str, video: &Video) -> Result<(), Error> {
+    if let Some((rate, frames)) = video.frame_rate.zip(video.duration_frames)
+        && let Some(start) = video.start_timecode.as_deref()
+        && is_timecode(text)
+        && let Ok(frame) = frame_at(text, rate, Some(start))
+        && is_before_start(frame, frames, rate, start)
+    {
+        let name = &video.filename;
+        let message = format!("{text} is before the first frame of {name}, which is at {start}");
+        return Err(Error::new(Kind::Usage, message)
+            .hint("use the video's source timecode, or seconds from its start, such as 1.5s"));
+    }
+    Ok(())
+}
+
+/// Whether `frame` came from a timecode before `start`. Timecodes wrap at midnight, so such a frame
+/// is in the next day, past the end of the video.
+fn is_before_start(frame: u64, frames: u64, rate: FrameRate, start: &str) -> bool {
+    let midnight = frame_at("00:00:00:00", rate, Some(start)).unwrap_or_default();
+    midnight > 0 && frame >= midnight && frame > frames
 }
 
 /// Whether `text` is meant as a timecode rather than as a frame number or seconds.
@@ -54,6 +78,18 @@ pub(crate) fn nanoseconds(seconds: &str) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_timecode_before_the_start_is_recognised() {
+        let pal = FrameRate::new(25, 1).unwrap();
+        let is_before = |text: &str, start: &str| {
+            is_before_start(frame_at(text, pal, Some(start)).unwrap(), 50, pal, start)
+        };
+        assert!(is_before("00:00:00:05", "01:00:00:00"));
+        assert!(!is_before("02:00:00:00", "01:00:00:00"));
+        assert!(!is_before("02:00:00:00", "00:00:00:00"));
+        assert!(!is_before("00:00:00:05", "23:59:59:00"));
+    }
 
     #[test]
     fn seconds_and_timecodes_become_frames() {

@@ -1,10 +1,25 @@
-//! Reads a password from the terminal without echo, or from standard input in a script.
+//! Asks for confirmations and passwords. A script pipes its password to standard input.
 
 use std::io::{self, IsTerminal as _};
 
 use console::{Key, Term};
 
 use super::{Error, Kind};
+
+/// Whether a user can see and answer a question.
+pub(super) fn is_interactive() -> bool {
+    super::table::is_terminal() && io::stdin().is_terminal() && io::stderr().is_terminal()
+}
+
+/// Asks a yes-or-no question. Every key but Y means no, including Ctrl-C.
+pub(super) fn confirm(question: &str) -> bool {
+    let terminal = Term::stderr();
+    let asked = terminal.write_str(&format!("{question} [y/N] "));
+    let key = asked.and_then(|()| terminal.read_key());
+    let is_yes = matches!(key, Ok(Key::Char('y' | 'Y')));
+    drop(terminal.write_line(if is_yes { "yes" } else { "no" }));
+    is_yes
+}
 
 pub(super) fn password() -> Result<String, Error> {
     read().map_err(|error| {

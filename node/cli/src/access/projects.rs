@@ -7,13 +7,13 @@ use protocol::http::Page;
 use protocol::http::access::users::{
     Me, Member, MemberLevel, MovePreview, Moved, NewProject, Project, ProjectChange,
 };
-use protocol::name::is_same;
 use protocol::role::AccessLevel;
 use reqwest::Method;
 
 use super::token::Quota;
 use super::users::{find_user, print};
 use crate::client::Client;
+use crate::client::matching::{Accept, resolve};
 use crate::{Error, Kind, Shared, examples, table};
 
 #[derive(Debug, clap::Args)]
@@ -128,8 +128,7 @@ pub(crate) struct Settings {
 
 pub(crate) async fn find_project(client: &Client, name: &str) -> Result<Project, Error> {
     let page: Page<Project> = client.fetch("/projects", &[]).await?;
-    let is_wanted = |one: &Project| is_same(&one.name, name) || one.id.to_string() == name;
-    if let Some(project) = page.items.into_iter().find(is_wanted) {
+    if let Some(project) = resolve(page.items, name, Accept::Exact)? {
         return Ok(project);
     }
     // The default project, Library, is created together with the first user.
@@ -354,7 +353,7 @@ async fn move_videos(
     let project = find_project(client, project).await?;
     let mut moved = Moved { videos: Vec::new() };
     for name in names {
-        moved.videos.push(client.video(name).await?.id);
+        moved.videos.push(client.video_named(name).await?.id);
     }
     let path = format!("/projects/{}/videos", project.id);
     let preview = match client
@@ -431,12 +430,11 @@ async fn set(
 
 /// Returns the id of a member, or of a user or group that can become one.
 async fn find_member(client: &Client, project: &Project, name: &str) -> Result<String, Error> {
-    let known = project.members.iter().find(|one| is_same(&one.name, name));
-    if let Some(known) = known {
+    if let Some(known) = resolve(&project.members, name, Accept::Exact)? {
         return Ok(known.id.clone());
     }
     let groups: Page<protocol::http::access::users::Group> = client.fetch("/groups", &[]).await?;
-    if let Some(group) = groups.items.iter().find(|group| is_same(&group.name, name)) {
+    if let Some(group) = resolve(groups.items, name, Accept::Exact)? {
         return Ok(group.id.to_string());
     }
     find_user(client, name)

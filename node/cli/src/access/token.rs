@@ -16,7 +16,7 @@ use reqwest::Method;
 use super::projects::find_project;
 use crate::client::Client;
 use crate::progress::confirm;
-use crate::{Error, Shared, examples, table};
+use crate::{Error, Kind, Shared, examples, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -80,11 +80,12 @@ pub(crate) struct CreateArgs {
     /// a learner stores it but does not vote, and a worker only renders.
     #[arg(long, default_value = "voter", value_parser = ["voter", "learner", "worker"])]
     role: String,
-    /// Time until the join token expires. For an API token, use `--expires` instead.
+    /// Time until the join token expires. You can also use `--expires`.
     #[arg(
         long = "valid-for",
         alias = "valid",
         default_value = "1h",
+        conflicts_with = "expires",
         value_name = "DURATION"
     )]
     valid: Span,
@@ -116,7 +117,7 @@ pub(crate) struct AccessArgs {
         default_value = "editor"
     )]
     level: AccessLevel,
-    /// Time until the API token expires, such as 30d.
+    /// Time until the token expires, such as 30d.
     #[arg(long, value_name = "DURATION")]
     expires: Option<Span>,
 }
@@ -205,9 +206,16 @@ fn path(name: &str) -> String {
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<(), Error> {
+    if !args.access.projects.is_empty() {
+        return Err(
+            Error::new(Kind::Usage, "a join token can't be restricted to a project")
+                .hint("to create an API token, add --api and --name"),
+        );
+    }
+    let valid = args.access.expires.unwrap_or(args.valid);
     let wanted = CreateToken {
         role: args.role,
-        valid_for_s: args.valid.as_millis() / 1000,
+        valid_for_s: valid.as_millis() / 1000,
     };
     let made: JoinToken = client.post_json("/tokens", &wanted).await?;
     if shared.json {

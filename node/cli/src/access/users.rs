@@ -3,10 +3,10 @@
 use clap::Subcommand;
 use protocol::http::Page;
 use protocol::http::access::users::{Invitation, Me, NewPerson, Person, PersonChange};
-use protocol::name::is_same;
 use reqwest::Method;
 
 use crate::client::Client;
+use crate::client::matching::{Accept, resolve};
 use crate::{Error, Kind, Shared, examples, table};
 
 #[derive(Debug, clap::Args)]
@@ -234,8 +234,7 @@ fn show_link(shared: &Shared, base: &str, invitation: &Invitation) {
 
 pub(crate) async fn find_user(client: &Client, name: &str) -> Result<Person, Error> {
     let page: Page<Person> = client.fetch("/people", &[]).await?;
-    let is_wanted = |one: &Person| is_same(&one.name, name) || one.id.to_string() == name;
-    page.items.into_iter().find(is_wanted).ok_or_else(|| {
+    resolve(page.items, name, Accept::Exact)?.ok_or_else(|| {
         Error::new(Kind::NotFound, format!("there is no user {name:?}"))
             .hint("run `reelmesh users ls` to list users")
     })

@@ -2,18 +2,19 @@
 
 use protocol::http::Page;
 use protocol::http::access::users::Project;
+use protocol::http::library::trash::TrashedVideo;
 use protocol::http::library::video::Video;
 use protocol::id::VideoId;
 use protocol::name;
 
-use super::{Client, matching};
+use super::Client;
+use super::matching::{self, Accept, CANDIDATES_MAX, Named, Rank};
+use crate::progress::print_notice;
+use crate::table::printable;
 use crate::{Error, Kind};
 
 /// Longest search text that older nodes accept, in characters.
 const SEARCHED_CHARS: usize = 200;
-
-/// Largest number of candidates that an error lists.
-const CANDIDATES_MAX: usize = 10;
 
 /// Largest library to scan for part of an id, for which the API cannot search.
 const SCANNED_MAX: u64 = 20_000;
@@ -21,23 +22,94 @@ const SCANNED_MAX: u64 = 20_000;
 impl Client {
     /// Finds a video by its name or id, or by a unique part of either.
     pub(crate) async fn video(&self, text: &str) -> Result<Video, Error> {
-        let found = Box::pin(self.candidates(text)).await?;
-        Box::pin(self.only(text, found)).await
+        Box::pin(self.find_video(text, Accept::Partial)).await
+    }
+
+    /// Finds a video by its full id or its exact name, with or without the extension, for commands
+    /// that share or move.
+    pub(crate) async fn video_named(&self, text: &str) -> Result<Video, Error> {
+        Box::pin(self.find_video(text, Accept::Stem)).await
     }
 
     /// Finds a video by its exact name or full id, for commands that delete.
     pub(crate) async fn video_exact(&self, text: &str) -> Result<Video, Error> {
-        let found = Box::pin(self.candidates(text)).await?;
-        let is_exact = |video: &Video| name::is_same(&video.filename, text);
-        if text.parse::<VideoId>().is_ok() || found.iter().all(is_exact) {
-            return Box::pin(self.only(text, found)).await;
-        }
-        let error = not_found(text, &names(&found));
-        Err(error.hint("this command needs the exact name or the full ID"))
+        Box::pin(self.find_video(text, Accept::Exact)).await
     }
 
-    /// Returns the videos that match `text` best. Names take precedence over parts of ids.
-    async fn candidates(&self, text: &str) -> Result<Vec<Video>, Error> {
+    /// Like [`matching::resolve`], but an error also names each candidate's project.
+    pub(crate) async fn pick<T: Named>(
+        &self,
+        items: impl IntoIterator<Item = T>,
+        text: &str,
+        accept: Accept,
+    ) -> Result<Option<T>, Error> {
+        let ambiguous = match matching::resolve(items, text, accept) {
+            Ok(found) => return Ok(found),
+            Err(ambiguous) => ambiguous,
+        };
+        let projects = Box::pin(self.fetch::<Page<Project>>("/projects", &[])).await;
+        let projects = projects.map(|page| page.items).unwrap_or_default();
+        let projects: Vec<_> = projects.into_iter().map(|one| (one.id, one.name)).collect();
+        Err(ambiguous.into_error(&projects))
+    }
+
+    /// Says which video `text` selected, if it is only part of the name or id.
+    pub(crate) fn announce(&self, text: &str, video: &impl Named, filename: &str) {
+        if !self.is_json && matching::rank(text, video) >= Some(Rank::Part) {
+            print_notice(&printable(&format!("Using {filename}")));
+        }
+    }
+
+    /// The videos in the trash; none if the node has no trash or the user can't see it.
+    pub(crate) async fn trashed(&self) -> Result<Vec<TrashedVideo>, Error> {
+        match self.fetch::<Page<TrashedVideo>>("/trash", &[]).await {
+            Ok(page) => Ok(page.items),
+            Err(error) if matches!(error.kind(), Kind::NotFound | Kind::Refused) => Ok(Vec::new()),
+            Err(error) => Err(error),
+        }
+    }
+
+    async fn find_video(&self, text: &str, accept: Accept) -> Result<Video, Error> {
+        let mut found = self.candidates(text).await?;
+        if text.parse::<VideoId>().is_ok() {
+            return Ok(found.remove(0));
+        }
+        let live = matching::best_rank(&found, text);
+        if live.is_none_or(|rank| rank > Rank::Equivalent) {
+            // The whole name of a deleted video must not select a worse match in the library.
+            let trashed = matching::best_rank(&self.trashed().await?, text);
+            if trashed.is_some_and(|rank| rank < live.unwrap_or(Rank::Part).min(Rank::Part)) {
+                let error = Error::new(Kind::NotFound, format!("{text:?} is in the trash"));
+                let error = error.hint("to restore it, use `reelmesh trash restore`");
+                return Err(suggest(error, &names(&found)));
+            }
+        }
+        if let Some(video) = self.pick(&found, text, accept).await? {
+            self.announce(text, video, &video.filename);
+            return Ok(video.clone());
+        }
+        if !found.is_empty() {
+            let error = not_found(text, &names(&found));
+            return Err(match accept {
+                Accept::Exact => error.hint("this command needs the exact name or the full ID"),
+                Accept::Stem => error.hint(
+                    "this command needs the exact name, with or without its extension, or the full ID",
+                ),
+                Accept::AnyCase | Accept::Partial => error,
+            });
+        }
+        for half in matching::halves(text) {
+            // Suggestions are optional, so a failed search is ignored.
+            if let Ok(page) = self.search(half, None).await {
+                found.extend(page.items);
+            }
+        }
+        let similar = matching::similar(text, names(&found).into_iter());
+        Err(not_found(text, &similar))
+    }
+
+    /// Returns the videos that come closest to `text`. Names take precedence over parts of ids.
+    pub(crate) async fn candidates(&self, text: &str) -> Result<Vec<Video>, Error> {
         if let Ok(id) = text.parse::<VideoId>() {
             return Ok(vec![self.fetch(&format!("/videos/{id}"), &[]).await?]);
         }
@@ -45,7 +117,9 @@ impl Client {
         loop {
             let page = self.search(text, cursor).await?;
             found.extend(page.items);
-            matching::keep_best(&mut found, text, |video| &video.filename);
+            // Only a scan finds every video whose id contains the text.
+            let top = matching::best_rank(&found, text).filter(|rank| *rank != Rank::IdPart);
+            found.retain(|video| top.is_some() && matching::rank(text, video) == top);
             // One more than is listed, so that the error can say that there are others.
             found.truncate(CANDIDATES_MAX + 1);
             cursor = page.next_cursor;
@@ -83,28 +157,6 @@ impl Client {
         query.extend(cursor.map(|cursor| ("cursor", cursor)));
         self.fetch("/videos", &query).await
     }
-
-    /// Returns the only video in `found`, or else an error with candidates or suggestions.
-    async fn only(&self, text: &str, mut found: Vec<Video>) -> Result<Video, Error> {
-        match found.len() {
-            1 => Ok(found.remove(0)),
-            0 => {
-                for half in matching::halves(text) {
-                    // Suggestions are optional, so a failed search is ignored.
-                    if let Ok(page) = self.search(half, None).await {
-                        found.extend(page.items);
-                    }
-                }
-                let similar = matching::similar(text, names(&found).into_iter());
-                Err(not_found(text, &similar))
-            }
-            _ => {
-                let projects = self.fetch::<Page<Project>>("/projects", &[]).await;
-                let projects = projects.map(|page| page.items).unwrap_or_default();
-                Err(ambiguous(text, &found, &projects))
-            }
-        }
-    }
 }
 
 fn names(videos: &[Video]) -> Vec<&str> {
@@ -116,28 +168,17 @@ fn not_found(text: &str, suggestions: &[&str]) -> Error {
     if suggestions.is_empty() {
         return error.hint("run `reelmesh ls` to list videos");
     }
+    suggest(error, suggestions)
+}
+
+fn suggest(error: Error, suggestions: &[&str]) -> Error {
+    if suggestions.is_empty() {
+        return error;
+    }
     let quoted: Vec<String> = (suggestions.iter().take(CANDIDATES_MAX))
         .map(|name| format!("{name:?}"))
         .collect();
     error.hint(format!("did you mean {}?", quoted.join(" or ")))
-}
-
-fn ambiguous(text: &str, found: &[Video], projects: &[Project]) -> Error {
-    let (message, advice) = if name::is_same(&found[0].filename, text) {
-        ("several videos are named", "use one of these IDs:")
-    } else {
-        ("several videos match", "use one of these names or IDs:")
-    };
-    let mut lines = vec![advice.to_owned()];
-    for video in found.iter().take(CANDIDATES_MAX) {
-        let project = projects.iter().find(|project| project.id == video.project);
-        let project = project.map_or_else(String::new, |one| format!(" (in {})", one.name));
-        lines.push(format!("{}  {}{project}", video.id, video.filename));
-    }
-    if found.len() > CANDIDATES_MAX {
-        lines.push("and more".to_owned());
-    }
-    Error::new(Kind::Usage, format!("{message} {text:?}")).hint(lines.join("\n  "))
 }
 
 /// Returns the search text for the video called `name`, truncated if it is too long for older

@@ -3,6 +3,7 @@
 mod endpoint;
 mod lookup;
 pub(crate) mod matching;
+mod named;
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -63,6 +64,8 @@ pub struct Client {
     /// Index of the node that served the last request.
     current: AtomicUsize,
     token: Option<Secret>,
+    /// Whether `--json` suppresses notices.
+    is_json: bool,
 }
 
 /// The addresses in `--server` or `REELMESH_URL`, which are separated by commas.
@@ -102,6 +105,7 @@ impl Client {
             nodes: nodes.collect::<Result<_, _>>()?,
             current: AtomicUsize::new(0),
             token: login::token(shared),
+            is_json: shared.json,
         })
     }
 

@@ -8,6 +8,7 @@ use protocol::http::editing::proxy::Lut;
 use reqwest::Method;
 
 use crate::client::Client;
+use crate::client::matching::{Accept, resolve};
 use crate::output::{self, Part};
 use crate::{Error, Kind, Shared, examples, table};
 
@@ -30,6 +31,9 @@ enum Action {
         /// Save the LUT as a `.cube` file for an NLE.
         #[arg(short, long, value_name = "FILE")]
         output: Option<PathBuf>,
+        /// Replace an existing file without asking.
+        #[arg(long, requires = "output")]
+        force: bool,
     },
     /// Apply a LUT to one video, or to all videos from the same camera or project.
     #[command(after_help = examples!("luts set A001C003.mov s-log3", "luts set A001C003.mov off --for project"))]
@@ -77,15 +81,23 @@ pub(crate) struct LookArgs {
     /// Save the video's colour transform as a `.cube` LUT for an NLE.
     #[arg(short, long, value_name = "FILE", requires = "video")]
     output: Option<PathBuf>,
+    /// Replace an existing file without asking.
+    #[arg(long, requires = "output")]
+    force: bool,
 }
 
 impl From<Args> for LookArgs {
     fn from(args: Args) -> Self {
         match args.action.unwrap_or(Action::Ls) {
             Action::Ls => Self::default(),
-            Action::Show { video, output } => Self {
+            Action::Show {
+                video,
+                output,
+                force,
+            } => Self {
                 video: Some(video),
                 output,
+                force,
                 ..Self::default()
             },
             Action::Set { video, lut, scope } => Self {
@@ -114,6 +126,7 @@ pub(crate) async fn run(shared: &Shared, args: LookArgs) -> Result<(), Error> {
     let video = client.video(name).await?;
     let file = args.output.as_deref();
     let part = file.map(Part::replacing).transpose()?;
+    let part = part.map(|part| part.asking(args.force));
     let no_look = || {
         Error::new(Kind::NotFound, format!("{} has no LUT", video.filename))
             .hint("choose one from `reelmesh luts ls`, and apply it with `reelmesh luts set`")
@@ -124,7 +137,7 @@ pub(crate) async fn run(shared: &Shared, args: LookArgs) -> Result<(), Error> {
     let mut look = video.look;
     if args.look.is_some() || args.reset {
         let change = LookChange {
-            look: args.look.map(|look| by_name(&luts, look)),
+            look: args.look.map(|look| by_name(&luts, look)).transpose()?,
             chosen_for: match args.scope.chosen_for.as_str() {
                 "camera" => ChosenFor::Camera,
                 "project" => ChosenFor::Project,
@@ -152,9 +165,9 @@ pub(crate) async fn run(shared: &Shared, args: LookArgs) -> Result<(), Error> {
 }
 
 /// Returns the hash of the LUT with this name, or `text` unchanged if there is none.
-fn by_name(luts: &[Lut], text: String) -> String {
-    let found = luts.iter().find(|lut| lut.name == text);
-    found.map_or(text, |lut| lut.blake3.clone())
+fn by_name(luts: &[Lut], text: String) -> Result<String, Error> {
+    let found = resolve(luts, &text, Accept::Exact)?;
+    Ok(found.map_or(text, |lut| lut.blake3.clone()))
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]

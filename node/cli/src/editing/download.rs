@@ -12,7 +12,7 @@ pub(crate) struct Target {
     /// File or folder to download to. A path that ends with `/` is a folder.
     #[arg(short, long, value_name = "PATH", default_value = ".")]
     output: PathBuf,
-    /// Overwrite a file in the folder that has the same name but different content.
+    /// Replace an existing file that has different content.
     #[arg(long)]
     force: bool,
 }
@@ -26,7 +26,7 @@ impl Target {
         name: &str,
     ) -> Result<PathBuf, Error> {
         if !output::is_folder(&self.output) {
-            let mut part = Part::replacing(&self.output)?;
+            let mut part = Part::replacing(&self.output)?.asking(self.force);
             client.download(source, &mut part).await?;
             part.commit()?;
             return Ok(self.output.clone());

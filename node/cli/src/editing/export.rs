@@ -34,6 +34,9 @@ pub(crate) struct Args {
     /// File to write [default: standard output].
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
+    /// Replace an existing file without asking.
+    #[arg(long, requires = "output")]
+    force: bool,
 }
 
 /// The formats of `comments export`. The first is the default.
@@ -57,6 +60,9 @@ pub(crate) struct CommentArgs {
     /// File to write [default: standard output].
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
+    /// Replace an existing file without asking.
+    #[arg(long, requires = "output")]
+    force: bool,
 }
 
 impl From<CommentArgs> for Args {
@@ -68,6 +74,7 @@ impl From<CommentArgs> for Args {
             media_folder: None,
             bom: args.bom,
             output: args.output,
+            force: args.force,
         }
     }
 }
@@ -133,7 +140,7 @@ fn write(
             )
         });
     };
-    output::write(path, document)?;
+    output::write(path, document, args.force)?;
     if shared.json {
         let value = serde_json::json!({ "format": args.format, "file": path, "remarks": remarks });
         output::report(Some(path), value);

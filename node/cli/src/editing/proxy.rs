@@ -82,7 +82,7 @@ pub(crate) struct CreateArgs {
     /// file gets the name that NLEs expect.
     #[arg(short, long, value_name = "PATH")]
     output: Option<PathBuf>,
-    /// Overwrite a file in the folder that has the same name but different content.
+    /// Replace an existing file that has different content.
     #[arg(long, requires = "output")]
     force: bool,
 }
@@ -231,7 +231,7 @@ async fn save(
 ) -> Result<(Proxy, PathBuf), Error> {
     let mut interrupt = Interrupt::listen();
     let named = (!output::is_folder(path))
-        .then(|| Part::replacing(path))
+        .then(|| Part::replacing(path).map(|part| part.asking(force)))
         .transpose()?;
     // Not interruptible: the rollback needs the id in the response.
     let (proxy, is_new) = client.make_proxy(video, new).await?;

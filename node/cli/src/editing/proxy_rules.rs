@@ -8,12 +8,12 @@ use protocol::http::Page;
 use protocol::http::editing::proxy_rule::{
     NewProxyRule, ProxyRule, ProxyRuleChange, ProxyRuleEstimate,
 };
-use protocol::name::fold_for_search;
 use reqwest::Method;
 
 use crate::access::projects::find_project;
 use crate::access::users::print;
 use crate::client::Client;
+use crate::client::matching::{Accept, resolve};
 use crate::render::jobs::{PriorityArg, priority_name};
 use crate::{Error, Kind, Shared, examples, table};
 
@@ -278,10 +278,7 @@ async fn set(
 
 async fn find(client: &Client, name: &str) -> Result<ProxyRule, Error> {
     let page: Page<ProxyRule> = client.fetch("/rules", &[]).await?;
-    let is_wanted = |one: &ProxyRule| {
-        fold_for_search(&one.name) == fold_for_search(name) || one.id.to_string() == name
-    };
-    page.items.into_iter().find(is_wanted).ok_or_else(|| {
+    resolve(page.items, name, Accept::AnyCase)?.ok_or_else(|| {
         Error::new(Kind::NotFound, format!("there is no rule {name:?}"))
             .hint("run `reelmesh rules ls` to list rules")
     })

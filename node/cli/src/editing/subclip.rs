@@ -91,6 +91,9 @@ pub(crate) struct CreateArgs {
     /// Render the subclip and download it to this file.
     #[arg(short, long, value_name = "FILE")]
     output: Option<PathBuf>,
+    /// Replace an existing file without asking.
+    #[arg(long, requires = "output")]
+    force: bool,
 }
 
 /// [`Mode`] as a command-line value.
@@ -149,7 +152,7 @@ async fn create(shared: &Shared, args: CreateArgs, is_for_script: bool) -> Resul
     let file = args.output.as_deref();
     let new = new(&args, &video)?;
     let clip = match file {
-        Some(file) => save(&client, video.id, &new, file).await?,
+        Some(file) => save(&client, video.id, &new, file, args.force).await?,
         None => client.mark(video.id, &new).await?,
     };
     if shared.json {
@@ -256,9 +259,15 @@ async fn url(client: &Client, clip: &Clip) -> String {
 }
 
 /// Creates, renders and downloads a subclip. If that fails, the subclip is deleted again.
-async fn save(client: &Client, video: VideoId, new: &NewClip, file: &Path) -> Result<Clip, Error> {
+async fn save(
+    client: &Client,
+    video: VideoId,
+    new: &NewClip,
+    file: &Path,
+    force: bool,
+) -> Result<Clip, Error> {
     let mut interrupt = Interrupt::listen();
-    let mut part = Part::replacing(file)?;
+    let mut part = Part::replacing(file)?.asking(force);
     // Not interruptible: the rollback needs the id in the response.
     let clip = client.mark(video, new).await?;
     let path = format!("/clips/{}", clip.id);
@@ -277,6 +286,7 @@ async fn save(client: &Client, video: VideoId, new: &NewClip, file: &Path) -> Re
 }
 
 fn new(args: &CreateArgs, video: &Video) -> Result<NewClip, Error> {
+    position::check_start(&args.start, video)?;
     let to_frame = |text: &str| position::frame(text, video);
     let (in_frame, in_timecode) = point(&args.start, to_frame)?;
     let (out_frame, out_timecode) = point(&args.end, to_frame)?;

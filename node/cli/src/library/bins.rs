@@ -6,7 +6,7 @@ use protocol::http::access::users::Me;
 use protocol::http::library::video::Video;
 use protocol::http::review::{Bin, BinName, BinParent, Labelling};
 use protocol::id::ProjectId;
-use protocol::name::{folded, is_same};
+use protocol::name::folded;
 use reqwest::Method;
 use serde::Serialize;
 use serde_json::json;
@@ -15,6 +15,7 @@ use super::{ls, tags};
 use crate::access::projects::find_project;
 use crate::access::users::print;
 use crate::client::Client;
+use crate::client::matching::{self, Accept, Label, Named};
 use crate::table::{print_list, printable};
 use crate::{Error, Kind, Shared, table};
 
@@ -112,6 +113,16 @@ struct Entry {
     path: String,
 }
 
+impl Named for Entry {
+    const PLURAL: &'static str = "bins";
+
+    fn label(&self) -> Label {
+        Label::new(&self.bin.id, &self.path)
+            .detail(table::count(self.bin.videos, "video"))
+            .in_project(self.bin.project)
+    }
+}
+
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let project = match &args.project {
@@ -128,6 +139,12 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         Action::RemoveVideos(contents) => fill(shared, &client, bins, &contents, false).await,
         Action::Rename { bin, new_name } => {
             let old = find(&bins, &bin)?;
+            if new_name.contains('/') {
+                return Err(
+                    Error::new(Kind::Usage, "a bin's name can't contain a slash")
+                        .hint("to move a bin, use `reelmesh bins mv`"),
+                );
+            }
             let change = BinName {
                 name: new_name,
                 project: None,
@@ -142,10 +159,21 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         }
         Action::Mv { bin, parent } => relocate(shared, &client, bins, &bin, &parent).await,
         Action::Rm { bin } => {
-            let Entry { bin, path } = find_exact(&bins, &bin)?;
+            let found = client.pick(&bins, &bin, Accept::Exact).await?;
+            let Entry { bin, path } = found.ok_or_else(|| {
+                not_found(&bin).hint("to delete a bin, use its exact path or its ID")
+            })?;
             client.delete(&format!("/bins/{}", bin.id)).await?;
+            let has_children = bins.iter().any(|one| one.bin.parent == Some(bin.id));
+            let children = if has_children {
+                " and its sub-bins"
+            } else {
+                ""
+            };
             print(shared, &json!({ "deleted": bin.id }), || {
-                printable(&format!("Deleted bin {path}."))
+                printable(&format!(
+                    "Deleted bin {path}{children}. No videos were deleted."
+                ))
             });
             Ok(())
         }
@@ -247,9 +275,20 @@ async fn fill(
     for name in &contents.videos {
         videos.push(client.video(name).await?);
     }
+    let is_known = find(&bins, &contents.bin).is_ok();
     bins.retain(|entry| videos.iter().all(|one| one.project == entry.bin.project));
-    let Entry { bin, path } = find(&bins, &contents.bin)
-        .map_err(|error| error.hint("the bin and the videos must be in the same project"))?;
+    let Entry { bin, path } = find(&bins, &contents.bin).map_err(|error| {
+        if is_known && error.kind() == Kind::NotFound {
+            let message = format!(
+                "some of these videos are not in the same project as the bin {:?}",
+                contents.bin
+            );
+            Error::new(Kind::NotFound, message)
+                .hint("move them with `reelmesh mv`, or use a bin in their project")
+        } else {
+            error.hint("the bin and the videos must be in the same project")
+        }
+    })?;
     let mut labels = Labelling::default();
     if adds {
         labels.add_bins.push(bin.id);
@@ -331,13 +370,6 @@ pub(super) fn id_of(bins: &[Bin], name: &str) -> Result<protocol::id::BinId, Err
     Ok(find(&with_paths(bins), name)?.bin.id)
 }
 
-/// Finds a bin by its id or its exact path.
-fn find_exact<'a>(bins: &'a [Entry], name: &str) -> Result<&'a Entry, Error> {
-    let exact = (bins.iter()).filter(|one| is_same(&one.path, name) || has_id(one, name));
-    unique(exact, name)?
-        .ok_or_else(|| not_found(name).hint("to delete a bin, use its exact path or its ID"))
-}
-
 fn has_id(entry: &Entry, text: &str) -> bool {
     entry.bin.id.to_string() == text
 }
@@ -347,17 +379,11 @@ fn unique<'a>(
     matches: impl Iterator<Item = &'a Entry>,
     name: &str,
 ) -> Result<Option<&'a Entry>, Error> {
-    let matches: Vec<&Entry> = matches.collect();
-    if matches.len() < 2 {
-        return Ok(matches.first().copied());
-    }
-    let paths = (matches.iter()).map(|one| format!("{:?} ({})", one.path, one.bin.id));
-    let paths: Vec<String> = paths.collect();
-    let message = format!("{name:?} matches several bins: {}", paths.join(", "));
-    Err(Error::new(Kind::Usage, message).hint("use the full path or the ID, or add --project"))
+    matching::only(matches, name)
+        .map_err(|ambiguous| Error::from(ambiguous).hint("you can also add --project"))
 }
 
 fn not_found(name: &str) -> Error {
-    Error::new(Kind::NotFound, format!("bin {name:?} not found"))
+    Error::new(Kind::NotFound, format!("there is no bin {name:?}"))
         .hint("run `reelmesh bins ls` to list the bins")
 }

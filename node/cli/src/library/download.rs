@@ -4,17 +4,19 @@ use std::path::{Path, PathBuf};
 
 use protocol::http::editing::proxy::{Proxies, ProxyStatus};
 use protocol::http::library::video::{ArchiveSummary, Video};
+use protocol::id::VideoId;
 
 use super::filter::Filter;
 use super::ls;
 use crate::client::Client;
+use crate::client::matching::{self, Accept};
 use crate::output::{self, Part};
 use crate::progress::{Bars, Progress};
 use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Search terms that select the videos, as in `reelmesh ls`.
+    /// Exact name or full ID of a video, or search terms as in `reelmesh ls`.
     query: Option<String>,
     #[command(flatten)]
     filter: Filter,
@@ -25,23 +27,15 @@ pub(crate) struct Args {
     /// same extension as the video (`.mov` with `--proxies`).
     #[arg(short, long, value_name = "FILE", default_value = "videos.zip")]
     output: PathBuf,
+    /// Replace an existing file without asking.
+    #[arg(long)]
+    force: bool,
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
-    let mut filter = args.filter.parameters(&client).await?;
-    if let Some(words) = args.query {
-        filter.retain(|(known, _)| *known != "q");
-        filter.push(("q", words));
-    }
-    if !filter.iter().any(|(name, _)| *name != "sort") {
-        let error = Error::new(
-            Kind::Usage,
-            "specify the videos to download with search terms or a filter",
-        );
-        return Err(error.hint("to download all finished videos, use `--status ready`"));
-    }
-    let videos = ls::find(&client, &filter, usize::MAX).await?;
+    let filter = args.filter.parameters(&client).await?;
+    let videos = Box::pin(select(&client, args.query.as_deref(), filter)).await?;
     if videos.is_empty() {
         return Err(Error::new(Kind::NotFound, "no videos match"));
     }
@@ -59,11 +53,10 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             videos.len(),
             args.output.display()
         );
-        return Err(
-            Error::new(Kind::Usage, message).hint("narrow the search, or download to a .zip file")
-        );
+        return Err(Error::new(Kind::Usage, message)
+            .hint("use an ID from `reelmesh ls`, or download to a .zip file"));
     }
-    let mut part = Part::replacing(&args.output)?;
+    let mut part = Part::replacing(&args.output)?.asking(args.force);
     let ids: Vec<String> = videos.iter().map(|video| video.id.to_string()).collect();
     let media = if args.proxies { "proxies" } else { "originals" };
     let form = format!("media={media}&videos={}", ids.join(","));
@@ -95,8 +88,8 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             .download_form("/archive", &form, &mut part, &mut see)
             .await?;
     }
-    part.commit()?;
     progress.clear();
+    part.commit()?;
     if shared.json {
         let line = serde_json::json!({
             "file": args.output, "files": summary.files, "size_bytes": summary.size_bytes, "left_out": left_out
@@ -107,6 +100,46 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         output::report(Some(&args.output), format!("Downloaded {files} to {name}."));
     }
     Ok(())
+}
+
+/// Returns the videos that match `filter` and have `query` as their id or name. Other text is
+/// searched for, unless it is a complete file name.
+async fn select(
+    client: &Client,
+    query: Option<&str>,
+    mut filter: Vec<(&'static str, String)>,
+) -> Result<Vec<Video>, Error> {
+    let is_filtered = filter.iter().any(|(name, _)| *name != "sort");
+    let Some(text) = query else {
+        if is_filtered {
+            return ls::find(client, &filter, usize::MAX).await;
+        }
+        let message = "specify the videos to download with a name, search terms or a filter";
+        let error = Error::new(Kind::Usage, message);
+        return Err(error.hint("to download all finished videos, use `--status ready`"));
+    };
+    if let Ok(id) = text.parse::<VideoId>() {
+        if !is_filtered {
+            return Ok(vec![client.video_exact(text).await?]);
+        }
+        let mut videos = ls::find(client, &filter, usize::MAX).await?;
+        videos.retain(|video| video.id == id);
+        return Ok(videos);
+    }
+    filter.retain(|(known, _)| *known != "q");
+    filter.push(("q", text.to_owned()));
+    let videos = ls::find(client, &filter, usize::MAX).await?;
+    if matching::is_file_name(text) {
+        let named = matching::best(videos, text, Accept::AnyCase);
+        if named.is_empty() && !is_filtered {
+            // Says whether the video is in the trash, and suggests similar names.
+            return Ok(vec![client.video(text).await?]);
+        }
+        return Ok(named);
+    }
+    let named = matching::best(&videos, text, Accept::Exact);
+    let named: Vec<Video> = named.into_iter().cloned().collect();
+    Ok(if named.is_empty() { videos } else { named })
 }
 
 fn has_extension_of(path: &Path, filename: &str) -> bool {

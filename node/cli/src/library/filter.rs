@@ -6,10 +6,11 @@ use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use percent_encoding::percent_decode_str;
 use protocol::http::review::Facets;
-use protocol::name::folded;
 
 use crate::access::projects::find_project;
 use crate::client::Client;
+use crate::client::matching::Accept;
+use crate::upload::cards;
 use crate::{Error, Kind};
 
 #[derive(Debug, Default, clap::Args)]
@@ -30,7 +31,7 @@ pub(crate) struct Filter {
     /// Only videos in this bin or its sub-bins.
     #[arg(long, value_name = "NAME")]
     bin: Option<String>,
-    /// Only videos from this card.
+    /// Only videos from the card with this name or ID.
     #[arg(long, value_name = "NAME")]
     card: Option<String>,
     /// Only videos whose originals are in this folder on external storage, such as "san/Day 4".
@@ -85,8 +86,10 @@ impl Filter {
         let mut found = Parameters::new();
         if let Some(name) = &self.saved {
             let saved = facets().await?.searches;
-            let search = saved.iter().find(|search| is_called(&search.name, name));
-            let search = search.ok_or_else(|| missing("saved search", name))?;
+            let search = client.pick(saved, name, Accept::AnyCase).await?;
+            let search = search.ok_or_else(|| {
+                Error::new(Kind::NotFound, format!("there is no saved search {name:?}"))
+            })?;
             (found, tags) = of_address(&search.query)?;
             tags.extend(self.tag.iter().cloned());
         }
@@ -97,10 +100,8 @@ impl Filter {
             }
         };
         if let Some(name) = &self.card {
-            let cards = facets().await?.cards;
-            let card = cards.iter().find(|card| is_called(&card.name, name));
-            let card = card.ok_or_else(|| missing("card", name))?;
-            set("card", Some(card.id.to_string()));
+            let card = Box::pin(cards::find(client, name, Accept::AnyCase)).await?;
+            set("card", Some(card.to_string()));
         }
         let project = match &self.project {
             Some(name) => Some(find_project(client, name).await?.id),
@@ -143,15 +144,6 @@ fn api_value(status: &str) -> String {
 fn day(text: &str) -> Result<Date, &'static str> {
     text.parse()
         .map_err(|_| "use the format YYYY-MM-DD, such as 2026-12-20")
-}
-
-/// Compares two names, ignoring case and Unicode normalisation.
-fn is_called(known: &str, name: &str) -> bool {
-    folded(known) == folded(name)
-}
-
-fn missing(what: &str, name: &str) -> Error {
-    Error::new(Kind::NotFound, format!("there is no {what} {name:?}"))
 }
 
 /// Returns local midnight at the start of the day that is `later` days after `day`.
@@ -215,12 +207,6 @@ fn of_address(query: &str) -> Result<(Parameters, Vec<String>), Error> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn names_are_found_in_any_case_and_composition() {
-        assert!(is_called("N\u{e4}chte", "na\u{308}CHTE"));
-        assert!(!is_called("Night", "Nights"));
-    }
 
     #[test]
     fn saved_searches_are_read_as_the_web_ui_writes_them() {

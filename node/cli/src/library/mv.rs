@@ -15,7 +15,7 @@ use crate::{Error, Shared, table};
     after_help = "Examples:\n  reelmesh mv A001.mov A002.mov --project Documentary\n  reelmesh mv cut_v3.mov --project Archive --dry-run"
 )]
 pub(crate) struct Args {
-    /// Names or IDs of the videos. All versions of a video move together.
+    /// Exact names or full IDs of the videos. All versions of a video move together.
     #[arg(required = true, value_name = "VIDEO")]
     videos: Vec<String>,
     /// Name or ID of the destination project. You must be a manager of both projects.
@@ -31,7 +31,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let project = find_project(&client, &args.project).await?;
     let mut ids = Vec::new();
     for name in &args.videos {
-        let video = client.video(name).await?;
+        let video = client.video_named(name).await?;
         if video.project != project.id {
             ids.push(video.id);
         }

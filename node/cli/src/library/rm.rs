@@ -1,11 +1,13 @@
 //! `reelmesh rm`: deletes videos.
 
-use protocol::http::Page;
 use protocol::http::library::trash::TrashedVideo;
+use protocol::http::library::video::Video;
+use protocol::id::VideoId;
 
 use super::trash;
 use crate::client::Client;
-use crate::{Error, Kind, Shared};
+use crate::client::matching::{Accept, Label, Named};
+use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -18,53 +20,94 @@ pub(crate) struct Args {
     permanently: bool,
 }
 
+/// A video in the library or in the trash.
+enum Target {
+    Live(Box<Video>),
+    Trashed(TrashedVideo),
+}
+
+impl Named for Target {
+    const PLURAL: &'static str = "videos";
+
+    fn label(&self) -> Label {
+        match self {
+            Self::Live(video) => Video::label(video),
+            Self::Trashed(video) => video.label(),
+        }
+    }
+}
+
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 #[expect(clippy::print_stderr, reason = "a hint beside the output")]
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
-    let mut deleted = Vec::new();
+    let mut restorable = Vec::new();
     for name in &args.videos {
-        let video = match client.video_exact(name).await {
-            Err(error) if error.kind() == Kind::NotFound && args.permanently => {
-                // Older nodes have no trash.
-                let page = client.fetch::<Page<TrashedVideo>>("/trash", &[]).await;
-                let trashed = page.map(|page| page.items).unwrap_or_default();
-                let video = trash::find_exact(&trashed, name).map_err(|_| error)?;
-                trash::remove(shared, &client, video).await?;
+        let video = match Box::pin(find(&client, name, args.permanently)).await? {
+            Target::Live(video) => video,
+            Target::Trashed(video) => {
+                trash::remove(shared, &client, &video).await?;
                 continue;
             }
-            video => video?,
         };
-        client.delete(&format!("/videos/{}", video.id)).await?;
-        deleted.push(video.id);
+        let (id, filename) = (video.id, table::printable(&video.filename));
+        client.delete(&format!("/videos/{id}")).await?;
         if args.permanently {
-            match client.delete(&format!("/trash/{}", video.id)).await {
-                // The video is already gone: unfinished uploads skip the trash, as do all videos
-                // below format level 2.
-                Err(error) if error.kind() == Kind::NotFound => {}
-                Err(error) if error.kind() == Kind::Refused => {
-                    // Permanent deletion was refused. Restore the video from the trash, so that the
-                    // failed command changes nothing.
-                    client
-                        .post(&format!("/videos/{}/restore", video.id))
-                        .await?;
-                    return Err(error);
-                }
-                purged => purged?,
-            }
+            purge(&client, id).await?;
         }
         if shared.json {
-            println!("{}", serde_json::json!({ "deleted": video.id }));
+            println!("{}", serde_json::json!({ "deleted": id }));
+            continue;
+        }
+        // The video is already deleted, so a failure to read the trash is not an error.
+        let is_trashed = if args.permanently {
+            Some(false)
         } else {
-            println!("Deleted {} ({}).", video.filename, video.id);
+            let trashed = client.trashed().await.ok();
+            trashed.map(|videos| videos.iter().any(|one| one.id == id))
+        };
+        restorable.extend((is_trashed == Some(true)).then(|| id.to_string()));
+        match is_trashed.filter(|_| table::is_terminal()) {
+            Some(true) => println!("Moved {filename} to the trash."),
+            Some(false) if args.permanently => println!("Permanently deleted {filename}."),
+            _ => println!("Deleted {} ({id}).", video.filename),
         }
     }
-    if shared.json || args.permanently {
-        return Ok(());
-    }
-    let trash = client.fetch::<Page<TrashedVideo>>("/trash", &[]).await;
-    if trash.is_ok_and(|trash| trash.items.iter().any(|one| deleted.contains(&one.id))) {
-        eprintln!("To undo, run `reelmesh trash restore NAME`.");
+    if !restorable.is_empty() {
+        let ids = restorable.join(" ");
+        eprintln!("To undo, run `reelmesh trash restore {ids}`.");
     }
     Ok(())
+}
+
+/// Finds the video to delete. With `searches_trash`, videos in the trash count as well.
+async fn find(client: &Client, name: &str, searches_trash: bool) -> Result<Target, Error> {
+    let live = |video: Video| Target::Live(Box::new(video));
+    if searches_trash {
+        let videos = match client.candidates(name).await {
+            Err(error) if error.kind() == Kind::NotFound => Vec::new(),
+            videos => videos?,
+        };
+        let trashed = client.trashed().await?.into_iter().map(Target::Trashed);
+        let all = videos.into_iter().map(live).chain(trashed);
+        if let Some(target) = client.pick(all, name, Accept::Exact).await? {
+            return Ok(target);
+        }
+    }
+    client.video_exact(name).await.map(live)
+}
+
+/// Permanently deletes a video that was just moved to the trash.
+async fn purge(client: &Client, id: VideoId) -> Result<(), Error> {
+    match client.delete(&format!("/trash/{id}")).await {
+        // The video is already gone: unfinished uploads skip the trash, as do all videos below
+        // format level 2.
+        Err(error) if error.kind() == Kind::NotFound => Ok(()),
+        Err(error) if error.kind() == Kind::Refused => {
+            // Restore the video from the trash, so that the failed command changes nothing.
+            client.post(&format!("/videos/{id}/restore")).await?;
+            Err(error)
+        }
+        purged => purged,
+    }
 }

@@ -144,8 +144,9 @@ fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
             .zip(video.frame_rate)
             .map(|(frames, rate)| {
                 format!(
-                    "{} ({frames} frames at {rate})",
-                    table::length(frames, rate)
+                    "{} ({frames} frames at {rate}{})",
+                    table::length(frames, rate),
+                    table::term(" fps", "")
                 )
             }),
     );
@@ -169,9 +170,14 @@ fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
         add(
             "audio",
             Some(format!(
-                "{}, {} channels, {} Hz, {language}{}",
+                "{}, {} {}, {} Hz, {language}{}",
                 track.codec,
                 track.channels,
+                if track.channels == 1 {
+                    table::term("channel", "channels")
+                } else {
+                    "channels"
+                },
                 track.sample_rate,
                 (track.label.as_ref()).map_or_else(String::new, |label| format!(", {label}"))
             )),

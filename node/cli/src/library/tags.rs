@@ -8,6 +8,7 @@ use reqwest::Method;
 
 use crate::access::users::print;
 use crate::client::Client;
+use crate::client::matching::is_file_name;
 use crate::table::{print_list, printable};
 use crate::{Error, Kind, Shared};
 
@@ -88,6 +89,11 @@ async fn apply(shared: &Shared, client: &Client, args: Change, adds: bool) -> Re
     }
     let mut labels = Labelling::default();
     if adds {
+        if let Some(tag) = args.tags.iter().find(|tag| is_file_name(tag)) {
+            let message = format!("{tag:?} looks like a video's name, not a tag");
+            return Err(Error::new(Kind::Usage, message)
+                .hint("to tag several videos, use `reelmesh tags add VIDEO TAG --also VIDEO`"));
+        }
         labels.add_tags = args.tags;
     } else {
         let is_unused = |tag: &&String| !videos.iter().any(|video| has_tag(video, tag));

@@ -6,9 +6,9 @@ use protocol::http::library::trash::{TrashedComment, TrashedVideo};
 use protocol::http::library::video::Video;
 use protocol::http::review::Marker;
 use protocol::id::MarkerId;
-use protocol::name::is_same;
 
-use crate::client::{Client, matching};
+use crate::client::Client;
+use crate::client::matching::{self, Accept};
 use crate::{Error, Kind, Shared, examples, table};
 
 #[derive(Debug, clap::Args)]
@@ -76,7 +76,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         }
         Action::Restore { videos } => {
             for name in &videos {
-                let found = find(&trash.items, name)?;
+                let found = find(&client, &trash.items, name, Accept::Partial).await?;
                 let path = format!("/videos/{}/restore", found.id);
                 let video: Video = client.post_json(&path, &()).await?;
                 if shared.json {
@@ -88,7 +88,8 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         }
         Action::Rm { videos } => {
             for name in &videos {
-                remove(shared, &client, find_exact(&trash.items, name)?).await?;
+                let found = find(&client, &trash.items, name, Accept::Exact).await?;
+                remove(shared, &client, found).await?;
             }
         }
         Action::Comments { restore } => comments(shared, &client, restore).await?,
@@ -170,44 +171,23 @@ async fn comments(
     Ok(())
 }
 
-/// Finds the deleted video with this exact name or full id. If several have that name, returns the
-/// most recently deleted.
-pub(super) fn find_exact<'a>(
+async fn find<'a>(
+    client: &Client,
     trash: &'a [TrashedVideo],
-    name: &str,
+    text: &str,
+    accept: Accept,
 ) -> Result<&'a TrashedVideo, Error> {
-    let is_wanted =
-        |one: &&TrashedVideo| one.id.to_string() == name || is_same(&one.filename, name);
-    trash.iter().find(is_wanted).ok_or_else(|| {
-        let hint = match candidates(trash, name).first() {
-            Some(one) => format!(
-                "did you mean {:?}? Use the exact name or the full ID",
-                one.filename
-            ),
-            None => "run `reelmesh trash ls` to list deleted videos".to_owned(),
-        };
-        Error::new(Kind::NotFound, format!("there is no {name:?} in the trash")).hint(hint)
-    })
-}
-
-/// Like [`find_exact`], but also accepts a unique part of a name or id.
-fn find<'a>(trash: &'a [TrashedVideo], text: &str) -> Result<&'a TrashedVideo, Error> {
-    find_exact(trash, text).or_else(|error| match candidates(trash, text)[..] {
-        [] => Err(error),
-        [one] => Ok(one),
-        _ => {
-            let message = format!("several videos in the trash match {text:?}");
-            Err(Error::new(Kind::Usage, message).hint("use a name or ID from `reelmesh trash ls`"))
-        }
-    })
-}
-
-fn candidates<'a>(trash: &'a [TrashedVideo], text: &str) -> Vec<&'a TrashedVideo> {
-    let mut found: Vec<&TrashedVideo> = trash.iter().collect();
-    matching::keep_best(&mut found, text, |one| &one.filename);
-    if found.is_empty() {
-        let is_match = |one: &&TrashedVideo| matching::is_id_part(text, &one.id.to_string());
-        found.extend(trash.iter().filter(is_match));
+    if let Some(video) = client.pick(trash, text, accept).await? {
+        client.announce(text, video, &video.filename);
+        return Ok(video);
     }
-    found
+    let hint = match matching::best(trash, text, Accept::Partial).first() {
+        Some(one) => format!(
+            "did you mean {:?}? Use the exact name or the full ID",
+            one.filename
+        ),
+        None => "run `reelmesh trash ls` to list deleted videos".to_owned(),
+    };
+    let message = format!("there is no video {text:?} in the trash");
+    Err(Error::new(Kind::NotFound, message).hint(hint))
 }

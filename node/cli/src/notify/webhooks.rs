@@ -14,6 +14,7 @@ use reqwest::Method;
 use crate::access::projects::find_project;
 use crate::access::users::print;
 use crate::client::Client;
+use crate::client::matching::{Label, Named, only};
 use crate::progress::print_notice;
 use crate::{Error, Kind, Shared, examples, table};
 
@@ -128,18 +129,18 @@ impl Kinds {
 async fn find(client: &Client, name: &str) -> Result<Webhook, Error> {
     let page: Page<Webhook> = client.fetch("/webhooks", &[]).await?;
     let mut found: Vec<Webhook> = page.items;
-    found.retain(|one| one.id.to_string() == name || one.url.contains(name));
-    let hint = "run `reelmesh webhooks ls` to list the webhooks that you can manage";
-    match found.len() {
-        0 => {
-            let text = format!("there is no webhook {name:?}");
-            Err(Error::new(Kind::NotFound, text).hint(hint))
-        }
-        1 => Ok(found.remove(0)),
-        number => {
-            let text = format!("{number} webhooks have {name:?} in their URL; use the ID");
-            Err(Error::new(Kind::Usage, text).hint(hint))
-        }
+    found.retain(|one| one.id.to_string() == name || (!name.is_empty() && one.url.contains(name)));
+    only(found, name)?.ok_or_else(|| {
+        Error::new(Kind::NotFound, format!("there is no webhook {name:?}"))
+            .hint("run `reelmesh webhooks ls` to list the webhooks that you can manage")
+    })
+}
+
+impl Named for Webhook {
+    const PLURAL: &'static str = "webhooks";
+
+    fn label(&self) -> Label {
+        Label::new(&self.id, &host(self))
     }
 }
 

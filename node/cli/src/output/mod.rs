@@ -22,8 +22,8 @@ pub use interrupt::{Interrupt, interruptible};
 pub use part::Part;
 
 /// Replaces the file that the user named with `content`. Like a shell redirection, it follows a
-/// symbolic link and respects a read-only file.
-pub(super) fn write(path: &Path, content: &[u8]) -> Result<(), Error> {
+/// symbolic link and respects a read-only file. See [`Part::asking`] for `force`.
+pub(super) fn write(path: &Path, content: &[u8], force: bool) -> Result<(), Error> {
     let mut target = path.to_owned();
     if !is_stdout(path)
         && let Ok(found) = fs::metadata(path)
@@ -34,7 +34,7 @@ pub(super) fn write(path: &Path, content: &[u8]) -> Result<(), Error> {
         }
         target = fs::canonicalize(path).map_err(cannot_write(path))?;
     }
-    let mut part = Part::replacing(&target)?;
+    let mut part = Part::replacing(&target)?.asking(force);
     part.write(content)?;
     part.commit()
 }

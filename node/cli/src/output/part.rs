@@ -9,7 +9,7 @@ use std::rc::Rc;
 use node_base::platform::sync_file;
 use tempfile::TempPath;
 
-use super::super::{Error, Kind};
+use super::super::{Error, Kind, prompt};
 use super::{cannot_write, is_folder, is_stdout, platform};
 
 /// An incomplete output file. Dropping it leaves the disk as it was.
@@ -22,6 +22,8 @@ pub struct Part {
     temporary: Option<TempPath>,
     /// Whether the user named the file. Otherwise only a `Folder` can commit it.
     is_explicit: bool,
+    /// Whether to ask before replacing a different file.
+    should_ask: bool,
     size_bytes: u64,
     hasher: Box<blake3::Hasher>,
     /// Declared after `temporary`, so that the folders are empty when it is dropped.
@@ -38,6 +40,13 @@ impl Part {
     /// Like [`Self::replacing`], for a file that only this user can read.
     pub fn private(path: &Path) -> Result<Self, Error> {
         Self::explicit(path, Some(0o600))
+    }
+
+    /// On a terminal, makes the commit ask before it replaces a different file, unless `force` is
+    /// set.
+    pub(crate) fn asking(mut self, force: bool) -> Self {
+        self.should_ask = !force && prompt::is_interactive();
+        self
     }
 
     fn explicit(path: &Path, mode: Option<u32>) -> Result<Self, Error> {
@@ -80,6 +89,7 @@ impl Part {
             file: Some(file),
             is_explicit: temporary.is_none(),
             temporary,
+            should_ask: false,
             size_bytes: 0,
             hasher: Box::default(),
             folders,
@@ -130,8 +140,33 @@ impl Part {
 
     /// Renames the file to its final name.
     pub fn commit(self) -> Result<(), Error> {
+        if self.should_ask && self.would_replace_other_content() {
+            let path = self.path.display();
+            if !prompt::confirm(&format!(
+                "{path} exists with different content. Replace it?"
+            )) {
+                return Err(
+                    Error::new(Kind::Refused, format!("{path} was not replaced"))
+                        .hint("choose another file name, or add --force"),
+                );
+            }
+        }
         let can_replace = self.is_explicit;
         self.rename(can_replace)
+    }
+
+    fn would_replace_other_content(&self) -> bool {
+        let Ok(found) = fs::metadata(&self.path) else {
+            return false;
+        };
+        let is_same = || {
+            let mut hasher = blake3::Hasher::new();
+            let read = File::open(&self.path).and_then(|mut file| io::copy(&mut file, &mut hasher));
+            read.is_ok() && hasher.finalize() == self.hasher.finalize()
+        };
+        self.temporary.is_some()
+            && found.len() > 0
+            && (found.len() != self.size_bytes || !is_same())
     }
 
     pub(super) fn rename(mut self, can_replace: bool) -> Result<(), Error> {

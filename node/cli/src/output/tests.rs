@@ -136,7 +136,7 @@ fn a_named_file_is_replaced_only_by_the_commit() {
     drop(Part::replacing(&path).unwrap());
     assert!(names(dir.path()).is_empty());
 
-    write(&path, b"old").unwrap();
+    write(&path, b"old", false).unwrap();
     fs::set_permissions(&path, fs::Permissions::from_mode(0o660)).unwrap();
     let mut part = Part::replacing(&path).unwrap();
     part.write(b"half").unwrap();
@@ -145,7 +145,7 @@ fn a_named_file_is_replaced_only_by_the_commit() {
 
     let link = dir.path().join("link");
     symlink(&path, &link).unwrap();
-    write(&link, b"new").unwrap();
+    write(&link, b"new", false).unwrap();
     assert_eq!(read(&path), "new");
     assert_eq!(fs::metadata(&path).unwrap().mode() & 0o777, 0o660);
     assert_eq!(names(&dir.path().join("new")), ["cut.edl"]);

@@ -274,10 +274,16 @@ async fn find_reviewer(
     });
     match &found[..] {
         [one] => Ok(Some(one.person)),
+        [] if user.is_some() => {
+            let message =
+                format!("{name:?} doesn't have permission to approve videos in this project");
+            Err(Error::new(Kind::NotFound, message)
+                .hint("the user needs the reviewer role or higher; see `reelmesh projects ls`"))
+        }
         [] => {
             let message = format!("no user named {name:?} can approve videos in this project");
             Err(Error::new(Kind::NotFound, message)
-                .hint("the user needs the reviewer role or higher; see `reelmesh projects ls`"))
+                .hint("use the exact username or full name; see `reelmesh users ls`"))
         }
         _ => {
             let message = format!("several users are named {name:?}");

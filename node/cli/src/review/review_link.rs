@@ -9,13 +9,16 @@ use protocol::http::Page;
 use protocol::http::review::review_link::{
     NewShare, Share, ShareChange, ShareItem, Visit, Watched,
 };
-use protocol::name::is_same;
 use protocol::review_link::Download;
 use reqwest::Method;
 
 use crate::access::users::print;
 use crate::client::Client;
+use crate::client::matching::Accept;
 use crate::{Error, Kind, Shared, examples, prompt, table};
+
+const NONE_VISIBLE: &str = "There are no review links that you can manage.";
+const NONE_YET: &str = "No review links yet. Create one with `reelmesh links create VIDEO`.";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -45,7 +48,7 @@ impl From<ShareArgs> for Args {
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 #[derive(Debug, clap::Args)]
 struct CreateArgs {
-    /// Names or IDs of the videos, all from one project.
+    /// Exact names or full IDs of the videos, all from one project.
     #[arg(required = true)]
     videos: Vec<String>,
     /// Always show the latest version of each video, including versions added later.
@@ -122,7 +125,13 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                 let lines = page.items.iter().map(|one| serde_json::json!(one));
                 lines.for_each(|line| println!("{line}"));
             } else if page.items.is_empty() {
-                println!("No review links yet. Create one with `reelmesh links create VIDEO`.");
+                println!("{}", table::term(NONE_VISIBLE, NONE_YET));
+            } else if table::is_terminal() {
+                let rows: Vec<[String; 6]> = page.items.iter().map(row_with_id).collect();
+                table::print(
+                    ["STATE", "VIDEOS", "GUESTS", "EXPIRES", "TITLE", "ID"],
+                    &rows,
+                );
             } else {
                 let rows: Vec<[String; 5]> = page.items.iter().map(row).collect();
                 table::print_released(["STATE", "VIDEOS", "GUESTS", "ENDS", "TITLE"], &rows);
@@ -150,7 +159,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<(), Error> {
     let mut items = Vec::new();
     for name in &args.videos {
-        let id = client.video(name).await?.id;
+        let id = client.video_named(name).await?.id;
         let mut item = ShareItem::default();
         if args.latest {
             item.newest_of = Some(id);
@@ -209,12 +218,14 @@ async fn set_ended(
     Ok(())
 }
 
-/// Finds the review link with this id, URL or title. If several match, returns the newest.
+/// Finds the review link with this id, URL or title.
 async fn find(client: &Client, name: &str) -> Result<Share, Error> {
     let page: Page<Share> = client.fetch("/shares", &[]).await?;
-    let is_wanted =
-        |one: &Share| one.id.to_string() == name || one.url == name || is_same(&one.title, name);
-    page.items.into_iter().find(is_wanted).ok_or_else(|| {
+    if let Some(share) = page.items.iter().find(|one| one.url == name) {
+        return Ok(share.clone());
+    }
+    let found = client.pick(page.items, name, Accept::Exact).await?;
+    found.ok_or_else(|| {
         Error::new(Kind::NotFound, format!("there is no review link {name:?}"))
             .hint("run `reelmesh links ls` to list review links")
     })
@@ -237,6 +248,11 @@ fn row(share: &Share) -> [String; 5] {
         share.ends_at.map_or_else(String::new, table::time_or_date),
         share.title.clone(),
     ]
+}
+
+fn row_with_id(share: &Share) -> [String; 6] {
+    let [status, videos, guests, expires, title] = row(share);
+    [status, videos, guests, expires, title, share.id.to_string()]
 }
 
 fn described(share: &Share) -> String {

@@ -1,6 +1,7 @@
 //! `reelmesh versions`: manages version stacks.
 
 use clap::Subcommand;
+use protocol::http::library::video::Video;
 use protocol::http::review::review_link::{NewVersion, Version, Versions};
 use protocol::id::VideoId;
 use protocol::review_link::Decision;
@@ -43,6 +44,9 @@ enum Action {
         /// Insert the new version directly after VIDEO instead of making it the latest.
         #[arg(long)]
         insert: bool,
+        /// Allow merging two version stacks, or changing the order of a stack.
+        #[arg(long)]
+        force: bool,
     },
     /// Remove a video from its version stack. It stays in the library as a separate video.
     #[command(
@@ -67,6 +71,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             video,
             new_version,
             insert,
+            force,
         } => {
             let mut onto = client.video(&video).await?.id;
             let new = client.video(&new_version).await?;
@@ -75,9 +80,13 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                 return Err(Error::new(Kind::Usage, message)
                     .hint("name the existing video first, then the new version"));
             }
+            let before: Versions = client.fetch(&path(onto), &[]).await?;
+            let order: Vec<VideoId> = before.versions.iter().map(|one| one.video).collect();
             if !insert {
-                let stack: Versions = client.fetch(&path(onto), &[]).await?;
-                onto = stack.versions.last().map_or(onto, |newest| newest.video);
+                onto = order.last().copied().unwrap_or(onto);
+            }
+            if !force {
+                check_only_adds(&order, onto, &new)?;
             }
             let body = NewVersion { video: new.id };
             let stack: Versions = client.post_json(&path(onto), &body).await?;
@@ -104,6 +113,28 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                 ))
             });
         }
+    }
+    Ok(())
+}
+
+/// Fails if placing `new` after `onto` would reorder the stack `order`, or merge another into it.
+fn check_only_adds(order: &[VideoId], onto: VideoId, new: &Video) -> Result<(), Error> {
+    let name = &new.filename;
+    if order.contains(&new.id) {
+        if new.id == onto || order.windows(2).any(|pair| pair == [onto, new.id]) {
+            return Ok(());
+        }
+        let message = format!("{name:?} is already in this stack, in a different position");
+        return Err(Error::new(Kind::Refused, message).hint("add --force to reorder the stack"));
+    }
+    if new.versions > 1 {
+        let message = format!(
+            "{name:?} is already in a stack of {} versions",
+            new.versions
+        );
+        return Err(Error::new(Kind::Refused, message).hint(
+            "add --force to merge the stacks, or first remove it from its stack with `reelmesh versions rm`",
+        ));
     }
     Ok(())
 }

@@ -9,10 +9,11 @@ use protocol::http::Page;
 use protocol::http::library::trash::TrashedVideo;
 use protocol::http::upload::card::{Card, CardContents, CardFile, Recording};
 use protocol::id::CardId;
-use protocol::name::{called, composed, fitted};
+use protocol::name::{composed, fitted};
 use serde::de::DeserializeOwned;
 
 use crate::client::Client;
+use crate::client::matching::{Accept, resolve};
 use crate::output::{self, Folder, Part};
 use crate::progress::{Bars, Progress};
 use crate::{Error, Kind, Shared, examples, table};
@@ -56,7 +57,7 @@ enum Action {
         /// Folder to download to, or a ZIP archive if the name ends with `.zip`.
         #[arg(short, long, value_name = "PATH")]
         output: PathBuf,
-        /// Overwrite files in the folder that have the same path but different content.
+        /// Replace existing files that have different content.
         #[arg(long)]
         force: bool,
     },
@@ -123,13 +124,13 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let Some(name) = &args.card else {
         return list(shared, &client).await;
     };
-    let id = find(&client, name).await?;
+    let id = find(&client, name, Accept::Exact).await?;
     let card: CardContents = client.fetch(&format!("/cards/{id}"), &[]).await?;
     if args.forget {
         return forget(shared, &client, &card).await;
     }
     if let Some(file) = args.output.as_ref().filter(|path| is_archive(path)) {
-        return archive(shared, &client, &card.card, file).await;
+        return archive(shared, &client, &card.card, file, args.force).await;
     }
     if let Some(folder) = &args.output {
         return fetch(shared, &client, &card, folder, args.force).await;
@@ -180,24 +181,16 @@ async fn all<T: DeserializeOwned>(client: &Client, path: &str) -> Result<Vec<T>,
     }
 }
 
-async fn find(client: &Client, name: &str) -> Result<CardId, Error> {
+pub(crate) async fn find(client: &Client, name: &str, accept: Accept) -> Result<CardId, Error> {
     if let Ok(id) = name.parse() {
         return Ok(id);
     }
     let cards: Vec<Card> = all(client, "/cards").await?;
-    let mut named = called(cards, name, |card| &card.name).into_iter();
-    match (named.next(), named.next()) {
-        (Some(card), None) => Ok(card.id),
-        (Some(_), Some(_)) => Err(Error::new(
-            Kind::Usage,
-            format!("several cards are named {name:?}"),
-        )
-        .hint("use an ID from `reelmesh cards ls`")),
-        (None, _) => Err(
-            Error::new(Kind::NotFound, format!("there is no card {name:?}"))
-                .hint("run `reelmesh cards ls` to list cards"),
-        ),
-    }
+    let card = resolve(cards, name, accept)?.ok_or_else(|| {
+        Error::new(Kind::NotFound, format!("there is no card {name:?}"))
+            .hint("run `reelmesh cards ls` to list cards")
+    })?;
+    Ok(card.id)
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
@@ -276,18 +269,24 @@ fn is_archive(path: &Path) -> bool {
     ending.is_some_and(|ending| ending.eq_ignore_ascii_case("zip")) && !output::is_folder(path)
 }
 
-async fn archive(shared: &Shared, client: &Client, card: &Card, file: &Path) -> Result<(), Error> {
+async fn archive(
+    shared: &Shared,
+    client: &Client,
+    card: &Card,
+    file: &Path,
+    force: bool,
+) -> Result<(), Error> {
     let bars = Bars::new(shared);
     let progress = Progress::new(&bars, file, &card.name, card.size_bytes);
     let from = format!("/cards/{}/archive", card.id);
-    let mut part = Part::replacing(file)?;
+    let mut part = Part::replacing(file)?.asking(force);
     client
         .download_observed(&from, &mut part, &mut |bytes| {
             progress.advance(bytes.len() as u64);
         })
         .await?;
-    part.commit()?;
     progress.clear();
+    part.commit()?;
     let files = card.videos + card.other_files;
     say(
         shared,
@@ -554,7 +553,7 @@ impl ExistingChecksums {
         list.commit()?;
         // An unreadable chain is left unchanged; the new checksum file is valid without it.
         if let Some(longer) = mhl::chain(known.as_deref(), number, &title, &c4.text()) {
-            output::write(&chain, longer.as_bytes())?;
+            output::write(&chain, longer.as_bytes(), true)?;
         }
         Ok(lists.join(title))
     }

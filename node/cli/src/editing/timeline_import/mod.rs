@@ -43,8 +43,8 @@ pub(crate) struct Args {
     /// Render each event as a file, and download it into this folder.
     #[arg(long, value_name = "FOLDER", conflicts_with_all = ["dry_run", "format"])]
     files: Option<PathBuf>,
-    /// Overwrite files in the folder that have the same name but different content.
-    #[arg(long, requires = "files")]
+    /// Replace existing files that have different content.
+    #[arg(long)]
     force: bool,
     /// How to render the files.
     #[arg(long, value_enum, default_value_t = ModeArg::Smart)]
@@ -240,7 +240,7 @@ async fn write(
     if let Some(remarks) = remarks {
         print_notice(&export::decoded(&remarks));
     }
-    output::write(file, &document)
+    output::write(file, &document, args.force)
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]

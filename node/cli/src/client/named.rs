@@ -1,0 +1,112 @@
+//! How each kind of object is matched by name, and listed if the name is ambiguous.
+
+use protocol::http::access::users::{Group, Member, Person, Project};
+use protocol::http::editing::proxy::Lut;
+use protocol::http::editing::proxy_rule::ProxyRule;
+use protocol::http::library::trash::TrashedVideo;
+use protocol::http::library::video::Video;
+use protocol::http::review::SavedSearch;
+use protocol::http::review::review_link::Share;
+use protocol::http::upload::card::Card;
+
+use super::matching::{Label, Named};
+use crate::table::{count, time};
+
+impl Named for Video {
+    const PLURAL: &'static str = "videos";
+
+    fn label(&self) -> Label {
+        Label::new(&self.id, &self.filename)
+            .detail(format!("added {}", time(self.created_at)))
+            .in_project(self.project)
+    }
+}
+
+impl Named for TrashedVideo {
+    const PLURAL: &'static str = "videos";
+
+    fn label(&self) -> Label {
+        Label::new(&self.id, &self.filename)
+            .detail(format!("moved to the trash {}", time(self.deleted_at)))
+            .in_project(self.project)
+    }
+}
+
+impl Named for Share {
+    const PLURAL: &'static str = "review links";
+
+    fn label(&self) -> Label {
+        Label::new(&self.id, &self.title)
+            .detail(format!("created {}", time(self.created_at)))
+            .in_project(self.project)
+    }
+}
+
+impl Named for Card {
+    const PLURAL: &'static str = "cards";
+
+    fn label(&self) -> Label {
+        Label::new(&self.id, &self.name)
+            .detail(format!("added {}", time(self.created_at)))
+            .detail(count(self.videos, "video"))
+    }
+}
+
+impl Named for SavedSearch {
+    const PLURAL: &'static str = "saved searches";
+
+    fn label(&self) -> Label {
+        Label::new(&self.id, &self.name)
+            .detail(format!("created {}", time(self.created_at)))
+            .in_project(self.project)
+    }
+}
+
+impl Named for ProxyRule {
+    const PLURAL: &'static str = "rules";
+
+    fn label(&self) -> Label {
+        Label::new(&self.id, &self.name).detail(format!("created {}", time(self.created_at)))
+    }
+}
+
+impl Named for Lut {
+    const PLURAL: &'static str = "LUTs";
+
+    fn label(&self) -> Label {
+        Label::new(&self.blake3, &self.name)
+    }
+}
+
+impl Named for Project {
+    const PLURAL: &'static str = "projects";
+
+    fn label(&self) -> Label {
+        Label::new(&self.id, &self.name)
+    }
+}
+
+impl Named for Person {
+    const PLURAL: &'static str = "users";
+
+    fn label(&self) -> Label {
+        Label::new(&self.id, &self.name)
+    }
+}
+
+impl Named for Group {
+    const PLURAL: &'static str = "groups";
+
+    fn label(&self) -> Label {
+        Label::new(&self.id, &self.name)
+    }
+}
+
+impl Named for Member {
+    const PLURAL: &'static str = "members";
+
+    fn label(&self) -> Label {
+        let kind = if self.is_group { "group" } else { "user" };
+        Label::new(&self.id, &self.name).detail(kind.to_owned())
+    }
+}
