@@ -46,7 +46,7 @@ const measure = async (file, driver) => {
   const beforeMs = workersMs(node);
   const { jobs, pieces } = await render(node, file);
   for (const { log } of driver ? pieces : []) {
-    assert.match(log, /Using GPU .* to decode, scale, encode\./);
+    assert.match(log, /Using GPU .* to decode, scale and encode\./);
     assert.doesNotMatch(log, /Retrying/);
   }
   const ownMs = workersMs(node) - beforeMs - driverMs(jobs);

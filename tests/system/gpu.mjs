@@ -121,17 +121,16 @@ const failing = await driver("nvidia");
 await onNewNode(failing, async (node) => {
   failing.configure({ fail_at: 5 });
   const { log } = await renderChecked(node, "failure-in-mid-piece", 2);
-  assert.match(
-    log,
-    /GPU nvidia0 failed\. Retrying with (GPU decoding and software encoding|software only)\. Reason: \S/,
-  );
+  assert.match(log, /GPU nvidia0 failed\. Retrying (with the GPU used only to .*|in software)\. Reason: \S/);
+  assert.match(log, /The GPU failed to encode this video/);
+  assert.doesNotMatch(log, /damaged|Reason: .*\.c\(\d+\)/);
 });
 
 if (decodes) {
   await onNewNode(await driver("nvidia", { max_decode_size: 1024 }), async (node) => {
     const { log } = await renderChecked(node, "too-large", 1, "1280x720");
     assert.match(log, /1280.720.*1024/);
-    assert.match(log, /Using GPU nvidia0 .* to (scale, )?encode\./);
+    assert.match(log, /Using GPU nvidia0 .* to (scale and )?encode\./);
     assert.doesNotMatch(log, /Retrying/);
   });
 }

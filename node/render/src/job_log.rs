@@ -55,6 +55,14 @@ impl Logs {
         self.log_line_at(job, text, now());
     }
 
+    /// Empties the log of `job` for a new attempt.
+    pub(crate) fn clear(&self, job: JobId) {
+        let mut kept = self.kept.lock().expect("no holder panics");
+        if let Some(lines) = kept.jobs.get_mut(&job) {
+            lines.clear();
+        }
+    }
+
     fn log_line_at(&self, job: JobId, text: &str, at: Timestamp) {
         let mut kept = self.kept.lock().expect("no holder panics");
         let kept = &mut *kept;
@@ -206,6 +214,16 @@ mod tests {
         for number in 1..=JOBS_MAX as u64 {
             logs.log_line(job(number), "x");
         }
+        assert_eq!(logs.lines(job(0)), []);
+        assert_eq!(logs.lines(job(1)).len(), 1);
+    }
+
+    #[test]
+    fn clearing_a_log_keeps_those_of_other_jobs() {
+        let logs = Logs::default();
+        logs.log_line(job(0), "first attempt");
+        logs.log_line(job(1), "other job");
+        logs.clear(job(0));
         assert_eq!(logs.lines(job(0)), []);
         assert_eq!(logs.lines(job(1)).len(), 1);
     }

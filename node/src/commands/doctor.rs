@@ -59,8 +59,8 @@ pub(crate) async fn run(shared: &Shared, args: &Args) -> Result<(), Error> {
     let client = Client::new(&local)?;
     let running = client.readiness::<Readiness>().await;
     let mut steps = Vec::new();
-    let runs = running.is_some();
-    app::examine(&config, &node, &node_cli::environment, runs, |step| {
+    let warnings = running.as_ref().map(|ready| ready.warnings.as_slice());
+    app::examine(&config, &node, &node_cli::environment, warnings, |step| {
         origin::print_step(shared, &step);
         steps.push(step);
     })

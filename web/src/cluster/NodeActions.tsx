@@ -169,7 +169,7 @@ export function TokenForm({ role }: { role: string }) {
             </p>
           )}
           <p className="hint">{ADD_NODE.orCommand}</p>
-          <Snippet text={`reelmesh token create --role ${role}`} />
+          <Snippet text={`reelmesh tokens create --role ${role}`} />
         </>
       )}
     </>

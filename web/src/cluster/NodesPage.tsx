@@ -205,8 +205,9 @@ function NodeCard({ node, now, allNodes }: NodeCardProps) {
         <div className="meters numeric">
           <Meter
             name={NODES.jobs}
-            value={NODES.slots(node.slots_busy, slots)}
-            permille={slots > 0 ? Math.floor((node.slots_busy * 1000) / slots) : 0}
+            value={NODES.slots(node.slots_busy, node.slots, slots - node.slots)}
+            // Light jobs run beside the slots, so there can be more jobs than slots.
+            permille={permilleOf(Math.min(node.slots_busy, slots), slots) ?? 0}
           />
           {node.cpu_permille !== null && (
             <Meter

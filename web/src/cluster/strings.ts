@@ -33,7 +33,8 @@ export const NODES = texts("NODES", {
   version: (version: string) => `version ${version}`,
   seen: (ago: string) => `last seen ${ago}`,
   jobs: "Jobs",
-  slots: (busy: number, all: number) => `${busy} of ${count(all, "slot")}`,
+  slots: (jobs: number, cpu: number, gpu: number) =>
+    `${jobs} running · ${gpu > 0 ? `${cpu} CPU + ${gpu} GPU slots` : count(cpu, "slot")}`,
   cpu: "CPU",
   cores: (percent: string, cores: number) => `${percent} of ${count(cores, "core")}`,
   memory: "Memory",
@@ -97,8 +98,7 @@ export const ALERTS = texts("ALERTS", {
   gpuDisabledAdvice:
     "The node renders without this GPU and tests it again within ten minutes. Run “reelmesh doctor --gpu” on the node for details.",
   noEncoder: (name: string) => `${name} can’t render, because none of its encoders passed the startup test.`,
-  noEncoderAdvice:
-    "Install GStreamer’s x264 or openh264 plugin on the node and restart it, or set its slots (the number of jobs it runs at once) to 0.",
+  noEncoderAdvice: "Install GStreamer’s x264 or openh264 plugin on the node and restart it.",
   barred: (name: string, work: string, until: string, reason: string) =>
     `${name} failed several jobs in a row (${work}). Until ${until}, these jobs will go to other nodes where possible. Last error: ${reason}`,
   barredAdvice:

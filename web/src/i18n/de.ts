@@ -1224,7 +1224,8 @@ export default {
     version: (version) => `Version ${version}`,
     seen: (ago) => `zuletzt online: ${ago}`,
     jobs: "Jobs",
-    slots: (busy, all) => `${busy} von ${n(all, "Slot", "Slots")}`,
+    slots: (jobs, cpu, gpu) =>
+      `${jobs} aktiv · ${gpu > 0 ? `Slots: ${cpu} CPU + ${gpu} GPU` : n(cpu, "Slot", "Slots")}`,
     cpu: "CPU",
     cores: (percent, cores) => `${percent} von ${n(cores, "Kern", "Kernen")}`,
     memory: "Arbeitsspeicher",
@@ -1291,7 +1292,7 @@ export default {
     noEncoder: (name) =>
       `${name} kann nicht rendern, weil keiner seiner Encoder den Test beim Start bestanden hat.`,
     noEncoderAdvice:
-      "Installieren Sie auf dem Knoten das GStreamer-Plugin x264 oder openh264 und starten Sie ihn neu, oder setzen Sie seine Slots (die Zahl gleichzeitiger Jobs) auf 0.",
+      "Installieren Sie auf dem Knoten das GStreamer-Plugin x264 oder openh264 und starten Sie ihn neu.",
     barred: (name, work, until, reason) =>
       `Auf ${name} sind mehrere Jobs in Folge fehlgeschlagen (${work}). Bis ${until} werden daher andere Knoten bevorzugt. Letzter Fehler: ${reason}`,
     barredAdvice:

@@ -1220,7 +1220,8 @@ export default {
     version: (version) => `version ${version}`,
     seen: (ago) => `dernier contact ${ago}`,
     jobs: "Tâches",
-    slots: (busy, all) => `${n(busy, "slot", "slots")} sur ${grouped(all)}`,
+    slots: (jobs, cpu, gpu) =>
+      `${jobs} en cours · ${gpu > 0 ? `${n(cpu, "slot", "slots")} CPU + ${gpu} GPU` : n(cpu, "slot", "slots")}`,
     cpu: "CPU",
     cores: (percent, cores) => `${percent} de ${n(cores, "cœur", "cœurs")}`,
     memory: "Mémoire",
@@ -1287,8 +1288,7 @@ export default {
       "Le nœud effectue le rendu sans ce GPU et le teste à nouveau dans les dix minutes. Exécutez « reelmesh doctor --gpu » sur le nœud pour en savoir plus.",
     noEncoder: (name) =>
       `${name} ne peut pas effectuer de rendu, car aucun de ses encodeurs n’a réussi le test de démarrage.`,
-    noEncoderAdvice:
-      "Installez le plug-in GStreamer x264 ou openh264 sur le nœud et redémarrez-le, ou réglez son nombre de slots (tâches simultanées) sur 0.",
+    noEncoderAdvice: "Installez le plug-in GStreamer x264 ou openh264 sur le nœud et redémarrez-le.",
     barred: (name, work, until, reason) =>
       `Plusieurs tâches de suite ont échoué sur ${name} (${work}). Les autres nœuds sont donc prioritaires jusqu’à ${until}. Dernière erreur : ${reason}`,
     barredAdvice:

@@ -56,3 +56,16 @@ it("shows a failure, however much else is done", () => {
   );
   expect(group?.state).toBe("failed");
 });
+
+it("estimates a re-render without the jobs of the first render", () => {
+  const earlier = { started_at: "2026-01-01T09:00:00Z", finished_at: "2026-01-01T09:00:05Z" };
+  const [group] = groupsOf(
+    [
+      job("a", { kind: "probe", ...earlier }),
+      job("a", { state: "waiting", ...earlier }),
+      job("a", { state: "running", progress_permille: 500, started_at: "2026-01-01T10:00:00Z" }),
+    ],
+    START + 10_000,
+  );
+  expect(group?.secondsLeft).toBe(30);
+});

@@ -22,6 +22,8 @@ const STATES: readonly JobState[] = ["failed", "running", "waiting", "cancelled"
 /** Earlier estimates would be far off. */
 const ESTIMATE_FROM_PERMILLE = 20;
 const ESTIMATE_FROM_SECONDS = 2;
+/** Jobs that finished before a longer pause, as before a re-render, are left out of the estimate. */
+const PAUSE_MS = 10_000;
 
 /** Groups jobs by video, in the order of their first jobs. */
 export function groupsOf(jobs: readonly Job[], nowMs: number): Group[] {
@@ -30,16 +32,31 @@ export function groupsOf(jobs: readonly Job[], nowMs: number): Group[] {
   return [...byVideo.values()].map((each) => groupOf(each, nowMs));
 }
 
+const progress = ({ state, progress_permille }: Job) =>
+  state === "done" ? 1000 : state === "running" ? progress_permille : 0;
+const progressOf = (jobs: readonly Job[]) => jobs.reduce((sum, job) => sum + progress(job), 0);
+
+/** Extrapolates from the progress since the last pause. */
+function secondsLeftOf(jobs: readonly Job[], running: readonly Job[], nowMs: number): number | null {
+  const at = (time: string | null) => (time === null ? nowMs : Date.parse(time));
+  const recent = [...running];
+  let beganMs = Math.min(...running.map((job) => at(job.started_at)));
+  const done = jobs.filter(({ state }) => state === "done");
+  for (const job of done.sort((a, b) => at(b.finished_at) - at(a.finished_at))) {
+    if (at(job.finished_at) < beganMs - PAUSE_MS) break;
+    recent.push(job);
+    beganMs = Math.min(beganMs, at(job.started_at));
+  }
+  const seconds = (nowMs - beganMs) / 1000;
+  const made = progressOf(recent);
+  if (seconds < ESTIMATE_FROM_SECONDS || made < ESTIMATE_FROM_PERMILLE * jobs.length) return null;
+  return Math.ceil((seconds * (1000 * jobs.length - progressOf(jobs))) / made);
+}
+
 function groupOf(jobs: readonly Job[], nowMs: number): Group {
   const [{ video, filename }] = jobs as [Job];
-  const progress = ({ state, progress_permille }: Job) =>
-    state === "done" ? 1000 : state === "running" ? progress_permille : 0;
-  const permille = Math.floor(jobs.reduce((sum, job) => sum + progress(job), 0) / jobs.length);
+  const permille = Math.floor(progressOf(jobs) / jobs.length);
   const running = jobs.filter(({ state }) => state === "running");
-  const starts = jobs.flatMap(({ started_at }) => (started_at ? [Date.parse(started_at)] : []));
-  const seconds = (nowMs - Math.min(...starts)) / 1000;
-  const canEstimate =
-    running.length > 0 && permille >= ESTIMATE_FROM_PERMILLE && seconds >= ESTIMATE_FROM_SECONDS;
   return {
     video,
     filename,
@@ -48,6 +65,6 @@ function groupOf(jobs: readonly Job[], nowMs: number): Group {
     permille,
     done: jobs.filter(({ state }) => state === "done").length,
     nodes: [...new Set(running.flatMap(({ node }) => node ?? []))].sort(),
-    secondsLeft: canEstimate ? Math.ceil((seconds * (1000 - permille)) / permille) : null,
+    secondsLeft: running.length > 0 ? secondsLeftOf(jobs, running, nowMs) : null,
   };
 }

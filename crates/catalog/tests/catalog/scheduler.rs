@@ -709,7 +709,7 @@ fn a_flood_of_renders_does_not_hide_a_probe() {
     let view = view.with_job(&world.catalog, last);
     assert_eq!(
         waiting_because(&view, last.id, at_ms(0)),
-        ["Waiting for a free slot on node a (3 of 3 in use)."]
+        ["Waiting for one of the 3 jobs on node a to finish."]
     );
 }
 

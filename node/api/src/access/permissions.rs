@@ -57,7 +57,16 @@ pub(crate) fn check(
     if act == Permission::Watch || may(act) {
         return Ok(());
     }
-    Err(Error::lacks(act))
+    Err(refusal(kind, act))
+}
+
+fn refusal(kind: Object, act: Permission) -> Error {
+    if kind == Object::Job && act == Permission::Edit {
+        return Error::not_allowed(
+            "You don't have permission to read job logs or manage jobs in this project. Ask a project manager for the editor role.",
+        );
+    }
+    Error::lacks(act)
 }
 
 /// An object that is referenced in a request path.
@@ -197,5 +206,17 @@ impl Access {
 
     pub(crate) fn person(&self) -> Option<PersonId> {
         self.0.person
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refusal_for_a_job_mentions_its_log() {
+        let text = |kind| format!("{:?}", refusal(kind, Permission::Edit));
+        assert!(text(Object::Job).contains("read job logs"));
+        assert!(text(Object::Video).contains("upload"));
     }
 }

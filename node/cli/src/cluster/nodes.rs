@@ -276,12 +276,30 @@ fn row(node: &Node) -> [String; 11] {
         },
         state,
         node.lag.to_string(),
-        format!("{} of {} busy", node.slots_busy, node.total_slots()),
+        describe_slots(
+            node.slots_busy,
+            node.slots,
+            node.total_slots(),
+            table::is_terminal(),
+        ),
         node.cpu_permille.map_or_else(String::new, table::percent),
         node.disk_free_bytes.map_or_else(String::new, table::bytes),
         node.encoders.join(" "),
         node.sandbox.clone(),
     ]
+}
+
+/// Light jobs run beside the slots, so a node can have more `jobs` than slots. Piped output keeps its
+/// released form as long as the jobs fit.
+fn describe_slots(jobs: u16, cpu: u16, total: u16, is_terminal: bool) -> String {
+    if !is_terminal && jobs <= total {
+        return format!("{jobs} of {total} busy");
+    }
+    let running = table::count(jobs.into(), "job");
+    match total - cpu {
+        0 => format!("{cpu} ({running} running)"),
+        gpu => format!("{cpu} CPU + {gpu} GPU ({running} running)"),
+    }
 }
 
 /// Describes a pending raise of the format level for the user; empty if the level is the newest.
@@ -314,5 +332,20 @@ pub fn describe_level(level: &ClusterLevel, now: Timestamp) -> String {
         None => format!(
             "The cluster is at data format level {current}, and all nodes support level {next}. Run `reelmesh cluster finalise` to finalise the upgrade. After that, nodes cannot be downgraded."
         ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn more_jobs_than_slots_are_not_shown_as_busy_slots() {
+        assert_eq!(describe_slots(2, 1, 3, false), "2 of 3 busy");
+        assert_eq!(
+            describe_slots(6, 1, 3, false),
+            "1 CPU + 2 GPU (6 jobs running)"
+        );
+        assert_eq!(describe_slots(1, 2, 2, true), "2 (1 job running)");
     }
 }

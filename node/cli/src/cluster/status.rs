@@ -68,6 +68,7 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
     let responding = responding.or_else(|| nodes.iter().find(|node| node.leader));
     let mut all_alerts = alerts(&client).await;
     all_alerts.extend(offline_alerts(&nodes));
+    all_alerts.extend(gpu_alerts(&nodes));
     let status = Status {
         server: client.shown().to_owned(),
         version: responding.map(|node| node.version.clone()),
@@ -106,6 +107,20 @@ fn offline_alerts(nodes: &[Node]) -> Vec<String> {
     let (all, offline) = (voters.clone().count(), voters.filter(is_offline).count());
     if offline > 0 && all - offline == all / 2 + 1 {
         alerts.push("If another voter fails, the cluster will become read-only.".to_owned());
+    }
+    alerts
+}
+
+/// The disabled GPUs of other nodes. `/readyz` reports those of the responding node.
+fn gpu_alerts(nodes: &[Node]) -> Vec<String> {
+    let mut alerts = Vec::new();
+    for node in nodes
+        .iter()
+        .filter(|node| node.state == "up" && node.watches.is_none())
+    {
+        for gpu in node.gpus.iter().filter(|gpu| gpu.state == "disabled") {
+            alerts.push(format!("GPU {} on node {} is disabled.", gpu.id, node.name));
+        }
     }
     alerts
 }
@@ -223,6 +238,17 @@ mod tests {
         assert!(alerts(&["up"]).is_empty());
         assert_eq!(alerts(&["away", "up", "up"]), [offline, at_risk]);
         assert_eq!(alerts(&["away", "up", "up", "up", "up"]), [offline]);
+    }
+
+    #[test]
+    fn a_disabled_gpu_of_another_node_is_an_alert() {
+        let mut nodes = [
+            voter("a", "up", &[("disabled", &[])]),
+            voter("b", "up", &[("available", &[]), ("disabled", &[])]),
+            voter("c", "away", &[("disabled", &[])]),
+        ];
+        nodes[0].watches = Some(Vec::new());
+        assert_eq!(gpu_alerts(&nodes), ["GPU nvidia1 on node b is disabled."]);
     }
 
     #[test]

@@ -1,6 +1,9 @@
 //! Pure: the pipelines that an attempt tries on a GPU, and which stage a failure is attributed to.
 
+use protocol::failure::Failure;
 use protocol::gpu::{Filters, Gpu, Stages};
+
+use super::status;
 
 /// One pipeline to try.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -49,6 +52,58 @@ pub fn names(stages: Stages) -> Vec<&'static str> {
     ];
     let used = all.into_iter().filter(|(_, is_used)| *is_used);
     used.map(|(name, _)| name).collect()
+}
+
+/// The stages as a phrase, such as `decode, scale and encode`.
+pub fn phrase(stages: Stages) -> String {
+    match names(stages).as_slice() {
+        [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
+        other => other.concat(),
+    }
+}
+
+/// A failure's technical reason, without GStreamer's source locations. It leaves out the failure's
+/// message, which is written for software rendering and may blame the file.
+pub fn reason(failure: &Failure) -> String {
+    // GStreamer's errors have the form "ERROR; FILE(LINE): FUNCTION (): ELEMENT:\nCAUSE".
+    let mut lines = failure.detail.trim().lines();
+    let Some(first) = lines.next() else {
+        return failure.code.replace('_', " ");
+    };
+    let text = match first.split_once("; ") {
+        Some((error, location)) if location.contains("): ") => {
+            let error = error.trim_end_matches('.');
+            let cause = lines.next();
+            cause.map_or_else(|| error.to_owned(), |cause| format!("{error}: {cause}"))
+        }
+        _ => first.to_owned(),
+    };
+    status::shorten(text.trim_end_matches([' ', ';', '.']))
+}
+
+/// Whether an element could not be opened, which is how an encoder reports its session limit.
+/// Errors in negotiation or in the middle of a stream have other causes.
+pub(super) fn failed_to_open(reason: &str) -> bool {
+    ["Failed to open", "failed to change its state"]
+        .iter()
+        .any(|text| reason.contains(text))
+}
+
+/// Says which stage made the `failed` steps fail, if the step that `succeeded` shows it.
+pub fn explain(failed: &[Stages], succeeded: Stages) -> Option<String> {
+    let stages = failed.iter().find_map(|&stages| {
+        Some(match cause(stages, succeeded)? {
+            Cause::Encoder => "encode".to_owned(),
+            Cause::Source => phrase(Stages {
+                sessions: 0,
+                ..stages
+            })
+            .replace(" and ", " or "),
+        })
+    })?;
+    Some(format!(
+        "The GPU failed to {stages} this video, but software succeeded."
+    ))
 }
 
 /// The part of a GPU that caused a failure.

@@ -12,7 +12,7 @@ use protocol::id::VideoId;
 use super::fallback::{self, Cause, Step};
 use super::status;
 
-/// A GPU is disabled after this many consecutive encoder failures with no other session open.
+/// A GPU is disabled after this many consecutive encoder failures.
 const FAILURES_MAX: u8 = 2;
 /// Automatic slots per GPU. A GPU has few video engines, so further jobs would only share them.
 const AUTO_SLOTS_MAX: u16 = 3;
@@ -66,6 +66,8 @@ struct Entry {
     /// A session limit learnt from a failure, and when it expires.
     lowered: Option<(u16, u64)>,
     failures: u8,
+    /// The video of the last encoder failure that was counted.
+    failed_video: Option<VideoId>,
     /// The failure that disabled it, and its time.
     disabled: Option<(String, u64)>,
     busy_until_ms: u64,
@@ -223,17 +225,23 @@ impl Pool {
             self.retries = 0;
         }
         for failure in &grant.failures {
-            match fallback::cause(failure.stages, stages) {
-                None => {}
-                Some(Cause::Source) => {
+            let is_shared = failure.other_sessions > 0;
+            let Some(cause) = fallback::cause(failure.stages, stages) else {
+                continue;
+            };
+            match cause {
+                Cause::Source => {
                     entry.undecodable.retain(|_, expiry_ms| now_ms < *expiry_ms);
                     entry.undecodable.insert(grant.video, now_ms + REMEMBER_MS);
                 }
-                // Assume that the session limit was reached; other programs can hold sessions too.
-                Some(Cause::Encoder) if failure.other_sessions > 0 => {
+                // This video is already known to fail, so it says nothing new about a GPU in use.
+                Cause::Encoder if is_shared && entry.failed_video == Some(grant.video) => {}
+                // The session limit was reached; other programs can hold sessions too.
+                Cause::Encoder if is_shared && fallback::failed_to_open(&failure.reason) => {
                     entry.lowered = Some((failure.other_sessions, now_ms + REMEMBER_MS));
                 }
-                Some(Cause::Encoder) => {
+                Cause::Encoder => {
+                    entry.failed_video = Some(grant.video);
                     entry.failures = entry.failures.saturating_add(1);
                     if entry.failures == FAILURES_MAX {
                         entry.disabled = Some((failure.reason.clone(), now_ms));
@@ -271,7 +279,11 @@ impl Pool {
                 status.decodes.clear();
                 status.filters.clear();
                 status.problems.push(format!(
-                    "Its encoder failed repeatedly on videos that software could encode. It will be tested again within ten minutes. Last error: {reason}"
+                    "Its encoder failed repeatedly on videos that software could encode. It will be tested again within ten minutes. Last error: {reason}."
+                ));
+            } else if let Some((limit, _)) = entry.lowered.filter(|(_, until)| now_ms < *until) {
+                status.problems.push(format!(
+                    "Its encoder could not open another session, so its session limit is lowered to {limit} for up to ten minutes. Check whether another program is encoding on this machine."
                 ));
             }
             status
@@ -326,6 +338,7 @@ impl Pool {
             sessions: 0,
             lowered: None,
             failures: 0,
+            failed_video: None,
             disabled: None,
             busy_until_ms: 0,
             undecodable: BTreeMap::new(),

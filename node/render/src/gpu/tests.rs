@@ -2,16 +2,20 @@
 
 use std::collections::BTreeMap;
 
+use protocol::failure::{Failure, FailureClass};
 use protocol::gpu::{Api, Decoder, Filters, Gpu, GpuEncoder, GpuState, Stages};
 use protocol::id::VideoId;
 use protocol::media::Resolution;
 use protocol::time::Timestamp;
 use protocol::worker::Encoder;
 
-use super::fallback::names;
+use super::fallback::{self, names};
 use super::pool::{Grant, Pool, Refusal, Sizing};
 
 const MINUTE: u64 = 60_000;
+const NOT_OPENED: &str = "Could not initialize supporting library: Failed to open encoder";
+const NOT_NEGOTIATED: &str =
+    "Internal data stream error: streaming stopped, reason not-negotiated (-4)";
 const SIZING: Sizing = Sizing {
     ladder_sessions: 4,
     slots: None,
@@ -86,6 +90,16 @@ fn slots(pool: &Pool, now_ms: u64) -> Vec<u16> {
 
 /// Runs an attempt with steps that succeed if `works` says so, and returns the steps that it tried.
 fn attempt(pool: &mut Pool, index: u64, now_ms: u64, works: fn(Stages) -> bool) -> Vec<String> {
+    attempt_with_error(pool, index, now_ms, works, NOT_OPENED)
+}
+
+fn attempt_with_error(
+    pool: &mut Pool,
+    index: u64,
+    now_ms: u64,
+    works: fn(Stages) -> bool,
+    reason: &str,
+) -> Vec<String> {
     let mut grant = take(pool, index, now_ms);
     let mut all: Vec<Stages> = grant.steps.iter().map(|step| step.stages).collect();
     all.push(Stages::default());
@@ -97,7 +111,7 @@ fn attempt(pool: &mut Pool, index: u64, now_ms: u64, works: fn(Stages) -> bool) 
             break;
         }
         if let Some(next) = all.get(number + 1) {
-            pool.step_failed(&mut grant, stages, *next, "out of memory");
+            pool.step_failed(&mut grant, stages, *next, reason);
         }
     }
     pool.release(&grant);
@@ -198,7 +212,67 @@ fn an_encoder_failure_beside_other_sessions_lowers_the_limit_for_a_while() {
     assert_eq!(attempt(&mut pool, 2, 0, broken_encoder), ["decode"]);
     pool.release(&running);
     assert_eq!(slots(&pool, 10 * MINUTE - 1), [1]);
+    assert!(pool.statuses(0)[0].problems[0].contains("lowered to 4"));
     assert_eq!(slots(&pool, 10 * MINUTE), [3]);
+    assert!(pool.statuses(10 * MINUTE)[0].problems.is_empty());
+}
+
+#[test]
+fn a_stream_error_is_not_taken_for_the_session_limit() {
+    let mut pool = pool(vec![nvidia(12)]);
+    let _running = take(&mut pool, 1, 0);
+    for _ in 0..5 {
+        attempt_with_error(&mut pool, 2, 0, broken_encoder, NOT_NEGOTIATED);
+    }
+    assert_eq!(slots(&pool, 0), [3]);
+    // A second video shows that the encoder is the cause.
+    attempt_with_error(&mut pool, 3, 0, broken_encoder, NOT_NEGOTIATED);
+    assert_eq!(pool.statuses(0)[0].state, GpuState::Disabled);
+}
+
+#[test]
+fn a_video_that_failed_on_an_idle_gpu_does_not_lower_the_limit() {
+    let mut pool = pool(vec![nvidia(12)]);
+    attempt(&mut pool, 2, 0, broken_encoder);
+    let _running = take(&mut pool, 1, 0);
+    attempt(&mut pool, 2, 0, broken_encoder);
+    assert_eq!(slots(&pool, 0), [3]);
+}
+
+#[test]
+fn a_reason_has_no_source_locations_and_does_not_blame_the_file() {
+    let reason = |detail: &str| {
+        let message = "The file may be damaged.";
+        fallback::reason(&Failure::new(
+            FailureClass::Input,
+            "not_decodable",
+            message,
+            detail,
+        ))
+    };
+    let detail = "Internal data stream error.; ../plugins/elements/gstqueue.c(1570): gst_queue_loop (): /GstPipeline:pipeline1/GstQueue:entry:\nstreaming stopped, reason not-negotiated (-4)";
+    assert_eq!(reason(detail), NOT_NEGOTIATED);
+    assert_eq!(reason("Out of memory.; "), "Out of memory");
+    assert_eq!(reason(""), "not decodable");
+}
+
+#[test]
+fn the_stage_that_failed_is_named() {
+    let encode = Stages {
+        sessions: 4,
+        ..Stages::default()
+    };
+    let all = Stages {
+        decode: true,
+        scale: true,
+        ..encode
+    };
+    assert_eq!(fallback::phrase(all), "decode, scale and encode");
+    let source = fallback::explain(&[all], encode).unwrap();
+    assert!(source.contains("failed to decode or scale this video"));
+    let encoder = fallback::explain(&[all, encode], Stages { sessions: 0, ..all }).unwrap();
+    assert!(encoder.contains("failed to encode this video"));
+    assert_eq!(fallback::explain(&[], all), None);
 }
 
 #[test]
@@ -213,7 +287,7 @@ fn a_failing_encoder_is_disabled_and_tested_again_with_backoff() {
         let status = pool.statuses(now_ms).remove(0);
         assert_eq!((status.state, status.slots), (GpuState::Disabled, 0));
         assert_eq!(status.encoder, None);
-        assert!(status.problems[0].ends_with("out of memory"));
+        assert!(status.problems[0].contains(NOT_OPENED));
         now_ms += minutes * MINUTE;
         assert!(!pool.begin_trial(now_ms - 1));
         assert!(pool.begin_trial(now_ms));

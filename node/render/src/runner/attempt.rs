@@ -23,6 +23,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
 use super::gpu_lease::SharedPool;
+use super::processor::may_be_caused_by_gpu;
 use crate::job_log::Logs;
 use crate::outbox::{self, Outbox};
 use crate::preview::rendering;
@@ -116,6 +117,12 @@ impl AttemptContext {
             job,
             &match &result {
                 Ok(_) => "Finished and verified.".to_owned(),
+                // The caller logs the reason and falls back. The message may blame the file.
+                Err(StopReason::Failed(failure))
+                    if attempt.gpu.is_some() && may_be_caused_by_gpu(failure) =>
+                {
+                    String::new()
+                }
                 Err(StopReason::Failed(failure)) => {
                     format!("Failed ({}): {}", failure.code, failure.message)
                 }

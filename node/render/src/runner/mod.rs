@@ -292,9 +292,12 @@ impl Service {
                     if !has_encoder {
                         warn!("no working encoder found: this node cannot render");
                     }
+                    let gpus: Vec<String> = (self.options.status.gpus.borrow().iter())
+                        .map(|gpu| protocol::http::cluster::node::Gpu::from(gpu).summary())
+                        .collect();
                     info!(
                         software = ?self.software,
-                        gpus = ?*self.options.status.gpus.borrow(),
+                        gpus = %gpus.join(". "),
                         sandbox = %self.sandbox,
                         "ready to render"
                     );

@@ -9,8 +9,8 @@ use tracing::warn;
 
 use super::attempt::{AttemptContext, Outcome};
 use super::gpu_lease::GpuLease;
+use crate::gpu::fallback;
 use crate::gpu::pool::Refusal;
-use crate::gpu::{fallback, status};
 use crate::task::AttemptTask;
 
 impl AttemptContext {
@@ -22,7 +22,8 @@ impl AttemptContext {
         stop: &CancellationToken,
     ) -> Outcome {
         let log = |line: &str| self.log_line(attempt.job, line);
-        log(&format!("Attempt {} started.", attempt.epoch));
+        self.logs.clear(attempt.job);
+        log("Attempt started.");
         let mut pauses = self.rest.clone();
         let was_paused = pauses.borrow_and_update().is_some();
         let placed = attempt.processor == Some(Processor::Gpu);
@@ -76,27 +77,35 @@ impl AttemptContext {
             self.log_line(job, &reason);
         }
         let mut attempt = attempt.clone();
+        let mut failed = Vec::new();
         loop {
             let step = steps.next();
             let stages = step.as_ref().map_or_else(Stages::default, |s| s.stages);
             attempt.gpu = step.map(|step| step.gpu);
             if let Some(gpu) = &attempt.gpu {
-                let (id, name, used) = (&gpu.id, &gpu.name, fallback::names(stages).join(", "));
+                let (id, name, used) = (&gpu.id, &gpu.name, fallback::phrase(stages));
                 self.log_line(job, &format!("Using GPU {id} ({name}) to {used}."));
             }
             let outcome = self.run(&attempt, &mut on_progress, stop).await;
             match (&outcome, &attempt.gpu) {
                 (Outcome::Failed(failure), Some(gpu)) if may_be_caused_by_gpu(failure) => {
                     let next = steps.peek().map_or_else(Stages::default, |s| s.stages);
-                    let reason = format!("{} {}", failure.message, failure.detail);
-                    let reason = status::shorten(&reason);
+                    let reason = fallback::reason(failure);
                     let (id, with) = (&gpu.id, describe_fallback(next));
-                    warn!(%job, gpu = %id, code = %failure.code, %reason, "GPU failed, retrying with {with}");
-                    let line = format!("GPU {id} failed. Retrying with {with}. Reason: {reason}");
+                    warn!(%job, gpu = %id, code = %failure.code, %reason, "GPU failed, retrying {with}");
+                    let line = format!("GPU {id} failed. Retrying {with}. Reason: {reason}.");
                     self.log_line(job, &line);
+                    self.log_line(
+                        job,
+                        &format!("Details ({}): {}", failure.code, failure.detail),
+                    );
+                    failed.push(stages);
                     lease.step_failed(stages, next, &reason);
                 }
                 (Outcome::Finished(_, Some(_)), _) => {
+                    if let Some(line) = fallback::explain(&failed, stages) {
+                        self.log_line(job, &line);
+                    }
                     lease.succeeded(stages, self.now_ms());
                     return outcome;
                 }
@@ -106,16 +115,14 @@ impl AttemptContext {
     }
 }
 
-fn may_be_caused_by_gpu(failure: &Failure) -> bool {
+pub(super) fn may_be_caused_by_gpu(failure: &Failure) -> bool {
     !failure.code.starts_with("disk_") && !failure.code.starts_with("original_")
 }
 
-fn describe_fallback(next: Stages) -> &'static str {
+fn describe_fallback(next: Stages) -> String {
     if next == Stages::default() {
-        "software only"
-    } else if next.sessions > 0 {
-        "software decoding and GPU encoding"
+        "in software".to_owned()
     } else {
-        "GPU decoding and software encoding"
+        format!("with the GPU used only to {}", fallback::phrase(next))
     }
 }

@@ -25,13 +25,16 @@ const SLOW_SYNC: Duration = Duration::from_millis(100);
 const SYNCS: u32 = 8;
 
 /// Runs all checks, and passes each result to `tell` as it is known. Leaves nothing on the disk.
+///
+/// `node_warnings` are those of the node's `/readyz`, or `None` if the node is not running.
 pub(crate) async fn examine(
     config: &Config,
     node: &config::Node,
     environment: node_core::origin::Environment<'_>,
-    runs: bool,
+    node_warnings: Option<&[String]>,
     mut tell: impl FnMut(Step),
 ) {
+    let runs = node_warnings.is_some();
     let mut created = match config.origin.store() {
         Ok(config::Store::Folder(path)) => missing(&node.data_dir.join(path)),
         _ => Vec::new(),
@@ -88,7 +91,7 @@ pub(crate) async fn examine(
         timed("mail", began, mail(&config.mail.server, mailer).await);
     }
     let began = Instant::now();
-    let (encoders, gpus) = rendering::check(config, node).await;
+    let (encoders, gpus) = rendering::check(config, node, node_warnings.unwrap_or_default()).await;
     timed("rendering", began, encoders);
     for gpu in gpus {
         timed("gpu", Instant::now(), gpu);

@@ -59,14 +59,26 @@ fn broken(error: &dyn std::fmt::Display) -> CheckResult {
 }
 
 /// Returns the result for the encoders, and one for each GPU.
-pub(super) async fn check(config: &Config, node: &config::Node) -> (CheckResult, Vec<CheckResult>) {
+pub(super) async fn check(
+    config: &Config,
+    node: &config::Node,
+    node_warnings: &[String],
+) -> (CheckResult, Vec<CheckResult>) {
     let uses_gpus = config.render.hardware == config::Hardware::Auto;
     let trial = match Trial::run(config, node, uses_gpus).await {
         Ok(trial) => trial,
         Err(result) => return (result, Vec::new()),
     };
     let gpus = trial.hardware.gpus.iter();
-    let mut gpus: Vec<_> = gpus.map(|gpu| check_gpu(config, gpu)).collect();
+    let mut gpus: Vec<_> = gpus
+        .map(|gpu| check_gpu(&describe(config, gpu), node_warnings))
+        .collect();
+    if uses_gpus && gpus.is_empty() && !node_render::device_files().is_empty() {
+        gpus.push(warning(
+            "a GPU driver is loaded, but no GPU was found",
+            "check that nvidia-smi lists the GPU and, in a container, that it is passed through; see docs/guides/gpu-nodes.md",
+        ));
+    }
     if !uses_gpus && !node_render::device_files().is_empty() {
         gpus.push(warning(
             "this machine has a GPU, but render.hardware is \"never\"",
@@ -81,9 +93,16 @@ pub(super) fn describe(config: &Config, gpu: &Gpu) -> body::Gpu {
     body::Gpu::from(&status::describe(gpu, render::ladder_sessions(config)))
 }
 
-fn check_gpu(config: &Config, gpu: &Gpu) -> CheckResult {
-    let described = describe(config, gpu);
-    if gpu.is_usable() && described.problems.is_empty() {
+fn check_gpu(described: &body::Gpu, node_warnings: &[String]) -> CheckResult {
+    let name = format!("{} ({})", described.id, described.name);
+    let is_usable = described.state == "available";
+    let disabled = format!("GPU {name} is disabled");
+    if is_usable && node_warnings.iter().any(|text| text.starts_with(&disabled)) {
+        warning(
+            format!("{name} passed this short test, but the running node has disabled it"),
+            "run `reelmesh doctor --gpu` for a longer test",
+        )
+    } else if is_usable && described.problems.is_empty() {
         ok(described.summary())
     } else {
         warning(described.summary(), described.problems.join(" "))
@@ -100,7 +119,7 @@ async fn check_encoders(config: &Config, trial: &Trial) -> CheckResult {
     }
     let mut names: Vec<String> = (gpus.iter())
         .filter_map(|gpu| gpu.encoder.as_ref())
-        .map(|encoder| format!("{} ({} at once)", encoder.element, encoder.sessions))
+        .map(|encoder| format!("{} (session limit {})", encoder.element, encoder.sessions))
         .collect();
     let elements = software.iter().filter_map(|kind| kind.software_element());
     names.extend(elements.map(str::to_owned));
@@ -150,5 +169,27 @@ async fn reads_raw(launcher: &Launcher, scratch: &Path, format: &str) -> bool {
     match launcher.run(&request, clocks, |_| {}, &stop).await {
         End::Failed(failure) => failure.code != "not_media",
         _ => true,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_gpu_that_the_node_has_disabled_is_not_called_available() {
+        let gpu = body::Gpu {
+            id: "nvidia0".to_owned(),
+            name: "T4".to_owned(),
+            state: "available".to_owned(),
+            slots: 0,
+            encoder: None,
+            decodes: Vec::new(),
+            filters: Vec::new(),
+            problems: Vec::new(),
+        };
+        let seen = |text: &str| check_gpu(&gpu, &[text.to_owned()]).1;
+        assert!(seen("GPU nvidia0 (T4) is disabled.").ends_with("has disabled it"));
+        assert!(seen("GPU nvidia1 (T4) is disabled.").ends_with("is available"));
     }
 }

@@ -149,7 +149,7 @@ impl Gpu {
             parts.push(format!("decodes {}", self.decodes.join(", ")));
         }
         if !self.filters.is_empty() {
-            parts.push(format!("can {}", self.filters.join(", ")));
+            parts.push(format!("filters: {}", self.filters.join(", ")));
         }
         if let Some(encoder) = &self.encoder {
             parts.push(format!("encodes H.264 with {encoder}"));

@@ -87,7 +87,16 @@ pub fn waiting_because(
             let load = placement::load_of(&forecast.loads, node);
             let obstacle = placement::obstacle(view, node, load, job, Processor::Cpu, now);
             let is_full = matches!(obstacle, Some(Obstacle::SlotsBusy { .. }));
-            let own = obstacle.map(|obstacle| obstacle_sentence(&node.name, &obstacle));
+            let own = obstacle.map(|obstacle| match obstacle {
+                // This limit includes the light jobs that run beside the slots.
+                Obstacle::SlotsBusy { busy, slots } if slots > node.slots_of(Processor::Cpu) => {
+                    format!(
+                        "Waiting for one of the {busy} jobs on node {} to finish.",
+                        node.name
+                    )
+                }
+                other => obstacle_sentence(&node.name, &other),
+            });
             own.into_iter()
                 .chain(gpu_sentence(node, load, job).filter(|_| is_full))
         })
@@ -153,8 +162,9 @@ fn wait_sentence(view: &View, Wait { busy, free }: &Wait) -> String {
 fn gpu_sentence(node: &NodeView, load: Load, job: &WaitingJob) -> Option<String> {
     let (name, busy, slots) = (&node.name, load.gpu, node.gpus.slots);
     if node.offers(Processor::Gpu, job) {
+        // More jobs than slots can be running after the GPU has lost slots.
         return (busy >= slots).then(|| {
-            format!("Waiting for a free GPU slot on node {name} ({busy} of {slots} in use).")
+            format!("Waiting for a free GPU slot on node {name} ({slots} of {slots} in use).")
         });
     }
     (node.gpus.is_busy && job.workload.is_some())
