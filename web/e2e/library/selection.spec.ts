@@ -26,6 +26,10 @@ test("selects with mouse and keyboard, and deletes with undo", async ({ page, ap
   await press(page, "Escape");
   await expect(selected).toHaveCount(0);
 
+  await press(page, "Home", "x", "ArrowRight", "ArrowRight", "Shift+X");
+  await expect(selected).toHaveCount(3);
+  await press(page, "Escape");
+
   await press(page, "Home", "Space", "Shift+ArrowRight", "Shift+ArrowRight");
   await expect(selected).toHaveCount(3);
   await press(page, "Delete");
@@ -51,7 +55,7 @@ test(
       await api.post(`/videos/${id}/clips`, { name: `From ${filename}`, in_frame: 3, out_frame: 40 });
     await openLibrary(page);
     await selectVideos(page, 0, 1);
-    await button(selectionBar(page), "Export subclips").click();
+    await button(selectionBar(page), "Export subclips and comments").click();
     const { name, text } = await download(page, () => menuItem(page, /^OTIO/).click());
     expect(name).toMatch(/\.otio$/);
     for (const { filename } of [videos.main, videos.second]) expect(text).toContain(`From ${filename}`);

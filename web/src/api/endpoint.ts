@@ -72,6 +72,11 @@ export async function loadEndpoints() {
   await probe(current).catch(() => undefined);
 }
 
+/** Whether the browser has no network and can't reach the node. A node on this machine needs no network. */
+export async function isOffline(): Promise<boolean> {
+  return !navigator.onLine && (await probe(current).catch(() => null)) === null;
+}
+
 /** Pure: the nodes that a page at the origin `home` may ask, without the node behind `home`; those of its site first. */
 export function othersOf(nodes: readonly Node[], home: string): Endpoint[] {
   // A node lists watched folders only for itself, which identifies it. Its configured address does not, since the

@@ -1,9 +1,10 @@
 // The frame of every page: skip link, navigation, state of the connection and the uploads, notifications.
 
+import { onlineManager } from "@tanstack/react-query";
 import { lazy, Suspense, useEffect, useLayoutEffect, useState, type ReactNode } from "react";
 import { useMe } from "../access/api";
 import { useConnection } from "../api/connection";
-import { useEndpoint } from "../api/endpoint";
+import { isOffline, useEndpoint } from "../api/endpoint";
 import { percent } from "../lib/format";
 import { PageBarSlot } from "./pageBar";
 import { isPlainClick, Link, openedFrom, usePath } from "../lib/router";
@@ -170,21 +171,34 @@ function ConnectionNote() {
 
 /** Explains longer interruptions. It overlays the page, so that the layout does not shift. */
 function ConnectionAlert() {
-  const lost = useConnection() === "lost";
+  const connection = useConnection();
+  const lost = connection === "lost";
   const { signIn } = useEndpoint();
   const [shown, setShown] = useState(false);
-  const [offline, setOffline] = useState(() => !navigator.onLine);
+  const [offline, setOffline] = useState(false);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: checks again when the event stream changes state
   useLayoutEffect(() => {
-    const update = () => setOffline(!navigator.onLine);
-    // The connection may have broken before anything listened.
+    let latest = 0;
+    const update = () => {
+      const check = ++latest;
+      void isOffline().then((found) => {
+        if (check !== latest) return;
+        setOffline(found);
+        // React Query would otherwise pause all requests whenever the browser has no network.
+        onlineManager.setOnline(!found);
+      });
+    };
+    // The network may have gone before anything listened. Without one, a change of the event stream's state is the
+    // only sign that the node has gone or come back.
     update();
     addEventListener("online", update);
     addEventListener("offline", update);
     return () => {
+      latest += 1;
       removeEventListener("online", update);
       removeEventListener("offline", update);
     };
-  }, []);
+  }, [connection]);
   useEffect(() => {
     const timer = setTimeout(() => setShown(lost), lost ? 6000 : 0);
     return () => clearTimeout(timer);

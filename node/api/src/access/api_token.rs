@@ -181,10 +181,11 @@ pub(crate) async fn revoke(
     let uploads = api.catalog.read(|catalog| unfinished(catalog, &name));
     let revoke = AccessCommand::RevokeToken { name };
     api.catalog.propose(caller, Command::Access(revoke)).await?;
+    // Only a node can abort an upload. The caller's permission was checked for the revocation.
     for upload in uploads {
         match api
             .catalog
-            .propose(caller, Command::AbortUpload { upload })
+            .propose(Caller::Node, Command::AbortUpload { upload })
             .await
         {
             // The upload was completed in the meantime.

@@ -197,7 +197,13 @@ impl Access {
             };
             let is_known = wanted == ProjectId::LIBRARY || catalog.project(wanted).is_some();
             if !is_known || !self.0.sees(wanted) {
-                return Err(Error::project_not_found(wanted));
+                let archived = catalog
+                    .project(wanted)
+                    .filter(|found| found.is_closed && catalog.manages(&self.0, wanted));
+                return Err(match archived {
+                    Some(found) => Error::project_archived(&found.name),
+                    None => Error::project_not_found(wanted),
+                });
             }
             let may = catalog.permits(&self.0, Permission::Edit, wanted);
             may.then_some(wanted).ok_or_else(|| Error::lacks(Permission::Edit))

@@ -27,6 +27,8 @@ pub(crate) fn url_for_links(api: &Api, headers: &HeaderMap) -> Option<String> {
 pub struct Pages {
     by_node: Arc<BTreeMap<String, String>>,
     public: Option<WebOrigin>,
+    /// This node's address under a name in its certificate, if its configured address isn't in it.
+    certified: Option<String>,
     policy: HeaderValue,
 }
 
@@ -50,6 +52,7 @@ impl Pages {
         Self {
             by_node: Arc::new(by_node),
             public: None,
+            certified: None,
             policy: HeaderValue::try_from(policy(&nodes)).expect("plain text"),
         }
     }
@@ -58,6 +61,12 @@ impl Pages {
     #[must_use]
     pub fn behind(self, public: Option<WebOrigin>) -> Self {
         Self { public, ..self }
+    }
+
+    /// Sets the address that links use in place of this node's configured one.
+    #[must_use]
+    pub fn certified_as(self, certified: Option<String>) -> Self {
+        Self { certified, ..self }
     }
 
     /// The public address of the web UI, if it is behind a proxy.
@@ -79,7 +88,7 @@ impl Pages {
         let is_better = |url: &&str| !url.strip_prefix("http://").is_some_and(is_loopback);
         match &self.public {
             Some(public) => Some(public.as_str()),
-            None => self.of(node).filter(is_better),
+            None => (self.certified.as_deref()).or_else(|| self.of(node).filter(is_better)),
         }
     }
 
@@ -242,5 +251,14 @@ mod tests {
     fn origins_have_no_default_port() {
         let pages = pages(&["http://a:80", "https://b:443", "https://c:80"]);
         assert_eq!(pages.origins(), ["http://a", "https://b", "https://c:80"]);
+    }
+
+    #[test]
+    fn links_prefer_the_name_in_the_certificate() {
+        let named = "https://a.example:8080";
+        let pages = Pages::new([("a".to_owned(), "https://10.0.0.1:8080".to_owned())]);
+        let pages = pages.certified_as(Some(named.to_owned()));
+        assert_eq!(pages.instead_of("localhost", "a"), Some(named));
+        assert_eq!(pages.instead_of("b.example:8080", "a"), None);
     }
 }

@@ -365,6 +365,13 @@ impl Error {
         Self::new(StatusCode::NOT_FOUND, "project_not_found", detail)
     }
 
+    /// Shares its status and code with [`Self::project_not_found`], which clients already handle.
+    pub(super) fn project_archived(name: &str) -> Self {
+        let detail =
+            format!("Project {name:?} is archived. Unarchive it or choose another project.");
+        Self::new(StatusCode::NOT_FOUND, "project_not_found", detail)
+    }
+
     pub(super) fn webhook_not_found(id: WebhookId) -> Self {
         let detail = format!("Webhook {id} was not found.");
         Self::new(StatusCode::NOT_FOUND, "webhook_not_found", detail)

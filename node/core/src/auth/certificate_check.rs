@@ -6,6 +6,8 @@
     clippy::iter_over_hash_type
 )]
 
+use std::net::IpAddr;
+
 use protocol::time::{Span, Timestamp};
 use rustls::pki_types::{CertificateDer, ServerName};
 
@@ -75,6 +77,29 @@ impl Validity {
         time.into_iter().chain(self.foreign(host)).collect()
     }
 
+    /// The DNS name to use in links if the certificate doesn't cover `address`: the one whose first
+    /// label is among `labels`, or else its only name.
+    pub fn name_instead_of(&self, address: IpAddr, labels: &[&str]) -> Option<String> {
+        let certificate = webpki::EndEntityCert::try_from(&self.certificate).ok()?;
+        let address = ServerName::IpAddress(address.into());
+        if certificate
+            .verify_is_valid_for_subject_name(&address)
+            .is_ok()
+        {
+            return None;
+        }
+        let names: Vec<&str> = certificate.valid_dns_names().collect();
+        let own = labels.iter().find_map(|label| {
+            let mut names = names.iter().copied();
+            names.find(|name| first_label(name).eq_ignore_ascii_case(first_label(label)))
+        });
+        let only = match names[..] {
+            [name] if !name.starts_with('*') && name != "localhost" => Some(name),
+            _ => None,
+        };
+        own.or(only).map(str::to_owned)
+    }
+
     fn warn_before(&self) -> Span {
         let third = self.until.since(self.from).as_millis() / 3;
         WARN_BEFORE.min(Span::from_millis(third))
@@ -98,6 +123,10 @@ impl Validity {
             mend: "get a certificate that includes that name, or set node.peer to a name that the certificate covers",
         })
     }
+}
+
+fn first_label(name: &str) -> &str {
+    name.split_once('.').map_or(name, |(label, _)| label)
 }
 
 fn listed(names: &[&str]) -> String {
@@ -239,5 +268,31 @@ mod tests {
         let at = |days: u64| short.from + Span::from_secs(days * 86_400);
         assert_eq!(short.complaints(None, at(3)), []);
         assert_eq!(short.complaints(None, at(5)).len(), 1);
+    }
+
+    #[test]
+    fn links_use_the_nodes_dns_name_if_its_address_is_not_covered() {
+        let name = |names: &[&str]| {
+            let names: Vec<String> = names.iter().copied().map(str::to_owned).collect();
+            let made = rcgen::generate_simple_self_signed(names).unwrap();
+            let validity = Validity::of(made.cert.der()).unwrap();
+            validity.name_instead_of([10, 0, 0, 2].into(), &["node-2", "Render.local"])
+        };
+        for (names, expected) in [
+            (
+                ["node-1.example", "node-2.example"].as_slice(),
+                Some("node-2.example"),
+            ),
+            (
+                ["edit.example", "render.example"].as_slice(),
+                Some("render.example"),
+            ),
+            (["reels.example"].as_slice(), Some("reels.example")),
+            (["node-2.example", "10.0.0.2"].as_slice(), None),
+            (["a.example", "b.example"].as_slice(), None),
+            (["*.example.com"].as_slice(), None),
+        ] {
+            assert_eq!(name(names).as_deref(), expected, "{names:?}");
+        }
     }
 }

@@ -10,6 +10,7 @@ use argon2::password_hash::{PasswordHasher as _, PasswordVerifier as _};
 use argon2::{Algorithm, Argon2, Params, Version};
 use protocol::cluster::node_status::{StatusReport, WrongPasswords};
 use protocol::id::NodeId;
+use protocol::name::folded;
 use tokio::sync::{Semaphore, oneshot, watch};
 
 /// Memory in KiB, rounds and lanes: a check takes about 20 ms of one core.
@@ -133,31 +134,51 @@ impl Passwords {
     ) -> Result<bool, Error> {
         let key = hashed(name, address);
         self.check_wait(key, Instant::now())?;
-        let is_right = self
-            .work(move || verify(&password, stored.as_deref()))
-            .await?;
-        let mut wrong = self.wrong.lock().unwrap_or_else(PoisonError::into_inner);
-        if is_right {
-            wrong.remove(&key);
-        } else {
-            let now = Instant::now();
-            wrong.retain(|_, (_, at)| now.duration_since(*at) < FORGOTTEN_AFTER);
-            if wrong.len() >= COUNTS_MAX {
-                let oldest = wrong.iter().min_by_key(|(_, (_, at))| *at);
-                if let Some(oldest) = oldest.map(|(key, _)| *key) {
-                    wrong.remove(&oldest);
-                }
+        let passwords = self.clone();
+        // The attempt is counted on the password thread, before the check. Otherwise, concurrent
+        // attempts would all pass the limit, and those of a client that disconnects wouldn't count.
+        let attempt = move || {
+            passwords.count_attempt(key, Instant::now())?;
+            let is_right = verify(&password, stored.as_deref());
+            let mut wrong = passwords
+                .wrong
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner);
+            if is_right {
+                wrong.remove(&key);
+            } else if let Some((_, at)) = wrong.get_mut(&key) {
+                *at = Instant::now();
             }
-            let (count, at) = wrong.entry(key).or_insert((0, now));
-            *count += 1;
-            *at = now;
+            Ok::<_, Error>(is_right)
+        };
+        self.work(attempt).await?
+    }
+
+    /// Checks the limit and counts an attempt as failed, in one atomic step.
+    fn count_attempt(&self, key: u64, now: Instant) -> Result<(), Error> {
+        let elsewhere = self.counted_elsewhere(key);
+        let mut wrong = self.wrong.lock().unwrap_or_else(PoisonError::into_inner);
+        Self::backoff(&wrong, key, elsewhere, now)?;
+        wrong.retain(|_, (_, at)| now.duration_since(*at) < FORGOTTEN_AFTER);
+        if wrong.len() >= COUNTS_MAX && !wrong.contains_key(&key) {
+            let oldest = wrong.iter().min_by_key(|(_, (_, at))| *at);
+            if let Some(oldest) = oldest.map(|(key, _)| *key) {
+                wrong.remove(&oldest);
+            }
         }
-        Ok(is_right)
+        let (count, at) = wrong.entry(key).or_insert((0, now));
+        *count += 1;
+        *at = now;
+        Ok(())
     }
 
     fn check_wait(&self, key: u64, now: Instant) -> Result<(), Error> {
         let elsewhere = self.counted_elsewhere(key);
         let wrong = self.wrong.lock().unwrap_or_else(PoisonError::into_inner);
+        Self::backoff(&wrong, key, elsewhere, now)
+    }
+
+    fn backoff(wrong: &FailureCounts, key: u64, elsewhere: u32, now: Instant) -> Result<(), Error> {
         let Some((count, at)) = wrong.get(&key) else {
             return Ok(());
         };
@@ -211,8 +232,10 @@ static THREADS: LazyLock<mpsc::Sender<Task>> = LazyLock::new(|| {
     sender
 });
 
+/// The key of a failure count. Names are normalised as in the user lookup, so that all spellings of
+/// a name share one count. Nodes exchange these keys, so they must not change between releases.
 fn hashed(name: &str, address: &str) -> u64 {
-    let text = format!("{}\n{address}", name.to_lowercase());
+    let text = format!("{}\n{address}", folded(name.trim()));
     let hash = *blake3::hash(text.as_bytes()).as_bytes();
     hash.iter()
         .take(8)
@@ -318,5 +341,26 @@ mod tests {
         assert_eq!(attempt("10.0.0.2").await, Ok(false));
         assert_eq!(attempt("10.0.0.2").await, Ok(false));
         assert_eq!(passwords.wrong()[0].count, 2);
+    }
+
+    #[test]
+    fn all_spellings_of_a_name_share_one_count() {
+        for spelling in [" ren\u{e9}\t", "RENE\u{301}", "ren\u{e9}\u{fe0f}"] {
+            assert_eq!(hashed(spelling, "::1"), hashed("ren\u{e9}", "::1"));
+        }
+        let released = blake3::hash(b"ana\n::1");
+        assert_eq!(hashed("ana", "::1").to_be_bytes(), released.as_bytes()[..8]);
+    }
+
+    #[tokio::test]
+    async fn concurrent_attempts_cannot_exceed_the_limit() {
+        let passwords = Passwords::default();
+        // With a count this high, the backoff outlasts the test even on a slow machine.
+        let long_ago = Instant::now().checked_sub(WAIT_MAX).unwrap();
+        let key = hashed("ana", "::1");
+        passwords.wrong.lock().unwrap().insert(key, (40, long_ago));
+        let attempts = (0..20).map(|_| passwords.verify("ana", "::1", "wrong".to_owned(), None));
+        let results = futures::future::join_all(attempts).await;
+        assert_eq!(results.iter().filter(|result| result.is_ok()).count(), 1);
     }
 }

@@ -2,11 +2,13 @@
 //!
 //! Nodes authenticate each other with certificates of the cluster's own CA instead.
 
+use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::{Duration, SystemTime};
 
 use node_base::authority::provider;
+use node_base::config::Node;
 use protocol::time::Timestamp;
 use rustls::ServerConfig;
 use rustls::pki_types::pem::{self, PemObject as _};
@@ -94,6 +96,21 @@ impl Certificate {
     pub fn complaints(&self, host: Option<&str>, now: Timestamp) -> Vec<Complaint> {
         let validity = self.validity();
         validity.map_or_else(Vec::new, |validity| validity.complaints(host, now))
+    }
+
+    /// The URL of this node's web UI under one of the certificate's DNS names. `None` unless the
+    /// configuration yields an IP address that the certificate doesn't cover.
+    pub fn url_by_name(&self, node: &Node) -> Option<String> {
+        let host = node.page_host()?;
+        let address: IpAddr = host.trim_matches(['[', ']']).parse().ok()?;
+        // A node on loopback refuses requests for other host names.
+        if address.is_loopback() {
+            return None;
+        }
+        let machine = sysinfo::System::host_name().unwrap_or_default();
+        let labels = [node.name.as_str(), machine.trim()];
+        let name = self.validity()?.name_instead_of(address, &labels)?;
+        Some(format!("https://{name}:{}", node.http.port()))
     }
 
     fn validity(&self) -> Option<Validity> {

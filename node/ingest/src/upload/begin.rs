@@ -6,7 +6,7 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::upload::{OpenUpload, Upload};
 use node_base::runtime::{blocking, now};
-use protocol::id::{BlobHash, UploadId, VideoId};
+use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::name;
 use protocol::time::Timestamp;
 use protocol::upload::card::Place;
@@ -98,6 +98,10 @@ impl Handle {
         }
         let _one_at_a_time = self.inner().opening.lock().await;
         let mut begin = begin;
+        // A watched folder must not import a file again after its video was moved.
+        if !begin.is_trusted {
+            begin.key = begin.key.map(|key| self.key_in(caller.project(), key));
+        }
         // Never resume an upload that belongs to another API token.
         begin.key = begin.key.filter(|key| self.is_free(key, begin.owner));
         if let Some(live) = begin.key.and_then(|key| self.by_key(&key)) {
@@ -119,7 +123,7 @@ impl Handle {
             }
         }
         if !begin.is_fresh
-            && let Some(live) = self.keyless(&begin, &filename).await?
+            && let Some(live) = self.keyless(caller.project(), &begin, &filename).await?
         {
             return self.resume(live).await;
         }
@@ -289,6 +293,29 @@ impl Handle {
         Ok(())
     }
 
+    /// The key for uploading a file to `project`. A client's key identifies only the file, so if
+    /// an upload to another project has it, this upload gets a key of its own.
+    fn key_in(&self, project: ProjectId, key: FileKey) -> FileKey {
+        let video_of = |key: &FileKey| {
+            let local = self.by_key(key).map(|live| live.video());
+            local.or_else(|| self.begun(key).map(|open| open.video))
+        };
+        let own = project_key(project, key);
+        let is_taken = video_of(&key).is_some_and(|video| self.is_in_other_project(video, project));
+        if is_taken || video_of(&own).is_some() {
+            own
+        } else {
+            key
+        }
+    }
+
+    fn is_in_other_project(&self, video: VideoId, project: ProjectId) -> bool {
+        self.inner().catalogue.read(|catalogue| {
+            let video = catalogue.video(video);
+            video.is_some_and(|video| *video.project != project)
+        })
+    }
+
     /// Whether the earlier upload with this key, if there is one, belongs to the same API token.
     fn is_free(&self, key: &FileKey, owner: Option<BlobHash>) -> bool {
         let is_own = |live: Arc<ActiveUpload>| live.meta().owner == owner;
@@ -305,6 +332,7 @@ impl Handle {
     /// that.
     async fn keyless(
         &self,
+        project: ProjectId,
         begin: &Begin<'_>,
         filename: &str,
     ) -> Result<Option<Arc<ActiveUpload>>, Error> {
@@ -320,6 +348,7 @@ impl Handle {
                 && meta.owner == begin.owner
                 && name::is_same(&meta.filename, filename)
                 && live.session().hash(0) == Some(&first)
+                && !self.is_in_other_project(meta.video, project)
         });
         let Some(live) = found else { return Ok(None) };
         let shared = Arc::clone(&live);
@@ -350,4 +379,13 @@ impl Handle {
         catalogue.linearize().await?;
         Ok(is_gone())
     }
+}
+
+/// Derives a key that is specific to `project`, and the same on every node.
+fn project_key(project: ProjectId, key: FileKey) -> FileKey {
+    let mut bytes = [0; 32];
+    bincode::encode_into_slice(key, &mut bytes, bincode::config::standard())
+        .expect("a key has 32 bytes");
+    let hash = ChunkHash::from_bytes(bytes);
+    FileKey::new(&project.to_string(), 0, Timestamp::default(), &hash, &hash)
 }

@@ -160,7 +160,15 @@ impl Handle {
             if let Some(project) = project
                 && !(catalogue.project(project).is_some() && rights.sees(project))
             {
-                return Err(Error::Invalid(format!("project {project} was not found")));
+                let archived = catalogue
+                    .project(project)
+                    .filter(|found| found.is_closed && catalogue.manages(&rights, project));
+                return Err(match archived {
+                    Some(found) => Error::Archived {
+                        name: found.name.clone(),
+                    },
+                    None => Error::Invalid(format!("project {project} was not found")),
+                });
             }
             let home = || catalogue.home(&rights).unwrap_or_default();
             if owner.is_none() && project.is_none() {

@@ -137,6 +137,8 @@ pub enum Error {
     Busy { index: u32 },
     #[error("{0}")]
     Invalid(String),
+    #[error("project {name:?} is archived; unarchive it or choose another project")]
+    Archived { name: String },
     #[error("the upload was interrupted: {0}")]
     Gone(String),
     #[error("an earlier disk error stopped this upload; restart the node")]
@@ -181,7 +183,7 @@ impl Error {
             Self::Catalogue(coordinator::raft::Error::Rejected(why)) if why.is_over_quota() => {
                 ErrorCode::QuotaExceeded
             }
-            Self::Invalid(_) => ErrorCode::InvalidRequest,
+            Self::Invalid(_) | Self::Archived { .. } => ErrorCode::InvalidRequest,
             Self::Poisoned | Self::Spool(_) | Self::Blob(_) => ErrorCode::Storage,
             Self::Draining { .. } | Self::Catalogue(coordinator::raft::Error::Rejected(_)) => {
                 ErrorCode::Refused
@@ -200,10 +202,10 @@ impl Error {
         let mut chars = text.chars();
         let first = chars.next().map(|c| c.to_ascii_uppercase());
         let said: String = first.into_iter().chain(chars).collect();
-        match self.code() {
+        match (self, self.code()) {
             // The reason is sufficient, so no advice is appended.
-            ErrorCode::Refused => format!("{said}."),
-            code => format!("{said}. {}", code.advice()),
+            (Self::Archived { .. }, _) | (_, ErrorCode::Refused) => format!("{said}."),
+            (_, code) => format!("{said}. {}", code.advice()),
         }
     }
 }

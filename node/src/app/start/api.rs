@@ -133,7 +133,9 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
         publish,
     } = handles;
     let url = |node: &Node| Some((node.name.clone(), node.page_url()?));
-    let pages = Pages::new(config.nodes.iter().filter_map(url));
+    let public = core.net.public.as_ref();
+    let certified = public.and_then(|public| public.url_by_name(&core.node));
+    let pages = Pages::new(config.nodes.iter().filter_map(url)).certified_as(certified);
     let contact = catalog.clone();
     Ok(Api {
         catalog: catalog.clone(),

@@ -18,7 +18,7 @@ import { SELECTION } from "./strings";
 import { ActionMenu } from "../../ui/ActionMenu";
 import { Icon } from "../../ui/Icon";
 import { stackSelected } from "../../review/versions/stack";
-import { exportSubclips, retryFailedJobs } from "./bulk";
+import { exportSubclips, isExportable, retryFailedJobs } from "./bulk";
 import {
   archiveName,
   canDownloadFolder,
@@ -53,7 +53,7 @@ export default function SelectionBar({ videos, total, onAll, onClear, onDelete }
   const analysed = videos.filter(({ duration_frames }) => duration_frames !== null);
   const [labelsOpen, setLabelsOpen] = useState(false);
   const [isSharing, setSharing] = useState(false);
-  const withClips = videos.filter(({ clips }) => (clips ?? []).length > 0);
+  const exportable = videos.filter(isExportable);
   const retryable = videos.filter(({ status, error }) => status === "failed" && error?.retryable);
 
   // Preloaded, so that text typed right after T goes into the dialog.
@@ -86,9 +86,9 @@ export default function SelectionBar({ videos, total, onAll, onClear, onDelete }
   };
   const exportAs = (format: ExportFormat) =>
     run("export", async () => {
-      if (withClips.length === 0) return SELECTION.exportNone;
-      const remarks = await exportSubclips(withClips, format);
-      return `${SELECTION.exported(withClips.length)} ${remarks}`.trim();
+      if (exportable.length === 0) return SELECTION.exportNone;
+      const remarks = await exportSubclips(exportable, format);
+      return `${SELECTION.exported(exportable.length)} ${remarks}`.trim();
     });
   const retry = () =>
     run("retry", async () => {
@@ -242,7 +242,7 @@ export default function SelectionBar({ videos, total, onAll, onClear, onDelete }
         />
       )}
       {moveDialog}
-      {withClips.length > 0 && (
+      {exportable.length > 0 && (
         <ActionMenu
           label={SELECTION.exportLabel}
           text={SELECTION.export}

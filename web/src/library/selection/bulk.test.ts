@@ -3,7 +3,7 @@ import { expect, it, vi } from "vitest";
 import type { Video } from "../../api/types";
 import { exportVideo, exportVideos } from "../../editing/timeline-export/api";
 import { download } from "../../lib/download";
-import { exportSubclips, uniqueName } from "./bulk";
+import { exportSubclips, isExportable, uniqueName } from "./bulk";
 
 vi.mock("../../lib/download");
 vi.mock("../../editing/timeline-export/api", () => ({
@@ -41,4 +41,9 @@ it("gives the files of an archive unique names", () => {
     return unique;
   });
   expect(names).toEqual(["a.edl", "a-2.edl", "a-3.edl", "b", "b-2", ".edl"]);
+});
+
+it("exports videos that have subclips or open comments", () => {
+  const has = (clips: object[], open_markers: number) => isExportable({ clips, open_markers } as Video);
+  expect([has([{}], 0), has([], 1), has([], 0)]).toEqual([true, true, false]);
 });

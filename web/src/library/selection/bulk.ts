@@ -6,6 +6,11 @@ import { EXPORT_VIDEOS_MAX, exportVideo, exportVideos } from "../../editing/time
 import { listJobs, retryJob } from "../../render/api";
 import { download } from "../../lib/download";
 
+/** Whether a video has subclips or open comments to export. */
+export function isExportable({ clips, open_markers }: Video): boolean {
+  return (clips ?? []).length > 0 || open_markers > 0;
+}
+
 /**
  * Exports subclips as one file, or as an archive if there are too many videos for one file.
  * Returns what the format could not hold.

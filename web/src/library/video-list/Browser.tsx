@@ -150,7 +150,7 @@ export function Browser(props: BrowserProps) {
     if (event.ctrlKey || event.metaKey) {
       if (event.key.toLowerCase() !== "a") return;
       onSelect(() => allSelected(order()));
-    } else if ((event.key === " " && !isCheckbox) || event.key === "x") {
+    } else if ((event.key === " " && !isCheckbox) || event.key.toLowerCase() === "x") {
       select(id, event.shiftKey);
     } else if (event.key === "Delete" || event.key === "Backspace") {
       onDelete(selecting ? [...selection.ids] : [id]);

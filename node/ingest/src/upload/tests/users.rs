@@ -2,7 +2,9 @@
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::access::users::{CreateProject, CreateUser, Member, SetMember, SignIn, UserCommand};
+use catalog::access::users::{
+    ChangeProject, CreateProject, CreateUser, Member, SetMember, SignIn, UserCommand,
+};
 use protocol::api_token::Secret;
 use protocol::cluster::format_level::Only;
 use protocol::id::{PersonId, ProjectId};
@@ -125,5 +127,59 @@ async fn a_user_cannot_resume_another_users_upload() {
     let finished = upload(ana).await;
     let other = upload(ben).await;
     assert!(other.was_sent && other.video != finished.video);
+    node.stop().await;
+}
+
+/// The project that [`World::editor`] creates.
+fn project(number: u64) -> ProjectId {
+    ProjectId::derived(Timestamp::from_millis(1), number, 2)
+}
+
+#[tokio::test]
+async fn a_file_that_is_uploaded_to_two_projects_is_added_to_both() {
+    let world = World::new();
+    let node = world.start();
+    let (path, _) = world.file("reel.mov", CHUNK + 3);
+    let admin = world.editor(1).await;
+    world.editor(2).await;
+    let connection = node.connect().await;
+    let upload = async |project| {
+        let mut source = Source::open(&path).unwrap().unwrap();
+        (source.secret, source.project) = (Some(admin), Some(project));
+        let (source, begin) = (Arc::new(source), upload_client::Begin::default());
+        let sent = upload_client::upload(&connection, &source, begin, |_| {});
+        sent.await.unwrap().video
+    };
+    let videos = [upload(project(1)).await, upload(project(2)).await];
+    for (video, wanted) in videos.into_iter().zip([project(1), project(2)]) {
+        let found = world
+            .catalogue
+            .read(|all| all.video(video).map(|video| *video.project));
+        assert_eq!(found, Some(wanted));
+        assert_eq!(upload(wanted).await, video, "a repeat adds nothing");
+    }
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn an_archived_project_is_named_only_to_users_who_can_see_it() {
+    let world = World::new();
+    let node = world.start();
+    let (admin, outsider) = (world.editor(1).await, world.editor(2).await);
+    let archive = ChangeProject {
+        project: project(1),
+        is_closed: Some(true),
+        ..ChangeProject::default()
+    };
+    world.people(UserCommand::ChangeProject(archive)).await;
+    let refusal = |secret: Secret| {
+        let caller = node.handle.caller(Some(secret.hash()), Some(project(1)));
+        caller.unwrap_err().sentence()
+    };
+    assert_eq!(
+        refusal(admin),
+        "Project \"project 1\" is archived; unarchive it or choose another project."
+    );
+    assert!(refusal(outsider).contains("was not found"));
     node.stop().await;
 }

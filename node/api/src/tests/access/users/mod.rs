@@ -760,3 +760,51 @@ async fn the_first_administrator_signs_in_by_the_link() {
         StatusCode::OK
     );
 }
+
+#[tokio::test]
+async fn an_administrator_who_revokes_a_token_cancels_its_uploads() {
+    let (node, _) = Node::studio().await;
+    let token = Secret::from_bytes([77; 32]).hash();
+    let create = AccessCommand::CreateToken(CreateApiToken {
+        token,
+        name: "ingest".to_owned(),
+        quota_bytes: None,
+        scope: Since(None),
+    });
+    let upload = protocol::id::UploadId::from_uuid(uuid::Uuid::now_v7());
+    let open = catalog::upload::OpenUpload {
+        upload,
+        video: VideoId::from_uuid(uuid::Uuid::now_v7()),
+        filename: "reel.mov".to_owned(),
+        size_bytes: 10,
+        node: node.catalog.node(),
+    };
+    for command in [
+        Command::Access(create),
+        open.into_command(None, Some(token)),
+    ] {
+        node.catalog.propose(Caller::Node, command).await.unwrap();
+    }
+    assert!(node.catalog.read(|all| all.upload(upload).is_some()));
+    let answer = node
+        .by("admin", "DELETE", "/api/v1/api-tokens/ingest", "")
+        .await;
+    assert_eq!(answer.status, StatusCode::NO_CONTENT);
+    assert!(node.catalog.read(|all| all.upload(upload).is_none()));
+}
+
+#[tokio::test]
+async fn adding_to_an_archived_project_names_it_only_to_its_managers() {
+    let (node, _) = Node::studio().await;
+    let path = format!("/api/v1/projects/{}", film());
+    let archived = node
+        .by("manager", "PATCH", &path, r#"{"is_closed":true}"#)
+        .await;
+    assert_eq!(archived.status, StatusCode::OK);
+    let bin = format!(r#"{{"name":"Night","project":"{}"}}"#, film());
+    for (role, is_named) in [("admin", true), ("outsider", false)] {
+        let answer = node.by(role, "POST", "/api/v1/bins", &bin).await;
+        let body = String::from_utf8_lossy(&answer.body);
+        assert_eq!(body.contains("is archived"), is_named, "{role}: {body}");
+    }
+}
