@@ -152,7 +152,7 @@ section("a join token has no project", () => {
 
 section("origin check", () => {
   const check = ["origin", "check", "--config", node.config];
-  assert.match(text(...check), /ok +conditional create /);
+  assert.match(text(...check), /ok +range read /);
   assert(pluck(one(...check).steps, "name").includes("create_once"));
 });
 

@@ -125,10 +125,8 @@ fn probe_video(
             return Err(Refusal::FramesLost { at_ms }.with_detail(format!("frame {frame}")));
         }
         // The conversion to a constant rate repeats the previous frame in place of each lost one.
-        remarks.push(
-            "Some frames are missing from the file. The previous frame is repeated in their place."
-                .to_owned(),
-        );
+        let warning = "Some frames are missing. The previous frame is repeated in their place.";
+        remarks.push(warning.to_owned());
     }
 
     let orientation = index.as_ref().map(|index| index.orientation);

@@ -168,7 +168,7 @@ fn check_sources_and_tasks(machine: &Machine, gpu: &Gpu) {
     let frames_of = |Rendered {
                          folder, manifest, ..
                      }: Rendered| {
-        let file = manifest.clip.or(manifest.proxy.map(|proxy| proxy.object));
+        let file = manifest.clip.or_else(|| Some(manifest.proxy?.object));
         decode(&folder.join(file.expect("a file").name))
     };
     for (task, encoded) in [

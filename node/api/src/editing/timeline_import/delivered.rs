@@ -30,7 +30,7 @@ pub(super) fn proxies(
             }
             // Not fatal: the export refers to the proxies in this folder by file name only.
             Err(error) => {
-                debug!(folder = %folder.display(), %error, "cannot read a delivery folder")
+                debug!(folder = %folder.display(), %error, "cannot read a delivery folder");
             }
         }
     }
