@@ -23,6 +23,15 @@ const char *g_udev_device_get_device_file(GObject *device) { return g_object_get
 
 const char *g_udev_device_get_name(GObject *device) { return strrchr(g_udev_device_get_device_file(device), '/') + 1; }
 
+// GStreamer's OpenGL library, which the nvcodec plug-in loads, needs these. It finds no display through them.
+GType g_udev_device_get_type(void) { return G_TYPE_OBJECT; }
+
+GObject *g_udev_enumerator_new(GObject *) { return g_object_new(G_TYPE_OBJECT, NULL); }
+
+GObject *g_udev_enumerator_add_match_subsystem(GObject *enumerator, const char *) { return enumerator; }
+
+GList *g_udev_enumerator_execute(GObject *) { return NULL; }
+
 // These two replace functions of libdrm, which would fail on a file that is not a DRM device.
 void *drmGetVersion(int) {
     static struct {
