@@ -22,6 +22,16 @@ use crate::video::colour;
 pub(super) const NV12: &str = "NV12";
 pub(super) const P010: &str = "P010_10LE";
 
+/// Labels frames as progressive. It must come between a software stage and a hardware encoder,
+/// which may accept nothing else:
+///
+/// - `deinterlace` passes that restriction upstream, and then rejects its own input.
+/// - A stream that starts progressive can turn interlaced.
+///
+/// A caps filter would not work, because only `capssetter` hides the encoder's caps from upstream.
+pub(crate) const PROGRESSIVE: &str =
+    "capssetter caps=\"video/x-raw,interlace-mode=(string)progressive\"";
+
 /// Caps of raw frames in the GPU's memory.
 pub(super) const fn gpu_caps(api: Api) -> &'static str {
     match api {

@@ -16,7 +16,9 @@ use protocol::media::probe::VideoTrack;
 use protocol::media::{Rendition, Resolution};
 use protocol::worker::LadderTask;
 
-use super::elements::{NV12, P010, Scaler, copy_if_changed, decode, deinterlace, gpu_caps};
+use super::elements::{
+    NV12, P010, PROGRESSIVE, Scaler, copy_if_changed, decode, deinterlace, gpu_caps,
+};
 use super::plan::{LadderPlan, fixed_interval, needs_colour_conversion};
 use crate::elements::{Error, entry, source, upright, video_decoder};
 use crate::encode::encoder::{self, RateControl};
@@ -177,7 +179,7 @@ fn from_system_memory(
     }
     let gate = Pipeline::GATE;
     let text = format!(
-        "{} ! {decoder} ! {normalise}identity name={gate} silent=true",
+        "{} ! {decoder} ! {normalise}{PROGRESSIVE} ! identity name={gate} silent=true",
         entry()
     );
     if plan.scale_source.is_none() {

@@ -21,7 +21,7 @@ use crate::elements::{
     Error, audio_decoder, audio_entry, entry, is_audio_decodable, source, video_decoder,
 };
 use crate::encode::encoder::hardware_intra;
-use crate::gpu::elements::proxy_decoder;
+use crate::gpu::elements::{PROGRESSIVE, proxy_decoder};
 use crate::gpu::plan::ProxyPlan;
 use crate::pipeline::Pipeline;
 use crate::video::colour;
@@ -159,10 +159,10 @@ fn video(task: &ProxyTask, gpu: Option<&ProxyPlan<'_>>, lanes: u16) -> Result<Pi
     for lane in 0..usize::from(lanes) {
         let (convert, encoder) = match hardware {
             Some(hardware) => (
-                "videoconvert ! video/x-raw,format=NV12 ! ",
+                format!("{PROGRESSIVE} ! videoconvert ! video/x-raw,format=NV12 ! "),
                 hardware_intra(hardware, lane),
             ),
-            None => ("", encoder(lane, video, preset, threads)),
+            None => (String::new(), encoder(lane, video, preset, threads)),
         };
         let _ = write!(
             text,
