@@ -601,7 +601,8 @@ pub(super) fn patch(source: &gst::Element, patches: Vec<Patch>) -> Result<(), Fa
 
 /// Classifies a GStreamer error as caused by the file, the node or our own code.
 fn classify(error: &gst::glib::Error, debug: Option<&str>) -> Failure {
-    let detail = format!("{error}; {}", debug.unwrap_or_default());
+    let summary = error.message().trim_end_matches('.');
+    let detail = format!("{summary}; {}", debug.unwrap_or_default());
     if error.matches(gst::CoreError::MissingPlugin)
         || error.matches(gst::StreamError::CodecNotFound)
     {

@@ -10,33 +10,40 @@ use std::io;
 
 use protocol::gpu::Api;
 
-use super::devices::Device;
+use super::devices::{Device, NVIDIA_CONTROL, Plugin};
 
 /// Why GStreamer has no elements for `device`. `open_error` is the result of opening its device
 /// file, and `has_uvm` tells whether `/dev/nvidia-uvm` exists.
 pub(super) fn no_elements(
     device: &Device,
     open_error: Option<&io::Error>,
-    has_plugin: bool,
+    plugin: &Plugin,
     has_uvm: bool,
 ) -> String {
+    if device.id == NVIDIA_CONTROL {
+        return "The NVIDIA driver is loaded, but no GPU was found. Check that `nvidia-smi` lists one, and that a container is given its device file, such as /dev/nvidia0.".to_owned();
+    }
     let path = device.path();
     let path = path.display();
-    match open_error {
-        Some(error) if error.kind() == io::ErrorKind::PermissionDenied => format!(
+    match (open_error, plugin) {
+        (Some(error), _) if error.kind() == io::ErrorKind::PermissionDenied => format!(
             "Reelmesh doesn't have permission to open {path}. Add its user to the group that owns this file (usually `render` or `video`), and restart the node."
         ),
-        Some(error) => format!("{path} can't be opened: {error}. Check that the GPU's kernel driver is loaded."),
-        None if !has_plugin => {
+        (Some(error), _) => format!("{path} can't be opened: {error}. Check that the GPU's kernel driver is loaded."),
+        (None, Plugin::Unloadable(file)) => format!(
+            "The GStreamer plugin for this GPU is installed but can't be loaded. Run `gst-inspect-1.0 {}` as the node's user to see why.",
+            file.display()
+        ),
+        (None, Plugin::Missing) => {
             "The GStreamer plugin for this GPU is missing. Install gstreamer1.0-plugins-bad.".to_owned()
         }
-        None if device.api == Api::Nvidia && !has_uvm => {
+        _ if device.api == Api::Nvidia && !has_uvm => {
             "CUDA can't start because /dev/nvidia-uvm is missing. Run `nvidia-modprobe -u -c 0` as root at boot.".to_owned()
         }
-        None if device.api == Api::Nvidia => {
+        _ if device.api == Api::Nvidia => {
             "CUDA did not start. Install libcuda1, libnvidia-encode1 and libnvcuvid1 in the version of the kernel driver, and check that `nvidia-smi` works.".to_owned()
         }
-        None => format!("No VA-API driver for video was found for {path}. {}", va_driver(device)),
+        _ => format!("No VA-API driver for video was found for {path}. {}", va_driver(device)),
     }
 }
 
@@ -68,13 +75,28 @@ pub(super) fn no_scaler(device: &Device) -> String {
     format!("The GPU can't scale, so frames are scaled on the CPU. {advice}")
 }
 
+/// Describes the encoders of one GPU that failed their trial, each given with its error. If one
+/// blames the presets, the others are left out: they fail for the same reason without saying so.
+pub(super) fn encoders_failed(errors: &[(&str, String)]) -> Vec<String> {
+    let has_cause = errors.iter().any(|(_, error)| blames_presets(error));
+    errors
+        .iter()
+        .filter(|(_, error)| !has_cause || blames_presets(error))
+        .map(|(element, error)| failed("Encoding", element, error))
+        .collect()
+}
+
+fn blames_presets(error: &str) -> bool {
+    error.to_lowercase().contains("preset")
+}
+
 /// Describes a stage that failed its trial with GStreamer's `error`.
 pub(super) fn failed(stage: &str, element: &str, error: &str) -> String {
     let element = element.split(' ').next().unwrap_or(element);
-    let advice = if error.to_lowercase().contains("preset") {
+    let advice = if blames_presets(error) {
         "This NVIDIA driver has dropped the presets that this version of GStreamer uses. Upgrade to GStreamer 1.24 or later (Debian 13)."
     } else {
-        "Check that no other program is using up the GPU, and update its driver."
+        "Check that no other program is using the GPU, and update its driver."
     };
     let error = error.trim_end_matches(['.', ';', ' ']);
     format!("{stage} with {element} failed its test: {error}. {advice}")
@@ -109,19 +131,38 @@ mod tests {
         };
         let amd = device(Api::Va, "renderD129", "amdgpu");
         let nvidia = device(Api::Nvidia, "nvidia0", "");
+        let control = device(Api::Nvidia, NVIDIA_CONTROL, "");
+        let unloadable = Plugin::Unloadable("/lib/libgstva.so".into());
         let denied = io::ErrorKind::PermissionDenied.into();
         for (text, expected) in [
             (
-                no_elements(&amd, Some(&denied), false, false),
+                no_elements(&amd, Some(&denied), &Plugin::Missing, false),
                 "permission to open /dev/dri/renderD129",
             ),
             (
-                no_elements(&amd, None, false, false),
+                no_elements(&amd, None, &Plugin::Missing, false),
                 "gstreamer1.0-plugins-bad",
             ),
-            (no_elements(&amd, None, true, false), "mesa-va-drivers"),
-            (no_elements(&nvidia, None, true, false), "nvidia-modprobe"),
-            (no_elements(&nvidia, None, true, true), "libcuda1"),
+            (
+                no_elements(&amd, None, &unloadable, false),
+                "gst-inspect-1.0 /lib/libgstva.so",
+            ),
+            (
+                no_elements(&control, None, &Plugin::Loaded, true),
+                "no GPU was found",
+            ),
+            (
+                no_elements(&amd, None, &Plugin::Loaded, false),
+                "mesa-va-drivers",
+            ),
+            (
+                no_elements(&nvidia, None, &Plugin::Loaded, false),
+                "nvidia-modprobe",
+            ),
+            (
+                no_elements(&nvidia, None, &Plugin::Loaded, true),
+                "libcuda1",
+            ),
         ] {
             assert!(text.contains(expected), "{text}");
         }

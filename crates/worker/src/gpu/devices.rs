@@ -16,6 +16,18 @@ const PLUGINS: [(&str, Api); 4] = [
     ("video4linux2", Api::V4l2),
 ];
 
+/// The device file of NVIDIA's kernel driver itself. It exists only where that driver is loaded.
+pub(super) const NVIDIA_CONTROL: &str = "nvidiactl";
+
+/// The state of the GStreamer plug-in for a device.
+#[derive(Debug)]
+pub(super) enum Plugin {
+    Loaded,
+    /// This file exists, but GStreamer could not load it.
+    Unloadable(PathBuf),
+    Missing,
+}
+
 /// A GPU before its trial.
 #[derive(Debug, Clone)]
 pub(super) struct Device {
@@ -72,14 +84,26 @@ impl Device {
             .err()
     }
 
-    /// Whether the GStreamer plug-in for this device is installed.
-    pub(super) fn has_plugin(&self) -> bool {
-        let plugin = PLUGINS.iter().find(|(_, api)| *api == self.api);
-        plugin.is_some_and(|(name, _)| gst::Registry::get().find_plugin(name).is_some())
+    pub(super) fn plugin(&self) -> Plugin {
+        let Some((name, _)) = PLUGINS.iter().find(|(_, api)| *api == self.api) else {
+            return Plugin::Missing;
+        };
+        let registry = gst::Registry::get();
+        if registry.find_plugin(name).is_some() {
+            return Plugin::Loaded;
+        }
+        // Packages install all plug-ins in the same folder.
+        registry
+            .find_plugin("coreelements")
+            .and_then(|core| core.filename())
+            .map(|core| core.with_file_name(format!("libgst{name}.so")))
+            .filter(|file| file.exists())
+            .map_or(Plugin::Missing, Plugin::Unloadable)
     }
 }
 
-/// Every GPU that has a device file or an element, each listed once.
+/// Every GPU that has a device file or an element, each listed once. NVIDIA's driver is listed
+/// instead if it has no GPU.
 pub(super) fn find() -> Vec<Device> {
     // Test each name, because the sandbox does not allow listing `/dev`.
     let nvidia = (0..32).map(|number| (Api::Nvidia, format!("/dev/nvidia{number}")));
@@ -104,6 +128,11 @@ pub(super) fn find() -> Vec<Device> {
     // NVIDIA's driver also creates a render node for the same chip.
     if devices.iter().any(|device| device.api == Api::Nvidia) {
         devices.retain(|device| device.driver != "nvidia");
+    } else if Path::new("/dev").join(NVIDIA_CONTROL).exists() {
+        devices.push(Device {
+            name: "NVIDIA driver".to_owned(),
+            ..Device::new(Api::Nvidia, NVIDIA_CONTROL.to_owned())
+        });
     }
     devices
 }

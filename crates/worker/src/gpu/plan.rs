@@ -13,6 +13,7 @@ use protocol::gpu::{Api, Decoder, Gpu, GpuEncoder, Stages};
 use protocol::media::probe::VideoTrack;
 use protocol::media::{Rendition, Resolution, VideoCodec};
 use protocol::preset::EditCodec;
+use protocol::subclip::Mode;
 use protocol::worker::{Encoder, LadderTask, ProxyTask, Task};
 
 use crate::codec;
@@ -45,17 +46,77 @@ pub fn stages(task: &Task, gpu: &Gpu) -> Stages {
     }
 }
 
-/// Why the source of `task` is not decoded on `gpu`. Returns `None` if it is, or if such a task
-/// never uses a GPU.
+/// Why the source of `task` is not decoded on `gpu`, and if no stage runs there, why it is not
+/// encoded there either. There is always a reason if [`stages`] is empty.
 pub fn unused_because(task: &Task, gpu: &Gpu) -> Option<String> {
-    let (probe, needs_deinterlacer) = match task {
-        Task::Ladder(task) if !task.renditions.is_empty() => (&task.probe, true),
-        Task::Clip(task) if subclip::pipeline::can_use_gpu(task) => (&task.probe, true),
-        Task::Proxy(task) => (&task.probe, false),
-        _ => return None,
+    let is_unused = stages(task, gpu) == Stages::default();
+    let unused = |reason: &str| is_unused.then(|| format!("The GPU is not used because {reason}."));
+    let (probe, deinterlaces, encoding) = match task {
+        Task::Ladder(task) if !task.renditions.is_empty() => {
+            (&task.probe, true, no_ladder_encoder(task, gpu))
+        }
+        Task::Clip(task) if subclip::pipeline::can_use_gpu(task) => {
+            let ladder = subclip::pipeline::ladder_task(&task.probe, task);
+            (&task.probe, true, no_ladder_encoder(&ladder, gpu))
+        }
+        Task::Clip(task) if task.mode == Mode::Smart && task.probe.video.codec == "h264" => {
+            return unused("only x264 can match the frames that a smart subclip copies");
+        }
+        Task::Proxy(task) => {
+            let reason = proxy_encoder(task, gpu).err();
+            (&task.probe, false, reason.unwrap_or_default())
+        }
+        _ => return unused("this job encodes no video"),
     };
-    let reason = decoder(&probe.video, gpu, needs_deinterlacer).err()?;
-    (!probe.is_audio()).then(|| format!("The video is decoded in software because {reason}."))
+    if probe.is_audio() {
+        return unused("the source has no video");
+    }
+    let decoding = decoder(&probe.video, gpu, deinterlaces).err()?;
+    let decoding = format!("The video is decoded in software because {decoding}.");
+    Some(if is_unused {
+        format!("{decoding} It is encoded in software because {encoding}.")
+    } else {
+        decoding
+    })
+}
+
+/// The reason to give if `gpu` encodes no rendition of `task`.
+fn no_ladder_encoder(task: &LadderTask, gpu: &Gpu) -> &'static str {
+    let reason = ladder_encoder(task, gpu).err();
+    reason.unwrap_or("no rendition is H.264 at a frame size that the GPU supports")
+}
+
+/// The encoder of `gpu` for the renditions of `task`, or the reason why there is none.
+fn ladder_encoder<'a>(task: &LadderTask, gpu: &'a Gpu) -> Result<&'a GpuEncoder, &'static str> {
+    let encoder = available_encoder(gpu)?;
+    if encoder.keyframes_on_request || fixed_interval(task).is_some() {
+        Ok(encoder)
+    } else {
+        Err("the GPU's encoder needs a short, fixed keyframe interval")
+    }
+}
+
+/// The encoder of `gpu` for an edit proxy, or the reason why there is none.
+fn proxy_encoder<'a>(task: &ProxyTask, gpu: &'a Gpu) -> Result<&'a GpuEncoder, &'static str> {
+    if task.preset.codec != EditCodec::H264Intra {
+        return Err("the GPU encodes only H.264");
+    }
+    if !is_progressive(&task.probe.video) {
+        return Err("a proxy stays interlaced, and the GPU encodes only progressive video");
+    }
+    if !supports_size(task.size) {
+        return Err("the GPU's encoder doesn't support the proxy's frame size");
+    }
+    let encoder = available_encoder(gpu)?;
+    if encoder.kind == Encoder::V4l2 {
+        return Err("V4L2 has no common control for a constant quantiser");
+    }
+    Ok(encoder)
+}
+
+fn available_encoder(gpu: &Gpu) -> Result<&GpuEncoder, &'static str> {
+    let encoder = gpu.encoder.as_ref().filter(|encoder| encoder.sessions > 0);
+    encoder.ok_or("the GPU has no encoder available")
 }
 
 /// The decoder of `gpu` for `video`, or the reason why there is none. Interlaced video is decoded
@@ -66,18 +127,18 @@ fn decoder<'a>(
     deinterlaces: bool,
 ) -> Result<&'a Decoder, String> {
     let codec = codec::VideoCodec::named(&video.codec).map_or(&*video.codec, |codec| codec.name);
-    let (name, size) = (&gpu.name, video.coded);
+    let size = video.coded;
     let format = (codec, video.bit_depth, &video.chroma);
     let mut decoders = gpu.decoders.iter();
     let found = decoders.find(|it| (&*it.codec, it.bit_depth, &it.chroma) == format);
     let found = found.ok_or_else(|| {
         let source = source_name(codec, video.bit_depth, &video.chroma);
-        format!("{name} has no decoder for {source}")
+        format!("the GPU has no decoder for {source}")
     })?;
     let max = found.size_max;
     if size.width > max.width || size.height > max.height {
         return Err(format!(
-            "{size} is too large for {name}, which decodes up to {max}"
+            "{size} is too large for the GPU, which decodes up to {max}"
         ));
     }
     if size.width.min(size.height) < DECODER_SIDE_MIN {
@@ -191,9 +252,9 @@ fn encoders<'a>(
     ladder: &[Rendition],
     gpu: &'a Gpu,
 ) -> Vec<Option<&'a GpuEncoder>> {
-    let encoder = gpu.encoder.as_ref().filter(|encoder| {
-        !task.probe.is_audio() && (encoder.keyframes_on_request || fixed_interval(task).is_some())
-    });
+    let encoder = ladder_encoder(task, gpu)
+        .ok()
+        .filter(|_| !task.probe.is_audio());
     let mut free = encoder.map_or(0, |encoder| encoder.sessions);
     let assign = |rendition: &Rendition| {
         let is_supported =
@@ -237,21 +298,13 @@ impl<'a> ProxyPlan<'a> {
         // The scaler outputs 4:2:0, so it would discard half the chroma of a 4:2:2 source.
         let keeps_chroma = video.chroma == "4:2:0" || task.preset.codec == EditCodec::H264Intra;
         let scales = keeps_chroma && task.size != video.coded && task.size == task.size.even();
-        // V4L2 has no common control for a constant quantiser.
-        let encoder = gpu.encoder.as_ref().filter(|encoder| {
-            task.preset.codec == EditCodec::H264Intra
-                && encoder.kind != Encoder::V4l2
-                && encoder.sessions > 0
-                && is_progressive(video)
-                && supports_size(task.size)
-        });
         Self {
             api: gpu.api,
             decoder,
             scale: decoder
                 .filter(|_| scales)
                 .and_then(|decoder| scaler(gpu, decoder)),
-            encoder,
+            encoder: proxy_encoder(task, gpu).ok(),
         }
     }
 }

@@ -237,7 +237,7 @@ fn sources_without_a_hardware_decoder_are_uploaded_once() {
     assert!(text(&task, Some(&gpu)).contains("avdec_h264"));
     assert_eq!(
         unused_because(&Task::Ladder(task), &gpu).expect("too large"),
-        "The video is decoded in software because 5312x2988 is too large for Test GPU, which decodes up to 4096x4096."
+        "The video is decoded in software because 5312x2988 is too large for the GPU, which decodes up to 4096x4096."
     );
 }
 
@@ -286,7 +286,27 @@ fn a_gpu_without_usable_stages_changes_nothing() {
     let (mut gpu, task) = (gpu(Api::Nvidia), ladder(source(PRORES)));
     gpu.encoder = None;
     assert_eq!(text(&task, Some(&gpu)), text(&task, None));
-    assert_eq!(stages(&Task::Ladder(task), &gpu), Stages::default());
+    let task = Task::Ladder(task);
+    assert_eq!(stages(&task, &gpu), Stages::default());
+    assert_eq!(
+        unused_because(&task, &gpu).expect("no stage"),
+        "The video is decoded in software because the GPU has no decoder for ProRes 10-bit 4:2:2. It is encoded in software because the GPU has no encoder available."
+    );
+}
+
+#[test]
+fn an_interlaced_proxy_says_why_it_uses_no_stage() {
+    let (gpu, mut probe) = (gpu(Api::Va), source(DECODED[0]));
+    probe.video.field_order = "tff".to_owned();
+    for preset in Preset::built_in() {
+        let task = proxy::pipeline::task(&probe, &preset, None, 2).expect("supported");
+        let task = Task::Proxy(Box::new(task));
+        assert_eq!(stages(&task, &gpu), Stages::default());
+        let reason = unused_because(&task, &gpu).expect("no stage");
+        let is_h264 = preset.name == "h264-intra";
+        assert!(reason.contains("because it is interlaced."), "{reason}");
+        assert_eq!(reason.contains("only progressive"), is_h264, "{reason}");
+    }
 }
 
 #[test]
@@ -294,6 +314,7 @@ fn other_tasks_use_the_stages_that_suit_them() {
     let gpu = gpu(Api::Nvidia);
     let used = |task: Task| {
         let stages = stages(&task, &gpu);
+        assert_eq!(unused_because(&task, &gpu).is_none(), stages.decode);
         (stages.decode, stages.scale, stages.sessions)
     };
     let clip = |format, mode| {

@@ -124,12 +124,12 @@ impl Trial<'_> {
             problems: Vec::new(),
         };
         if device.elements.is_empty() {
-            let (error, has_plugin) = (device.open_error(), device.has_plugin());
+            let (error, plugin) = (device.open_error(), device.plugin());
             let has_uvm = Path::new("/dev/nvidia-uvm").exists();
             gpu.problems = vec![advice::no_elements(
                 device,
                 error.as_ref(),
-                has_plugin,
+                &plugin,
                 has_uvm,
             )];
             return gpu;
@@ -147,7 +147,7 @@ impl Trial<'_> {
 
     /// The best encoder of `device` that passes, or the reasons why none does.
     fn best_encoder(&mut self, device: &Device) -> Result<GpuEncoder, Vec<String>> {
-        let mut problems = Vec::new();
+        let mut errors = Vec::new();
         let mut fixed_only = None;
         for kind in Encoder::ALL {
             let Some(element) = device.elements.iter().find(|name| kind.is_element(name)) else {
@@ -161,7 +161,7 @@ impl Trial<'_> {
             };
             match self.encode(NV12, &hardware(&encoder(true)), VideoCodec::H264) {
                 Ok(()) => return Ok(self.with_sessions(encoder(true))),
-                Err(error) => problems.push(advice::failed("Encoding", element, &error)),
+                Err(error) => errors.push((element.as_str(), error)),
             }
             if fixed_only.is_none()
                 && self
@@ -171,6 +171,7 @@ impl Trial<'_> {
                 fixed_only = Some(encoder(false));
             }
         }
+        let mut problems = advice::encoders_failed(&errors);
         if problems.is_empty() {
             problems.push(advice::no_encoder(device));
         }

@@ -7,7 +7,8 @@ mod machine;
 use std::path::{Path, PathBuf};
 
 use protocol::cluster::format_level::Since;
-use protocol::gpu::Gpu;
+use protocol::gpu::{Filters, Gpu};
+use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Resolution};
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
@@ -21,6 +22,8 @@ const X264: &str = "x264enc speed-preset=superfast key-int-max=20 ! h264parse";
 const X265: &str = "x265enc speed-preset=ultrafast log-level=none ! h265parse";
 /// Writes no colour description, and keeps it from the muxer too.
 const UNTAGGED: &str = "openh264enc bitrate=4000000 ! capssetter replace=true caps=video/x-h264,stream-format=byte-stream,alignment=au,framerate=24/1 ! h264parse";
+const INTERLACED_CAPS: &str = "format=I420,interlace-mode=interleaved";
+const INTERLACED: &str = "x264enc interlaced=true ! h264parse";
 /// Number of frames of the sources that test one feature each.
 const FRAMES: u32 = 6;
 
@@ -44,6 +47,25 @@ fn short(machine: &Machine, name: &str, caps: &str, encoder: &str) -> (PathBuf, 
         rendition.resolution = Resolution { width, height };
     }
     (input, task)
+}
+
+fn proxy(probe: &Probe, preset: &str) -> Task {
+    let preset = Preset::built_in().into_iter().find(|it| it.name == preset);
+    let task = worker::proxy::pipeline::task(probe, &preset.expect("built in"), None, 2);
+    Task::Proxy(Box::new(task.expect("supported")))
+}
+
+/// A re-encoded subclip of three frames.
+fn clip(probe: &Probe) -> Task {
+    Task::Clip(ClipTask {
+        probe: probe.clone(),
+        recording: None,
+        size_bytes: 1 << 16,
+        frames: FrameRange { start: 2, end: 5 },
+        mode: Mode::Encode,
+        encoder: Some(Encoder::X264),
+        threads: 2,
+    })
 }
 
 /// Sets the matrix in the track header to a rotation by 90 degrees.
@@ -149,22 +171,6 @@ fn check_sources_and_tasks(machine: &Machine, gpu: &Gpu) {
     }
     let input = machine.path("sdr.mov");
     let probe = probe(&input).expect("readable");
-    let proxy = |name: &str| {
-        let preset = Preset::built_in()
-            .into_iter()
-            .find(|preset| preset.name == name);
-        let task = worker::proxy::pipeline::task(&probe, &preset.expect("built in"), None, 2);
-        Task::Proxy(Box::new(task.expect("supported")))
-    };
-    let clip = Task::Clip(ClipTask {
-        probe: probe.clone(),
-        recording: None,
-        size_bytes: 1 << 16,
-        frames: FrameRange { start: 2, end: 5 },
-        mode: Mode::Encode,
-        encoder: Some(Encoder::X264),
-        threads: 2,
-    });
     let frames_of = |Rendered {
                          folder, manifest, ..
                      }: Rendered| {
@@ -172,9 +178,9 @@ fn check_sources_and_tasks(machine: &Machine, gpu: &Gpu) {
         decode(&folder.join(file.expect("a file").name))
     };
     for (task, encoded) in [
-        (proxy("prores-proxy"), 0),
-        (proxy("h264-intra"), frames),
-        (clip, 3),
+        (proxy(&probe, "prores-proxy"), 0),
+        (proxy(&probe, "h264-intra"), frames),
+        (clip(&probe), 3),
     ] {
         let rendered = machine.render(&input, &task, Some(gpu));
         assert!(rendered.usage("decoded") > 0);
@@ -204,6 +210,28 @@ fn nvidia_renders_every_kind_of_source_and_task() {
     }
 }
 
+/// NVIDIA's encoders accept only progressive caps, and its GPUs have no deinterlacer.
+#[test]
+fn nvidia_encodes_interlaced_video_from_a_software_decoder() {
+    let machine = Machine::new("nvidia", "sessions=2");
+    let mut gpu = only_gpu(&machine);
+    gpu.decoders.clear();
+    let mut encoder_only = gpu.clone();
+    encoder_only.filters = Filters::default();
+    let frames = u64::from(FRAMES);
+    let (input, mut task) = short(&machine, "interlaced.mov", INTERLACED_CAPS, INTERLACED);
+    for gpu in [&gpu, &encoder_only] {
+        let rendered = check(&machine, &input, &task, Some(gpu));
+        assert_eq!(rendered.usage("encoded"), 2 * frames);
+    }
+    let encoded = |task: Task| machine.render(&input, &task, Some(&gpu)).usage("encoded");
+    assert_eq!(encoded(clip(&task.probe)), 3);
+    // The probe reads only the first frame, so later ones can be interlaced unexpectedly.
+    task.probe.video.field_order = "progressive".to_owned();
+    assert_eq!(encoded(proxy(&task.probe, "h264-intra")), frames);
+    assert_eq!(encoded(Task::Ladder(task)), 2 * frames);
+}
+
 #[test]
 fn va_api_renders_every_kind_of_source_and_task() {
     let machine = Machine::new("va", "sessions=2");
@@ -212,11 +240,7 @@ fn va_api_renders_every_kind_of_source_and_task() {
     check_sources_and_tasks(&machine, &gpu);
     // The stand-in has only the bob method, which the trial does not accept.
     gpu.filters.deinterlace = Some("vadeinterlace".to_owned());
-    let (caps, encoder) = (
-        "format=I420,interlace-mode=interleaved",
-        "x264enc interlaced=true ! h264parse",
-    );
-    let (input, task) = short(&machine, "interlaced.mov", caps, encoder);
+    let (input, task) = short(&machine, "interlaced.mov", INTERLACED_CAPS, INTERLACED);
     let frames = u64::from(FRAMES);
     assert_eq!(
         usage(&check(&machine, &input, &task, Some(&gpu))),
@@ -270,6 +294,17 @@ fn an_encoder_that_fails_its_trial_is_explained() {
         gpu.encoder.is_some() != explains && !gpu.decoders.is_empty(),
         "{gpu:?}"
     );
+    assert!(
+        !gpu.problems.concat().contains("update its driver"),
+        "{gpu:?}"
+    );
+}
+
+#[test]
+fn a_driver_without_a_gpu_is_explained() {
+    let gpus = Machine::new("nvidia", "devices=0").gpus();
+    let [gpu] = <[Gpu; 1]>::try_from(gpus).expect("the driver");
+    assert!(!gpu.is_usable() && gpu.problems.concat().contains("no GPU was found"));
 }
 
 #[test]
