@@ -349,6 +349,9 @@ impl Handle {
 
     /// Reads the local replica of the catalogue. The closure must be quick, because it blocks
     /// `apply`.
+    ///
+    /// `reader` must not read the catalogue again, not even through [`Self::level`] or
+    /// [`Self::now`]: that can deadlock.
     pub fn read<T>(&self, reader: impl FnOnce(&Catalog) -> T) -> T {
         self.inner.replica.read(reader)
     }

@@ -1,5 +1,6 @@
 //! State machine of openraft: applies log entries to the catalogue.
 
+use std::cell::Cell;
 use std::io;
 use std::sync::{Arc, RwLock};
 
@@ -38,6 +39,7 @@ impl Replica {
     }
 
     pub(super) fn read<T>(&self, reader: impl FnOnce(&Catalog) -> T) -> T {
+        let _reading = cfg!(debug_assertions).then(|| Reading::start(self));
         reader(&self.catalog.read().expect("apply never panics"))
     }
 
@@ -81,6 +83,32 @@ impl Replica {
     pub(super) fn replace(&self, catalog: Catalog, index: u64) {
         *self.catalog.write().expect("apply never panics") = catalog;
         self.changes.send_replace(index);
+    }
+}
+
+thread_local! {
+    /// The address of the replica that this thread is reading, or 0.
+    static READING: Cell<usize> = const { Cell::new(0) };
+}
+
+/// Panics on a read inside another read of the same replica. That deadlocks the node, but only if
+/// `apply` asks for the lock in between, so tests would rarely notice it otherwise.
+struct Reading {
+    outer: usize,
+}
+
+impl Reading {
+    fn start(replica: &Replica) -> Self {
+        let address = std::ptr::from_ref(replica).addr();
+        let outer = READING.replace(address);
+        assert_ne!(outer, address, "nested read of the catalogue");
+        Self { outer }
+    }
+}
+
+impl Drop for Reading {
+    fn drop(&mut self) {
+        READING.set(self.outer);
     }
 }
 
@@ -230,5 +258,17 @@ impl RaftSnapshotBuilder<TypeConfig> for Builder {
             meta: self.meta.clone(),
             snapshot,
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    #[should_panic(expected = "nested read")]
+    fn a_nested_read_is_detected() {
+        let replica = Replica::new(Catalog::default(), 0);
+        replica.read(|_| replica.read(|_| ()));
     }
 }

@@ -15,7 +15,7 @@ pub struct Webhook {
     pub id: WebhookId,
     pub url: String,
     pub kinds: Vec<EventKind>,
-    /// `null` means all projects except sealed ones.
+    /// `null` means all projects except restricted ones.
     pub project: Option<ProjectId>,
     pub format: Format,
     pub created_at: Timestamp,
@@ -68,7 +68,7 @@ pub struct NewWebhook {
     /// The event types to send. Defaults to all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kinds: Option<Vec<EventKind>>,
-    /// If left out, the webhook covers all projects except sealed ones. Only administrators can
+    /// If left out, the webhook covers all projects except restricted ones. Only administrators can
     /// create such a webhook.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<ProjectId>,

@@ -17,7 +17,7 @@ compile() {
   local driver=$1 library=$output/$1/$2
   shift 2
   # The library stays loaded until the process exits, so that its usage totals cover the whole process.
-  "${CC:-cc}" -std=gnu2x -O2 -Wall -Wextra -Werror -D_GNU_SOURCE -DDRIVER_NAME="\"$driver\"" \
+  "${CC:-cc}" -std=gnu2x -O2 -Wall -Wextra -Werror -Wno-deprecated-declarations -D_GNU_SOURCE -DDRIVER_NAME="\"$driver\"" \
     -shared -fPIC -Wl,-z,nodelete,-z,defs -o "$library.part" "$@"
   # Renaming leaves the old file intact for processes that have loaded it.
   mv "$library.part" "$library"

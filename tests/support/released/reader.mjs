@@ -5,7 +5,10 @@ import { sha256 } from "../files.mjs";
 import { pause } from "../wait.mjs";
 
 /** Texts for users, and values that depend on the time or the machine. */
-const MAY_DIFFER = new Set(["made_by", "how", "encoded_because", "message", "detail", "at_work", "load", "sole_originals", "free_bytes", "last_at"]);
+const MAY_DIFFER = new Set(["made_by", "how", "at_work", "load", "sole_originals", "free_bytes", "last_at"]);
+
+/** The display values of the relink report's pixel aspect and frame content rules. */
+const RELINK_TEXT = /\.report\.rules\[(8|10)\]\.(original|proxy)$/;
 
 /** The path of an item by the name of its collection in a snapshot. */
 const ITEM_PATHS = {
@@ -25,7 +28,8 @@ function* differences(then, now, path = "") {
     for (const [at, entry] of then.entries()) yield* differences(entry, now[at], `${path}[${at}]`);
   } else if (then !== null && typeof then === "object" && now !== null && typeof now === "object") {
     for (const [key, value] of Object.entries(then)) {
-      if (!MAY_DIFFER.has(key)) yield* differences(value, now[key], `${path}.${key}`);
+      const isText = MAY_DIFFER.has(key) || RELINK_TEXT.test(`${path}.${key}`);
+      if (!isText) yield* differences(value, now[key], `${path}.${key}`);
     }
   } else if (then !== (typeof now === "string" ? withoutGrants(now) : now)) {
     yield `${path}: ${JSON.stringify(then)} has become ${JSON.stringify(now)}`;

@@ -63,6 +63,7 @@ impl Handle {
             .as_ref()
             .map(|peers| peers.statuses.borrow().clone());
         let load = statuses.and_then(|statuses| Some(statuses.get(&me)?.cpu_permille));
+        let requires_account = self.requires_account();
         let outlook = inner.catalogue.read(|catalogue| {
             let node = catalogue.node(me);
             let peers = catalogue
@@ -85,8 +86,7 @@ impl Handle {
                 http_port: inner.peers.as_ref().map_or(0, |peers| peers.http_port),
                 // The client has not authenticated yet, so do not disclose the contents of the
                 // library if accounts are required.
-                has_same_size_file: !self.requires_account()
-                    && catalogue.has_original_of_size(size_bytes),
+                has_same_size_file: !requires_account && catalogue.has_original_of_size(size_bytes),
                 peers,
             }
         });

@@ -102,7 +102,7 @@ pub enum Refusal {
     /// Every GPU is unusable, disabled, busy, full or being tested.
     Unavailable,
     /// No available GPU can run a stage of this task. Has notes for the job's log.
-    Unsuitable(Vec<String>),
+    Unsuitable(Box<Gpu>, Vec<String>),
 }
 
 impl Entry {
@@ -149,7 +149,7 @@ impl Pool {
             let (gpu, notes) = self.offer(index, video, now_ms, &plan);
             let steps = fallback::steps(&gpu, &plan);
             let Some(stages) = steps.first().map(|step| step.stages) else {
-                refusal = Refusal::Unsuitable(notes);
+                refusal = Refusal::Unsuitable(Box::new(gpu), notes);
                 continue;
             };
             let count = Reverse(fallback::names(stages).len());

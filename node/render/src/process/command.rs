@@ -36,6 +36,7 @@ pub(super) fn unconfined(options: &Options) -> Command {
         .envs(inherited(&DEVICE_VARIABLES))
         .env("PATH", "/usr/local/bin:/usr/bin:/bin")
         .env("HOME", "/nonexistent")
+        .env("XDG_RUNTIME_DIR", "/nonexistent")
         .env("LANG", "C.UTF-8")
         // Number NVIDIA GPUs as `nvidia-smi` does, instead of fastest first.
         .env("CUDA_DEVICE_ORDER", "PCI_BUS_ID")

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use protocol::gpu::Stages;
+use protocol::gpu::{Gpu, Stages};
 use worker::gpu::plan;
 
 use crate::gpu::pool::{Grant, Pool, Refusal};
@@ -30,9 +30,8 @@ impl SharedPool {
         placed: bool,
         now_ms: u64,
     ) -> Result<GpuLease, Refusal> {
-        let grant = self.lock().take(attempt.video, placed, now_ms, |gpu| {
-            plan::stages(&attempt.task, gpu)
-        })?;
+        let stages = |gpu: &Gpu| plan::stages(&attempt.task, gpu);
+        let grant = self.lock().take(attempt.video, placed, now_ms, stages)?;
         let pool = self.clone();
         Ok(GpuLease { pool, grant })
     }

@@ -39,8 +39,9 @@ impl AttemptContext {
                 None
             }
             // This counts as the GPU's speed, or the scheduler would keep trying it on such sources.
-            Err(Refusal::Unsuitable(notes)) => {
+            Err(Refusal::Unsuitable(gpu, notes)) => {
                 log(&notes.join("\n"));
+                log(&worker::gpu::plan::unused_because(&attempt.task, gpu).unwrap_or_default());
                 log("Rendering in software, because the GPU can't run any stage of this job.");
                 Some(Processor::Gpu)
             }

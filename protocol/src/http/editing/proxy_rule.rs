@@ -14,7 +14,7 @@ use crate::time::Timestamp;
 pub struct ProxyRule {
     pub id: RuleId,
     pub name: String,
-    /// `null` means all projects except sealed ones.
+    /// `null` means all projects except restricted ones.
     pub project: Option<ProjectId>,
     /// The library filters that select the videos: `q`, `tags`, `bin`, `card`, `camera`, `reel`,
     /// `shot`, `rate`, `hdr` and `bits`. A video must match all of them.
@@ -44,7 +44,7 @@ pub struct ProxyRule {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NewProxyRule {
     pub name: String,
-    /// If left out, the rule covers all projects except sealed ones. Only administrators can create
+    /// If left out, the rule covers all projects except restricted ones. Only administrators can create
     /// such a rule.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub project: Option<ProjectId>,
