@@ -771,7 +771,7 @@ async fn an_administrator_who_revokes_a_token_cancels_its_uploads() {
         quota_bytes: None,
         scope: Since(None),
     });
-    let upload = protocol::id::UploadId::from_uuid(uuid::Uuid::now_v7());
+    let upload = UploadId::from_uuid(uuid::Uuid::now_v7());
     let open = catalog::upload::OpenUpload {
         upload,
         video: VideoId::from_uuid(uuid::Uuid::now_v7()),
