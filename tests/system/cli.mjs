@@ -312,7 +312,7 @@ section("approvals by users", () => {
   admin.fails(USAGE, "approvals", "request", "cut_v1", "ben");
   assert.deepEqual(pluck(admin.list("approvals", "request", "cut_v2", "ben", "ana"), "name"), ["ben", "ana"]);
   admin.text("approvals", "rm", "cut_v2.mp4", "--reviewer", "ana");
-  assert.equal(viewer.one("approvals", "ls", "cut_v2").name, "ben");
+  assert.deepEqual(pluck(viewer.list("approvals", "ls", "cut_v2"), "name").sort(), ["For the client", "ben"]);
   assert.equal(reviewer.one("approvals", "request-changes", "cut_v2").decision, "needs_changes");
   assert.match(viewer.text("approvals", "ls", "cut_v2"), /\nben +changes requested /);
   reviewer.text("approvals", "approve", "cut_v2");
