@@ -103,7 +103,7 @@ pub(crate) enum Command {
     /// List or rotate the keys that sign playback URLs.
     #[command(subcommand, aliases = ["signing-key", "delivery"], after_help = examples!("signing-keys ls"))]
     SigningKeys(playback::signing_keys::Action),
-    /// Generate a keepalived or reverse proxy configuration for a single cluster address.
+    /// Generate a keepalived or reverse proxy configuration that puts all nodes behind one address.
     ///
     /// The configuration is printed to standard output. The address keeps working when a node
     /// fails.
@@ -146,7 +146,7 @@ pub(crate) enum VideoCommand {
     /// You can restore them for 30 days with `reelmesh trash restore`.
     #[command(after_help = examples!("rm interview.mov", "rm --permanently test.mov"))]
     Rm(library::rm::Args),
-    /// Re-render videos, or only their missing files.
+    /// Re-render videos for playback, or render only missing renditions, subclips and proxies.
     #[command(after_help = examples!("render interview.mov", "render --missing"))]
     Render(render::rerender::Args),
 }

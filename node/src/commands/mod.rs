@@ -38,7 +38,7 @@ pub(crate) enum Command {
     /// Apply a configuration file to the running cluster.
     #[command(after_help = examples!("apply cluster.toml"))]
     Apply(cluster::ApplyArgs),
-    /// Back up the cluster's database (the catalogue) to a file.
+    /// Back up the cluster's database to a file.
     ///
     /// Run this command on a running node.
     #[command(after_help = examples!("backup catalogue.backup"))]
@@ -46,7 +46,7 @@ pub(crate) enum Command {
     /// Restore the cluster's database from a backup into an empty data folder.
     #[command(after_help = examples!("restore catalogue.backup --config cluster.toml --node node-1"))]
     Restore(backup::RestoreArgs),
-    /// Check or clean up the origin, the bucket or folder that stores all rendered files.
+    /// Check or clean up the origin (the bucket or folder that stores rendered files).
     #[command(subcommand, after_help = examples!("origin check --config cluster.toml"))]
     Origin(origin::Origin),
     /// Check that this machine can run a node, and suggest fixes.

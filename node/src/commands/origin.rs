@@ -20,7 +20,7 @@ pub(crate) enum Origin {
     /// Run this command on a node, with the same environment variables as `reelmesh serve`.
     #[command(after_help = examples!("origin check --config cluster.toml"))]
     Check(CheckArgs),
-    /// Delete rendered files that are no longer in use from the origin.
+    /// Delete unused rendered files from the origin.
     ///
     /// Run this command on a node.
     #[command(after_help = examples!("origin sweep --dry-run"))]

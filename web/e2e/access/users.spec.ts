@@ -46,7 +46,7 @@ test("creates a group, gives it a role, and removes it with undo", async ({ page
   await button(page, "New group").click();
   await dialog.getByLabel("Name", { exact: true }).fill("Colour");
   await dialog.getByLabel("Ben Ito").check();
-  await dialog.getByLabel("Identity provider group").fill("reels-colour");
+  await dialog.getByLabel("SSO group").fill("reels-colour");
   await button(dialog, "Save").click();
   await expectText(row("Colour"), "Ben Ito");
   await expectText(row("Colour"), "Synced with SSO group reels-colour");

@@ -84,7 +84,7 @@ export const GROUPS = texts("GROUPS", {
   removeNote: "Members lose any access that they have only through this group.",
   removed: (name: string) => `Group ${name} deleted.`,
   removeFailed: "Could not delete the group.",
-  ssoGroup: "Identity provider group",
+  ssoGroup: "SSO group",
   ssoGroupHint: "Membership is updated each time a user signs in with SSO.",
   fromSso: (name: string) => `Synced with SSO group ${name}`,
 } as const);

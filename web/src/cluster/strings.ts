@@ -100,9 +100,9 @@ export const ALERTS = texts("ALERTS", {
   noEncoder: (name: string) => `${name} can’t render, because none of its encoders passed the startup test.`,
   noEncoderAdvice: "Install GStreamer’s x264 or openh264 plugin on the node and restart it.",
   barred: (name: string, work: string, until: string, reason: string) =>
-    `${name} failed several jobs in a row (${work}). Until ${until}, these jobs will go to other nodes where possible. Last error: ${reason}`,
+    `${name} failed several jobs in a row (${work}). Jobs of this type will go to other nodes where possible until ${until}. Last error: ${reason}`,
   barredAdvice:
-    "Check the node’s log, disk and GStreamer installation. The node is still sent an occasional job, and returns to normal as soon as a job succeeds.",
+    "Check the node’s log, disk and GStreamer installation. The node still receives the occasional job, and returns to normal as soon as one succeeds.",
   damaged: (name: string, video: string) => `The copy of ${video} on ${name} is corrupt.`,
   damagedAdvice: ReelmeshOriginalDamaged.advice,
   sandbox: (name: string, missing: string) =>

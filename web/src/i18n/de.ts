@@ -220,7 +220,7 @@ export default {
     disable: "Link deaktivieren",
     disableLabel: (title) => `Link deaktivieren: ${title}`,
     disabled: (title) => `Link „${title}“ deaktiviert.`,
-    enable: "Aktivieren",
+    enable: "Link aktivieren",
     enableLabel: (title) => `Link aktivieren: ${title}`,
     actions: (title) => `Aktionen für ${title}`,
     edit: "Bearbeiten",
@@ -985,7 +985,8 @@ export default {
     hidden: "Nicht hochgeladen: versteckte Datei oder versteckter Ordner.",
     unreadable: "Nicht hochgeladen: Der Browser kann diese Datei nicht lesen.",
     tooMany: "Nicht hochgeladen: zu viele Dateien auf einmal. Verwenden Sie stattdessen „reelmesh upload“.",
-    notAdded: "Nicht hochgeladen: Diese leere Datei konnte nicht mit ihrem Ordner gespeichert werden.",
+    notAdded:
+      "Nicht hochgeladen: Diese leere Datei konnte auf dem Server nicht angelegt werden. Laden Sie ihren Ordner erneut hoch.",
     total: "Gesamtfortschritt der Uploads",
     openPage: "Upload-Seite öffnen",
     close: "Schließen",
@@ -1193,14 +1194,14 @@ export default {
     input:
       "Ein erneuter Versuch hilft nicht. Exportieren oder kopieren Sie die Datei noch einmal und laden Sie die neue Kopie hoch.",
     crashed:
-      "Versuchen Sie es erneut. Schlägt der Job auch auf einem anderen Knoten fehl, liegt es wahrscheinlich an der Datei.",
+      "Wiederholen Sie den Job. Schlägt er auch auf einem anderen Knoten fehl, liegt es wahrscheinlich an der Datei.",
     resource:
-      "Die technischen Details zeigen, was fehlt, etwa Speicherplatz. Beheben Sie das und versuchen Sie es erneut.",
+      "Die technischen Details zeigen, was fehlt, etwa Speicherplatz. Beheben Sie das und wiederholen Sie den Job.",
     verification:
-      "Versuchen Sie es erneut. Tritt der Fehler wieder auf, melden Sie ihn mit den technischen Details.",
+      "Wiederholen Sie den Job. Schlägt er wieder fehl, erstellen Sie einen Fehlerbericht mit den technischen Details.",
     cancelled: "Dieser Job wurde abgebrochen. Wiederholen Sie ihn, wenn Sie ihn noch benötigen.",
     internal:
-      "Das ist ein Fehler in Reelmesh. Versuchen Sie es erneut und melden Sie ihn mit den technischen Details.",
+      "Das ist ein Fehler in Reelmesh. Wiederholen Sie den Job. Auch wenn er gelingt, erstellen Sie bitte einen Fehlerbericht mit den technischen Details.",
   },
   NODES: {
     title: "Knoten",
@@ -1294,7 +1295,7 @@ export default {
     noEncoderAdvice:
       "Installieren Sie auf dem Knoten das GStreamer-Plugin x264 oder openh264 und starten Sie ihn neu.",
     barred: (name, work, until, reason) =>
-      `Auf ${name} sind mehrere Jobs in Folge fehlgeschlagen (${work}). Bis ${until} werden daher andere Knoten bevorzugt. Letzter Fehler: ${reason}`,
+      `Auf ${name} sind mehrere Jobs in Folge fehlgeschlagen (${work}). Bis ${until} werden für Jobs dieser Art andere Knoten bevorzugt. Letzter Fehler: ${reason}`,
     barredAdvice:
       "Prüfen Sie Protokoll, Festplatte und GStreamer-Installation des Knotens. Er erhält weiterhin gelegentlich einen Job und kehrt zum Normalbetrieb zurück, sobald einer erfolgreich ist.",
     damaged: (name, video) => `Die Kopie von ${video} auf ${name} ist beschädigt.`,
@@ -1461,7 +1462,7 @@ export default {
     removeNote: "Mitglieder verlieren jeden Zugriff, den sie nur über diese Gruppe haben.",
     removed: (name) => `Gruppe ${name} gelöscht.`,
     removeFailed: "Die Gruppe konnte nicht gelöscht werden.",
-    ssoGroup: "Gruppe beim Identitätsanbieter",
+    ssoGroup: "SSO-Gruppe",
     ssoGroupHint:
       "Die Mitgliedschaft eines Benutzers wird bei jeder Anmeldung per Single Sign-on aktualisiert.",
     fromSso: (name) => `Mit SSO-Gruppe ${name} synchronisiert`,

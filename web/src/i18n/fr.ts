@@ -219,7 +219,7 @@ export default {
     disable: "Désactiver le lien",
     disableLabel: (title) => `Désactiver le lien : ${title}`,
     disabled: (title) => `Lien « ${title} » désactivé.`,
-    enable: "Activer",
+    enable: "Activer le lien",
     enableLabel: (title) => `Activer le lien : ${title}`,
     actions: (title) => `Actions pour ${title}`,
     edit: "Modifier",
@@ -983,7 +983,7 @@ export default {
     hidden: "Non importé : fichier ou dossier masqué.",
     unreadable: "Non importé : le navigateur ne peut pas lire ce fichier.",
     tooMany: "Non importé : trop de fichiers à la fois. Utilisez plutôt « reelmesh upload ».",
-    notAdded: "Ce fichier vide n’a pas pu être importé avec le reste de son dossier.",
+    notAdded: "Ce fichier vide n’a pas pu être créé sur le serveur. Importez à nouveau son dossier.",
     total: "Progression totale",
     openPage: "Ouvrir la page des importations",
     close: "Fermer",
@@ -1191,12 +1191,15 @@ export default {
   ADVICE: {
     input:
       "Relancer n’y changera rien. Exportez ou copiez de nouveau le fichier, puis importez la nouvelle copie.",
-    crashed: "Réessayez. Si la tâche échoue aussi sur un autre nœud, le fichier est probablement en cause.",
+    crashed:
+      "Relancez la tâche. Si elle échoue aussi sur un autre nœud, le fichier est probablement en cause.",
     resource:
-      "Les détails techniques indiquent ce qui manque, par exemple de l’espace disque. Corrigez le problème, puis réessayez.",
-    verification: "Réessayez. Si l’échec persiste, signalez le problème en joignant les détails techniques.",
+      "Les détails techniques indiquent ce qui manque, par exemple de l’espace disque. Corrigez le problème, puis relancez la tâche.",
+    verification:
+      "Relancez la tâche. Si l’échec persiste, envoyez un rapport de bug en joignant les détails techniques.",
     cancelled: "Cette tâche a été annulée. Relancez-la si vous en avez encore besoin.",
-    internal: "Il s’agit d’un bug de Reelmesh. Réessayez, et signalez-le en joignant les détails techniques.",
+    internal:
+      "Il s’agit d’un bug de Reelmesh. Relancez la tâche. Même si elle réussit, envoyez un rapport de bug en joignant les détails techniques.",
   },
   NODES: {
     title: "Nœuds",
@@ -1290,7 +1293,7 @@ export default {
       `${name} ne peut pas effectuer de rendu, car aucun de ses encodeurs n’a réussi le test de démarrage.`,
     noEncoderAdvice: "Installez le plug-in GStreamer x264 ou openh264 sur le nœud et redémarrez-le.",
     barred: (name, work, until, reason) =>
-      `Plusieurs tâches de suite ont échoué sur ${name} (${work}). Les autres nœuds sont donc prioritaires jusqu’à ${until}. Dernière erreur : ${reason}`,
+      `Plusieurs tâches de suite ont échoué sur ${name} (${work}). Les autres nœuds sont prioritaires pour ce type de tâche jusqu’à ${until}. Dernière erreur : ${reason}`,
     barredAdvice:
       "Vérifiez le journal, le disque et l’installation de GStreamer du nœud. Il reçoit encore une tâche de temps en temps et revient à la normale dès que l’une d’elles réussit.",
     damaged: (name, video) => `La copie de ${video} sur ${name} est endommagée.`,
@@ -1458,7 +1461,7 @@ export default {
     removeNote: "Les membres perdent les accès qu’ils n’ont que par ce groupe.",
     removed: (name) => `Groupe ${name} supprimé.`,
     removeFailed: "Impossible de supprimer le groupe.",
-    ssoGroup: "Groupe du fournisseur d’identité",
+    ssoGroup: "Groupe SSO",
     ssoGroupHint:
       "L’appartenance d’un utilisateur au groupe est mise à jour à chaque connexion par authentification unique.",
     fromSso: (name) => `Synchronisé avec le groupe SSO ${name}`,

@@ -65,12 +65,13 @@ export const JOBS = texts("JOBS", {
 /** What a user can do about a failure, by its class; shown after the message of the failure itself. */
 export const ADVICE: Record<Failure["class"], string> = texts("ADVICE", {
   input: "Retrying won’t help. Export or copy the file again, then upload the new copy.",
-  crashed: "Try again. If it also fails on another node, the file is probably the cause.",
+  crashed: "Retry the job. If it also fails on another node, the file is probably the cause.",
   resource:
-    "Check the technical details for the cause, such as low disk space. Fix the problem, then try again.",
-  verification: "Try again. If it still fails, report it with the technical details.",
+    "Check the technical details for the cause, such as low disk space. Fix the problem, then retry the job.",
+  verification: "Retry the job. If it still fails, file a bug report and include the technical details.",
   cancelled: "This job was cancelled. Retry it if you still need it.",
-  internal: "This is a bug in Reelmesh. Try again, and report it with the technical details.",
+  internal:
+    "This is a bug in Reelmesh. Retry the job. Even if it succeeds, file a bug report and include the technical details.",
 });
 
 export const JOB_NAMES = texts("JOB_NAMES", {

@@ -15,7 +15,7 @@ export const UPLOAD = texts("UPLOAD", {
   hidden: "Not uploaded: hidden file or folder.",
   unreadable: "Not uploaded: the browser can’t read this file.",
   tooMany: "Not uploaded: too many files at once. Use “reelmesh upload” instead.",
-  notAdded: "Not uploaded: this empty file could not be saved with the rest of its folder.",
+  notAdded: "Not uploaded: could not create this empty file on the server. Try uploading its folder again.",
   total: "Total upload progress",
   openPage: "Open uploads page",
   close: "Close",

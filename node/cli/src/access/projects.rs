@@ -54,8 +54,9 @@ enum Projects {
         project: String,
         /// Name of a user or group.
         name: String,
-        /// Role in the project. Viewers can watch, reviewers can also comment, editors can also
-        /// upload and edit, and managers can do everything. Use `none` to remove the member.
+        /// Role in the project. Viewers can watch; reviewers can also comment and approve; editors
+        /// can also upload, tag and delete videos and create subclips; managers can also manage
+        /// members and settings. Use `none` to remove the member.
         #[arg(value_name = "ROLE", value_parser = ["viewer", "reviewer", "editor", "manager", "none"])]
         level: String,
     },

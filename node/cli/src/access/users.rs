@@ -28,9 +28,9 @@ enum Action {
     },
     /// Create a user and print their invitation link.
     ///
-    /// The user opens the link to set a password. It is also emailed if email is configured and the
-    /// username is an email address. The first user must be an administrator. Once a user exists,
-    /// everyone has to sign in.
+    /// The user opens the link to set a password. The link is also emailed if email is configured
+    /// and the username is an email address. The first user must be an administrator. Once a user
+    /// exists, everyone has to sign in.
     #[command(after_help = examples!("users create anna@example.com --full-name \"Anna Berg\" --admin"))]
     Create {
         /// Username for signing in, such as an email address.

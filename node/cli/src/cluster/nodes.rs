@@ -45,7 +45,8 @@ enum Action {
     },
     /// Restart a node, for example to pick up a newly installed version.
     ///
-    /// By default, nodes restart automatically after an upgrade. All other nodes must be online.
+    /// This command requires all other nodes to be online. By default, nodes restart automatically
+    /// after an upgrade.
     #[command(after_help = examples!("nodes restart node-2"))]
     Restart {
         /// Node name.

@@ -101,7 +101,7 @@ pub(crate) struct CreateArgs {
 pub(crate) enum ModeArg {
     /// Copy the original's frames where possible, and re-encode only around the cuts.
     Smart,
-    /// Copy without re-encoding; an edit list hides the frames before the in point.
+    /// Copy without re-encoding. Some players may show extra frames before the in point.
     Instant,
     /// Re-encode all frames.
     Encode,

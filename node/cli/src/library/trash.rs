@@ -36,7 +36,8 @@ enum Action {
         #[arg(required = true)]
         videos: Vec<String>,
     },
-    /// Permanently delete everything in the trash, including files from removed camera cards.
+    /// Permanently delete everything in the trash, including files moved there by
+    /// `reelmesh cards rm`.
     #[command(after_help = examples!("trash empty"))]
     Empty,
     /// List or restore deleted comments.

@@ -15,8 +15,8 @@ pub(crate) enum Action {
         #[arg(long = "for", value_name = "CDN")]
         cdn: Option<Cdn>,
     },
-    /// Start signing with a new key. URLs signed with the previous key stay valid; rotate twice to
-    /// revoke them too.
+    /// Start signing with a new key. URLs signed with the previous key stay valid; to invalidate
+    /// them, rotate twice.
     #[command(after_help = examples!("signing-keys rotate"))]
     Rotate {
         /// Switch to the key listed as next, which your CDN may already have. Do not use this if

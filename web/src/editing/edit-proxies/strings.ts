@@ -80,7 +80,7 @@ export const RELINK_RULES: Record<string, string> = texts("RELINK_RULES", {
   size: "Resolution",
   pixel_aspect: "Pixel aspect ratio",
   colour: "Colour space",
-  pictures: "Image in each frame",
+  pictures: "Frame content",
 });
 
 const listed = (rules: readonly string[]) =>

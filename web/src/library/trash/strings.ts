@@ -18,5 +18,5 @@ export const TRASH = texts("TRASH", {
   quoted: (text: string) => `“${text}”`,
   moreComments: "Show more comments",
   commentRestored: (video: string) => `Restored the comment on ${video}`,
-  commentPurgeHint: "This deletes the comment with its replies and drawings. It can’t be undone.",
+  commentPurgeHint: "This deletes the comment along with its replies and drawings. It can’t be undone.",
 } as const);

@@ -55,7 +55,7 @@ export const REVIEW_LINKS = texts("REVIEW_LINKS", {
   disable: "Disable link",
   disableLabel: (title: string) => `Disable link: ${title}`,
   disabled: (title: string) => `Link “${title}” disabled.`,
-  enable: "Enable",
+  enable: "Enable link",
   enableLabel: (title: string) => `Enable link: ${title}`,
   actions: (title: string) => `Actions for ${title}`,
   edit: "Edit",
