@@ -7,8 +7,8 @@ import { pause } from "../wait.mjs";
 /** Texts for users, and values that depend on the time or the machine. */
 const MAY_DIFFER = new Set(["made_by", "how", "at_work", "load", "sole_originals", "free_bytes", "last_at"]);
 
-/** The display values of the relink report's pixel aspect and frame content rules. */
-const RELINK_TEXT = /\.report\.rules\[(8|10)\]\.(original|proxy)$/;
+/** Reworded texts: errors, the reason for encoding, and the relink report's pixel aspect and frame content. */
+const REWORDED = /\.(error\.message|encoded_because|report\.rules\[(8|10)\]\.(original|proxy))$/;
 
 /** The path of an item by the name of its collection in a snapshot. */
 const ITEM_PATHS = {
@@ -28,7 +28,7 @@ function* differences(then, now, path = "") {
     for (const [at, entry] of then.entries()) yield* differences(entry, now[at], `${path}[${at}]`);
   } else if (then !== null && typeof then === "object" && now !== null && typeof now === "object") {
     for (const [key, value] of Object.entries(then)) {
-      const isText = MAY_DIFFER.has(key) || RELINK_TEXT.test(`${path}.${key}`);
+      const isText = MAY_DIFFER.has(key) || REWORDED.test(`${path}.${key}`);
       if (!isText) yield* differences(value, now[key], `${path}.${key}`);
     }
   } else if (then !== (typeof now === "string" ? withoutGrants(now) : now)) {

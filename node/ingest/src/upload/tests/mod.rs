@@ -70,7 +70,7 @@ impl World {
         let identity = Identity::open(&data.join("tls")).unwrap();
         let server = Arc::new(quic::Server::new(handle.clone()));
         let router = Router::default().route(alpn::UPLOAD.names(), server, 100);
-        let tls = identity.server_config(router.protocols()).unwrap();
+        let tls = identity.server_config(alpn::UPLOAD.names()).unwrap();
         let endpoint =
             transport::bind(([127, 0, 0, 1], 0).into(), tls, identity.reset_secret()).unwrap();
         let shutdown = CancellationToken::new();

@@ -173,7 +173,9 @@ async fn an_archived_project_is_named_only_to_users_who_can_see_it() {
     };
     world.people(UserCommand::ChangeProject(archive)).await;
     let refusal = |secret: Secret| {
-        let caller = node.handle.caller(Some(node.handle.token_of(&secret)), Some(project(1)));
+        let caller = node
+            .handle
+            .caller(Some(node.handle.token_of(&secret)), Some(project(1)));
         caller.unwrap_err().sentence()
     };
     assert_eq!(
