@@ -28,7 +28,7 @@ export const NODES = texts("NODES", {
   roleNotes: {
     voter: "Stores a copy of the cluster’s database and votes in leader elections.",
     learner: "Stores a copy of the cluster’s database, but does not vote.",
-    worker: "Renders, but does not store originals.",
+    worker: "Only runs render jobs. Does not store originals.",
   } as Record<string, string>,
   version: (version: string) => `version ${version}`,
   seen: (ago: string) => `last seen ${ago}`,
@@ -116,7 +116,7 @@ export const ALERTS = texts("ALERTS", {
   lagAdvice: ReelmeshReplicationLag.advice,
   link: (from: string, to: string) => `${from} can’t reach ${to}, although both are online.`,
   linkAdvice: (to: string) =>
-    `Check the network and the firewall between them: the QUIC port of ${to} must be reachable over UDP. Until then, originals are copied through other nodes.`,
+    `Check the network and firewall between them: the QUIC port on ${to} must be reachable over UDP. Until then, originals are copied through other nodes.`,
   upgradeAdvice: (progress: string) => `${progress} ${ReelmeshUpgradeUnfinished.advice}`,
 } as const);
 

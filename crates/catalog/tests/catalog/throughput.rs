@@ -335,7 +335,7 @@ fn cluster(level: u8) -> World {
     world
         .apply(at_ms(0), Command::AnnounceNode { node })
         .reply
-        .unwrap();
+        .expect("the node is valid");
     for to in 2..=level {
         let raise = RaiseLevel {
             to: FormatLevel::new(to),
@@ -344,7 +344,7 @@ fn cluster(level: u8) -> World {
         world
             .apply(at_ms(0), Command::RaiseLevel(Only(raise)))
             .reply
-            .unwrap();
+            .expect("all nodes support the level");
     }
     world::add(&mut world, 1, "a.mov", 0);
     world::complete(&mut world, 1);
@@ -365,7 +365,7 @@ fn view_with_gpu(world: &World, state: Option<GpuState>) -> View {
     });
     let now = world.catalog.at();
     let mut reports = fresh_reports(&world.catalog, now);
-    reports.get_mut(&NodeId(1)).unwrap().gpus = Since(gpu.into_iter().collect());
+    reports.get_mut(&NodeId(1)).expect("node 1 reports").gpus = Since(gpu.into_iter().collect());
     View::of(&world.catalog, &reports, now)
 }
 
@@ -373,7 +373,10 @@ fn view_with_gpu(world: &World, state: Option<GpuState>) -> View {
 fn schedule(world: &mut World, state: Option<GpuState>) -> Vec<Job> {
     let now = world.catalog.at();
     for decision in plan(&view_with_gpu(world, state), now) {
-        world.apply(now, decision.into()).reply.unwrap();
+        world
+            .apply(now, decision.into())
+            .reply
+            .expect("the decision is valid");
     }
     world.assert_invariants();
     assert_eq!(plan(&view_with_gpu(world, state), now), []);

@@ -90,7 +90,7 @@ enum Webhooks {
         /// Webhook ID, or a unique part of its URL.
         webhook: String,
     },
-    /// Resend a delivery with the same ID.
+    /// Resend a delivery, keeping its original ID.
     #[command(after_help = examples!("webhooks resend hooks.example 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
     Resend {
         /// Webhook ID, or a unique part of its URL.

@@ -19,7 +19,7 @@ pub(crate) enum Action {
     /// them, rotate twice.
     #[command(after_help = examples!("signing-keys rotate"))]
     Rotate {
-        /// Switch to the key listed as next, which your CDN may already have. Do not use this if
+        /// Use the key listed as next, so that a CDN that already has it keeps working. Do not use this if
         /// that key has leaked.
         #[arg(long = "use-next", alias = "announced")]
         announced: bool,

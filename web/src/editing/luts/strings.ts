@@ -16,7 +16,7 @@ export const LUTS = texts("LUTS", {
   video: "This video",
   camera: (camera: string) => `All videos from ${camera}`,
   project: (project: string) => (project ? `All videos in project ${project}` : "All videos in this project"),
-  sharedHint: "All users and guests will see this setting.",
+  sharedHint: "This changes how the video looks for all users and guests.",
   appliesTo: (scope: string) => `Applies to: ${scope}.`,
   detected: "Detected from metadata.",
   notSet: "No LUT is set.",
