@@ -289,7 +289,7 @@ admin.text("projects", "member", "Promo", "cleo", "viewer");
 section("mv, and bins in a project", () => {
   admin.text("bins", "create", "Cuts");
   admin.text("bins", "add", "Cuts", "cut_v1");
-  admin.text("links", "create", "cut_v2.mp4", "--title", "For the client");
+  admin.text("links", "create", "cut_v2.mp4", "--title", "For the client", "--no-approvals");
   admin.fails(NOT_FOUND, "mv", "v2", "--project", "Promo");
   const preview = admin.text("mv", "cut_v2", "--project", "Promo", "--dry-run");
   assert.match(preview, /^Would move 2 videos to Promo[\s\S]*bins:\n {2}Cuts\n.*links:\n {2}For the client\n/);
@@ -312,7 +312,7 @@ section("approvals by users", () => {
   admin.fails(USAGE, "approvals", "request", "cut_v1", "ben");
   assert.deepEqual(pluck(admin.list("approvals", "request", "cut_v2", "ben", "ana"), "name"), ["ben", "ana"]);
   admin.text("approvals", "rm", "cut_v2.mp4", "--reviewer", "ana");
-  assert.deepEqual(pluck(viewer.list("approvals", "ls", "cut_v2"), "name").sort(), ["For the client", "ben"]);
+  assert.equal(viewer.one("approvals", "ls", "cut_v2").name, "ben");
   assert.equal(reviewer.one("approvals", "request-changes", "cut_v2").decision, "needs_changes");
   assert.match(viewer.text("approvals", "ls", "cut_v2"), /\nben +changes requested /);
   reviewer.text("approvals", "approve", "cut_v2");
@@ -363,7 +363,7 @@ appendFileSync(node.config, '\n[http]\npublic_url = "https://reels.example"\n');
 await node.start();
 section("links use the public URL instead of loopback", () => {
   assert.match(admin.text("users", "invite", "cleo"), /^https:\/\/reels\.example\/api\//);
-  assert.match(admin.text("show", "interview.mp4"), /https:\/\/reels\.example\/videos\//);
+  assert.match(admin.text("show", interview.id), /https:\/\/reels\.example\/videos\//);
 });
 await node.stop();
 await node.remove();

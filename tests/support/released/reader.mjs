@@ -7,8 +7,15 @@ import { pause } from "../wait.mjs";
 /** Texts for users, and values that depend on the time or the machine. */
 const MAY_DIFFER = new Set(["made_by", "how", "at_work", "load", "sole_originals", "free_bytes", "last_at"]);
 
-/** Reworded texts: errors, the reason for encoding, and the relink report's pixel aspect and frame content. */
-const REWORDED = /\.(error\.message|encoded_because|report\.rules\[(8|10)\]\.(original|proxy))$/;
+/** Reworded texts: errors, the reason for encoding, and the relink report's notes and some of its values. */
+const REWORDED = /\.(error\.message|encoded_because|rules\[\d+\]\.note|rules\[(8|10)\]\.(original|proxy))$/;
+
+/** Reworded values of fields that otherwise hold data. */
+const NEW_WORDING = new Map([
+  ["none, counted from 00:00:00:00", "none (starts at 00:00:00:00)"],
+  ["somebody who was removed", "a removed user"],
+  ["a command on node-1", "a local user on node-1"],
+]);
 
 /** The path of an item by the name of its collection in a snapshot. */
 const ITEM_PATHS = {
@@ -31,7 +38,7 @@ function* differences(then, now, path = "") {
       const isText = MAY_DIFFER.has(key) || REWORDED.test(`${path}.${key}`);
       if (!isText) yield* differences(value, now[key], `${path}.${key}`);
     }
-  } else if (then !== (typeof now === "string" ? withoutGrants(now) : now)) {
+  } else if (![then, NEW_WORDING.get(then) ?? then].includes(typeof now === "string" ? withoutGrants(now) : now)) {
     yield `${path}: ${JSON.stringify(then)} has become ${JSON.stringify(now)}`;
   }
 }
