@@ -148,7 +148,7 @@ test("a mixed drop uploads the media and opens the timelines", { tag: "@long" },
   await expect(uploads.getByText("C0001M01.XML").first()).toBeAttached();
 
   await page.getByLabel("Imported timelines").selectOption("reel 2.edl");
-  await expectText(page, "cannot be read");
+  await expectText(page, "Could not read reel 2.edl");
   await button(page, "Close timeline").click();
   await expect(heading(page, /^reel 1\.edl/)).toBeVisible();
 });
