@@ -1,0 +1,8 @@
+#!/usr/bin/env bash
+# Renders the samples of `doctor --gpu` on a stand-in GPU and in software; the results must match.
+#
+# @setup test gpu nextest
+# @build none
+set -euo pipefail
+
+tests/support/rust-test.sh --package worker --test media --run-ignored only the_report_finds
