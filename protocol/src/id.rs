@@ -240,6 +240,16 @@ uuid_id!(
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NodeId(pub u64);
 
+impl NodeId {
+    /// The lowest id of a pool worker. Their ids have their own range, so a certificate alone shows
+    /// that its owner has only a pool worker's permissions.
+    pub const FIRST_POOL_WORKER: Self = Self(1 << 32);
+
+    pub const fn is_pool_worker(self) -> bool {
+        self.0 >= Self::FIRST_POOL_WORKER.0
+    }
+}
+
 impl fmt::Display for NodeId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)

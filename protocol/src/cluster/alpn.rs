@@ -23,6 +23,8 @@ pub const RAFT: Protocol = Protocol("reelmesh-raft");
 pub const VITALS: Protocol = Protocol("reelmesh-vitals");
 /// Job logs, read from the node that ran the attempt.
 pub const LOG: Protocol = Protocol("reelmesh-log");
+/// Results and job logs that pool workers hand over to other nodes.
+pub const RESULT: Protocol = Protocol("reelmesh-result");
 /// Requests of new machines to join the cluster.
 pub const JOIN: Protocol = Protocol("reelmesh-join");
 

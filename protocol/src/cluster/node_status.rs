@@ -45,6 +45,11 @@ pub struct StatusReport {
     pub gpus: Since<3, Vec<GpuStatus>>,
     /// Its measured rendering speeds.
     pub throughputs: Since<3, Vec<Throughput>>,
+    /// Set if `rest` is [`PauseReason::InUse`] because of a command or a signal.
+    pub hold: Since<3, Option<Hold>>,
+    /// Why the node can't write to the origin, as a clause. Always `None` on a pool worker, which
+    /// never publishes.
+    pub publish_problem: Since<3, Option<String>>,
 }
 
 impl StatusReport {
@@ -69,6 +74,8 @@ impl StatusReport {
             wrong_passwords: Since::default(),
             gpus: Since::default(),
             throughputs: Since::default(),
+            hold: Since::default(),
+            publish_problem: Since::default(),
         }
     }
 }
@@ -99,6 +106,15 @@ pub enum PauseReason {
     OffHours = 0,
     /// A user is working on the machine.
     InUse = 1,
+}
+
+/// Why a node was told to hand back its jobs and accept no more. Append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[repr(u8)]
+pub enum Hold {
+    /// `reelmesh pause` was run on its machine.
+    Paused = 0,
+    ShuttingDown = 1,
 }
 
 /// The leader's response to a status report, with the latest reports of all nodes.

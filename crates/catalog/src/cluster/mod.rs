@@ -3,6 +3,7 @@
 pub mod format_level;
 pub mod membership;
 pub mod node;
+pub mod pool;
 pub(crate) mod restore;
 pub mod settings;
 pub mod thin_worker;

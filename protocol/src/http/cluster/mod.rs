@@ -2,6 +2,7 @@
 
 pub mod node;
 pub mod origin;
+pub mod pool;
 
 use std::collections::BTreeMap;
 use std::fmt;

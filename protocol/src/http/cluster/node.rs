@@ -68,6 +68,17 @@ pub struct Node {
     /// Why the node isn't accepting work: `off_hours` (outside its working hours) or `in_use` (a
     /// user is working on the machine); `null` if it is accepting work.
     pub resting: Option<String>,
+    /// The exact reason if `resting` is `in_use` because of a command or a signal: `paused` or
+    /// `shutting_down`. Otherwise `null`.
+    #[serde(default)]
+    pub hold: Option<String>,
+    /// Why the node can't write to the origin; `null` if it can. It gets no jobs while another node
+    /// can publish.
+    #[serde(default)]
+    pub publish_problem: Option<String>,
+    /// Name of its pool; `null` unless it is a pool worker.
+    #[serde(default)]
+    pub pool: Option<String>,
     /// Job types that failed repeatedly on this node. The scheduler prefers other nodes for them
     /// for a while.
     pub barred: Vec<Bar>,
