@@ -23,6 +23,7 @@ use crate::access::users::UserCommand;
 use crate::cluster::format_level::RaiseLevel;
 use crate::cluster::membership::ClusterCommand;
 use crate::cluster::node::Node;
+use crate::cluster::pool::PoolCommand;
 use crate::cluster::settings::Settings;
 use crate::editing::audio_sync::AudioSyncCommand;
 use crate::editing::bulk_add::Addition;
@@ -149,6 +150,10 @@ pub enum Command {
     SetLook(Only<2, SetLook>) = 39,
     /// Adds subclips and comments atomically.
     Add(Only<3, Vec<Addition>>) = 40,
+    /// Worker pools, their tokens and their workers.
+    Pool(Only<3, PoolCommand>) = 41,
+    /// The scheduler starts a second attempt of a slow job.
+    DuplicateJob(Only<3, DuplicateJob>) = 42,
 }
 
 /// The whole file is verified and stored in the blob store of `node`.
@@ -180,6 +185,17 @@ impl AssignJob {
     }
 }
 
+/// Starts a second attempt of a running job on another node. The first result wins.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct DuplicateJob {
+    pub job: JobId,
+    /// The epoch of the running attempt, which the second one shares.
+    pub epoch: u32,
+    pub node: NodeId,
+    pub lease_until: Timestamp,
+    pub placement: Option<Placement>,
+}
+
 /// Extends the lease of a running job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct RenewLease {
@@ -209,11 +225,15 @@ pub struct FailJob {
 }
 
 /// The lease expired, or the node released the job. This doesn't count as a failed attempt.
+///
+/// From format level 3, it counts as a lost attempt only if the lease has expired.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct ReleaseJob {
     pub job: JobId,
     pub epoch: u32,
     pub reason: String,
+    /// The node whose attempt ends; `None` ends every attempt.
+    pub node: Since<3, Option<NodeId>>,
 }
 
 /// The unit's files and manifest are in the origin.

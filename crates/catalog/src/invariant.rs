@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use protocol::id::ProjectId;
+use protocol::id::{NodeId, ProjectId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
 
 use super::Catalog;
+use crate::cluster::node::Role;
 use crate::library::video::Status;
 use crate::render::generation::{Generation, Stage, UnitState};
 use crate::render::job::{Kind, Phase, State};
@@ -32,6 +33,7 @@ pub fn check(catalog: &Catalog) -> Vec<Violation> {
     jobs_are_consistent(catalog, &mut found);
     unfinished_videos_have_work(catalog, &mut found);
     charges_are_consistent(catalog, &mut found);
+    pools_are_consistent(catalog, &mut found);
     found.0
 }
 
@@ -75,6 +77,65 @@ fn charges_are_consistent(catalog: &Catalog, found: &mut Violations) {
             sum == token.used_bytes,
             "a token's usage is the total size of its videos",
             &token.name,
+        );
+    }
+}
+
+fn pools_are_consistent(catalog: &Catalog, found: &mut Violations) {
+    for worker in catalog.pool_workers() {
+        let id = worker.node;
+        let pool = catalog.pool(&worker.pool);
+        found.require(
+            pool.is_some_and(|pool| pool.tokens.contains_key(&worker.token)),
+            "a pool worker's pool and token exist",
+            id,
+        );
+        found.require(
+            catalog.node(id).is_some_and(|node| {
+                node.role == Role::Worker
+                    && *node.no_replica
+                    && node.address.is_empty()
+                    && pool.is_some_and(|pool| pool.site == node.site)
+            }),
+            "a pool worker has a node at its pool's site, without a replica or an address",
+            id,
+        );
+        found.require(
+            id.is_pool_worker() && catalog.generations_rendered_on(id).next().is_none(),
+            "a pool worker has an id of its own range and holds no result",
+            id,
+        );
+    }
+    let sessions = catalog.sessions.keys().map(|session| session.node);
+    let strikes = catalog.strikes().map(|strikes| strikes.node);
+    for id in catalog
+        .nodes()
+        .map(|node| node.id)
+        .chain(sessions)
+        .chain(strikes)
+    {
+        found.require(
+            !id.is_pool_worker() || catalog.pool_worker(id).is_some(),
+            "a removed pool worker leaves no record",
+            id,
+        );
+    }
+    for pool in catalog.pools() {
+        let mut projects = pool.projects.iter().flatten();
+        found.require(
+            projects.all(|id| *id == ProjectId::LIBRARY || catalog.project(*id).is_some()),
+            "a pool's projects exist",
+            &pool.name,
+        );
+    }
+    for project in catalog.projects() {
+        found.require(
+            project
+                .pools
+                .iter()
+                .all(|name| catalog.pool(name).is_some()),
+            "the pools that a project allows exist",
+            project.id,
         );
     }
 }
@@ -427,7 +488,10 @@ fn units_and_jobs_agree(catalog: &Catalog, generation: &Generation, found: &mut 
         let agrees = match state {
             UnitState::Pending => job.state != State::Done,
             UnitState::Rendered { node, epoch, .. } => {
-                job.state == State::Done && job.epoch == *epoch && job.last_node == Some(*node)
+                let is_holder = |last: NodeId| last == *node || last.is_pool_worker();
+                job.state == State::Done
+                    && job.epoch == *epoch
+                    && job.last_node.is_some_and(is_holder)
             }
             UnitState::Published { .. } => job.state == State::Done,
         };
@@ -455,6 +519,14 @@ fn jobs_are_consistent(catalog: &Catalog, found: &mut Violations) {
             found.require(
                 catalog.node(node).is_some() && job.epoch > 0 && job.last_node == Some(node),
                 "a running job has an epoch and a known node",
+                job.id,
+            );
+        }
+        if let Some(duplicate) = *job.duplicate {
+            found.require(
+                matches!(job.state, State::Running { node, .. } if node != duplicate.node)
+                    && catalog.node(duplicate.node).is_some(),
+                "a duplicate attempt runs beside the first one, on another known node",
                 job.id,
             );
         }

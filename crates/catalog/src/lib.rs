@@ -58,6 +58,7 @@ use access::caller::Actor;
 use access::users::{Moved, UserTables};
 use cluster::membership::Token;
 use cluster::node::Node;
+use cluster::pool::PoolTables;
 use cluster::settings::Settings;
 use context::Context;
 use editing::audio_sync::AudioSyncTables;
@@ -99,6 +100,7 @@ pub struct Catalog {
     clips: OrdMap<ClipId, Arc<Clip>>,
     jobs: OrdMap<JobId, Arc<Job>>,
     nodes: BTreeMap<NodeId, Arc<Node>>,
+    pools: PoolTables,
     /// Edit proxies, presets and LUTs.
     proxy_tables: ProxyTables,
     /// Join tokens. There are few, so they have no index.
@@ -232,6 +234,8 @@ impl Catalog {
             Command::SyncedSound(Only(command)) => self.change_audio_sync(context, command),
             Command::SetLook(Only(command)) => self.set_look(context, command),
             Command::Add(Only(additions)) => self.add_all(context, additions),
+            Command::Pool(Only(command)) => self.change_pools(context, command),
+            Command::DuplicateJob(Only(command)) => self.duplicate_job(context, command),
         }
     }
 

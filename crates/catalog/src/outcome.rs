@@ -157,6 +157,8 @@ pub enum Effect {
         video: VideoId,
     },
     NodeChanged(NodeId),
+    /// A pool or its tokens changed.
+    PoolsChanged,
     ProxyChanged(ProxyId),
     ProxyDeleted {
         proxy: ProxyId,

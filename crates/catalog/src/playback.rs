@@ -103,15 +103,8 @@ impl Catalog {
             .piece_requests
             .iter()
             .filter(move |wish| now <= wish.until);
-        live.filter_map(|wish| {
-            let video = self.generations.get(&wish.generation)?.video;
-            let kind = Kind::Unit {
-                generation: wish.generation,
-                unit: wish.unit,
-            };
-            let mut jobs = self.jobs_of_video(video);
-            jobs.find(|job| job.kind == kind && job.state == State::Waiting)
-        })
+        live.filter_map(|wish| self.job_of_unit(wish.generation, wish.unit))
+            .filter(|job| job.state == State::Waiting)
     }
 
     /// Whether a viewer is waiting for the result of `job`.

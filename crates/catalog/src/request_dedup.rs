@@ -88,7 +88,11 @@ impl Catalog {
             }
         }
         let outcome = self.apply_keyed(stamp, once, by, command);
-        self.remember(id, outcome.reply.clone());
+        // A late request must not bring back the session of a removed pool worker.
+        let node = id.session.node;
+        if !node.is_pool_worker() || self.pool_worker(node).is_some() {
+            self.remember(id, outcome.reply.clone());
+        }
         outcome
     }
 
@@ -110,9 +114,17 @@ impl Catalog {
         outcome
     }
 
+    pub(crate) fn forget_sessions_of(&mut self, node: NodeId) {
+        self.sessions.retain(|id, _| id.node != node);
+    }
+
     fn remember(&mut self, id: RequestId, reply: Result<Reply, Rejection>) {
         let at = self.at;
         if !self.sessions.contains_key(&id.session) {
+            // A pool worker is one process. With more sessions, it could displace those of others.
+            if id.session.node.is_pool_worker() {
+                self.forget_sessions_of(id.session.node);
+            }
             self.sessions
                 .retain(|_, session| session.last_at + IDLE_MAX > at);
             if self.sessions.len() >= SESSIONS_MAX {

@@ -23,6 +23,7 @@ use crate::access::audit_log::Entry;
 use crate::access::users::{Moved, UserRecord};
 use crate::cluster::membership::Token;
 use crate::cluster::node::Node;
+use crate::cluster::pool::PoolRecord;
 use crate::cluster::settings::Settings;
 use crate::editing::audio_sync::AudioSyncRecord;
 use crate::editing::colour_transform::{Look, TransformScope};
@@ -85,6 +86,7 @@ pub enum Record {
     Look(Only<2, (TransformScope, Look)>) = 30,
     Moved(Only<3, Moved>) = 31,
     TrashedThread(Only<3, ThreadRecord>) = 32,
+    Pool(Only<3, PoolRecord>) = 33,
 }
 
 impl Catalog {
@@ -137,6 +139,7 @@ impl Catalog {
             self.thread_records()
                 .map(|t| Record::TrashedThread(Only(t))),
         )
+        .chain(self.pools.records().map(|p| Record::Pool(Only(p))))
     }
 
     /// Builds a catalogue from `records`, with new indexes.
@@ -232,6 +235,7 @@ impl Catalog {
                 self.moved.insert(moved.video, moved);
             }
             Record::TrashedThread(Only(record)) => self.load_thread(record),
+            Record::Pool(Only(record)) => self.pools.load(record),
             Record::Card(card) => {
                 self.cards.insert(card.id, Arc::new(card));
             }

@@ -4,14 +4,14 @@
 
 use std::sync::Arc;
 
-use protocol::id::{ClipId, GenerationId, JobId, ProjectId, UploadId, VideoId};
+use protocol::id::{ClipId, GenerationId, JobId, NodeId, ProjectId, UploadId, VideoId};
 
 use super::Catalog;
 use super::context::Context;
 use super::index::{TextSource, Unsorted};
 use super::outcome::Effect;
 use super::upload::Upload;
-use crate::cluster::node::Node;
+use crate::cluster::node::{Node, Role};
 use crate::editing::subclip::Clip;
 use crate::library::video::Video;
 use crate::render::generation::Generation;
@@ -111,6 +111,12 @@ impl Catalog {
         self.load_node(node);
     }
 
+    /// Deletes the record of a pool worker. Records of permanent nodes are never deleted.
+    pub(super) fn forget_node(&mut self, context: &mut Context, id: NodeId) {
+        self.nodes.remove(&id);
+        context.wake(Effect::NodeChanged(id));
+    }
+
     // The functions below emit no effects, so they can also be used to load snapshots.
 
     fn project_of(&self, video: VideoId) -> ProjectId {
@@ -196,6 +202,11 @@ impl Catalog {
     }
 
     pub(super) fn load_node(&mut self, node: Node) {
+        if node.role == Role::Worker || node.removed_at.is_some() {
+            self.index.voters_and_learners.remove(&node.id);
+        } else {
+            self.index.voters_and_learners.insert(node.id);
+        }
         self.nodes.insert(node.id, Arc::new(node));
     }
 }

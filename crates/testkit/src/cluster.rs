@@ -23,6 +23,7 @@ pub fn voter(id: NodeId) -> Node {
         announced_at: Timestamp::default(),
         removed_at: None,
         no_replica: Since(false),
+        instance: Since(None),
     }
 }
 

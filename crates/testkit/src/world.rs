@@ -530,6 +530,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
             job: job.id,
             epoch: lease_of(job).0,
             reason: "test".to_owned(),
+            node: Since(None),
         }),
         (15, Some(job), _) if twist.is_multiple_of(4) => Command::CancelJob { job: job.id },
         (15, Some(job), _) => Command::RetryJob { job: job.id },

@@ -1,7 +1,7 @@
-//! Pure: restricts a worker node to proposing its own results once the cluster has users.
+//! Pure: restricts a worker to proposing its own results.
 //!
-//! A worker can be a laptop that its owner takes home. Access to that machine must not allow anyone
-//! to act on behalf of users or other nodes.
+//! A worker can be a laptop that its owner takes home, or a machine of a shared render farm. Access
+//! to that machine must not allow anyone to act on behalf of users or other nodes.
 
 use protocol::cluster::format_level::Only;
 use protocol::id::{GenerationId, NodeId};
@@ -11,17 +11,41 @@ use crate::Catalog;
 use crate::Command;
 use crate::Request;
 use crate::cluster::membership::ClusterCommand;
+use crate::cluster::pool::PoolCommand;
+use crate::command::JobResult;
 use crate::library::in_place::InPlaceCommand;
 use crate::playback::DeliveryCommand;
 use crate::render::generation::UnitState;
-use crate::render::job::State;
 
 impl Catalog {
-    /// Whether node `worker` is allowed to propose `request`. It can never act on behalf of a user
-    /// or API token.
+    /// Whether node `worker` is allowed to propose `request`.
+    ///
+    /// Until the cluster has users, a permanent worker can do anything except manage pools. A pool
+    /// worker is always restricted.
     pub fn can_propose(&self, worker: NodeId, request: &Request) -> bool {
-        let is_own = request.id.is_none_or(|id| id.session.node == worker);
-        is_own && request.by.is_none() && self.is_of_worker(worker, &request.command)
+        let is_own = request.id.is_none_or(|id| id.session.node == worker) && request.by.is_none();
+        if worker.is_pool_worker() {
+            is_own && request.once.is_none() && self.is_of_pool_worker(worker, &request.command)
+        } else if self.has_people() {
+            is_own && self.is_of_worker(worker, &request.command)
+        } else {
+            !matches!(request.command, Command::Pool(_))
+        }
+    }
+
+    fn is_of_pool_worker(&self, worker: NodeId, command: &Command) -> bool {
+        let node = match command {
+            Command::Pool(Only(PoolCommand::RemoveWorker { node, .. })) => return *node == worker,
+            Command::AnnounceNode { node } => Some(node.id),
+            Command::RenewLease(renew) => Some(renew.node),
+            Command::FinishJob(finish) if matches!(finish.result, JobResult::Probe(_)) => {
+                Some(finish.node)
+            }
+            Command::FailJob(fail) => Some(fail.node),
+            Command::ReleaseJob(release) => *release.node,
+            _ => None,
+        };
+        node == Some(worker) && !self.was_removed_from_pool(worker)
     }
 
     fn is_of_worker(&self, worker: NodeId, command: &Command) -> bool {
@@ -30,16 +54,13 @@ impl Catalog {
             Command::RenewLease(renew) => renew.node == worker,
             Command::FinishJob(finish) => finish.node == worker,
             Command::FailJob(fail) => fail.node == worker,
-            Command::ReleaseJob(release) => {
-                let job = self.job(release.job);
-                let node = job.and_then(|job| match job.state {
-                    State::Running { node, .. } => Some(node),
-                    _ => None,
-                });
+            Command::ReleaseJob(release) => match *release.node {
+                Some(node) => node == worker,
                 // Refuse only if the job is running on another node. If it isn't running at all,
                 // this replica may not have applied the assignment yet.
-                node.is_none_or(|node| node == worker)
-            }
+                None => (self.job(release.job))
+                    .is_none_or(|job| job.attempt_nodes().all(|node| node == worker)),
+            },
             Command::PublishUnit(publish) => {
                 self.is_unit_of(worker, publish.generation, publish.unit)
             }

@@ -10,6 +10,7 @@ use protocol::cluster::format_level::{FormatLevel, FormatLevels};
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 
+use super::node::{Node, Role};
 use crate::Catalog;
 use crate::context::Context;
 use crate::outcome::{Effect, Rejection, Reply};
@@ -36,21 +37,35 @@ impl Catalog {
         }
     }
 
-    /// Members that have not announced support for format level `level`.
-    pub fn members_without_level(
-        &self,
-        level: FormatLevel,
-    ) -> impl Iterator<Item = &super::node::Node> {
-        self.members()
+    /// Permanent members that have not announced support for format level `level`.
+    pub fn members_without_level(&self, level: FormatLevel) -> impl Iterator<Item = &Node> {
+        self.permanent_members()
             .filter(move |node| !node.version().levels.contains(level))
     }
 
-    /// Time since which all members have announced support for `level`; `None` if some have not.
+    /// Whether the next format level can begin without the workers that are offline. Binaries that
+    /// support format level 3 stop with an explanation if they return to a newer cluster.
+    pub fn raises_level_without_workers(&self) -> bool {
+        self.level >= FormatLevel::THIRD
+    }
+
+    /// The members that must always support the next format level before it begins.
+    fn required_for_next_level(&self) -> impl Iterator<Item = &Node> {
+        let is_optional = self.raises_level_without_workers();
+        self.permanent_members()
+            .filter(move |node| !is_optional || node.role != Role::Worker)
+    }
+
+    /// Time since which all required members have announced support for `level`; `None` if some
+    /// have not.
     pub fn supports_since(&self, level: FormatLevel) -> Option<Timestamp> {
-        if self.members_without_level(level).next().is_some() {
+        let supports = |node: &Node| node.version().levels.contains(level);
+        if !self.required_for_next_level().all(supports) {
             return None;
         }
-        self.members().map(|node| node.announced_at).max()
+        self.required_for_next_level()
+            .map(|node| node.announced_at)
+            .max()
     }
 
     pub(crate) fn raise_level(
@@ -70,7 +85,10 @@ impl Catalog {
             return Err(refused("not the next one".to_owned()));
         }
         // A node may have joined after the promises were collected.
-        if let Some(node) = self.members().find(|node| !nodes.contains(&node.id)) {
+        let missing = self
+            .required_for_next_level()
+            .find(|node| !nodes.contains(&node.id));
+        if let Some(node) = missing {
             return Err(refused(format!("not promised by node {} yet", node.name)));
         }
         self.level = *to;
@@ -101,7 +119,6 @@ mod tests {
     use protocol::cluster::format_level::Only;
 
     use super::*;
-    use crate::cluster::node::{Node, Role};
     use crate::{Command, Stamp};
 
     fn raise(catalog: &mut Catalog, to: u8, nodes: &[u64]) -> Result<Reply, Rejection> {
@@ -115,6 +132,24 @@ mod tests {
             nodes: nodes.iter().copied().map(NodeId).collect(),
         }));
         catalog.apply(stamp, command).reply
+    }
+
+    #[test]
+    fn workers_need_not_promise_from_level_3() {
+        for level in [FormatLevel::SECOND, FormatLevel::THIRD] {
+            let mut catalog = Catalog::at_level(level);
+            for (id, role, newest) in [(1, Role::Voter, 4), (2, Role::Worker, level.number())] {
+                catalog.load_node(Node {
+                    version: format!("1.0.0 (levels 1-{newest})"),
+                    ..Node::admitted(NodeId(id), role, Timestamp::default())
+                });
+            }
+            let is_possible = level == FormatLevel::THIRD;
+            assert_eq!(catalog.supports_since(level.next()).is_some(), is_possible);
+            let to = level.next().number();
+            assert!(raise(&mut catalog, to, &[2]).is_err());
+            assert_eq!(raise(&mut catalog, to, &[1]).is_ok(), is_possible);
+        }
     }
 
     #[test]

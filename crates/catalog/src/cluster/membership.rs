@@ -1,18 +1,21 @@
 //! Pure: cluster membership (tokens, admission, drain, removal) and copies of originals.
 
+use std::sync::Arc;
+
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevels, Since};
+use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only, Since};
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 
 use super::node::{Node, Role};
+use super::pool::Departure;
 use crate::Catalog;
 use crate::context::Context;
 use crate::library::video::Video;
 use crate::limits;
 use crate::outcome::{Rejection, Reply};
 
-/// Maximum number of join tokens, including used ones.
+/// Maximum number of valid join tokens. Below format level 3, used and expired ones count too.
 const TOKENS_MAX: usize = 1_000;
 /// Expired tokens are deleted after this time.
 const TOKEN_KEPT: Span = Span::from_secs(24 * 3600);
@@ -37,6 +40,8 @@ pub enum ClusterCommand {
     AddCopy(AddCopy) = 5,
     /// Removes the record of a copy.
     DropCopy(DropCopy) = 6,
+    /// Revokes a join token that has not been used.
+    RevokeToken(Only<3, BlobHash>) = 7,
 }
 
 /// Creates a single-use join token, identified by the hash of its secret.
@@ -139,7 +144,10 @@ pub fn differences(catalog: &Catalog, wanted: &[NodeSpec]) -> Vec<Difference> {
     let mut found = Vec::new();
     for machine in wanted {
         let name = machine.name.clone();
-        match catalog.members().find(|node| node.name == machine.name) {
+        match catalog
+            .permanent_members()
+            .find(|node| node.name == machine.name)
+        {
             None => found.push(Difference::NotJoined { name }),
             Some(node)
                 if node.role != machine.role
@@ -157,7 +165,7 @@ pub fn differences(catalog: &Catalog, wanted: &[NodeSpec]) -> Vec<Difference> {
         }
     }
     let is_wanted = |node: &Node| wanted.iter().any(|machine| machine.name == node.name);
-    for node in catalog.members().filter(|node| !is_wanted(node)) {
+    for node in catalog.permanent_members().filter(|node| !is_wanted(node)) {
         let name = node.name.clone();
         found.push(Difference::NotInFile { name });
     }
@@ -173,12 +181,25 @@ fn bounded_site(node: &Node, site: &str) -> String {
 }
 
 impl Catalog {
-    /// All nodes that have not been removed.
+    /// All nodes that have not been removed, including pool workers.
     pub fn members(&self) -> impl Iterator<Item = &Node> {
         self.nodes
             .values()
             .map(AsRef::as_ref)
             .filter(|node| node.removed_at.is_none())
+    }
+
+    /// The members that are not pool workers.
+    pub fn permanent_members(&self) -> impl Iterator<Item = &Node> {
+        self.nodes
+            .range(..NodeId::FIRST_POOL_WORKER)
+            .map(|(_, node)| node.as_ref())
+            .filter(|node| node.removed_at.is_none())
+    }
+
+    pub(crate) fn voters_and_learners(&self) -> impl Iterator<Item = &Arc<Node>> {
+        let ids = self.index.voters_and_learners.iter();
+        ids.filter_map(|id| self.nodes.get(id))
     }
 
     pub fn tokens(&self) -> impl Iterator<Item = &Token> {
@@ -207,6 +228,7 @@ impl Catalog {
             ClusterCommand::RemoveNode { node } => self.remove_node(context, node),
             ClusterCommand::AddCopy(command) => self.add_copy(context, command),
             ClusterCommand::DropCopy(command) => self.drop_copy(context, command),
+            ClusterCommand::RevokeToken(Only(token)) => self.revoke_join_token(token),
         }
     }
 
@@ -222,9 +244,18 @@ impl Catalog {
         } = command;
         self.tokens
             .retain(|_, token| token.expires_at + TOKEN_KEPT > context.at);
+        let mut counted = self.tokens.len();
+        if self.level() >= FormatLevel::THIRD && counted >= TOKENS_MAX {
+            // Expired tokens are kept only for a clearer error message, so make room.
+            self.tokens.retain(|_, token| token.expires_at > context.at);
+            counted = self
+                .tokens()
+                .filter(|token| token.used_by.is_none())
+                .count();
+        }
         limits::at_most(
             "the number of join tokens",
-            self.tokens.len() as u64 + 1,
+            counted as u64 + 1,
             TOKENS_MAX as u64,
         )?;
         if self.tokens.contains_key(&hash) {
@@ -237,6 +268,23 @@ impl Catalog {
             used_by: None,
         };
         self.tokens.insert(hash, token);
+        Ok(Reply::Done)
+    }
+
+    fn revoke_join_token(&mut self, hash: BlobHash) -> Result<Reply, Rejection> {
+        let token = self.tokens.get(&hash).ok_or_else(|| Rejection::NotFound {
+            what: "such join token".to_owned(),
+        })?;
+        if let Some(used) = token.used_by {
+            return Err(Rejection::WrongState {
+                what: "the join token".to_owned(),
+                state: format!(
+                    "already used by node {}; remove that node with `reelmesh nodes rm` instead",
+                    used.node
+                ),
+            });
+        }
+        self.tokens.remove(&hash);
         Ok(Reply::Done)
     }
 
@@ -280,7 +328,8 @@ impl Catalog {
         self.check_name(&name, None)?;
         self.check_room_for_node()?;
         // Records of removed nodes are kept, so node ids are never reused.
-        let last = self.nodes.keys().next_back().map_or(0, |id| id.0);
+        let last = self.nodes.range(..NodeId::FIRST_POOL_WORKER).next_back();
+        let last = last.map_or(0, |(id, _)| id.0);
         let node = NodeId(last + 1);
         if let Some(token) = self.tokens.get_mut(&token) {
             token.used_by = Some(TokenUse { node, key });
@@ -299,7 +348,7 @@ impl Catalog {
         context: &mut Context,
         command: PlaceNode,
     ) -> Result<Reply, Rejection> {
-        let before = self.member_or_refuse(command.node)?;
+        let before = self.permanent_member_or_refuse(command.node)?;
         check_address(&command.address)?;
         let mut after = before.clone();
         after.site = command.site;
@@ -338,6 +387,9 @@ impl Catalog {
     }
 
     fn remove_node(&mut self, context: &mut Context, id: NodeId) -> Result<Reply, Rejection> {
+        if self.pool_worker(id).is_some() || self.was_removed_from_pool(id) {
+            return Ok(self.remove_worker(context, id, Departure::Left));
+        }
         let Some(node) = self.nodes.get(&id) else {
             return Err(not_found(id));
         };
@@ -381,7 +433,7 @@ impl Catalog {
 
     fn add_copy(&mut self, context: &mut Context, command: AddCopy) -> Result<Reply, Rejection> {
         let AddCopy { video, blob, node } = command;
-        self.member_or_refuse(node)?;
+        self.permanent_member_or_refuse(node)?;
         let mut video = self.video_with_blob(video, blob)?;
         if video.copies.contains(&node) {
             return Ok(Reply::Already);
@@ -417,7 +469,7 @@ impl Catalog {
         }
     }
 
-    /// Rejects a name that another member uses; `except` is the node to be renamed.
+    /// Rejects a name that another permanent member uses; `except` is the node to be renamed.
     pub(crate) fn check_name(&self, name: &str, except: Option<NodeId>) -> Result<(), Rejection> {
         if name.is_empty() {
             return Err(Rejection::WrongState {
@@ -426,7 +478,7 @@ impl Catalog {
             });
         }
         match self
-            .members()
+            .permanent_members()
             .find(|node| node.name == name && Some(node.id) != except)
         {
             None => Ok(()),
@@ -445,6 +497,17 @@ impl Catalog {
             Some(node) if node.removed_at.is_none() => Ok((**node).clone()),
             _ => Err(not_found(id)),
         }
+    }
+
+    pub(crate) fn permanent_member_or_refuse(&self, id: NodeId) -> Result<Node, Rejection> {
+        let node = self.member_or_refuse(id)?;
+        if id.is_pool_worker() {
+            return Err(Rejection::WrongState {
+                what: node.name,
+                state: "a pool worker, which only renders".to_owned(),
+            });
+        }
+        Ok(node)
     }
 
     fn video_with_blob(&self, id: VideoId, blob: BlobHash) -> Result<Video, Rejection> {
@@ -551,6 +614,53 @@ mod tests {
         world.at(6, create(2, Role::Worker)).expect("made");
         assert!(text(world.at(7, admit(2, 2, "b"))).contains("taken by node 2"));
         assert!(text(world.at(2000, admit(2, 2, "c"))).contains("expired"));
+    }
+
+    #[test]
+    fn only_valid_join_tokens_count_towards_the_limit_from_level_3() {
+        let numbered = |number: usize, expires_ms| {
+            ClusterCommand::CreateToken(CreateToken {
+                token: BlobHash::of(&number.to_be_bytes()),
+                role: Role::Worker,
+                expires_at: Timestamp::from_millis(expires_ms),
+            })
+        };
+        for level in [FormatLevel::SECOND, FormatLevel::THIRD] {
+            let mut world = world();
+            world.at(1, create(1, Role::Worker)).expect("made");
+            world.at(1, admit(1, 1, "b")).expect("admitted");
+            world.catalog.level = level;
+            for number in 1..TOKENS_MAX {
+                let stamp = Stamp {
+                    index: 1,
+                    sequence: 0,
+                    at: Timestamp::from_millis(1),
+                };
+                let made = world
+                    .catalog
+                    .apply(stamp, Command::Cluster(numbered(number, 1000)));
+                made.reply.expect("there is room");
+            }
+            let is_new = level == FormatLevel::THIRD;
+            let beside_used = world.at(2, numbered(TOKENS_MAX, 1000));
+            assert_eq!(beside_used.is_ok(), is_new);
+            let full = world.at(3, numbered(TOKENS_MAX + 1, 5000));
+            assert!(matches!(full, Err(Rejection::Limit { .. })));
+            let after_expiry = world.at(1000, numbered(TOKENS_MAX + 1, 5000));
+            assert_eq!(after_expiry.is_ok(), is_new);
+        }
+    }
+
+    #[test]
+    fn a_join_token_can_be_revoked_until_it_is_used() {
+        let mut world = world();
+        let revoke = |number| ClusterCommand::RevokeToken(Only(token(number)));
+        world.at(1, create(1, Role::Worker)).expect("made");
+        assert_eq!(world.at(2, revoke(1)), Ok(Reply::Done));
+        assert!(text(world.at(3, admit(1, 1, "b"))).contains("does not recognise"));
+        world.at(4, create(2, Role::Worker)).expect("made");
+        world.at(5, admit(2, 1, "b")).expect("admitted");
+        assert!(text(world.at(6, revoke(2))).contains("used by node 2"));
     }
 
     #[test]

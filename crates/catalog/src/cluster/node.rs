@@ -11,7 +11,7 @@ use crate::limits::{self, count};
 use crate::outcome::{Rejection, Reply};
 
 /// Maximum length in bytes of the name, site or version of a node, or of an encoder name.
-const NAME_MAX_BYTES: usize = 64;
+pub(super) const NAME_MAX_BYTES: usize = 64;
 /// Maximum number of encoders that a node may announce.
 const ENCODERS_MAX: usize = 64;
 /// Maximum length of the sandbox description in bytes.
@@ -46,6 +46,17 @@ pub struct Node {
     pub removed_at: Option<Timestamp>,
     /// Whether the node has no replica of the catalogue and knows only its own work.
     pub no_replica: Since<2, bool>,
+    /// The process that announced it last; only for a permanent worker without a replica.
+    pub instance: Since<3, Option<Instance>>,
+}
+
+/// Identifies one run of a node's process, which tells apart machines that have the same keys.
+/// Earlier starts sort first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+pub struct Instance {
+    pub started_at: Timestamp,
+    /// Random number drawn at each start.
+    pub nonce: u64,
 }
 
 impl Node {
@@ -66,6 +77,7 @@ impl Node {
             announced_at: at,
             removed_at: None,
             no_replica: Since(false),
+            instance: Since(None),
         }
     }
 
@@ -114,11 +126,11 @@ impl Role {
 }
 
 impl Catalog {
-    /// Refuses a new node if the cluster is at its limit. At format level 1, removed nodes count
+    /// Refuses a new permanent node if the cluster is at its limit. At format level 1, removed nodes count
     /// too.
     pub(crate) fn check_room_for_node(&self) -> Result<(), Rejection> {
         let nodes = if self.level() >= FormatLevel::new(2) {
-            self.members().count()
+            self.permanent_members().count()
         } else {
             self.nodes.len()
         };
@@ -136,6 +148,9 @@ impl Catalog {
         context: &mut Context,
         mut node: Node,
     ) -> Result<Reply, Rejection> {
+        if node.id.is_pool_worker() {
+            return self.announce_worker(context, node);
+        }
         self.check_name(&node.name, Some(node.id))?;
         node.removed_at = None;
         match self.nodes.get(&node.id) {

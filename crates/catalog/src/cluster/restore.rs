@@ -1,12 +1,13 @@
 //! Pure: adapts a catalogue restored from a backup to a new cluster.
 
+use super::pool::PoolRecord;
 use crate::access::users::UserRecord;
 use crate::library::in_place::InPlaceTables;
 use crate::render::generation::{Stage, UnitState};
 use crate::render::job::State;
 use crate::snapshot::Record;
 use crate::{Catalog, Command, Stamp};
-use protocol::cluster::format_level::Only;
+use protocol::cluster::format_level::{Only, Since};
 
 use crate::command::{LoseUnit, ReleaseJob};
 
@@ -47,6 +48,7 @@ impl Catalog {
                 job: job.id,
                 epoch: job.epoch,
                 reason: "the catalogue was restored from a backup".to_owned(),
+                node: Since(None),
             })
         });
         let rendered = self.generations_in(Stage::Building).flat_map(|generation| {
@@ -70,6 +72,7 @@ impl Record {
     fn without_nodes(self) -> Option<Self> {
         Some(match self {
             Self::Node(_)
+            | Self::Pool(Only(PoolRecord::Worker(_)))
             | Self::Session(_)
             | Self::Strikes(_)
             | Self::Token(_)
@@ -84,6 +87,11 @@ impl Record {
             }
             Self::InPlace(Only(record)) => {
                 Self::InPlace(Only(InPlaceTables::without_nodes(record)))
+            }
+            // Pool tokens name the old cluster's certificate authority, so they no longer work.
+            Self::Pool(Only(PoolRecord::Pool(mut pool))) => {
+                pool.tokens.clear();
+                Self::Pool(Only(PoolRecord::Pool(pool)))
             }
             Self::Job(mut job) => {
                 job.last_node = None;

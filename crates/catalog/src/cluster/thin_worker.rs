@@ -2,17 +2,20 @@
 //!
 //! It holds the worker's running jobs, its unpublished results, and every record they refer to. A
 //! catalogue built from these records answers a job runner's queries just like the full one.
+//!
+//! A pool worker is trusted less, and gets only what its running jobs read.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::id::{BlobHash, ClipId, GenerationId, JobId, NodeId, ProxyId, VideoId};
 use protocol::job::Unit;
 use protocol::preset::Lut;
 use protocol::time::Timestamp;
 
 use super::node::{Node, Role};
+use super::pool::{Pool, PoolRecord};
 use super::settings::Settings;
 use crate::Catalog;
 use crate::editing::audio_sync::{AudioSyncRecord, SyncedSound};
@@ -21,6 +24,7 @@ use crate::editing::lut;
 use crate::editing::proxy::{Proxy, ProxyRecord};
 use crate::editing::subclip::Clip;
 use crate::library::in_place::{Folder, InPlaceRecord};
+use crate::library::tags::Labels;
 use crate::library::video::Video;
 use crate::render::generation::Generation;
 use crate::render::job::{Job, Kind};
@@ -43,6 +47,7 @@ pub struct OwnWork {
     looks: BTreeMap<TransformScope, Look>,
     sounds: BTreeMap<(VideoId, VideoId), SyncedSound>,
     folders: BTreeMap<String, Folder>,
+    pool: Vec<PoolRecord>,
 }
 
 /// A generation with only the units that this node is rendering or holds. Other nodes' units are
@@ -103,10 +108,11 @@ impl OwnWork {
             .chain(folders.map(|folder| Record::InPlace(Only(folder))))
             .chain(audio_tracks.map(|pair| Record::SyncedSound(Only(pair))))
             .chain(looks.map(|look| Record::Look(Only(look))))
+            .chain(self.pool.iter().map(|p| Record::Pool(Only(p.clone()))))
             .collect()
     }
 
-    /// Adds a video and all related records that a job reads.
+    /// Adds a video, and the records needed to find the file that it is rendered from.
     fn take_video(&mut self, catalog: &Catalog, id: VideoId) {
         let Some(video) = catalog.video(id) else {
             return;
@@ -121,18 +127,70 @@ impl OwnWork {
         if let Some(folder) = folder.and_then(|name| catalog.folder(name)) {
             self.folders.insert(folder.name.clone(), folder.clone());
         }
-        if let Some((look, Some(of))) = catalog.look(video) {
+        // Also add the video's camera proxy, because camera raw may be rendered from it.
+        self.take_video(catalog, catalog.footage(video).id);
+    }
+
+    /// Adds a job and the records that it reads.
+    fn take_job(&mut self, catalog: &Catalog, job: &Arc<Job>) {
+        self.jobs.insert(job.id, Arc::clone(job));
+        self.take_video(catalog, job.video);
+        if let Some(pair) = catalog.recording_of_job(job) {
+            self.sounds.insert((pair.video, pair.recording), *pair);
+            self.take_video(catalog, pair.recording);
+        }
+        let Kind::Unit { generation, unit } = job.kind else {
+            return;
+        };
+        self.take_unit(catalog, generation, unit);
+        // Only edit proxies have a colour transform applied, and a LUT can take over a megabyte.
+        let video = catalog.video(job.video).filter(|_| unit == Unit::Proxy);
+        if let Some((look, Some(of))) = video.and_then(|video| catalog.look(video)) {
             if let Look::Lut(lut) = &look {
                 self.take_lut(catalog, *lut);
             }
             self.looks.insert(of, look);
         }
-        if let Some(pair) = catalog.active_recording(id) {
-            self.sounds.insert((pair.video, pair.recording), *pair);
-            self.take_video(catalog, pair.recording);
+    }
+
+    /// Adds a pool worker's membership and jobs. Leaves out the pool's tokens and projects, the
+    /// playback URL, and how the videos are organised.
+    fn take_pool_work(&mut self, catalog: &Catalog, id: NodeId) {
+        self.settings.delivery_base_url.clear();
+        if catalog.was_removed_from_pool(id) {
+            // With this record, the worker's own catalogue shows that it was removed.
+            self.pool.push(PoolRecord::LastWorker(id));
+            return;
         }
-        // Also add the video's camera proxy, because camera raw may be rendered from it.
-        self.take_video(catalog, catalog.footage(video).id);
+        self.take_node(catalog, id);
+        let receivers = catalog.voters_and_learners();
+        self.nodes
+            .extend(receivers.map(|node| (node.id, Arc::clone(node))));
+        if let Some((worker, pool)) = catalog.pool_worker(id).zip(catalog.pool_of_worker(id)) {
+            self.pool.push(PoolRecord::Pool(Pool {
+                name: pool.name.clone(),
+                site: pool.site.clone(),
+                projects: None,
+                workers_max: None,
+                created_at: pool.created_at,
+                tokens: BTreeMap::new(),
+            }));
+            self.pool.push(PoolRecord::Worker(worker.clone()));
+        }
+        for job in catalog.permitted_jobs_of(id) {
+            self.take_job(catalog, job);
+        }
+        for video in self.videos.values_mut() {
+            if video.labels != Labels::default()
+                || !video.slots.is_empty()
+                || !video.rules.is_empty()
+            {
+                let video = Arc::make_mut(video);
+                video.labels = Labels::default();
+                video.slots = BTreeSet::new();
+                video.rules = Since::default();
+            }
+        }
     }
 
     /// Adds a unit, its generation, and the records that the generation refers to.
@@ -184,17 +242,18 @@ impl Catalog {
             level: self.level,
             ..OwnWork::default()
         };
-        own.take_node(self, node);
-        let voters = self.members().filter(|other| other.role == Role::Voter);
-        for voter in voters.map(|voter| voter.id).collect::<Vec<_>>() {
-            own.take_node(self, voter);
+        if node.is_pool_worker() {
+            own.take_pool_work(self, node);
+            return own;
         }
+        own.take_node(self, node);
+        let voters = self
+            .voters_and_learners()
+            .filter(|other| other.role == Role::Voter);
+        own.nodes
+            .extend(voters.map(|voter| (voter.id, Arc::clone(voter))));
         for job in self.jobs_running_on(node) {
-            own.jobs.insert(job.id, Arc::clone(job));
-            own.take_video(self, job.video);
-            if let Kind::Unit { generation, unit } = job.kind {
-                own.take_unit(self, generation, unit);
-            }
+            own.take_job(self, job);
         }
         for (generation, unit, _) in self.rendered_units_on(node) {
             own.take_unit(self, generation.id, unit);

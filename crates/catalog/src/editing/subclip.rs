@@ -82,10 +82,8 @@ impl Catalog {
 
     /// The job that renders the file of a subclip.
     pub fn job_of_clip(&self, video: VideoId, generation: GenerationId) -> Option<&Job> {
-        let unit = Unit::Clip;
-        let kind = Kind::Unit { generation, unit };
-        self.jobs_of_video(video)
-            .find(|job| job.kind == kind)
+        self.job_of_unit(generation, Unit::Clip)
+            .filter(|job| job.video == video)
             .map(AsRef::as_ref)
     }
 

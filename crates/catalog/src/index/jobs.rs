@@ -1,24 +1,26 @@
-//! Pure: index of jobs by video, phase, due time, node and last failure.
+//! Pure: index of jobs by video, unit, phase, due time, node and last failure.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use protocol::id::{JobId, NodeId, ProjectId, VideoId};
-use protocol::job::Priority;
+use protocol::id::{GenerationId, JobId, NodeId, ProjectId, VideoId};
+use protocol::job::{Priority, Unit};
 use protocol::time::Timestamp;
 
 use super::{link, unlink};
-use crate::render::job::{Class, Job, Phase, State};
+use crate::render::job::{Class, Job, Kind, Phase, State};
 
-/// Jobs by video, phase, due time (waiting), node (running) and last failed attempt.
+/// Jobs by video, unit, phase, due time (waiting), node (running) and last failed attempt.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct JobIndex {
     pub(crate) by_created: BTreeSet<(Timestamp, JobId)>,
     pub(crate) by_video: BTreeMap<VideoId, BTreeSet<(Timestamp, JobId)>>,
+    pub(crate) by_unit: BTreeMap<(GenerationId, Unit), JobId>,
     pub(crate) by_phase: BTreeMap<Phase, BTreeSet<(Timestamp, JobId)>>,
     /// Queued jobs, grouped by class and project so that heavy jobs cannot crowd out light ones,
     /// and one project cannot crowd out the others. Each group is sorted by priority first.
     pub(crate) waiting: BTreeMap<(Class, ProjectId), BTreeSet<QueueKey>>,
+    /// A job with a duplicate attempt is listed under both nodes.
     pub(crate) running: BTreeMap<NodeId, BTreeSet<JobId>>,
     /// Jobs with a failed attempt, whatever their state is now.
     pub(crate) failed: BTreeSet<(Timestamp, JobId)>,
@@ -48,12 +50,14 @@ impl JobIndex {
             if let Some(at) = failed_since(old) {
                 self.failed.remove(&(at, old.id));
             }
-            match &old.state {
-                State::Waiting => {
-                    unlink(&mut self.waiting, &(old.kind.class(), project), &turn(old));
-                }
-                State::Running { node, .. } => unlink(&mut self.running, node, &old.id),
-                State::Done | State::Failed | State::Cancelled => {}
+            if let Kind::Unit { generation, unit } = old.kind {
+                self.by_unit.remove(&(generation, unit));
+            }
+            if old.state == State::Waiting {
+                unlink(&mut self.waiting, &(old.kind.class(), project), &turn(old));
+            }
+            for node in old.attempt_nodes() {
+                unlink(&mut self.running, &node, &old.id);
             }
         }
         if let Some(new) = new {
@@ -64,12 +68,14 @@ impl JobIndex {
             if let Some(at) = failed_since(new) {
                 self.failed.insert((at, new.id));
             }
-            match &new.state {
-                State::Waiting => {
-                    link(&mut self.waiting, (new.kind.class(), project), turn(new));
-                }
-                State::Running { node, .. } => link(&mut self.running, *node, new.id),
-                State::Done | State::Failed | State::Cancelled => {}
+            if let Kind::Unit { generation, unit } = new.kind {
+                self.by_unit.insert((generation, unit), new.id);
+            }
+            if new.state == State::Waiting {
+                link(&mut self.waiting, (new.kind.class(), project), turn(new));
+            }
+            for node in new.attempt_nodes() {
+                link(&mut self.running, node, new.id);
             }
         }
     }
@@ -86,11 +92,12 @@ struct IndexedFields {
     id: JobId,
     video: VideoId,
     created_at: Timestamp,
-    class: Class,
+    kind: Kind,
     phase: Phase,
     priority: Priority,
     not_before: Timestamp,
     node: Option<NodeId>,
+    duplicate: Option<NodeId>,
     failed_since: Option<Timestamp>,
 }
 
@@ -100,14 +107,12 @@ impl IndexedFields {
             id: job.id,
             video: job.video,
             created_at: job.created_at,
-            class: job.kind.class(),
+            kind: job.kind,
             phase: job.state.phase(),
             priority: job.priority,
             not_before: job.not_before,
-            node: match &job.state {
-                State::Running { node, .. } => Some(*node),
-                _ => None,
-            },
+            node: job.attempt_nodes().next(),
+            duplicate: job.duplicate.map(|duplicate| duplicate.node),
             failed_since: failed_since(job),
         }
     }

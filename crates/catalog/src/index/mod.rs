@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 
-use protocol::id::{BlobHash, UploadId, VideoId};
+use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::FileKey;
 
@@ -41,6 +41,7 @@ pub(super) struct Index {
     pub(super) jobs: JobIndex,
     pub(super) generations: GenerationIndex,
     pub(super) clips: ClipIndex,
+    pub(super) voters_and_learners: BTreeSet<NodeId>,
     /// Open uploads by file key.
     pub(super) uploads_by_key: BTreeMap<FileKey, UploadId>,
     pub(super) markers: MarkerIndex,

@@ -314,7 +314,7 @@ impl Catalog {
         } = command;
         limits::check_line("the name of a folder", &name, NAME_MAX_CHARS)?;
         if is_mounted {
-            self.member_or_refuse(node)?;
+            self.permanent_member_or_refuse(node)?;
         }
         let known = self.in_place.folders.len() + usize::from(self.folder(&name).is_none());
         limits::at_most("the number of folders", count(known), count(FOLDERS_MAX))?;

@@ -3,8 +3,9 @@
 use crate::command::{FailJob, FinishJob, ReleaseJob};
 use std::sync::Arc;
 
+use protocol::cluster::format_level::FormatLevel;
 use protocol::failure::{Failure, FailureClass};
-use protocol::id::{GenerationId, VideoId};
+use protocol::id::{GenerationId, NodeId, VideoId};
 use protocol::job::Unit;
 use protocol::media::probe::Probe;
 
@@ -12,6 +13,8 @@ use super::generation::UnitState;
 use super::job::{Job, Kind, Lease, Phase, State};
 use super::plan;
 use crate::Catalog;
+use crate::cluster::node::Role;
+use crate::cluster::pool::AcceptResult;
 use crate::command::{JobResult, UnitTotals};
 use crate::context::Context;
 use crate::library::video::Video;
@@ -24,8 +27,13 @@ use crate::render::scheduler::retry::{self, RetryDecision};
 pub(crate) enum Loss {
     /// The job finished, but its result files were lost before they were published.
     Files,
-    /// The lease expired, or the node released the job.
+    /// The lease expired. Below format level 3, this includes a node that released the job.
     Lease,
+    /// The pool worker that ran the job stopped reporting.
+    Worker,
+    /// The attempt was ended on purpose, for example because its node is paused or shutting down.
+    /// This doesn't count against the job.
+    Released,
 }
 
 impl Catalog {
@@ -41,12 +49,13 @@ impl Catalog {
             result,
         } = command;
         let lease = Lease { epoch, node };
-        let job = self.job_or_refuse(id)?;
-        if job.state == State::Done && job.epoch == lease.epoch && job.last_node == Some(lease.node)
-        {
+        let mut job = self.job_or_refuse(id)?;
+        if is_finished_by(&job, lease) {
             return Ok(Reply::Already);
         }
         job.check_lease(lease.epoch, lease.node)?;
+        self.check_pool_access(node, &job)?;
+        job.keep_attempt(node);
         let work = job.kind.work();
         match (job.kind, result) {
             (Kind::Probe, JobResult::Probe(probe)) => {
@@ -54,6 +63,9 @@ impl Catalog {
             }
             (Kind::Unit { generation, unit }, JobResult::Unit(totals)) => {
                 self.check_totals(generation, unit, totals)?;
+                if node.is_pool_worker() {
+                    return Err(not_a_receiver(node));
+                }
                 self.end_job(context, job, State::Done);
                 let state = UnitState::Rendered {
                     node: lease.node,
@@ -70,6 +82,60 @@ impl Catalog {
             }
         }
         self.clear_strikes(lease.node, work);
+        Ok(Reply::Done)
+    }
+
+    /// Finishes the job of a pool worker, whose result another node has verified and stored.
+    pub(crate) fn accept_result(
+        &mut self,
+        context: &mut Context,
+        command: AcceptResult,
+    ) -> Result<Reply, Rejection> {
+        let AcceptResult {
+            job: id,
+            epoch,
+            worker,
+            holder,
+            totals,
+        } = command;
+        let mut job = self.job_or_refuse(id)?;
+        let (Kind::Unit { generation, unit }, true) = (job.kind, worker.is_pool_worker()) else {
+            return Err(Rejection::WrongState {
+                what: format!("the result of job {id}"),
+                state: "not a unit that a pool worker rendered".to_owned(),
+            });
+        };
+        // A worker that gets no response tries another receiver. Only one of them holds the result.
+        let state = self
+            .generation(generation)
+            .and_then(|found| found.units.get(&unit));
+        let is_elsewhere =
+            matches!(state, Some(UnitState::Rendered { node, .. }) if *node != holder);
+        if is_finished_by(
+            &job,
+            Lease {
+                epoch,
+                node: worker,
+            },
+        ) && !is_elsewhere
+        {
+            return Ok(Reply::Already);
+        }
+        job.check_lease(epoch, worker)?;
+        self.check_pool_access(worker, &job)?;
+        if self.member_or_refuse(holder)?.role == Role::Worker {
+            return Err(not_a_receiver(holder));
+        }
+        self.check_totals(generation, unit, totals)?;
+        self.clear_strikes(worker, job.kind.work());
+        job.keep_attempt(worker);
+        self.end_job(context, job, State::Done);
+        let state = UnitState::Rendered {
+            node: holder,
+            epoch,
+            totals,
+        };
+        self.unit_rendered(context, generation, unit, state);
         Ok(Reply::Done)
     }
 
@@ -95,6 +161,10 @@ impl Catalog {
         self.count_strike(lease.node, job.kind.work(), job.video, &failure);
         job.failed_attempts = job.failed_attempts.saturating_add(1);
         job.failure = Some(failure.clone());
+        if job.continue_without(node) {
+            self.put_job(context, job);
+            return Ok(Reply::Done);
+        }
         let verdict = retry::after_failure(
             failure.class,
             job.failed_attempts,
@@ -120,15 +190,44 @@ impl Catalog {
             job: id,
             epoch,
             reason,
+            node,
         } = command;
-        let job = self.job_or_refuse(id)?;
-        match job.state {
-            State::Running { .. } if job.epoch == epoch => {
-                self.lose_attempt(context, job, Loss::Lease, &reason);
-                Ok(Reply::Done)
-            }
-            State::Waiting if job.epoch == epoch => Ok(Reply::Already),
-            _ => Err(job.stale(epoch)),
+        let mut job = self.job_or_refuse(id)?;
+        let first = match job.state {
+            State::Running { node, .. } if job.epoch == epoch => node,
+            State::Waiting if job.epoch == epoch => return Ok(Reply::Already),
+            _ => return Err(job.stale(epoch)),
+        };
+        if node.is_none() {
+            job.keep_attempt(first);
+        }
+        let node = node.unwrap_or(first);
+        let Some((&mut lease_until, _)) = job.attempt_mut(node) else {
+            return Ok(Reply::Already);
+        };
+        let loss = if self.level() >= FormatLevel::THIRD && context.at < lease_until {
+            Loss::Released
+        } else {
+            Loss::Lease
+        };
+        self.interrupt_attempt(context, job, node, loss, &reason);
+        Ok(Reply::Done)
+    }
+
+    /// Ends the attempt on `node` without a result. If the job has another attempt, that one
+    /// carries on, and nothing is counted.
+    pub(crate) fn interrupt_attempt(
+        &mut self,
+        context: &mut Context,
+        mut job: Job,
+        node: NodeId,
+        loss: Loss,
+        reason: &str,
+    ) {
+        if job.continue_without(node) {
+            self.put_job(context, job);
+        } else {
+            self.lose_attempt(context, job, loss, reason);
         }
     }
 
@@ -140,7 +239,9 @@ impl Catalog {
         loss: Loss,
         reason: &str,
     ) {
-        job.lost_attempts = job.lost_attempts.saturating_add(1);
+        if loss != Loss::Released {
+            job.lost_attempts = job.lost_attempts.saturating_add(1);
+        }
         let stopped = |video: &Arc<Video>| video.failure.is_some();
         let alone = self.is_independent(&job);
         if !alone && self.videos.get(&job.video).is_some_and(stopped) {
@@ -151,10 +252,16 @@ impl Catalog {
         }
         // The number of losses that are retried without a backoff. A lost lease is rarely the job's
         // fault, so the first two are retried immediately. Lost files are likely to be lost again,
-        // so those retries always back off.
+        // so those retries always back off. Farms kill pool workers routinely, so those never do.
         let free = match loss {
             Loss::Files => 0,
             Loss::Lease => 2,
+            Loss::Worker => job.lost_attempts,
+            Loss::Released => {
+                job.wait(context.at);
+                self.put_job(context, job);
+                return;
+            }
         };
         let verdict = retry::after_loss(
             job.lost_attempts,
@@ -168,9 +275,10 @@ impl Catalog {
                 self.put_job(context, job);
             }
             RetryDecision::GiveUp => {
-                let what = match loss {
-                    Loss::Files => "Its finished files were lost",
-                    Loss::Lease => "Its node was lost or gave it back",
+                let what = if loss == Loss::Files {
+                    "Its finished files were lost"
+                } else {
+                    "Its node was lost or gave it back"
                 };
                 let message = format!(
                     "{what} {} times; look at the nodes, then retry.",
@@ -299,5 +407,16 @@ impl Catalog {
             });
         }
         Ok(())
+    }
+}
+
+fn is_finished_by(job: &Job, lease: Lease) -> bool {
+    job.state == State::Done && job.epoch == lease.epoch && job.last_node == Some(lease.node)
+}
+
+fn not_a_receiver(node: NodeId) -> Rejection {
+    Rejection::WrongState {
+        what: format!("node {node}"),
+        state: "a worker; only a voter or learner can hold a pool worker's result".to_owned(),
     }
 }

@@ -11,7 +11,7 @@ use protocol::media::{FrameRange, Rendition};
 use protocol::time::Timestamp;
 
 use super::attempt::Loss;
-use super::job::{Job, Kind};
+use super::job::Kind;
 use super::passthrough;
 use super::units::Units;
 use crate::Catalog;
@@ -169,7 +169,7 @@ impl Catalog {
                     .insert(unit, UnitState::Published { totals });
                 // Report the job as changed, because it only counts as finished once its unit is
                 // published.
-                if let Some(job) = self.job_of_unit(&generation, unit) {
+                if let Some(job) = self.job_of_unit(id, unit) {
                     context.wake(Effect::JobChanged(job.id));
                 }
                 self.put_generation(context, generation);
@@ -191,7 +191,7 @@ impl Catalog {
         } = command;
         let (mut generation, state) = self.unit_or_refuse(id, unit)?;
         generation.check_stage(Stage::Building)?;
-        let job = self.job_of_unit(&generation, unit);
+        let job = self.job_of_unit(id, unit).map(|job| (**job).clone());
         match state {
             UnitState::Rendered { epoch: current, .. } if current == epoch => {
                 generation.units.insert(unit, UnitState::Pending);
@@ -314,21 +314,10 @@ impl Catalog {
         }
     }
 
-    /// The job that renders `unit`.
-    fn job_of_unit(&self, generation: &Generation, unit: Unit) -> Option<Job> {
-        let kind = Kind::Unit {
-            generation: generation.id,
-            unit,
-        };
-        self.jobs_of_video(generation.video)
-            .find(|job| job.kind == kind)
-            .map(|job| (**job).clone())
-    }
-
     /// Builds the rejection for a stale result. It reports the current epoch of the unit's job,
     /// which is also the epoch of any valid rendered result.
     fn stale_unit(&self, generation: &Generation, unit: Unit, epoch: u32) -> Rejection {
-        let job = self.job_of_unit(generation, unit);
+        let job = self.job_of_unit(generation.id, unit);
         Rejection::Stale {
             given: epoch,
             current: job.map_or(0, |job| job.epoch),

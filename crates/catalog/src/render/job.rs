@@ -24,7 +24,7 @@ pub struct Job {
     pub epoch: u32,
     /// Attempts that failed.
     pub failed_attempts: u32,
-    /// Attempts that were lost with their node, or that the node released.
+    /// Attempts that were lost with their node. Below format level 3, released attempts count too.
     pub lost_attempts: u32,
     pub created_at: Timestamp,
     pub started_at: Option<Timestamp>,
@@ -33,11 +33,24 @@ pub struct Job {
     pub not_before: Timestamp,
     /// The failure of the last failed attempt.
     pub failure: Option<Failure>,
-    /// Node of the last attempt.
+    /// Node of the last attempt. If that was a pool worker, its record may be gone.
     pub last_node: Option<NodeId>,
     pub priority: Priority,
     /// Placement of the last attempt; `None` for jobs whose speed isn't measured.
     pub placement: Since<3, Option<Placement>>,
+    /// A second attempt on another node, only while the job is running.
+    pub duplicate: Since<3, Option<Duplicate>>,
+}
+
+/// A second attempt of a running job, with the same epoch as the first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct Duplicate {
+    pub node: NodeId,
+    pub lease_until: Timestamp,
+    pub started_at: Timestamp,
+    /// Progress as of the last lease renewal.
+    pub progress: Progress,
+    pub placement: Option<Placement>,
 }
 
 /// The processor that the scheduler chose on a job's node, and the estimates behind the choice.
@@ -227,6 +240,7 @@ impl Job {
             last_node: None,
             priority: Priority::default(),
             placement: Since(None),
+            duplicate: Since(None),
         }
     }
 
@@ -258,7 +272,7 @@ impl Job {
     pub(crate) fn check_lease(&self, epoch: u32, node: NodeId) -> Result<(), Rejection> {
         match &self.state {
             State::Running { node: holder, .. } if epoch == self.epoch => {
-                if *holder == node {
+                if self.runs_on(node) {
                     Ok(())
                 } else {
                     Err(Rejection::WrongState {
@@ -273,11 +287,13 @@ impl Job {
 
     pub(crate) fn end(&mut self, context: &Context, state: State) {
         self.state = state;
+        self.duplicate = Since(None);
         self.finished_at = Some(context.at);
     }
 
     pub(crate) fn wait(&mut self, not_before: Timestamp) {
         self.state = State::Waiting;
+        self.duplicate = Since(None);
         self.not_before = not_before;
         self.finished_at = None;
     }
@@ -311,17 +327,7 @@ impl Catalog {
                 state: format!("not due before {}", job.not_before),
             });
         }
-        let Some(target) = self.nodes.get(&node) else {
-            return Err(Rejection::NotFound {
-                what: format!("node {node}"),
-            });
-        };
-        if target.draining {
-            return Err(Rejection::WrongState {
-                what: format!("node {}", target.name),
-                state: "draining".to_owned(),
-            });
-        }
+        self.check_target(node, &job)?;
         let Some(epoch) = job.epoch.checked_add(1) else {
             return Err(job.wrong_state());
         };
@@ -341,6 +347,22 @@ impl Catalog {
         Ok(Reply::JobAssigned { job: id, epoch })
     }
 
+    /// Checks that `node` can be given an attempt of `job`.
+    pub(crate) fn check_target(&self, node: NodeId, job: &Job) -> Result<(), Rejection> {
+        let Some(target) = self.nodes.get(&node) else {
+            return Err(Rejection::NotFound {
+                what: format!("node {node}"),
+            });
+        };
+        if target.draining {
+            return Err(Rejection::WrongState {
+                what: format!("node {}", target.name),
+                state: "draining".to_owned(),
+            });
+        }
+        self.check_pool_access(node, job)
+    }
+
     pub(crate) fn renew_lease(
         &mut self,
         context: &mut Context,
@@ -356,12 +378,14 @@ impl Catalog {
         let lease = Lease { epoch, node };
         let mut job = self.job_or_refuse(id)?;
         job.check_lease(lease.epoch, lease.node)?;
-        if let State::Running {
-            lease_until,
-            progress: known,
-            ..
-        } = &mut job.state
-        {
+        self.check_pool_access(node, &job)?;
+        // The cluster doesn't trust a pool worker's clock.
+        let until = if node.is_pool_worker() {
+            until.min(context.at + self.settings.lease)
+        } else {
+            until
+        };
+        if let Some((lease_until, known)) = job.attempt_mut(node) {
             *lease_until = until.max(*lease_until);
             // Reports may arrive out of order; progress never decreases.
             if progress.done >= known.done && progress.permille() >= known.permille() {

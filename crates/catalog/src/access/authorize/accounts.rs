@@ -1,4 +1,4 @@
-//! Pure: permissions and audit log entries for user, group, project and token commands.
+//! Pure: permissions and audit log entries for user, group, project, token and pool commands.
 
 use std::collections::BTreeSet;
 
@@ -12,6 +12,7 @@ use crate::access::audit_action::{Action, Audience};
 use crate::access::users::{
     ChangeUser, Member, MoveVideos, Permission, Person, Project, SsoSignIn, UserCommand,
 };
+use crate::cluster::pool::PoolCommand;
 
 impl Catalog {
     pub(super) fn on_users(&self, command: &UserCommand) -> Authorization {
@@ -171,6 +172,30 @@ impl Catalog {
             }
             AccessCommand::SetScope(Only(scope)) => of_token(Action::TokenScope, &scope.name),
             AccessCommand::OpenUpload(_) => Authorization::nothing(),
+        }
+    }
+
+    pub(super) fn on_pool(&self, command: &PoolCommand) -> Authorization {
+        let of_pool = |name: &str, action, sealed| Authorization {
+            also: self.sealed_with(sealed, |project| project.pools.contains(name)),
+            ..Authorization::admin(action, name)
+        };
+        match command {
+            PoolCommand::CreateToken { pool, .. } => {
+                of_pool(&pool.name, Action::PoolToken, Action::SealedPoolToken)
+            }
+            PoolCommand::RevokeToken { pool, .. } => {
+                of_pool(pool, Action::PoolRevoke, Action::SealedPool)
+            }
+            PoolCommand::ChangePool(pool) => {
+                of_pool(&pool.name, Action::PoolChange, Action::SealedPool)
+            }
+            PoolCommand::RemovePool { pool } => {
+                of_pool(pool, Action::PoolRemove, Action::SealedPool)
+            }
+            PoolCommand::AdmitWorker(_)
+            | PoolCommand::RemoveWorker { .. }
+            | PoolCommand::AcceptResult(_) => Authorization::needing(Requirement::Node),
         }
     }
 

@@ -310,10 +310,12 @@ impl Catalog {
                 Authorization::admin(Action::SettingsChange, String::new())
             }
             Command::Cluster(_) => Authorization::admin(Action::NodesChange, String::new()),
+            Command::Pool(Only(command)) => self.on_pool(command),
             Command::AnnounceNode { .. }
             | Command::CompleteUpload(_)
             | Command::AbortUpload { .. }
             | Command::AssignJob(_)
+            | Command::DuplicateJob(_)
             | Command::RenewLease(_)
             | Command::FinishJob(_)
             | Command::FailJob(_)

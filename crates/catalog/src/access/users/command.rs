@@ -1,5 +1,6 @@
 //! Pure: the commands that change users, groups and projects.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use bincode::{Decode, Encode};
@@ -138,6 +139,8 @@ pub struct ChangeProject {
     pub share: Option<u32>,
     /// The new default preset for edit proxies. An empty name clears it.
     pub preset: Option<String>,
+    /// Replaces the pools that can render the project while it is sealed.
+    pub pools: Since<3, Option<BTreeSet<String>>>,
 }
 
 /// Sets the role of a project member, or removes the member.

@@ -1,9 +1,9 @@
 //! Pure: projects, which group videos and the users who can access them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::FormatLevel;
+use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::id::{GroupId, PersonId, ProjectId};
 use protocol::name::folded;
 use protocol::role::AccessLevel;
@@ -63,6 +63,8 @@ pub struct Project {
     pub share: u32,
     /// The default preset for edit proxies.
     pub preset: Option<String>,
+    /// The pools that can render it while it is sealed.
+    pub pools: Since<3, BTreeSet<String>>,
 }
 
 /// A member of a project.
@@ -90,6 +92,7 @@ impl Project {
             copies: None,
             share: SHARE_DEFAULT,
             preset: None,
+            pools: Since::default(),
         }
     }
 }
@@ -202,6 +205,12 @@ impl Catalog {
             }
             project.preset = Some(name).filter(|name| !name.is_empty());
         }
+        if let Since(Some(pools)) = command.pools {
+            for name in &pools {
+                self.pool_or_refuse(name)?;
+            }
+            project.pools = Since(pools);
+        }
         if project == old {
             return Ok(Reply::Already);
         }
@@ -239,6 +248,7 @@ impl Catalog {
         self.searches.retain(|_, search| search.project != id);
         self.forget_shares_of(id);
         self.forget_webhooks_of(id);
+        self.remove_project_from_pools(context, id);
         if project.is_sealed && self.level() >= FormatLevel::THIRD {
             self.people.were_sealed.insert(id);
         }
@@ -302,6 +312,14 @@ impl Catalog {
         for mut project in affected {
             project.members.remove(&member);
             self.people.put_project(project);
+        }
+    }
+
+    pub(crate) fn remove_pool_from_projects(&mut self, context: &mut Context, name: &str) {
+        for project in self.people.projects.values_mut() {
+            if project.pools.remove(name) {
+                context.wake(Effect::AccessChanged);
+            }
         }
     }
 

@@ -185,10 +185,8 @@ impl Catalog {
 
     /// The job that renders the file of an edit proxy.
     pub fn job_of_proxy(&self, video: VideoId, generation: GenerationId) -> Option<&Job> {
-        let unit = Unit::Proxy;
-        let kind = Kind::Unit { generation, unit };
-        self.jobs_of_video(video)
-            .find(|job| job.kind == kind)
+        self.job_of_unit(generation, Unit::Proxy)
+            .filter(|job| job.video == video)
             .map(AsRef::as_ref)
     }
 

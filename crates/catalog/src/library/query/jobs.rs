@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::sync::Arc;
 
-use protocol::id::{JobId, NodeId, ProjectId, VideoId};
+use protocol::id::{GenerationId, JobId, NodeId, ProjectId, VideoId};
+use protocol::job::Unit;
 use protocol::time::Timestamp;
 
 use super::{PAGE_MAX, Page};
@@ -94,15 +95,28 @@ impl Catalog {
         (set.into_iter().flatten()).filter_map(|(_, id)| self.jobs.get(id))
     }
 
-    /// Jobs that `node` runs according to the catalogue.
+    /// The job that renders a unit.
+    pub fn job_of_unit(&self, generation: GenerationId, unit: Unit) -> Option<&Arc<Job>> {
+        self.jobs
+            .get(self.index.jobs.by_unit.get(&(generation, unit))?)
+    }
+
+    /// Jobs that `node` runs according to the catalogue, including duplicate attempts.
     pub fn jobs_running_on(&self, node: NodeId) -> impl Iterator<Item = &Arc<Job>> {
         let set = self.index.jobs.running.get(&node);
         (set.into_iter().flatten()).filter_map(|id| self.jobs.get(id))
     }
 
-    /// All running jobs, grouped by node.
+    /// All running jobs, grouped by the node of their first attempt.
     pub fn running_jobs(&self) -> impl Iterator<Item = &Arc<Job>> {
-        (self.index.jobs.running.values().flatten()).filter_map(|id| self.jobs.get(id))
+        self.index
+            .jobs
+            .running
+            .iter()
+            .flat_map(move |(&node, ids)| {
+                let jobs = ids.iter().filter_map(move |id| self.jobs.get(id));
+                jobs.filter(move |job| job.attempt_nodes().next() == Some(node))
+            })
     }
 
     /// Jobs with a failed attempt, whatever their state is now, most recent attempt first.

@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use bincode::{Decode, Encode};
 use protocol::cluster::format_level::{FormatLevel, Only};
-use protocol::id::{GenerationId, MarkerId, VideoId};
+use protocol::id::{GenerationId, MarkerId, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 
 use super::video::Video;
@@ -200,7 +200,13 @@ impl Catalog {
         }
         parts.extend(self.take_proxies(context, id).into_iter().map(Part::Proxy));
         for job in self.job_ids_of_video(id) {
-            parts.extend(self.job(job).map(|job| Part::Job((**job).clone())));
+            if let Ok(mut job) = self.job_or_refuse(job) {
+                // A pool worker may be gone by the time the video is restored.
+                if job.attempt_nodes().any(NodeId::is_pool_worker) {
+                    job.wait(context.at);
+                }
+                parts.push(Part::Job(job));
+            }
             self.remove_job(context, job);
         }
         for generation in self.generation_ids_of_video(id) {
