@@ -3,14 +3,18 @@
 //! First, every member promises to support the new format level: it records in its data folder that
 //! older versions must no longer open it. Only then is the command committed. So regardless of what
 //! fails in between, a node never finds a log entry that its version can't read.
+//!
+//! From format level 3, offline workers and pool workers are left out. One that is too old stops
+//! with an error when it sees the new format level.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::access::caller::Caller;
 use catalog::cluster::format_level::RaiseLevel;
+use catalog::cluster::node::Role;
 use catalog::{Catalog, Command, Rejection};
 use futures::future::{BoxFuture, try_join_all};
 use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only};
@@ -52,11 +56,11 @@ impl Handle {
         self.read(Catalog::level)
     }
 
-    /// Lists the nodes that block the next format level, with a reason for each. Only the leader
-    /// knows which members are unresponsive.
+    /// Lists the nodes that block the next format level, with a reason for each.
     pub fn obstacles(&self) -> Vec<(NodeId, String)> {
         let members = self.members();
-        self.read(|catalog| obstacles(catalog, &members, catalog.level().next()))
+        let offline = self.offline(&members);
+        self.read(|catalog| obstacles(catalog, &members, &offline))
     }
 
     /// Raises the cluster's format level to `to`, which must be the next one, through the current
@@ -152,10 +156,22 @@ fn refused(to: FormatLevel, state: &str) -> Error {
     })
 }
 
-/// Lists the nodes that block format level `to`, with a reason for each.
-fn obstacles(catalog: &Catalog, members: &[Member], to: FormatLevel) -> Vec<(NodeId, String)> {
+/// The names of the workers among `offline`.
+fn offline_workers(catalog: &Catalog, offline: &BTreeSet<NodeId>) -> BTreeMap<NodeId, String> {
+    let workers = catalog
+        .permanent_members()
+        .filter(|node| node.role == Role::Worker && offline.contains(&node.id));
+    workers.map(|node| (node.id, node.name.clone())).collect()
+}
+
+/// Lists the nodes that block the next format level, with a reason for each.
+fn obstacles(
+    catalog: &Catalog,
+    members: &[Member],
+    offline: &BTreeSet<NodeId>,
+) -> Vec<(NodeId, String)> {
     let mut found: Vec<(NodeId, String)> = catalog
-        .members_without_level(to)
+        .members_without_level(catalog.level().next())
         .map(|node| {
             let program = node.version().program;
             let why = if program.is_empty() {
@@ -166,10 +182,21 @@ fn obstacles(catalog: &Catalog, members: &[Member], to: FormatLevel) -> Vec<(Nod
             (node.id, why)
         })
         .collect();
-    found.extend(unhealthy_members(catalog, members));
+    found.extend(unhealthy_members(catalog, members, offline));
     // Keep only the first reason for each node.
     found.sort_by_key(|(id, _)| *id);
     found.dedup_by_key(|(id, _)| *id);
+    let workers = offline_workers(catalog, offline);
+    if catalog.raises_level_without_workers() {
+        found.retain(|(id, _)| !workers.contains_key(id));
+    }
+    for (id, why) in &mut found {
+        if let Some(name) = workers.get(id) {
+            *why = format!(
+                "the worker {name} is offline; start it with the new version, or remove it with `reelmesh nodes rm {name}`"
+            );
+        }
+    }
     found
 }
 
@@ -187,7 +214,14 @@ pub(super) async fn lead(
     if let Some((_, why)) = handle.obstacles().into_iter().next() {
         return Err(refused(to, &format!("not possible yet ({why})")));
     }
-    let members = handle.members();
+    let mut members = handle.members();
+    let offline = handle.offline(&members);
+    handle.read(|catalog| {
+        if catalog.raises_level_without_workers() {
+            let workers = offline_workers(catalog, &offline);
+            members.retain(|member| !workers.contains_key(&member.node));
+        }
+    });
     let others = members
         .iter()
         .filter(|member| member.node != handle.node())
@@ -216,7 +250,7 @@ pub(super) async fn lead(
     // Workers without a replica don't have to promise support, because they have nothing on disk
     // that an older version could misread.
     handle.read(|catalog| {
-        let apart = catalog.members().filter(|node| *node.no_replica);
+        let apart = catalog.permanent_members().filter(|node| *node.no_replica);
         nodes.extend(apart.map(|node| node.id));
     });
     handle.propose_level(to, nodes).await
@@ -234,4 +268,58 @@ pub(super) async fn promise(consensus: &Consensus, to: FormatLevel) -> Result<()
     blocking(move || promise(to))
         .await
         .map_err(|error| format!("its data folder cannot be written: {error}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use catalog::cluster::node::Node;
+    use catalog::snapshot::Record;
+    use testkit::cluster::voter;
+
+    use super::*;
+
+    /// The obstacles in a cluster with an upgraded voter, and a worker and a pool worker that both
+    /// support only the current format level.
+    fn obstacles_at(level: FormatLevel, offline: &[NodeId]) -> Vec<String> {
+        let node = |id, role, newest: FormatLevel| {
+            Record::Node(Node {
+                role,
+                version: format!("1.0.0 (levels 1-{newest})"),
+                ..voter(id)
+            })
+        };
+        let catalog = Catalog::from_records([
+            Record::FormatLevel(Only(level)),
+            node(NodeId(1), Role::Voter, level.next()),
+            node(NodeId(2), Role::Worker, level),
+            node(NodeId::FIRST_POOL_WORKER, Role::Worker, level),
+        ]);
+        let members = [1, 2].map(|id| Member {
+            node: NodeId(id),
+            address: String::new(),
+            voter: id == 1,
+            behind: None,
+            answers: None,
+        });
+        let found = obstacles(&catalog, &members, &offline.iter().copied().collect());
+        found.into_iter().map(|(_, why)| why).collect()
+    }
+
+    #[test]
+    fn an_offline_worker_blocks_the_next_level_only_below_level_3() {
+        assert_eq!(
+            obstacles_at(FormatLevel::SECOND, &[NodeId(2)]),
+            [
+                "the worker node-2 is offline; start it with the new version, or remove it with `reelmesh nodes rm node-2`"
+            ]
+        );
+        assert_eq!(
+            obstacles_at(FormatLevel::THIRD, &[NodeId(1), NodeId(2)]),
+            ["node-1 is not responding"]
+        );
+        assert_eq!(
+            obstacles_at(FormatLevel::THIRD, &[]),
+            ["node-2 runs 1.0.0, which does not support it"]
+        );
+    }
 }

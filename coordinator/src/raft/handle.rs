@@ -37,10 +37,12 @@ use super::state_machine::Replica;
 use super::storage::log_store::LogStore;
 use super::storage::snapshots::Snapshots;
 use super::thin_worker::remote::{self, Remote};
+use super::thin_worker::wakers::Wakers;
 use super::types::Raft;
 use super::{COMMIT_WITHIN, Clock, RaftTiming};
 
 pub use super::error::Error;
+pub use super::thin_worker::eviction::Eviction;
 
 /// Handle to the catalogue. Cheap to clone.
 #[derive(Clone, Debug)]
@@ -53,6 +55,9 @@ struct Inner {
     node: NodeId,
     replica: Arc<Replica>,
     backend: Backend,
+    wakers: Wakers,
+    /// The nodes without a current status report.
+    offline: Mutex<BTreeSet<NodeId>>,
 }
 
 #[derive(Debug)]
@@ -152,35 +157,32 @@ impl Handle {
 
     /// Like [`Self::in_memory`], but takes the catalogue's time from `clock`.
     pub fn in_memory_at(node: NodeId, clock: Clock) -> Self {
-        Self {
-            inner: Arc::new(Inner {
-                node,
-                replica: Arc::new(Replica::new(Catalog::at_level(FormatLevel::NEWEST), 0)),
-                backend: Backend::Memory(Memory {
-                    clocks: Clocks::new(node, Arc::clone(&clock)),
-                    clock,
-                    last: Mutex::new(0),
-                }),
-            }),
-        }
+        let replica = Replica::new(Catalog::at_level(FormatLevel::NEWEST), 0);
+        let memory = Memory {
+            clocks: Clocks::new(node, Arc::clone(&clock)),
+            clock,
+            last: Mutex::new(0),
+        };
+        Self::with_backend(node, Arc::new(replica), Backend::Memory(memory))
     }
 
     pub(super) fn new(node: NodeId, replica: Arc<Replica>, consensus: Consensus) -> Self {
-        Self {
-            inner: Arc::new(Inner {
-                node,
-                replica,
-                backend: Backend::Raft(Box::new(consensus)),
-            }),
-        }
+        Self::with_backend(node, replica, Backend::Raft(Box::new(consensus)))
     }
 
     pub(super) fn new_remote(remote: Remote) -> Self {
+        let (node, replica) = (remote.options.node, Replica::new(Catalog::default(), 0));
+        Self::with_backend(node, Arc::new(replica), Backend::Remote(Box::new(remote)))
+    }
+
+    fn with_backend(node: NodeId, replica: Arc<Replica>, backend: Backend) -> Self {
         Self {
             inner: Arc::new(Inner {
-                node: remote.options.node,
-                replica: Arc::new(Replica::new(Catalog::default(), 0)),
-                backend: Backend::Remote(Box::new(remote)),
+                node,
+                wakers: Wakers::new(replica.effects()),
+                replica,
+                backend,
+                offline: Mutex::default(),
             }),
         }
     }
@@ -331,9 +333,35 @@ impl Handle {
         clocks.time_of_day(&voters)
     }
 
-    /// Records that the clock of `node` currently reads `at`.
+    /// Records that the clock of `node` currently reads `at`. Clocks of pool workers are ignored.
     pub fn record_clock(&self, node: NodeId, at: Timestamp) {
-        self.clocks().0.hear(node, at);
+        if !node.is_pool_worker() {
+            self.clocks().0.hear(node, at);
+        }
+    }
+
+    /// Sets the nodes that have no current status report. Raft alone can't tell which are offline:
+    /// only the leader contacts all members, and workers without a replica are not members.
+    pub fn set_offline(&self, mut nodes: BTreeSet<NodeId>) {
+        nodes.remove(&self.inner.node);
+        *self.inner.offline.lock().expect("never poisoned") = nodes;
+    }
+
+    /// The nodes that are offline. Where Raft knows whether a member responds, that decides.
+    pub(super) fn offline(&self, members: &[Member]) -> BTreeSet<NodeId> {
+        let mut offline = self.inner.offline.lock().expect("never poisoned").clone();
+        for member in members {
+            match member.answers {
+                Some(true) => offline.remove(&member.node),
+                Some(false) => offline.insert(member.node),
+                None => continue,
+            };
+        }
+        offline
+    }
+
+    pub(super) fn wakers(&self) -> &Wakers {
+        &self.inner.wakers
     }
 
     pub(super) fn clocks(&self) -> (&Clocks, BTreeSet<NodeId>) {

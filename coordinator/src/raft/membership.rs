@@ -129,17 +129,25 @@ pub(super) fn members(raft: &Raft, pace: RaftTiming) -> Vec<Member> {
 
 /// Lists members that are unresponsive or lagging, and nodes that are being added or removed, with
 /// a reason for each.
-pub(super) fn unhealthy_members(catalog: &Catalog, members: &[Member]) -> Vec<(NodeId, String)> {
+pub(super) fn unhealthy_members(
+    catalog: &Catalog,
+    members: &[Member],
+    offline: &BTreeSet<NodeId>,
+) -> Vec<(NodeId, String)> {
     let name = |id: NodeId| {
         let known = catalog.node(id);
         known.map_or_else(|| format!("node {id}"), |node| node.name.clone())
     };
-    let is_member = |id: NodeId| catalog.members().any(|node| node.id == id);
+    let is_member = |id: NodeId| {
+        catalog
+            .node(id)
+            .is_some_and(|node| node.removed_at.is_none())
+    };
     let lagging = members.iter().filter_map(|member| {
         let name = name(member.node);
         let why = if !is_member(member.node) {
             format!("{name} is being added or removed")
-        } else if member.answers == Some(false) {
+        } else if offline.contains(&member.node) {
             format!("{name} is not responding")
         } else if member.behind.is_some_and(|behind| behind > BEHIND_MAX) {
             format!("{name} has not caught up")
@@ -149,7 +157,7 @@ pub(super) fn unhealthy_members(catalog: &Catalog, members: &[Member]) -> Vec<(N
         Some((member.node, why))
     });
     let missing = catalog
-        .members()
+        .permanent_members()
         .filter(|node| !*node.no_replica)
         .filter(|node| members.iter().all(|member| member.node != node.id))
         .map(|node| (node.id, format!("{} is being added", node.name)));

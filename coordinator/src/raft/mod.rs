@@ -66,7 +66,7 @@ pub use batcher::gather;
 pub use clock::ClockSkew;
 pub use error::{Error, OpenError};
 pub use format_level::{Promise, is_unused};
-pub use handle::Handle;
+pub use handle::{Eviction, Handle};
 pub use membership::{Change, Member, Refusal};
 pub use network::{CallError, Network, NoPeers, Peer};
 pub use state_machine::Machine;

@@ -42,6 +42,11 @@ impl RequestIds {
         }
     }
 
+    /// The random number of this process's session.
+    pub(super) fn nonce(&self) -> u64 {
+        self.session.start
+    }
+
     pub(super) fn open(&self) -> Open<'_> {
         let mut numbers = self.numbers.lock().expect("never poisoned");
         let number = numbers.next;

@@ -1,8 +1,10 @@
 //! Rolling restart of nodes after an upgrade, one at a time.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use catalog::Rejection;
+use catalog::cluster::node::Role;
+use catalog::{Catalog, Rejection};
 use futures::future::BoxFuture;
 use protocol::cluster::raft::Kind;
 use protocol::id::NodeId;
@@ -11,7 +13,7 @@ use tokio::time::Instant;
 
 use super::error::Error;
 use super::handle::{Consensus, Handle};
-use super::membership::unhealthy_members;
+use super::membership::{Member, unhealthy_members};
 use super::network::{CallError, Peer, ask};
 
 /// Timeout for a node to acknowledge a restart request.
@@ -20,11 +22,12 @@ const CONFIRMED_WITHIN: Duration = Duration::from_secs(3);
 const GONE_AFTER: Duration = Duration::from_secs(5);
 
 impl Handle {
-    /// Lists the members known to be unresponsive or lagging. Only the leader has the complete
-    /// list.
-    pub fn unhealthy_members(&self) -> Vec<(NodeId, String)> {
+    /// Lists the voters that hold up a restart, with a reason for each. Other nodes never do,
+    /// because the cluster keeps its majority without them.
+    pub fn restart_obstacles(&self) -> Vec<(NodeId, String)> {
         let members = self.members();
-        self.read(|catalog| unhealthy_members(catalog, &members))
+        let offline = self.offline(&members);
+        self.read(|catalog| obstacles(catalog, &members, &offline))
     }
 
     /// Becomes true when the cluster wants this node to restart.
@@ -34,11 +37,11 @@ impl Handle {
         restarts.map(watch::Sender::subscribe)
     }
 
-    /// Restarts `node`, through the current leader. All members must be healthy.
+    /// Restarts `node`, through the current leader. All voters must be healthy.
     ///
     /// # Errors
     ///
-    /// [`Error::Rejected`] names an unhealthy member.
+    /// [`Error::Rejected`] names an unhealthy voter.
     pub fn restart(&self, node: NodeId) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move {
             let Some(consensus) = self.consensus() else {
@@ -52,6 +55,24 @@ impl Handle {
             self.ask_leader(consensus, Kind::RestartNode, &node).await
         })
     }
+}
+
+fn obstacles(
+    catalog: &Catalog,
+    members: &[Member],
+    offline: &BTreeSet<NodeId>,
+) -> Vec<(NodeId, String)> {
+    let is_voter = |id: NodeId| {
+        members
+            .iter()
+            .any(|member| member.node == id && member.voter)
+            || catalog
+                .node(id)
+                .is_some_and(|node| node.role == Role::Voter)
+    };
+    let mut found = unhealthy_members(catalog, members, offline);
+    found.retain(|(id, _)| is_voter(*id));
+    found
 }
 
 /// Restarts a node. Runs on the leader.
@@ -69,7 +90,12 @@ pub(super) async fn lead(
             state,
         })
     };
-    if let Some((_, why)) = handle.unhealthy_members().into_iter().next() {
+    if node.is_pool_worker() {
+        return Err(refused(
+            "not available for a pool worker; stop it and start a new one instead".to_owned(),
+        ));
+    }
+    if let Some((_, why)) = handle.restart_obstacles().into_iter().next() {
         return Err(refused(format!("not possible yet ({why})")));
     }
     {
@@ -99,4 +125,37 @@ pub(super) async fn lead(
     let (network, kind) = (&*consensus.network, Kind::Restart);
     let confirmed: Result<(), CallError> = ask(network, &peer, kind, &(), CONFIRMED_WITHIN).await;
     confirmed.map_err(|error| refused(format!("refused by node {node} ({error})")))
+}
+
+#[cfg(test)]
+mod tests {
+    use catalog::cluster::node::Node;
+    use catalog::snapshot::Record;
+    use testkit::cluster::voter;
+
+    use super::*;
+
+    #[test]
+    fn only_voters_hold_up_a_restart() {
+        let roles = [Role::Voter, Role::Voter, Role::Learner, Role::Worker];
+        let nodes = || (1..).map(NodeId).zip(roles);
+        let records = nodes().map(|(id, role)| Record::Node(Node { role, ..voter(id) }));
+        let catalog = Catalog::from_records(records);
+        let members = nodes().map(|(node, role)| Member {
+            node,
+            address: String::new(),
+            voter: role == Role::Voter,
+            behind: None,
+            answers: None,
+        });
+        let members: Vec<Member> = members.collect();
+        assert_eq!(
+            obstacles(&catalog, &members, &[3, 4].map(NodeId).into()),
+            []
+        );
+        assert_eq!(
+            obstacles(&catalog, &members, &[2, 3, 4].map(NodeId).into()),
+            [(NodeId(2), "node-2 is not responding".to_owned())]
+        );
+    }
 }

@@ -16,14 +16,15 @@ use super::membership;
 impl Handle {
     fn is_worker(&self, node: NodeId) -> bool {
         let role = |catalog: &Catalog| catalog.node(node).map(|node| node.role);
-        self.read(role) == Some(Role::Worker)
+        node.is_pool_worker() || self.read(role) == Some(Role::Worker)
     }
 
     /// Rejects requests that a worker has no reason to send, since it neither leads nor votes. Once
-    /// the cluster has users, a worker can't manage the cluster either.
+    /// the cluster has users, a worker can't manage the cluster either. A pool worker never can.
     pub(super) fn check_worker(&self, from: NodeId, kind: Kind) -> Result<(), String> {
         let is_allowed = match kind {
             Kind::Propose | Kind::ReadIndex | Kind::OwnWork => true,
+            _ if from.is_pool_worker() => false,
             Kind::Change | Kind::RaiseLevel | Kind::RestartNode => !self.read(Catalog::has_people),
             _ => self.may_vote(from),
         };
@@ -49,25 +50,30 @@ impl Handle {
         commands: &mut Vec<Vec<u8>>,
     ) -> BTreeMap<usize, Rejection> {
         let mut forbidden = BTreeMap::new();
-        if !self.read(Catalog::has_people) || !self.is_worker(from) {
+        if !self.is_worker(from) {
             return forbidden;
         }
-        let name = self.read(|catalog| catalog.node(from).map(|node| node.name.clone()));
-        let why = format!(
-            "node {} is a worker, which only renders; use another node",
-            name.unwrap_or_default()
-        );
         let mut position = 0;
         commands.retain(|command| {
-            let request = codec::decode::<catalog::Request>(command);
-            let is_allowed = request
-                .is_ok_and(|request| self.read(|catalog| catalog.can_propose(from, &request)));
-            if !is_allowed {
-                forbidden.insert(position, Rejection::Denied(Only(why.clone())));
+            // A command that can't be decoded is rejected later, with a better error.
+            let is_forbidden = codec::decode::<catalog::Request>(command)
+                .is_ok_and(|request| !self.read(|catalog| catalog.can_propose(from, &request)));
+            if is_forbidden {
+                forbidden.insert(position, self.read(|catalog| denial(catalog, from)));
             }
             position += 1;
-            is_allowed
+            !is_forbidden
         });
         forbidden
     }
+}
+
+fn denial(catalog: &Catalog, worker: NodeId) -> Rejection {
+    let why = if catalog.was_removed_from_pool(worker) {
+        "this worker was removed from its pool".to_owned()
+    } else {
+        let name = catalog.node(worker).map_or("", |node| &node.name);
+        format!("node {name} is a worker, which only renders; use another node")
+    };
+    Rejection::Denied(Only(why))
 }

@@ -28,7 +28,7 @@ impl Handle {
     pub fn answer(&self, from: NodeId, request: Request) -> BoxFuture<'_, Answer> {
         Box::pin(async move {
             let Some(consensus) = self.consensus() else {
-                return self.answer_without_replica(&request);
+                return self.answer_without_replica(from, &request);
             };
             match respond(self, consensus, from, request).await {
                 Ok(body) => Answer::Body(body),
@@ -39,9 +39,9 @@ impl Handle {
 }
 
 impl Handle {
-    fn answer_without_replica(&self, request: &Request) -> Answer {
+    fn answer_without_replica(&self, from: NodeId, request: &Request) -> Answer {
         match (self.remote(), request.kind) {
-            (Some(remote), Kind::Restart) => {
+            (Some(remote), Kind::Restart) if !from.is_pool_worker() => {
                 remote.restarts.send_replace(true);
                 write(&()).map_or_else(Answer::Failed, Answer::Body)
             }

@@ -10,6 +10,7 @@ use protocol::cluster::format_level::FormatLevel;
 use protocol::codec;
 use protocol::id::{BlobHash, NodeId};
 use protocol::time::Timestamp;
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
 use catalog::cluster::thin_worker::OwnWork;
@@ -18,8 +19,8 @@ use crate::raft::handle::Handle;
 
 /// Timeout of a long poll, after which the response is sent even if nothing has changed.
 pub(crate) const LONG_POLL_TIMEOUT: Duration = Duration::from_secs(2);
-/// Polling interval for a change of leader, which triggers no notification.
-const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// Polling interval for the changes that wake no poll: a new leader, and any record but a job.
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// Debounce delay, so that changes in quick succession go into one response.
 const GATHER: Duration = Duration::from_millis(5);
 /// Maximum bytes of records in one response, unless a single record is larger.
@@ -69,6 +70,20 @@ impl Handle {
         node: NodeId,
         question: WorkPoll,
     ) -> Result<WorkUpdate, String> {
+        let mut registration = self.wakers().register(node);
+        tokio::select! {
+            biased;
+            update = self.next_update(node, &question, &mut registration.woken) => update,
+            never = self.wakers().dispatch(self) => match never {},
+        }
+    }
+
+    async fn next_update(
+        &self,
+        node: NodeId,
+        question: &WorkPoll,
+        woken: &mut watch::Receiver<()>,
+    ) -> Result<WorkUpdate, String> {
         let end = Instant::now() + LONG_POLL_TIMEOUT;
         let mut changes = self.changes();
         let mut seen = None;
@@ -88,7 +103,8 @@ impl Handle {
                 }
             }
             let leader = self.leader();
-            let is_seen = question.wants > question.index && index >= question.wants;
+            let wants_index = question.wants > question.index;
+            let is_seen = wants_index && index >= question.wants;
             let is_news = leader != question.leader
                 || !records.iter().map(|(hash, _)| hash).eq(&question.has);
             if is_seen || is_news || Instant::now() >= end {
@@ -100,10 +116,12 @@ impl Handle {
                     new: lacking(records, &question.has),
                 });
             }
-            if matches!(
-                timeout(LEADER_POLL_INTERVAL, changes.changed()).await,
-                Ok(Ok(()))
-            ) {
+            let changed = if wants_index {
+                timeout(CHECK_INTERVAL, changes.changed()).await
+            } else {
+                timeout(CHECK_INTERVAL, woken.changed()).await
+            };
+            if matches!(changed, Ok(Ok(()))) {
                 sleep(GATHER).await;
             }
         }

@@ -9,10 +9,11 @@ use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use catalog::cluster::node::Role;
+use catalog::cluster::node::{Instance, Node, Role};
 use catalog::snapshot::Record;
 use catalog::{Catalog, Rejection, Reply};
 use futures::future::BoxFuture;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::cluster::raft::Kind;
 use protocol::codec;
 use protocol::id::{BlobHash, ClusterId, NodeId};
@@ -67,6 +68,9 @@ pub(crate) struct Remote {
     pub(crate) asking: RequestIds,
     /// Whether the cluster wants this node to restart.
     pub(crate) restarts: watch::Sender<bool>,
+    pub(super) instance: Instance,
+    /// The last successful announcement of this process. Locked while it makes another.
+    pub(super) announced: tokio::sync::Mutex<Option<Node>>,
     network: Arc<dyn Network>,
     leader: watch::Sender<Option<NodeId>>,
     state: Mutex<State>,
@@ -80,6 +84,8 @@ struct State {
     answered: Option<Instant>,
     /// The highest log index that a caller is waiting for.
     wants: u64,
+    /// The cluster's format level, if it is too new for this binary.
+    unsupported_level: Option<FormatLevel>,
 }
 
 impl fmt::Debug for Remote {
@@ -90,9 +96,15 @@ impl fmt::Debug for Remote {
 
 impl Remote {
     pub(crate) fn new(options: RemoteOptions, network: Arc<dyn Network>) -> Self {
+        let asking = RequestIds::new(options.node);
         Self {
+            instance: Instance {
+                started_at: (options.clock)(),
+                nonce: asking.nonce(),
+            },
+            announced: tokio::sync::Mutex::new(None),
             clocks: Clocks::new(options.node, Arc::clone(&options.clock)),
-            asking: RequestIds::new(options.node),
+            asking,
             restarts: watch::channel(false).0,
             network,
             leader: watch::channel(None).0,
@@ -100,6 +112,7 @@ impl Remote {
                 began: Instant::now(),
                 answered: None,
                 wants: 0,
+                unsupported_level: None,
             }),
             hurry: Notify::new(),
             options,
@@ -122,6 +135,10 @@ impl Remote {
 
     pub(crate) fn has_heard(&self) -> bool {
         self.state().answered.is_some()
+    }
+
+    pub(super) fn unsupported_level(&self) -> Option<FormatLevel> {
+        self.state().unsupported_level
     }
 
     /// Long-polls the cluster and keeps `replica` up to date. Never returns.
@@ -161,7 +178,12 @@ impl Remote {
                         }
                         continue;
                     }
-                    Err(error) => error.to_string(),
+                    Err(error) => {
+                        if let codec::Error::Newer { found } = error {
+                            self.state().unsupported_level = Some(found);
+                        }
+                        error.to_string()
+                    }
                 },
                 Err(error) => error.to_string(),
             };
