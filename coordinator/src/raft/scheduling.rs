@@ -19,7 +19,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
 use catalog::Command;
-use catalog::render::scheduler::{self, Decision, View};
+use catalog::render::scheduler::{Decision, History, View};
 
 use super::{Clock, Error, Handle};
 
@@ -36,6 +36,9 @@ const TICK: Duration = Duration::from_secs(1);
 const PAUSE: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(20));
 /// Maximum number of concurrent proposals. They are batched into shared log entries.
 const AT_ONCE: usize = 256;
+/// A longer time between two rounds means that this node was frozen or cut off, or that its clock
+/// jumped. It may then have missed status reports.
+const INTERRUPTED_AFTER: Span = Span::from_secs(2);
 
 /// The inputs of the scheduler loop.
 pub struct Options {
@@ -56,6 +59,9 @@ pub struct Service {
     options: Options,
     /// Time at which this node became leader.
     leading_since: Option<Instant>,
+    /// Time of the last round, on the local clock and in the catalogue's time.
+    last_round: (Timestamp, Timestamp),
+    history: History,
 }
 
 impl fmt::Debug for Service {
@@ -69,6 +75,8 @@ impl Service {
         Self {
             options,
             leading_since: None,
+            last_round: (Timestamp::default(), Timestamp::default()),
+            history: History::default(),
         }
     }
 
@@ -102,6 +110,7 @@ impl Service {
                 }
             } else {
                 self.leading_since = None;
+                self.history = History::default();
             }
             let (least, most) = PAUSE;
             sleep((began.elapsed() * 4).clamp(least, most)).await;
@@ -115,7 +124,12 @@ impl Service {
         let catalog = &self.options.catalog;
         let now = catalog.now();
         let reports = Arc::clone(&self.options.statuses.borrow_and_update());
-        let reports = date(reports, (self.options.clock)(), now);
+        let own = (self.options.clock)();
+        let (own_before, before) = std::mem::replace(&mut self.last_round, (own, now));
+        if own.since(own_before).max(now.since(before)) > INTERRUPTED_AFTER {
+            self.history.record_interruption();
+        }
+        let reports = date(reports, own, now);
         let mut view = catalog.read(|catalog| View::of(catalog, &reports, now));
         if self.leading_since.is_none() {
             info!(node = %catalog.node(), "this node leads the cluster");
@@ -127,7 +141,7 @@ impl Service {
         // Derive the start of this leadership from the elapsed time, because the catalogue's time
         // may jump once the other nodes' clocks are known.
         view.leader_since = now - Span::from_millis(millis(leading));
-        let decisions = stream::iter(scheduler::plan(&view, now));
+        let decisions = stream::iter(self.history.plan(view, now));
         let mut proposed = decisions
             .map(|decision| propose(catalog, decision))
             .buffer_unordered(AT_ONCE);
@@ -174,9 +188,12 @@ async fn propose(catalog: &Handle, decision: Decision) -> Result<(), Error> {
 mod tests {
     use std::sync::atomic::{AtomicI64, Ordering};
 
+    use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only};
     use protocol::id::{BlobHash, JobId, UploadId, VideoId};
 
+    use catalog::cluster::format_level::RaiseLevel;
     use catalog::cluster::node::Node;
+    use catalog::cluster::pool::{AdmitWorker, ChangePool, PoolCommand};
     use catalog::render::job::State;
     use catalog::upload::OpenUpload;
 
@@ -293,6 +310,49 @@ mod tests {
         world
             .until(|state, _| matches!(state, State::Running { node, .. } if *node == NODE))
             .await;
+    }
+
+    /// After a freeze, every report looks old although the workers are running.
+    #[tokio::test(start_paused = true)]
+    async fn a_frozen_leader_waits_for_reports_before_it_removes_pool_workers() {
+        let world = World::new();
+        world.fill().await;
+        for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
+            let nodes = [NODE].into();
+            world
+                .propose(Command::RaiseLevel(Only(RaiseLevel { to, nodes })))
+                .await;
+        }
+        let token = BlobHash::of(b"token");
+        let create = PoolCommand::CreateToken {
+            pool: ChangePool {
+                name: "night".to_owned(),
+                site: Some("here".to_owned()),
+                projects: None,
+                workers_max: None,
+            },
+            token,
+            expires_at: None,
+        };
+        let admit = PoolCommand::AdmitWorker(AdmitWorker {
+            token,
+            key: BlobHash::of(b"key"),
+            host: "blade".to_owned(),
+            levels: FormatLevels::OWN,
+        });
+        for command in [create, admit] {
+            world.propose(Command::Pool(Only(command))).await;
+        }
+        let workers = || world.handle.read(|catalog| catalog.pool_workers().count());
+        sleep(TICK / 2).await;
+        world.now.fetch_add(60_000, Ordering::Relaxed);
+        for _ in 0..6 {
+            sleep(TICK).await;
+            assert_eq!(workers(), 1);
+            world.now.fetch_add(1000, Ordering::Relaxed);
+        }
+        sleep(TICK).await;
+        assert_eq!(workers(), 0);
     }
 
     #[tokio::test(start_paused = true)]

@@ -2,7 +2,8 @@
 //!
 //! The estimate is the transfer time of the original over the measured link, plus the rendering
 //! time at the slot's speed and the node's current load. A render stays queued if a much faster
-//! slot can finish its current work and this job before any free slot could.
+//! slot can finish its current work and this job before any free slot could. The same applies to a
+//! node with the original, if the free slot is behind a slow link to another site.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -10,28 +11,23 @@ use std::rc::Rc;
 use protocol::cluster::throughput::{Processor, SourceKind};
 use protocol::id::{NodeId, VideoId};
 use protocol::job::Priority;
-use protocol::time::Timestamp;
 
 use super::lease;
-use super::placement::{Obstacle, lasting_obstacle, load_of, obstacle};
+use super::obstacle::{Obstacle, Rules, load_of};
+use super::open_slots::OpenSlots;
 use super::speed::{Speed, Speeds};
-use super::view::{EncoderFamily, Load, NodeView, View, WaitingJob};
+use super::transfer::Transfers;
+use super::view::{EncoderFamily, Load, NodeView, WaitingJob};
 use crate::render::job::{Class, Estimate, Placement, SpeedBasis, Work};
 
-/// If transferring the original takes longer than this, only a few nodes fetch it. Otherwise many
-/// nodes would each fetch the whole original to render a few seconds of video.
-const LONG_TRANSFER_MS: u64 = 60_000;
-/// Largest original that is fetched in full for an audio or poster job, if a node that already has
-/// it could run the job.
-const LIGHT_SOURCE_MAX_BYTES: u64 = 1 << 30;
-/// Maximum number of nodes without a copy that render a video whose transfer exceeds
-/// `LONG_TRANSFER_MS`.
-const FETCHERS_MAX: usize = 2;
 /// A job waits only for a slot with at least this speed, in percent of the free slot's. The
 /// measurements of equal nodes vary by less, so they all stay busy.
 const WORTH_WAITING_PERCENT: u64 = 150;
 /// A piece may take this long, in percent, to avoid adding an encoder family to its video.
 const SAME_ENCODER_PERCENT: u64 = 125;
+/// Number of slots of each site, pool and processor that are estimated for a job, fastest first.
+/// The nodes that have the original are always estimated too.
+const SLOTS_COMPARED: usize = 8;
 
 /// What to do with a job for which a slot is free.
 pub(super) enum Choice<'a> {
@@ -61,14 +57,12 @@ pub(super) struct Candidate<'a> {
     /// Busy slots of this processor, in permille.
     share: u64,
     /// Time until the job is finished.
-    ms: u64,
+    pub ms: u64,
 }
 
 /// A slot that is running a render.
 struct BusySlot<'a> {
     node: &'a NodeView,
-    /// The node's position in `View::nodes`.
-    index: usize,
     processor: Processor,
     priority: Priority,
     remaining_ms: u64,
@@ -76,30 +70,36 @@ struct BusySlot<'a> {
     booked_ms: u64,
 }
 
+/// Jobs with the same key run at the same speeds, and compete for the same slots.
+type JobKey<'a> = (Class, Work, Option<&'a SourceKind>);
+
 /// The state of one scheduling round that choices depend on, apart from the nodes' loads.
 pub(super) struct Chooser<'a> {
-    view: &'a View,
-    now: Timestamp,
+    rules: Rules<'a>,
+    nodes: Vec<&'a NodeView>,
+    /// Each node's position in `nodes`.
     indexes: BTreeMap<NodeId, usize>,
-    speeds: BTreeMap<(Work, Option<&'a SourceKind>), Rc<Speeds>>,
+    open: BTreeMap<JobKey<'a>, OpenSlots<'a>>,
     /// The nodes that are rendering each video.
     at_work: BTreeMap<VideoId, BTreeSet<NodeId>>,
     families: BTreeMap<VideoId, BTreeSet<EncoderFamily>>,
-    busy: Vec<BusySlot<'a>>,
+    /// The busy slots of each of `nodes`.
+    busy: Vec<Vec<BusySlot<'a>>>,
 }
 
 impl<'a> Chooser<'a> {
-    pub(super) fn new(view: &'a View, now: Timestamp) -> Self {
+    pub(super) fn new(rules: Rules<'a>) -> Self {
+        let Rules { view, now, .. } = rules;
         let mut chooser = Self {
-            view,
-            now,
+            rules,
+            nodes: view.nodes.values().collect(),
             indexes: view.nodes.keys().copied().zip(0..).collect(),
-            speeds: BTreeMap::new(),
+            open: BTreeMap::new(),
             at_work: BTreeMap::new(),
             families: view.families.clone(),
-            busy: Vec::new(),
+            busy: view.nodes.values().map(|_| Vec::new()).collect(),
         };
-        for job in view.running.values() {
+        for job in view.attempts() {
             let at_work = chooser.at_work.entry(job.video).or_default();
             at_work.insert(job.node);
             if let (Class::Bulk, Some(placement)) = (job.class, job.placement)
@@ -122,36 +122,26 @@ impl<'a> Chooser<'a> {
         loads: &BTreeMap<NodeId, Load>,
         job: &'a WaitingJob,
     ) -> Option<Choice<'a>> {
-        let (view, now) = (self.view, self.now);
-        let speeds = self.speeds_for(job);
+        let rules = self.rules;
+        let speeds = self.speeds_for(loads, job);
         let estimator = Estimator {
             job,
             speeds: &speeds,
+            transfers: Transfers::of(rules, job, self.at_work.get(&job.video)),
             families: self.families.get(&job.video),
         };
-        let transfers = Transfers::of(view, job, self.at_work.get(&job.video), now);
-        let mut free = Vec::new();
-        for (index, node) in view.nodes.values().enumerate() {
-            let load = load_of(loads, node);
-            for processor in [Processor::Cpu, Processor::Gpu] {
-                if node.offers(processor, job)
-                    && obstacle(view, node, load, job, processor, now).is_none()
-                    && transfers.allow(node, speeds.get(index, processor))
-                {
-                    free.push(estimator.on(node, index, processor, load.on(processor)));
-                }
-            }
-        }
+        let free = self.free_slots(loads, job, &estimator);
         let slot = *free.iter().min_by_key(|slot| slot.rank())?;
 
-        if job.class == Class::Bulk && speeds.has_measurements {
+        if job.class == Class::Bulk {
             let accepts = |other: &Candidate<'_>| {
                 let load = load_of(loads, other.node);
-                let obstacle = obstacle(view, other.node, load, job, other.processor, now);
+                let obstacle = rules.obstacle(other.node, load, job, other.processor);
                 matches!(obstacle, None | Some(Obstacle::SlotsBusy { .. }))
-                    && transfers.allow(other.node, other.speed)
+                    && estimator.allows(other)
             };
-            if let Some(busy) = estimator.book_faster(&mut self.busy, &slot, accepts) {
+            let holders = (job.copies.iter()).filter_map(|id| self.indexes.get(id).copied());
+            if let Some(busy) = estimator.book_faster(&mut self.busy, holders, &slot, accepts) {
                 let free = slot.estimate();
                 return Some(Choice::Wait(Wait { busy, free }));
             }
@@ -162,29 +152,52 @@ impl<'a> Chooser<'a> {
         Some(Choice::Start { slot, runner_up })
     }
 
+    /// Returns the best slot for `job` among those that `accepts`, and whether any node has measured
+    /// its speed for such jobs.
+    pub(super) fn best_slot(
+        &mut self,
+        loads: &BTreeMap<NodeId, Load>,
+        job: &'a WaitingJob,
+        accepts: impl Fn(&Candidate<'a>) -> bool,
+    ) -> Option<(Candidate<'a>, bool)> {
+        let speeds = self.speeds_for(loads, job);
+        let estimator = self.estimator(job, &speeds);
+        let free = self.free_slots(loads, job, &estimator).into_iter();
+        let slot = free.filter(accepts).min_by_key(Candidate::rank)?;
+        Some((slot, speeds.has_measurements))
+    }
+
     /// One of the node's own slots, for a job that is placed there whatever its speed.
     pub(super) fn own_slot(
         &mut self,
+        loads: &BTreeMap<NodeId, Load>,
         node: &'a NodeView,
-        load: Load,
         job: &'a WaitingJob,
     ) -> Candidate<'a> {
+        let speeds = self.speeds_for(loads, job);
         let estimator = Estimator {
-            job,
-            speeds: &self.speeds_for(job),
             families: None,
+            ..self.estimator(job, &speeds)
         };
-        estimator.on(node, self.indexes[&node.id], Processor::Cpu, load.total())
+        let running = load_of(loads, node).total();
+        estimator.on(node, self.indexes[&node.id], Processor::Cpu, running)
     }
 
     /// Records that `job` starts on `slot`, and returns the placement to store with the job.
     pub(super) fn start(
         &mut self,
+        loads: &mut BTreeMap<NodeId, Load>,
         job: &WaitingJob,
         slot: &Candidate<'a>,
         runner_up: Option<Estimate>,
     ) -> Option<Placement> {
         let (node, processor) = (slot.node, slot.processor);
+        let load = loads.entry(node.id).or_default();
+        let before = *load;
+        load.add(job.class, processor, job.result_bytes);
+        for open in self.open.values_mut() {
+            open.update(node, self.indexes[&node.id], before, *load);
+        }
         self.at_work.entry(job.video).or_default().insert(node.id);
         if job.workload.is_none() || node.has_unreported_gpu() {
             return None;
@@ -207,7 +220,7 @@ impl<'a> Chooser<'a> {
 
     /// Forgets which jobs are waiting for which busy slots.
     pub(super) fn clear_bookings(&mut self) {
-        for slot in &mut self.busy {
+        for slot in self.busy.iter_mut().flatten() {
             slot.booked_ms = 0;
         }
     }
@@ -219,9 +232,8 @@ impl<'a> Chooser<'a> {
         priority: Priority,
         remaining_ms: u64,
     ) {
-        self.busy.push(BusySlot {
+        self.busy[self.indexes[&node.id]].push(BusySlot {
             node,
-            index: self.indexes[&node.id],
             processor,
             priority,
             remaining_ms,
@@ -229,11 +241,60 @@ impl<'a> Chooser<'a> {
         });
     }
 
-    fn speeds_for(&mut self, job: &'a WaitingJob) -> Rc<Speeds> {
-        let source = job.workload.as_ref().map(|workload| &workload.source);
-        let speeds = self.speeds.entry((job.work, source));
-        Rc::clone(speeds.or_insert_with(|| Rc::new(Speeds::of(self.view, job))))
+    fn speeds_for(&mut self, loads: &BTreeMap<NodeId, Load>, job: &'a WaitingJob) -> Rc<Speeds> {
+        let open = self.open.entry(key_of(job));
+        Rc::clone(
+            &open
+                .or_insert_with(|| OpenSlots::of(self.rules, loads, job))
+                .speeds,
+        )
     }
+
+    fn estimator<'b>(&'b self, job: &'b WaitingJob, speeds: &'b Speeds) -> Estimator<'b> {
+        Estimator {
+            job,
+            speeds,
+            transfers: Transfers::of(self.rules, job, self.at_work.get(&job.video)),
+            families: self.families.get(&job.video),
+        }
+    }
+
+    /// Estimates the most promising of the slots that can take `job` now.
+    fn free_slots(
+        &self,
+        loads: &BTreeMap<NodeId, Load>,
+        job: &'a WaitingJob,
+        estimator: &Estimator<'_>,
+    ) -> Vec<Candidate<'a>> {
+        let is_able = |&(index, processor): &(usize, Processor)| {
+            let node = self.nodes[index];
+            let load = load_of(loads, node);
+            node.offers(processor, job) && self.rules.obstacle(node, load, job, processor).is_none()
+        };
+        let fetchers = estimator.transfers.only.into_iter().flatten();
+        let mut slots: BTreeSet<(usize, Processor)> = (job.copies.iter())
+            .chain(fetchers.take(SLOTS_COMPARED))
+            .filter_map(|id| self.indexes.get(id))
+            .flat_map(|&index| [(index, Processor::Cpu), (index, Processor::Gpu)])
+            .filter(is_able)
+            .collect();
+        for (pool, group) in self.open[&key_of(job)].groups() {
+            let pool_obstacle = pool.and_then(|pool| self.rules.pool_obstacle(pool, job));
+            if !job.is_unread && pool_obstacle.is_none() {
+                slots.extend(group.filter(is_able).take(SLOTS_COMPARED));
+            }
+        }
+        let candidates = slots.into_iter().map(|(index, processor)| {
+            let node = self.nodes[index];
+            estimator.on(node, index, processor, load_of(loads, node).on(processor))
+        });
+        candidates.filter(|slot| estimator.allows(slot)).collect()
+    }
+}
+
+fn key_of(job: &WaitingJob) -> JobKey<'_> {
+    let source = job.workload.as_ref().map(|workload| &workload.source);
+    (job.class, job.work, source)
 }
 
 impl Candidate<'_> {
@@ -264,6 +325,7 @@ impl Candidate<'_> {
 struct Estimator<'a> {
     job: &'a WaitingJob,
     speeds: &'a Speeds,
+    transfers: Transfers<'a>,
     /// The encoder families of the video's other pieces.
     families: Option<&'a BTreeSet<EncoderFamily>>,
 }
@@ -278,14 +340,8 @@ impl Estimator<'_> {
         running: u32,
     ) -> Candidate<'a> {
         let speed = self.speeds.get(index, processor);
-        let share = u64::from(running) * 1000 / u64::from(node.slots_of(processor).max(1));
-        // Measured speeds already include the usual load, so the current load counts for less. It
-        // still spreads a few jobs over equal nodes.
-        let slowdown = if self.speeds.has_measurements {
-            share / 4
-        } else {
-            share
-        };
+        let share = node.busy_permille(processor, running);
+        let slowdown = self.speeds.slowdown_permille(share);
         let slowed_ms = rendering_ms(self.job, speed).saturating_mul(1000 + slowdown) / 1000;
         Candidate {
             node,
@@ -294,93 +350,62 @@ impl Estimator<'_> {
                 && (self.families).is_some_and(|used| !used.contains(&node.family(processor))),
             speed,
             share,
-            ms: transfer_ms(node, self.job).saturating_add(slowed_ms),
+            ms: self.transfers.ms(node).saturating_add(slowed_ms),
         }
     }
 
-    /// Books the busy slot that would finish the job first, if it beats the slot `free`.
+    /// Whether `slot` should fetch the original for the job.
+    fn allows(&self, slot: &Candidate<'_>) -> bool {
+        (self.transfers).allow(slot.node, rendering_ms(self.job, slot.speed))
+    }
+
+    /// Books the busy slot that would finish the job first, if it beats the slot `free`. `holders`
+    /// are the positions of the nodes that have the original.
     fn book_faster(
         &self,
-        busy: &mut [BusySlot<'_>],
+        busy: &mut [Vec<BusySlot<'_>>],
+        holders: impl Iterator<Item = usize>,
         free: &Candidate<'_>,
         accepts: impl Fn(&Candidate<'_>) -> bool,
     ) -> Option<Estimate> {
         let least = (free.speed.megapixels_per_s).saturating_mul(WORTH_WAITING_PERCENT);
+        let least = least.div_ceil(100);
+        let is_far = self.transfers.is_remote(free.node)
+            && self.transfers.ms(free.node) > rendering_ms(self.job, free.speed);
+        let nearer = holders.filter(|_| is_far).map(|index| (index, true));
+        let faster = self.speeds.nodes_from(least).map(|index| (index, false));
         let mut best = None;
         let mut best_rank = (free.cost(), 0, NodeId(0), Processor::Cpu);
-        for (position, slot) in busy.iter().enumerate() {
-            let speed = self.speeds.get(slot.index, slot.processor);
-            // A stream of more urgent jobs could keep their slot busy indefinitely.
-            if speed.basis == SpeedBasis::Assumed
-                || speed.megapixels_per_s.saturating_mul(100) < least
-                || slot.priority > self.job.priority
-                || !slot.node.offers(slot.processor, self.job)
-            {
-                continue;
-            }
-            let others = slot.node.slots_of(slot.processor).saturating_sub(1);
-            let mut later = self.on(slot.node, slot.index, slot.processor, others);
-            let own_ms = later.ms;
-            later.ms = (slot.remaining_ms.saturating_add(slot.booked_ms)).saturating_add(own_ms);
-            if later.rank() < best_rank && accepts(&later) {
-                best_rank = later.rank();
-                best = Some((position, own_ms, later.estimate()));
+        for (index, is_nearer) in nearer.chain(faster) {
+            for (position, slot) in busy[index].iter().enumerate() {
+                let speed = self.speeds.get(index, slot.processor);
+                let is_faster =
+                    speed.basis != SpeedBasis::Assumed && speed.megapixels_per_s >= least;
+                // A stream of more urgent jobs could keep their slot busy indefinitely.
+                if !(is_faster || is_nearer)
+                    || slot.priority > self.job.priority
+                    || !slot.node.offers(slot.processor, self.job)
+                {
+                    continue;
+                }
+                let others = slot.node.slots_of(slot.processor).saturating_sub(1);
+                let mut later = self.on(slot.node, index, slot.processor, others);
+                let own_ms = later.ms;
+                later.ms =
+                    (slot.remaining_ms.saturating_add(slot.booked_ms)).saturating_add(own_ms);
+                if later.rank() < best_rank && accepts(&later) {
+                    best_rank = later.rank();
+                    best = Some((index, position, own_ms, later.estimate()));
+                }
             }
         }
-        let (position, own_ms, estimate) = best?;
-        busy[position].booked_ms = busy[position].booked_ms.saturating_add(own_ms);
+        let (index, position, own_ms, estimate) = best?;
+        let slot = &mut busy[index][position];
+        slot.booked_ms = slot.booked_ms.saturating_add(own_ms);
         Some(estimate)
-    }
-}
-
-/// Decides which nodes should fetch the original for a job.
-struct Transfers<'a> {
-    job: &'a WaitingJob,
-    /// The nodes that are rendering the video, if no others should start a long transfer.
-    only: Option<&'a BTreeSet<NodeId>>,
-    waits_for_holder: bool,
-}
-
-impl<'a> Transfers<'a> {
-    fn of(
-        view: &View,
-        job: &'a WaitingJob,
-        at_work: Option<&'a BTreeSet<NodeId>>,
-        now: Timestamp,
-    ) -> Self {
-        let mut holders = job.copies.iter().filter_map(|id| view.nodes.get(id));
-        Self {
-            job,
-            only: at_work.filter(|nodes| {
-                let fetchers = nodes.iter().filter(|node| !job.copies.contains(node));
-                fetchers.take(FETCHERS_MAX).count() == FETCHERS_MAX
-            }),
-            // Audio and poster jobs are light, but read the whole file. They wait for a node that
-            // has it, unless the transfer is only a small part of their time.
-            waits_for_holder: job.class != Class::Bulk
-                && holders.any(|node| lasting_obstacle(node, job, now).is_none()),
-        }
-    }
-
-    fn allow(&self, node: &NodeView, speed: Speed) -> bool {
-        let transfer_ms = transfer_ms(node, self.job);
-        if self.waits_for_holder {
-            return transfer_ms == 0
-                || (self.job.source_bytes <= LIGHT_SOURCE_MAX_BYTES
-                    && transfer_ms.saturating_mul(4) <= rendering_ms(self.job, speed));
-        }
-        transfer_ms <= LONG_TRANSFER_MS || self.only.is_none_or(|nodes| nodes.contains(&node.id))
     }
 }
 
 fn rendering_ms(job: &WaitingJob, speed: Speed) -> u64 {
     job.megapixels.saturating_mul(1000) / speed.megapixels_per_s
-}
-
-/// Time for the transfer of the original to `node`.
-fn transfer_ms(node: &NodeView, job: &WaitingJob) -> u64 {
-    if job.copies.is_empty() || job.copies.contains(&node.id) {
-        return 0;
-    }
-    job.source_bytes.saturating_mul(1000) / node.link_bytes_per_s.max(1)
 }

@@ -3,6 +3,7 @@
 use crate::Catalog;
 use crate::render::generation::Generation;
 use crate::render::job::{Job, Kind};
+use crate::render::plan::audio_encoded_frames;
 use protocol::cluster::format_level::FormatLevel;
 use protocol::cluster::throughput::{Product, SourceKind};
 use protocol::job::Unit;
@@ -84,19 +85,23 @@ pub fn result_bytes(catalog: &Catalog, job: &Job) -> u64 {
 
 /// Bytes of the original that a node without a copy has to fetch for `job`, out of `size_bytes`.
 pub(super) fn source_bytes(catalog: &Catalog, job: &Job, size_bytes: u64) -> u64 {
-    // At format level 1, nodes fetch the whole file for each piece.
-    let Some((generation, unit @ Unit::Piece(_))) =
-        unit_of(catalog, job).filter(|_| catalog.level() >= FormatLevel::new(2))
-    else {
+    let Some((generation, unit)) = unit_of(catalog, job) else {
         return size_bytes;
     };
     let probe = catalog.video(job.video).and_then(|v| v.probe.as_deref());
-    if generation.pieces.len() < 2 || !probe.is_some_and(Probe::has_sample_index) {
+    let Some(probe) = probe.filter(|probe| probe.has_sample_index()) else {
         return size_bytes;
-    }
-    let all: u64 = generation.pieces.iter().map(|piece| piece.len()).sum();
-    let share = u128::from(size_bytes) * u128::from(frames_of(generation, unit));
-    let share = clamp(share / u128::from(all.max(1)));
+    };
+    // Nodes fetch the whole file for each piece at format level 1, and for audio below level 3.
+    let frames = match unit {
+        Unit::Piece(_) if catalog.level() >= FormatLevel::SECOND => frames_of(generation, unit),
+        Unit::Audio(number) if catalog.level() >= FormatLevel::THIRD => {
+            audio_encoded_frames(catalog, generation, probe, number).len()
+        }
+        _ => return size_bytes,
+    };
+    let share = u128::from(size_bytes) * u128::from(frames);
+    let share = clamp(share / u128::from(probe.video.frames.max(1)));
     share.saturating_add(INDEX_BYTES).min(size_bytes)
 }
 
@@ -136,9 +141,10 @@ pub(super) fn megapixels(catalog: &Catalog, job: &Job) -> u64 {
         }),
         Unit::Stills | Unit::Subtitles => return SMALL_MEGAPIXELS,
         Unit::Audio(number) => {
-            // Audio pieces are encoded from the first frame on.
-            let frames = range(&generation.sound, number).map_or(0, |piece| piece.end);
-            let ns = probe.map_or(0, |probe| probe.video.frame_rate.frame_to_ns(frames));
+            let ns = probe.map_or(0, |probe| {
+                let frames = audio_encoded_frames(catalog, generation, probe, number);
+                probe.video.frame_rate.frame_to_ns(frames.len())
+            });
             let seconds = ns / 1_000_000_000;
             return SMALL_MEGAPIXELS.saturating_add(seconds * AUDIO_MEGAPIXELS_PER_S);
         }

@@ -28,7 +28,7 @@ pub(super) fn lost_units(view: &View, now: Timestamp) -> impl Iterator<Item = &R
 }
 
 pub(super) fn expired_leases(view: &View, now: Timestamp) -> impl Iterator<Item = &RunningJob> {
-    (view.running.values()).filter(move |job| is_expired(job, now))
+    view.attempts().filter(move |job| is_expired(job, now))
 }
 
 pub(super) fn is_expired(job: &RunningJob, now: Timestamp) -> bool {

@@ -3,7 +3,7 @@
 //! It runs on the leader, outside `apply`. Its decisions are proposed as commands, and `apply`
 //! checks that they are still valid, so it is harmless if two nodes both think they are the leader.
 //! The same view always gives the same decisions. Once they are applied, there is nothing to decide
-//! until something changes.
+//! until something changes. The decisions that depend on earlier rounds are in [`History`].
 
 #![deny(
     clippy::disallowed_methods,
@@ -14,28 +14,42 @@
 
 pub mod avoidance;
 mod choice;
+pub mod demand;
+mod duplicate;
 pub mod estimate;
+mod history;
 pub mod lease;
+mod obstacle;
+mod open_slots;
 pub mod placement;
+mod pool;
+mod publishing;
 pub mod reason;
 pub mod retry;
 mod speed;
+mod stall;
+mod transfer;
 pub mod view;
 
-use crate::command::{AssignJob, LoseUnit, ReleaseJob};
+use crate::command::{AssignJob, DuplicateJob, LoseUnit, ReleaseJob};
 use std::collections::BTreeMap;
 
-use protocol::cluster::format_level::Since;
+use protocol::cluster::format_level::{Only, Since};
 use protocol::id::{GenerationId, JobId, NodeId, UploadId};
 use protocol::job::Unit;
 use protocol::time::Timestamp;
 
 use crate::Command;
+use crate::cluster::pool::{Departure, PoolCommand};
 use crate::render::job::Placement;
+pub use history::History;
+use obstacle::Rules;
 use placement::Planned;
+pub use publishing::{playlist_writer, unpublished_because};
 pub use reason::{Forecast, placed_because, waiting_because};
-use view::Load;
+pub use stall::video_waiting_because;
 pub use view::View;
+use view::{Load, RenderedUnit, RunningJob};
 
 /// A decision to propose as a command.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -46,10 +60,18 @@ pub enum Decision {
         lease_until: Timestamp,
         placement: Option<Placement>,
     },
+    /// Starts a second attempt of a slow job.
+    Duplicate {
+        job: JobId,
+        epoch: u32,
+        node: NodeId,
+        lease_until: Timestamp,
+        placement: Option<Placement>,
+    },
     ExpireUpload {
         upload: UploadId,
     },
-    /// A result was lost with its node.
+    /// A result was lost with its node, or its node can't publish it.
     LoseUnit {
         generation: GenerationId,
         unit: Unit,
@@ -58,8 +80,33 @@ pub enum Decision {
     Release {
         job: JobId,
         epoch: u32,
+        /// The attempt to end, if the job has two.
+        node: Option<NodeId>,
         reason: String,
     },
+    /// A pool worker has stopped reporting.
+    RemoveWorker {
+        node: NodeId,
+    },
+}
+
+impl Decision {
+    const fn lose(unit: &RenderedUnit) -> Self {
+        Self::LoseUnit {
+            generation: unit.generation,
+            unit: unit.unit,
+            epoch: unit.epoch,
+        }
+    }
+
+    fn release(view: &View, attempt: &RunningJob, reason: String) -> Self {
+        Self::Release {
+            job: attempt.id,
+            epoch: attempt.epoch,
+            node: (view.duplicates.contains_key(&attempt.id)).then_some(attempt.node),
+            reason,
+        }
+    }
 }
 
 impl From<Decision> for Command {
@@ -76,6 +123,19 @@ impl From<Decision> for Command {
                 lease_until,
                 placement: Since(placement),
             }),
+            Decision::Duplicate {
+                job,
+                epoch,
+                node,
+                lease_until,
+                placement,
+            } => Self::DuplicateJob(Only(DuplicateJob {
+                job,
+                epoch,
+                node,
+                lease_until,
+                placement,
+            })),
             Decision::ExpireUpload { upload } => Self::AbortUpload { upload },
             Decision::LoseUnit {
                 generation,
@@ -86,9 +146,21 @@ impl From<Decision> for Command {
                 unit,
                 epoch,
             }),
-            Decision::Release { job, epoch, reason } => {
-                Self::ReleaseJob(ReleaseJob { job, epoch, reason })
-            }
+            Decision::Release {
+                job,
+                epoch,
+                node,
+                reason,
+            } => Self::ReleaseJob(ReleaseJob {
+                job,
+                epoch,
+                reason,
+                node: Since(node),
+            }),
+            Decision::RemoveWorker { node } => Self::Pool(Only(PoolCommand::RemoveWorker {
+                node,
+                why: Departure::Lost,
+            })),
         }
     }
 }
@@ -96,30 +168,43 @@ impl From<Decision> for Command {
 /// Returns the decisions to propose now. A job released here is not reassigned before the next
 /// call.
 pub fn plan(view: &View, now: Timestamp) -> Vec<Decision> {
-    let released = lease::expired_leases(view, now).map(|job| Decision::Release {
-        job: job.id,
-        epoch: job.epoch,
-        reason: format!("the lease of its node lapsed at {}", job.lease_until),
+    let rules = Rules::new(view, now);
+    let released = view.attempts().filter_map(|job| {
+        let reason = if lease::is_expired(job, now) {
+            format!("the lease of its node lapsed at {}", job.lease_until)
+        } else if job.is_forbidden {
+            "its pool is no longer allowed to render the video".to_owned()
+        } else {
+            return None;
+        };
+        Some(Decision::release(view, job, reason))
     });
     let expired = lease::expired_uploads(view, now).map(|upload| Decision::ExpireUpload { upload });
-    let assigned = dry_run(view, now).assigned.into_iter();
-    let assigned = assigned.map(|(job, node, placement)| Decision::Assign {
-        job,
-        node,
-        lease_until: now + view.lease,
-        placement,
-    });
-    let lost = lease::lost_units(view, now).map(|unit| Decision::LoseUnit {
-        generation: unit.generation,
-        unit: unit.unit,
-        epoch: unit.epoch,
-    });
-    (released.chain(expired).chain(lost))
-        .chain(assigned)
-        .collect()
+    let lost = lease::lost_units(view, now).map(Decision::lose);
+    let mut decisions: Vec<Decision> = released.chain(expired).chain(lost).collect();
+    let Planned {
+        assigned, loads, ..
+    } = dry_run(rules);
+    // Only a round that changes nothing shows which slots are really idle: the next one may see
+    // released jobs, or jobs that didn't fit into this view.
+    if decisions.is_empty() && assigned.is_empty() {
+        return duplicate::plan(rules, loads);
+    }
+    decisions.extend(
+        assigned
+            .into_iter()
+            .map(|(job, node, placement)| Decision::Assign {
+                job,
+                node,
+                lease_until: now + view.lease,
+                placement,
+            }),
+    );
+    decisions
 }
 
-fn dry_run(view: &View, now: Timestamp) -> Planned {
+fn dry_run(rules: Rules<'_>) -> Planned {
+    let Rules { view, now, .. } = rules;
     let mut loads: BTreeMap<NodeId, Load> = (view.nodes.iter())
         .map(|(id, node)| (*id, node.load))
         .collect();
@@ -128,5 +213,5 @@ fn dry_run(view: &View, now: Timestamp) -> Planned {
         let load = loads.entry(job.node).or_default();
         load.remove(job.class, job.processor(), job.result_bytes);
     }
-    placement::assign(view, loads, now)
+    placement::assign(rules, loads)
 }

@@ -16,52 +16,19 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
-use protocol::cluster::node_status::PauseReason;
 use protocol::cluster::throughput::Processor;
 use protocol::id::{JobId, NodeId, VideoId};
 use protocol::job::Priority;
-use protocol::time::{Span, Timestamp};
 
 use super::choice::{Choice, Chooser, Wait};
+pub use super::obstacle::DISK_RESERVE_MIN_BYTES;
+use super::obstacle::{Rules, busy_obstacle, disk_obstacle, load_of, standing_obstacle};
 use super::view::{Load, NodeView, Project, View, WaitingJob};
 use crate::render::job::{Class, Placement, Work};
 
-/// Default for the disk space that a node keeps free, if it does not report a value.
-pub const DISK_RESERVE_MIN_BYTES: u64 = 512 << 20;
-/// A node that reported within this time may just be restarting, so jobs that failed elsewhere wait
-/// for it.
-const RETURNS_WITHIN: Span = Span::from_secs(120);
 /// A video whose next piece would add an encoder family counts as having this many more running
 /// jobs. The slot then goes to another video of the project, unless that is clearly unfair.
 const MIXING_HANDICAP: u32 = 2;
-
-/// Why a node cannot take a job now.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Obstacle {
-    Offline {
-        seen_at: Option<Timestamp>,
-    },
-    Barred {
-        until: Timestamp,
-        why: String,
-    },
-    CannotEncode,
-    DiskFull {
-        free_bytes: u64,
-        needed_bytes: u64,
-    },
-    Draining,
-    /// The job failed there, and another node may succeed.
-    FailedThere,
-    /// The original is on external storage that the node does not mount.
-    NotAtStorage,
-    NoSlots,
-    Paused(PauseReason),
-    SlotsBusy {
-        busy: u32,
-        slots: u32,
-    },
-}
 
 /// Planned assignments, and the resulting load of the nodes.
 pub(super) struct Planned {
@@ -72,11 +39,14 @@ pub(super) struct Planned {
 }
 
 /// Assigns queued jobs until jobs or slots run out, starting from `loads`.
-pub(super) fn assign(view: &View, loads: BTreeMap<NodeId, Load>, now: Timestamp) -> Planned {
+pub(super) fn assign(rules: Rules<'_>, loads: BTreeMap<NodeId, Load>) -> Planned {
+    let Rules { view, now, .. } = rules;
     let mut round = Round {
-        view,
-        now,
-        chooser: Chooser::new(view, now),
+        rules,
+        chooser: Chooser::new(rules),
+        barred: (view.nodes.values())
+            .filter(|node| !node.barred.is_empty())
+            .collect(),
         running: Running::default(),
         tried: BTreeSet::new(),
         planned: Planned {
@@ -85,7 +55,7 @@ pub(super) fn assign(view: &View, loads: BTreeMap<NodeId, Load>, now: Timestamp)
             loads,
         },
     };
-    for job in view.running.values() {
+    for job in view.attempts() {
         round.running.add(job.video, job.project);
     }
     let mut waiting: Vec<&WaitingJob> = (view.waiting.values())
@@ -120,9 +90,10 @@ pub(super) fn assign(view: &View, loads: BTreeMap<NodeId, Load>, now: Timestamp)
 
 /// The state of one scheduling round.
 struct Round<'a> {
-    view: &'a View,
-    now: Timestamp,
+    rules: Rules<'a>,
     chooser: Chooser<'a>,
+    /// The nodes that are barred from any kind of work.
+    barred: Vec<&'a NodeView>,
     running: Running,
     /// Barred nodes that have been given a trial job.
     tried: BTreeSet<(NodeId, Work)>,
@@ -132,7 +103,7 @@ struct Round<'a> {
 impl<'a> Round<'a> {
     /// Goes through `jobs`, which are of one class, and returns those that it assigned.
     fn pass(&mut self, jobs: &[&'a WaitingJob]) -> BTreeSet<JobId> {
-        let (view, now) = (self.view, self.now);
+        let view = self.rules.view;
         self.chooser.clear_bookings();
         self.planned.waits.clear();
         self.running.mixing.clear();
@@ -144,6 +115,8 @@ impl<'a> Round<'a> {
             .collect();
         let mut started = BTreeSet::new();
         let mut is_cpu_free = true;
+        // The number of assignments when the free slots were last checked.
+        let mut checked_at = None;
         while let Some(next) = queue.pop() {
             let position = next.0.1;
             let now_due = turn(&self.running, position);
@@ -155,7 +128,7 @@ impl<'a> Round<'a> {
                 continue;
             }
             let job = jobs[position];
-            if !has_source(view, job, now) || (!is_cpu_free && job.workload.is_none()) {
+            if !self.rules.has_source(job) || (!is_cpu_free && job.workload.is_none()) {
                 continue;
             }
             match self.choose(job) {
@@ -164,9 +137,8 @@ impl<'a> Round<'a> {
                         queue.push(next);
                         continue;
                     }
-                    let placement = self.chooser.start(job, &slot, runner_up);
-                    let load = self.planned.loads.entry(slot.node.id).or_default();
-                    load.add(job.class, slot.processor, job.result_bytes);
+                    let loads = &mut self.planned.loads;
+                    let placement = self.chooser.start(loads, job, &slot, runner_up);
                     self.running.add(job.video, job.project);
                     self.planned
                         .assigned
@@ -177,7 +149,9 @@ impl<'a> Round<'a> {
                     self.planned.waits.insert(job.id, wait);
                 }
                 // No node for this job, but others may still be placed.
+                None if checked_at == Some(started.len()) => {}
                 None => {
+                    checked_at = Some(started.len());
                     is_cpu_free = self.has_free_slot(job.class, Processor::Cpu);
                     if !is_cpu_free && !self.has_free_slot(job.class, Processor::Gpu) {
                         break;
@@ -189,21 +163,38 @@ impl<'a> Round<'a> {
     }
 
     fn choose(&mut self, job: &'a WaitingJob) -> Option<Choice<'a>> {
-        let loads = &self.planned.loads;
-        self.chooser.choose(loads, job).or_else(|| {
-            let node = choose_for_trial(self.view, loads, job, self.now, &mut self.tried)?;
-            Some(Choice::Start {
-                slot: self.chooser.own_slot(node, load_of(loads, node), job),
-                runner_up: None,
-            })
+        if let Some(choice) = self.chooser.choose(&self.planned.loads, job) {
+            return Some(choice);
+        }
+        let node = self.choose_for_trial(job)?;
+        Some(Choice::Start {
+            slot: self.chooser.own_slot(&self.planned.loads, node, job),
+            runner_up: None,
         })
+    }
+
+    /// Chooses a barred node for a trial job. A node gets one trial at a time, and never a job that
+    /// has failed before.
+    fn choose_for_trial(&mut self, job: &WaitingJob) -> Option<&'a NodeView> {
+        let node = self.barred.iter().copied().find(|node| {
+            let load = load_of(&self.planned.loads, node);
+            let bar = node.barred.get(&job.work);
+            bar.is_some_and(|bar| bar.try_at <= self.rules.now)
+                && job.failed.is_none()
+                && !self.tried.contains(&(node.id, job.work))
+                && self.rules.lasting_obstacle(node, job).is_none()
+                && disk_obstacle(node, load.result_bytes, job).is_none()
+                && busy_obstacle(node, load, job.class, Processor::Cpu).is_none()
+        })?;
+        self.tried.insert((node.id, job.work));
+        Some(node)
     }
 
     /// Whether any node can take one more job of `class` on `processor`.
     fn has_free_slot(&self, class: Class, processor: Processor) -> bool {
-        self.view.nodes.values().any(|node| {
+        self.rules.view.nodes.values().any(|node| {
             let load = load_of(&self.planned.loads, node);
-            standing_obstacle(node, self.now).is_none()
+            standing_obstacle(node, self.rules.now).is_none()
                 && busy_obstacle(node, load, class, processor).is_none()
         })
     }
@@ -248,161 +239,4 @@ impl Running {
             of_video + MIXING_HANDICAP * u32::from(self.mixing.contains(&job.video)),
         )
     }
-}
-
-/// Whether a node with the original is online. Also true if no location is recorded.
-pub(super) fn has_source(view: &View, job: &WaitingJob, now: Timestamp) -> bool {
-    let mut holders = job.copies.iter();
-    (job.copies.is_empty() && job.folder.is_none())
-        || holders.any(|id| view.nodes.get(id).is_some_and(|node| node.is_fresh(now)))
-}
-
-/// Chooses a barred node for a trial job. A node gets one trial at a time, and never a job that has
-/// failed before.
-fn choose_for_trial<'a>(
-    view: &'a View,
-    loads: &BTreeMap<NodeId, Load>,
-    job: &WaitingJob,
-    now: Timestamp,
-    tried: &mut BTreeSet<(NodeId, Work)>,
-) -> Option<&'a NodeView> {
-    let mut nodes = view.nodes.values();
-    let node = nodes.find(|node| {
-        let load = load_of(loads, node);
-        let is_due = (node.barred.get(&job.work)).is_some_and(|bar| bar.try_at <= now);
-        is_due
-            && job.failed.is_none()
-            && !tried.contains(&(node.id, job.work))
-            && lasting_obstacle(node, job, now).is_none()
-            && disk_obstacle(node, load.result_bytes, job).is_none()
-            && busy_obstacle(node, load, job.class, Processor::Cpu).is_none()
-    })?;
-    tried.insert((node.id, job.work));
-    Some(node)
-}
-
-/// Why `node` cannot take `job` on `processor` in addition to `load`.
-pub(super) fn obstacle(
-    view: &View,
-    node: &NodeView,
-    load: Load,
-    job: &WaitingJob,
-    processor: Processor,
-    now: Timestamp,
-) -> Option<Obstacle> {
-    let failed_on = |id| matches!(&job.failed, Some((Some(node), _)) if *node == id);
-    // Whether another node could take the job. `or_barred` includes barred nodes, because even a
-    // barred node is better than the one on which the job has just failed.
-    let elsewhere = |or_barred: bool| {
-        let mut others = view.nodes.values().filter(|other| other.id != node.id);
-        others.any(|other| {
-            (or_barred || !other.barred.contains_key(&job.work))
-                && (lasting_obstacle(other, job, now).is_none() || returns_soon(view, other, now))
-        })
-    };
-    let bar = node.barred.get(&job.work);
-    lasting_obstacle(node, job, now)
-        .or_else(|| {
-            let bar = bar.filter(|_| elsewhere(false))?;
-            Some(Obstacle::Barred {
-                until: bar.until,
-                why: bar.why.clone(),
-            })
-        })
-        .or_else(|| {
-            (failed_on(node.id) && elsewhere(bar.is_some())).then_some(Obstacle::FailedThere)
-        })
-        .or_else(|| disk_obstacle(node, load.result_bytes, job))
-        .or_else(|| busy_obstacle(node, load, job.class, processor))
-}
-
-/// Returns a reason why `node` could not take `job` even after finishing its current jobs.
-pub(super) fn lasting_obstacle(
-    node: &NodeView,
-    job: &WaitingJob,
-    now: Timestamp,
-) -> Option<Obstacle> {
-    if let Some(obstacle) = standing_obstacle(node, now) {
-        return Some(obstacle);
-    }
-    if job.is_unread && !job.copies.contains(&node.id) {
-        return Some(Obstacle::NotAtStorage);
-    }
-    disk_obstacle(node, 0, job)
-}
-
-/// Whether `node` went offline so recently that it may just be restarting.
-fn returns_soon(view: &View, node: &NodeView, now: Timestamp) -> bool {
-    let heard = node.seen_at.unwrap_or_default().max(view.leader_since);
-    let is_able = !node.draining && node.can_encode && node.slots > 0 && node.rest.is_none();
-    is_able && !node.is_fresh(now) && heard + RETURNS_WITHIN > now
-}
-
-/// Returns a reason why `node` cannot take any job at all.
-fn standing_obstacle(node: &NodeView, now: Timestamp) -> Option<Obstacle> {
-    if node.draining {
-        return Some(Obstacle::Draining);
-    }
-    if !node.is_fresh(now) {
-        return Some(Obstacle::Offline {
-            seen_at: node.seen_at,
-        });
-    }
-    if !node.can_encode {
-        return Some(Obstacle::CannotEncode);
-    }
-    if node.slots == 0 {
-        return Some(Obstacle::NoSlots);
-    }
-    node.rest.map(Obstacle::Paused)
-}
-
-/// Returns an obstacle if the job would use up the node's disk reserve. The node makes the same
-/// check, and would refuse the job.
-fn disk_obstacle(node: &NodeView, promised_bytes: u64, job: &WaitingJob) -> Option<Obstacle> {
-    let free_bytes = node.disk_free_bytes?;
-    let original_bytes = if job.copies.is_empty() || job.copies.contains(&node.id) {
-        0
-    } else {
-        job.source_bytes
-    };
-    let needed_bytes = node
-        .disk_reserve_bytes
-        .max(DISK_RESERVE_MIN_BYTES)
-        .saturating_add(promised_bytes)
-        .saturating_add(job.result_bytes)
-        .saturating_add(original_bytes);
-    (free_bytes < needed_bytes).then_some(Obstacle::DiskFull {
-        free_bytes,
-        needed_bytes,
-    })
-}
-
-fn busy_obstacle(
-    node: &NodeView,
-    load: Load,
-    class: Class,
-    processor: Processor,
-) -> Option<Obstacle> {
-    let slots = node.slots_of(processor);
-    if processor == Processor::Gpu {
-        let busy = load.gpu;
-        return (busy >= slots).then_some(Obstacle::SlotsBusy { busy, slots });
-    }
-    // Each tuple holds the number of running jobs that count against a limit, the limit, and
-    // whether that limit applies to the new job.
-    let limits = [
-        (load.bulk, slots, class >= Class::Bulk),
-        (load.sound, slots.div_ceil(2), class == Class::Sound),
-        (load.bulk + load.sound, slots + 1, class >= Class::Sound),
-        (load.total(), slots + 2, true),
-    ];
-    limits
-        .into_iter()
-        .find(|&(busy, limit, counts)| counts && busy >= limit)
-        .map(|(busy, slots, _)| Obstacle::SlotsBusy { busy, slots })
-}
-
-pub(super) fn load_of(loads: &BTreeMap<NodeId, Load>, node: &NodeView) -> Load {
-    loads.get(&node.id).copied().unwrap_or_default()
 }

@@ -2,20 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use protocol::cluster::node_status::PauseReason;
+use protocol::cluster::node_status::{Hold, PauseReason};
 use protocol::cluster::throughput::Processor;
 use protocol::id::{JobId, NodeId};
 use protocol::time::Timestamp;
 
 use super::choice::Wait;
 use super::dry_run;
-use super::placement::{self, Obstacle, Planned};
+use super::obstacle::{Obstacle, PoolObstacle, Rules, load_of};
+use super::placement::Planned;
 use super::view::{Load, NodeView, View, WaitingJob};
+use crate::cluster::node::Role;
 use crate::render::job::{Job, Phase, SpeedBasis};
 use crate::wording::reword;
 
-/// Maximum number of nodes listed by name; the rest are counted.
-const NODES_NAMED_MAX: usize = 8;
+/// Maximum number of nodes, and of pools, that are listed by name.
+pub(super) const NODES_NAMED_MAX: usize = 8;
 
 /// What the scheduler would do now.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -31,7 +33,7 @@ impl Forecast {
             assigned,
             waits,
             loads,
-        } = dry_run(view, now);
+        } = dry_run(Rules::new(view, now));
         let assigned = assigned.into_iter().map(|(job, node, _)| (job, node));
         Self {
             assigned: assigned.collect(),
@@ -58,10 +60,11 @@ pub fn waiting_because(
     if view.nodes.is_empty() {
         return vec!["No node has registered with the cluster yet.".to_owned()];
     }
-    if view.nodes.values().all(|node| !node.can_encode) {
+    if view.pools.is_empty() && view.nodes.values().all(|node| !node.can_encode) {
         return vec!["No node has a working encoder.".to_owned()];
     }
-    if !placement::has_source(view, job, now) {
+    let rules = Rules::new(view, now);
+    if !rules.has_source(job) {
         if let Some(folder) = &job.folder {
             return vec![format!(
                 "Waiting for a node that can read the original in the folder {folder}."
@@ -81,31 +84,10 @@ pub fn waiting_because(
     if let Some(wait) = forecast.waits.get(&job.id) {
         return vec![wait_sentence(view, wait)];
     }
-    let mut sentences: Vec<String> = (view.nodes.values())
-        .take(NODES_NAMED_MAX)
-        .flat_map(|node| {
-            let load = placement::load_of(&forecast.loads, node);
-            let obstacle = placement::obstacle(view, node, load, job, Processor::Cpu, now);
-            let is_full = matches!(obstacle, Some(Obstacle::SlotsBusy { .. }));
-            let own = obstacle.map(|obstacle| match obstacle {
-                // This limit includes the light jobs that run beside the slots.
-                Obstacle::SlotsBusy { busy, slots } if slots > node.slots_of(Processor::Cpu) => {
-                    format!(
-                        "Waiting for one of the {busy} jobs on node {} to finish.",
-                        node.name
-                    )
-                }
-                other => obstacle_sentence(&node.name, &other),
-            });
-            own.into_iter()
-                .chain(gpu_sentence(node, load, job).filter(|_| is_full))
-        })
-        .collect();
-    if view.nodes.len() > NODES_NAMED_MAX {
-        let more = view.nodes.len() - NODES_NAMED_MAX;
-        let nodes = if more == 1 { "node is" } else { "nodes are" };
-        sentences.push(format!("{more} more {nodes} not listed."));
-    }
+    let mut sentences = node_sentences(rules, &forecast.loads, job);
+    let pools =
+        (0..view.pools.len()).filter_map(|pool| pool_sentence(rules, &forecast.loads, pool, job));
+    sentences.extend(pools.take(NODES_NAMED_MAX));
     if sentences.is_empty() {
         let turn = if job.suspect {
             "Queued behind other videos, because a job for this video failed recently."
@@ -115,6 +97,112 @@ pub fn waiting_because(
         sentences.push(turn.to_owned());
     }
     sentences
+}
+
+/// Says why the permanent nodes can't take `job`.
+fn node_sentences(
+    rules: Rules<'_>,
+    loads: &BTreeMap<NodeId, Load>,
+    job: &WaitingJob,
+) -> Vec<String> {
+    let permanent = || rules.view.nodes.values().filter(|node| node.pool.is_none());
+    let is_offline_worker =
+        |node: &&NodeView| node.role == Role::Worker && !node.is_fresh(rules.now);
+    let offline = permanent().filter(is_offline_worker).count();
+    let mut listed = permanent().filter(|node| offline < 2 || !is_offline_worker(node));
+    let mut sentences = Vec::new();
+    for node in listed.by_ref().take(NODES_NAMED_MAX) {
+        let load = load_of(loads, node);
+        match rules.obstacle(node, load, job, Processor::Cpu) {
+            Some(obstacle @ Obstacle::SlotsBusy { busy, slots }) => {
+                // A limit above the slots includes the light jobs that run beside them.
+                sentences.push(if slots > node.slots_of(Processor::Cpu) {
+                    let name = &node.name;
+                    format!("Waiting for one of the {busy} jobs on node {name} to finish.")
+                } else {
+                    obstacle_sentence(&node.name, &obstacle)
+                });
+                sentences.extend(gpu_sentence(node, load, job));
+            }
+            Some(obstacle) => sentences.push(obstacle_sentence(&node.name, &obstacle)),
+            None => {}
+        }
+    }
+    match listed.count() {
+        0 => {}
+        1 => sentences.push("1 more node is not listed.".to_owned()),
+        more => sentences.push(format!("{more} more nodes are not listed.")),
+    }
+    if offline >= 2 {
+        sentences.push(format!("{offline} workers are offline."));
+    }
+    sentences
+}
+
+/// Says in one sentence why no worker of a pool can take `job`; `None` if one could, or if the pool
+/// has nothing to do with the job.
+fn pool_sentence(
+    rules: Rules<'_>,
+    loads: &BTreeMap<NodeId, Load>,
+    pool: usize,
+    job: &WaitingJob,
+) -> Option<String> {
+    let name = format!("pool {}", rules.view.pools[pool]);
+    let workers = rules
+        .view
+        .nodes
+        .values()
+        .filter(|node| node.pool == Some(pool));
+    let obstacles: Vec<Obstacle> = workers
+        .map(|node| rules.obstacle(node, load_of(loads, node), job, Processor::Cpu))
+        .collect::<Option<_>>()?;
+    match rules.pool_obstacle(pool, job) {
+        Some(PoolObstacle::NotAllowed) if obstacles.is_empty() => return None,
+        Some(obstacle) => return Some(pool_obstacle_sentence(&name, obstacle)),
+        None if obstacles.is_empty() => {
+            return Some(format!("Waiting for a worker to join {name}."));
+        }
+        None => {}
+    }
+    let mut states: BTreeMap<&str, usize> = BTreeMap::new();
+    for obstacle in &obstacles {
+        *states.entry(worker_state(obstacle)).or_default() += 1;
+    }
+    let states: Vec<String> = (states
+        .iter()
+        .map(|(state, count)| format!("{count} {state}")))
+    .collect();
+    Some(format!(
+        "Waiting for a free worker in {name} ({}).",
+        states.join(", ")
+    ))
+}
+
+fn pool_obstacle_sentence(name: &str, obstacle: PoolObstacle) -> String {
+    let why = match obstacle {
+        PoolObstacle::NotAllowed => "the pool is not allowed to render this video",
+        PoolObstacle::NoReceiver => "no online node can write results to the origin",
+        PoolObstacle::NoSource => "no online node can send the original to pool workers",
+    };
+    format!("This job can't run in {name}, because {why}.")
+}
+
+/// Describes a pool worker that has `obstacle`, worded to follow a number.
+const fn worker_state(obstacle: &Obstacle) -> &'static str {
+    match obstacle {
+        Obstacle::SlotsBusy { .. } => "busy",
+        Obstacle::Paused(_) | Obstacle::Held(Hold::Paused) => "paused",
+        Obstacle::Draining | Obstacle::Held(Hold::ShuttingDown) => "shutting down",
+        Obstacle::Offline { seen_at: None } => "starting",
+        Obstacle::Offline { .. } => "not responding",
+        Obstacle::CannotEncode => "without a working encoder",
+        Obstacle::DiskFull { .. } => "low on disk space",
+        Obstacle::Barred { .. } | Obstacle::FailedThere => "with recent failures",
+        Obstacle::CannotPublish(_)
+        | Obstacle::NotAtStorage
+        | Obstacle::NoSlots
+        | Obstacle::Pool(_) => "unavailable",
+    }
 }
 
 /// Explains the placement of the job's last attempt; `None` if the job is queued or has no
@@ -196,7 +284,7 @@ fn retry_sentence(job: &WaitingJob) -> String {
     }
 }
 
-fn obstacle_sentence(name: &str, obstacle: &Obstacle) -> String {
+pub(super) fn obstacle_sentence(name: &str, obstacle: &Obstacle) -> String {
     match obstacle {
         Obstacle::Offline { seen_at: None } => {
             format!("Node {name} has not reported its status yet.")
@@ -208,6 +296,19 @@ fn obstacle_sentence(name: &str, obstacle: &Obstacle) -> String {
             format!("Node {name} is offline; it was last seen at {time} UTC.")
         }
         Obstacle::CannotEncode => format!("Node {name} has no working encoder."),
+        Obstacle::CannotPublish(problem) => {
+            format!(
+                "Node {name} is not accepting jobs, because {}.",
+                problem.trim_end_matches('.')
+            )
+        }
+        Obstacle::Held(Hold::Paused) => {
+            format!("Node {name} is paused; run `reelmesh resume` on its machine to continue.")
+        }
+        Obstacle::Held(Hold::ShuttingDown) => format!("Node {name} is shutting down."),
+        Obstacle::Pool(obstacle) => {
+            pool_obstacle_sentence(&format!("the pool of {name}"), *obstacle)
+        }
         Obstacle::Barred { until, why } => {
             let time = time_of_day(*until);
             let why = why.trim_end_matches('.');
@@ -240,8 +341,9 @@ fn obstacle_sentence(name: &str, obstacle: &Obstacle) -> String {
         }
         Obstacle::Draining => format!("Node {name} is draining and is not accepting new jobs."),
         Obstacle::NoSlots => format!("Node {name} has no render slots."),
-        Obstacle::SlotsBusy { busy, slots } => {
-            format!("Waiting for a free slot on node {name} ({busy} of {slots} in use).")
+        // More jobs than slots can be running after the node has lost slots.
+        Obstacle::SlotsBusy { slots, .. } => {
+            format!("Waiting for a free slot on node {name} ({slots} of {slots} in use).")
         }
     }
 }

@@ -5,6 +5,7 @@
 //! others, so the last two are scaled by what other nodes have measured. Otherwise a node that has
 //! never rendered a difficult source would appear faster than all nodes that have.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use protocol::cluster::throughput::{Processor, SourceKind, Throughput};
@@ -30,6 +31,8 @@ pub(super) struct Speeds {
     /// CPU and GPU, in the order of `View::nodes`. `None` for an unmeasured GPU.
     nodes: Vec<(Speed, Option<Speed>)>,
     unmeasured_gpu: Speed,
+    /// The best measured speed and the position of each node that has one, fastest first.
+    measured: Vec<(Reverse<u64>, usize)>,
     /// Whether any node has measured this product.
     pub has_measurements: bool,
 }
@@ -54,12 +57,40 @@ impl Speeds {
             .collect();
         let known = nodes.iter().flat_map(|(cpu, gpu)| [Some(*cpu), *gpu]);
         let fastest = known.flatten().map(|speed| speed.megapixels_per_s).max();
+        let mut measured: Vec<_> = (nodes.iter().enumerate())
+            .filter_map(|(index, (cpu, gpu))| {
+                let speeds = [Some(*cpu), *gpu].into_iter().flatten();
+                let speeds = speeds.filter(|speed| speed.basis != SpeedBasis::Assumed);
+                let best = speeds.map(|speed| speed.megapixels_per_s).max()?;
+                Some((Reverse(best), index))
+            })
+            .collect();
+        measured.sort_unstable();
         Self {
             nodes,
+            measured,
             unmeasured_gpu: Speed::assumed(
                 fastest.unwrap_or(1).saturating_mul(UNMEASURED_GPU_GAIN),
             ),
             has_measurements: cluster.is_some_and(|cluster| !cluster.totals.is_empty()),
+        }
+    }
+
+    /// The positions of the nodes that have measured at least `megapixels_per_s`.
+    pub(super) fn nodes_from(&self, megapixels_per_s: u64) -> impl Iterator<Item = usize> {
+        (self.measured.iter())
+            .take_while(move |(speed, _)| speed.0 >= megapixels_per_s)
+            .map(|(_, index)| *index)
+    }
+
+    /// The extra time that a job takes on a processor with this share of busy slots.
+    pub(super) const fn slowdown_permille(&self, busy_permille: u64) -> u64 {
+        // Measured speeds already include the usual load, so the current load counts for less. It
+        // still spreads a few jobs over equal nodes.
+        if self.has_measurements {
+            busy_permille / 4
+        } else {
+            busy_permille
         }
     }
 

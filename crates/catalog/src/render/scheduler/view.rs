@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::cluster::format_level::FormatLevel;
-use protocol::cluster::node_status::{PauseReason, StatusReport};
+use protocol::cluster::node_status::{Hold, PauseReason, StatusReport};
 use protocol::cluster::throughput::{Processor, Throughput};
 use protocol::failure::{Failure, FailureClass};
 use protocol::gpu::{GpuState, GpuStatus};
@@ -13,17 +13,20 @@ use protocol::time::{Span, Timestamp};
 
 use super::avoidance::{self, Bar};
 use super::estimate::{self, Workload};
+use super::{duplicate, pool};
 use crate::Catalog;
 use crate::access::users::SHARE_DEFAULT;
-use crate::cluster::node::Node;
+use crate::cluster::node::{Node, Role};
 use crate::library::video::Video;
 use crate::render::job::{Class, Job, Kind, Phase, Placement, State, Work};
 
 /// Maximum number of queued jobs of each class in one view, split between the projects. Jobs are
 /// taken by priority and then due time, and the rest appear in later views.
-const WAITING_MAX: usize = 1000;
+pub(super) const WAITING_MAX: usize = 1000;
 /// A node that reported within this time counts as online; nodes report every few seconds.
 pub const FRESH_FOR: Span = Span::from_secs(15);
+/// The same for a pool worker, which has then missed two reports and has probably been killed.
+const POOL_WORKER_FRESH_FOR: Span = Span::from_millis(4500);
 
 /// How long a video's jobs go to the back of the queue after a failure that its file may have
 /// caused. The time is limited so that a steady stream of other jobs cannot starve them.
@@ -34,10 +37,19 @@ const SUSPECT_FOR: Span = Span::from_secs(600);
 pub struct View {
     pub waiting: BTreeMap<JobId, WaitingJob>,
     pub running: BTreeMap<JobId, RunningJob>,
+    /// The second attempts of the running jobs that have one.
+    pub duplicates: BTreeMap<JobId, RunningJob>,
+    /// The running jobs that are eligible for a duplicate, described as if they were queued.
+    pub duplicable: BTreeMap<JobId, WaitingJob>,
     pub nodes: BTreeMap<NodeId, NodeView>,
+    /// The names of the pools. Nodes and jobs refer to a pool by its position.
+    pub pools: Vec<String>,
     pub uploads: Vec<UploadView>,
     /// Finished units that exist only on the node that rendered them.
     pub rendered: Vec<RenderedUnit>,
+    /// One job of each generation with finished units on a node that can't publish. It shows
+    /// whether another node could render those units again.
+    pub stranded: BTreeMap<GenerationId, WaitingJob>,
     /// When this leader took over. It has no status reports from before that time.
     pub leader_since: Timestamp,
     /// Duration of a new lease.
@@ -63,6 +75,8 @@ pub struct WaitingJob {
     pub result_bytes: u64,
     /// Bytes of the original that a node without a copy must fetch.
     pub source_bytes: u64,
+    /// Size of the whole original.
+    pub original_bytes: u64,
     /// Estimated encoding work.
     pub megapixels: u64,
     /// `None` below format level 3, and for jobs whose speed isn't measured.
@@ -79,6 +93,8 @@ pub struct WaitingJob {
     pub folder: Option<String>,
     /// Whether the original has not been hashed yet, so that other nodes cannot fetch it.
     pub is_unread: bool,
+    /// The pools that are allowed to run it.
+    pub pools: Vec<usize>,
     /// Whether a viewer is waiting for the result.
     pub wanted: bool,
     pub priority: Priority,
@@ -127,6 +143,10 @@ pub struct RunningJob {
     pub started_at: Timestamp,
     pub priority: Priority,
     pub placement: Option<Placement>,
+    /// Progress at the last lease renewal.
+    pub progress_permille: u16,
+    /// Whether it runs in a pool that is no longer allowed to run it.
+    pub is_forbidden: bool,
 }
 
 impl RunningJob {
@@ -142,6 +162,14 @@ impl RunningJob {
 pub struct NodeView {
     pub id: NodeId,
     pub name: String,
+    pub site: String,
+    pub role: Role,
+    /// Its pool, if it is a pool worker.
+    pub pool: Option<usize>,
+    /// When a pool worker was admitted.
+    pub joined_at: Option<Timestamp>,
+    /// Whether it has a replica and an address, which it needs to accept pool workers' requests.
+    pub serves_pools: bool,
     pub slots: u16,
     pub draining: bool,
     /// Whether it has a working encoder.
@@ -152,8 +180,10 @@ pub struct NodeView {
     pub disk_free_bytes: Option<u64>,
     /// Disk space that the node keeps free.
     pub disk_reserve_bytes: u64,
-    /// Measured transfer rate of originals from other nodes.
+    /// Transfer rate of originals from nodes of its own site that are not in `links`.
     pub link_bytes_per_s: u64,
+    /// Measured transfer rates from other nodes, in bytes per second.
+    pub links: BTreeMap<NodeId, u64>,
     /// Assumed encoding rate of one slot in software.
     pub software_megapixels_per_s: u64,
     /// The same, or higher if the node has a hardware encoder but reports no GPUs.
@@ -162,6 +192,9 @@ pub struct NodeView {
     pub throughputs: Vec<Throughput>,
     /// Why the node accepts no work now.
     pub rest: Option<PauseReason>,
+    pub hold: Option<Hold>,
+    /// Why it can't write to the origin, as a clause.
+    pub publish_problem: Option<String>,
     /// Kinds of work at which it fails repeatedly.
     pub barred: BTreeMap<Work, Bar>,
     pub load: Load,
@@ -295,6 +328,11 @@ impl NodeView {
         Self {
             id: node.id,
             name: node.name.clone(),
+            site: node.site.clone(),
+            role: node.role,
+            pool: None,
+            joined_at: None,
+            serves_pools: !*node.no_replica && !node.address.is_empty(),
             slots: node.slots,
             draining: node.draining,
             can_encode: !node.encoders.is_empty(),
@@ -305,6 +343,10 @@ impl NodeView {
                 .map(|report| report.disk_free_bytes),
             disk_reserve_bytes: report.map_or(0, |report| report.disk_reserve_bytes),
             link_bytes_per_s: known(link, LINK_BYTES_PER_S),
+            links: (report.into_iter().flat_map(|report| &report.links))
+                .filter(|link| link.bytes_per_s > 0)
+                .map(|link| (link.to, link.bytes_per_s))
+                .collect(),
             software_megapixels_per_s: software,
             megapixels_per_s: if in_hardware {
                 software * HARDWARE_GAIN
@@ -314,6 +356,8 @@ impl NodeView {
             gpus: Gpus::of(gpus),
             throughputs: measured.map_or_else(Vec::new, |report| report.throughputs.0.clone()),
             rest: report.and_then(|report| report.rest),
+            hold: report.and_then(|report| *report.hold),
+            publish_problem: report.and_then(|report| report.publish_problem.0.clone()),
             barred: BTreeMap::new(),
             load: Load::default(),
         }
@@ -329,6 +373,11 @@ impl NodeView {
             Processor::Cpu => self.slots.into(),
             Processor::Gpu => self.gpus.slots,
         }
+    }
+
+    /// The share of the slots of `processor` that `running` jobs occupy.
+    pub(super) fn busy_permille(&self, processor: Processor, running: u32) -> u64 {
+        u64::from(running) * 1000 / u64::from(self.slots_of(processor).max(1))
     }
 
     /// Whether `processor` is of use to `job`. Subclips and edit proxies need a GPU that decodes.
@@ -347,94 +396,159 @@ impl NodeView {
     }
 
     pub fn is_fresh(&self, now: Timestamp) -> bool {
+        let fresh_for = self.pool.map_or(FRESH_FOR, |_| POOL_WORKER_FRESH_FOR);
         self.seen_at
-            .is_some_and(|seen_at| now.since(seen_at) <= FRESH_FOR)
+            .is_some_and(|seen_at| now.since(seen_at) <= fresh_for)
+    }
+
+    /// Whether it is an online voter or learner that can write to the origin.
+    pub(super) fn is_publisher(&self, now: Timestamp) -> bool {
+        self.role != Role::Worker && self.is_fresh(now) && self.publish_problem.is_none()
     }
 }
 
 impl View {
     /// Builds the view from the catalogue and the reports of the nodes.
     pub fn of(catalog: &Catalog, vitals: &BTreeMap<NodeId, StatusReport>, now: Timestamp) -> Self {
-        let settings = catalog.settings();
-        let mut nodes: BTreeMap<NodeId, NodeView> = (catalog.members())
-            .map(|node| {
-                (
-                    node.id,
-                    NodeView::of(node, vitals.get(&node.id), catalog.level(), now),
-                )
-            })
-            .collect();
-        for (node, work, bar) in avoidance::standing(catalog, now) {
-            if let Some(node) = nodes.get_mut(&node) {
-                node.barred.insert(work, bar);
-            }
-        }
-        let mut running = BTreeMap::new();
-        for job in catalog.running_jobs() {
-            let State::Running {
-                node, lease_until, ..
-            } = job.state
-            else {
-                continue;
-            };
-            let view = RunningJob {
-                result_bytes: estimate::result_bytes(catalog, job),
-                id: job.id,
-                video: job.video,
-                project: Project::of(catalog, job.video),
-                class: job.kind.class(),
-                node,
-                epoch: job.epoch,
-                lease_until,
-                started_at: job.started_at.unwrap_or_default(),
-                priority: job.priority,
-                placement: *job.placement,
-            };
-            if let Some(node) = nodes.get_mut(&node) {
-                (node.load).add(view.class, view.processor(), view.result_bytes);
-            }
-            running.insert(job.id, view);
-        }
+        let mut view = Self::of_nodes(catalog, vitals, now);
         let suspects = suspects(catalog, now);
-        let waiting = [Class::Interactive, Class::Sound, Class::Bulk]
+        let describe = |job: &Job| WaitingJob::of(catalog, job, &suspects, now);
+        view.waiting = [Class::Interactive, Class::Sound, Class::Bulk]
             .into_iter()
             .flat_map(|class| catalog.waiting_jobs(class, WAITING_MAX))
             // Always include the pieces that viewers have requested, even if they are beyond the
             // `WAITING_MAX` limit.
             .chain(catalog.wanted_jobs(now))
-            .map(|job| (job.id, WaitingJob::of(catalog, job, &suspects, now)))
+            .map(|job| (job.id, describe(job)))
             .collect();
-        Self {
-            families: families(catalog, &nodes, &waiting),
-            waiting,
-            running,
-            nodes,
-            uploads: (catalog.uploads())
-                .map(|upload| UploadView {
-                    id: upload.id,
-                    node: upload.node,
-                    opened_at: upload.opened_at,
-                })
-                .collect(),
-            rendered: (catalog.nodes().map(|node| node.id))
-                .flat_map(|node| {
-                    let units = catalog.rendered_units_on(node);
-                    units.map(move |(generation, unit, epoch)| RenderedUnit {
-                        generation: generation.id,
-                        unit,
-                        epoch,
-                        node,
-                    })
-                })
-                .collect(),
-            leader_since: Timestamp::default(),
-            lease: settings.lease,
-            upload_expiry: settings.upload_expiry,
+        for job in pool::hidden_jobs(catalog, &view, now) {
+            view.waiting.insert(job.id, describe(job));
+        }
+        view.families = families(catalog, &view.nodes, &view.waiting);
+        if catalog.level() >= FormatLevel::THIRD {
+            view.duplicable = (view.running.values())
+                .filter(|job| duplicate::is_eligible(&view, job, now))
+                .filter_map(|job| Some((job.id, describe(catalog.job(job.id)?))))
+                .collect();
+        }
+        for node in catalog.nodes().map(|node| node.id) {
+            let units = catalog.rendered_units_on(node);
+            view.rendered
+                .extend(units.map(|(generation, unit, epoch)| RenderedUnit {
+                    generation: generation.id,
+                    unit,
+                    epoch,
+                    node,
+                }));
+        }
+        view.stranded = (view.nodes.values())
+            .filter(|node| node.publish_problem.is_some())
+            .flat_map(|node| catalog.generations_rendered_on(node.id))
+            .filter_map(|of| {
+                let job = catalog.jobs_of_video(of.video).find(
+                    |job| matches!(job.kind, Kind::Unit { generation, .. } if generation == of.id),
+                )?;
+                Some((of.id, describe(job)))
+            })
+            .collect();
+        view.uploads = (catalog.uploads())
+            .map(|upload| UploadView {
+                id: upload.id,
+                node: upload.node,
+                opened_at: upload.opened_at,
+            })
+            .collect();
+        view
+    }
+
+    /// Builds a view of only the settings, the nodes and their running jobs.
+    pub(super) fn of_nodes(
+        catalog: &Catalog,
+        vitals: &BTreeMap<NodeId, StatusReport>,
+        now: Timestamp,
+    ) -> Self {
+        let node_view =
+            |node: &Node| NodeView::of(node, vitals.get(&node.id), catalog.level(), now);
+        let mut view = Self {
+            nodes: (catalog.members().map(|node| (node.id, node_view(node)))).collect(),
+            pools: catalog.pools().map(|pool| pool.name.clone()).collect(),
+            lease: catalog.settings().lease,
+            upload_expiry: catalog.settings().upload_expiry,
             shares: (catalog.projects())
                 .filter(|project| project.share != SHARE_DEFAULT)
                 .map(|project| (project.id, project.share))
                 .collect(),
+            ..Self::default()
+        };
+        for worker in catalog.pool_workers() {
+            if let Some(node) = view.nodes.get_mut(&worker.node) {
+                node.pool = view.pools.iter().position(|name| *name == worker.pool);
+                node.joined_at = Some(worker.joined_at);
+            }
         }
+        for (node, work, bar) in avoidance::standing(catalog, now) {
+            if let Some(node) = view.nodes.get_mut(&node) {
+                node.barred.insert(work, bar);
+            }
+        }
+        for job in catalog.running_jobs() {
+            view.add_attempts(catalog, job);
+        }
+        for job in view.running.values().chain(view.duplicates.values()) {
+            if let Some(node) = view.nodes.get_mut(&job.node) {
+                node.load.add(job.class, job.processor(), job.result_bytes);
+            }
+        }
+        view
+    }
+
+    fn add_attempts(&mut self, catalog: &Catalog, job: &Job) {
+        let State::Running {
+            node,
+            lease_until,
+            progress,
+        } = job.state
+        else {
+            return;
+        };
+        let is_forbidden = |node: NodeId| {
+            let worker = catalog.pool_worker(node);
+            let pool = worker.and_then(|worker| catalog.pool(&worker.pool));
+            pool.is_some_and(|pool| !catalog.pool_can_run(pool, job))
+        };
+        let first = RunningJob {
+            result_bytes: estimate::result_bytes(catalog, job),
+            id: job.id,
+            video: job.video,
+            project: Project::of(catalog, job.video),
+            class: job.kind.class(),
+            node,
+            epoch: job.epoch,
+            lease_until,
+            started_at: job.started_at.unwrap_or_default(),
+            priority: job.priority,
+            placement: *job.placement,
+            progress_permille: progress.permille(),
+            is_forbidden: is_forbidden(node),
+        };
+        if let Some(duplicate) = &job.duplicate.0 {
+            let second = RunningJob {
+                node: duplicate.node,
+                lease_until: duplicate.lease_until,
+                started_at: duplicate.started_at,
+                placement: duplicate.placement,
+                progress_permille: duplicate.progress.permille(),
+                is_forbidden: is_forbidden(duplicate.node),
+                ..first
+            };
+            self.duplicates.insert(job.id, second);
+        }
+        self.running.insert(job.id, first);
+    }
+
+    /// All running attempts, including duplicates.
+    pub(super) fn attempts(&self) -> impl Iterator<Item = &RunningJob> {
+        self.running.values().chain(self.duplicates.values())
     }
 
     /// A project's running jobs plus one, divided by its weight. The project with the lowest value
@@ -461,7 +575,12 @@ impl View {
 }
 
 impl WaitingJob {
-    fn of(catalog: &Catalog, job: &Job, suspects: &BTreeSet<VideoId>, now: Timestamp) -> Self {
+    pub(super) fn of(
+        catalog: &Catalog,
+        job: &Job,
+        suspects: &BTreeSet<VideoId>,
+        now: Timestamp,
+    ) -> Self {
         let created_at = catalog.video(job.video).map(|video| video.created_at);
         let video = catalog.video(job.video);
         let video = video.map(|video| catalog.footage(video));
@@ -476,6 +595,7 @@ impl WaitingJob {
             source_bytes: video.map_or(0, |video| {
                 estimate::source_bytes(catalog, job, video.size_bytes)
             }),
+            original_bytes: video.map_or(0, |video| video.size_bytes),
             megapixels: estimate::megapixels(catalog, job),
             workload: estimate::workload(catalog, job)
                 .filter(|_| catalog.level() >= FormatLevel::THIRD),
@@ -487,6 +607,10 @@ impl WaitingJob {
                 .filter(|video| video.copies.is_empty())
                 .and_then(|video| Some(video.in_place.as_deref()?.folder.clone())),
             is_unread: video.is_some_and(Video::is_unread),
+            pools: (catalog.pools().enumerate())
+                .filter(|(_, pool)| catalog.pool_can_run(pool, job))
+                .map(|(position, _)| position)
+                .collect(),
             wanted: catalog.is_wanted(job, now),
             project: Project::of(catalog, job.video),
             priority: job.priority,
