@@ -5,6 +5,7 @@ pub mod blob;
 pub mod cluster;
 pub mod edge;
 pub mod empty_trash;
+pub mod mount;
 pub mod node_status;
 pub mod origin;
 pub mod playlists;

@@ -336,6 +336,8 @@ impl Inner {
         metrics::edge_read(EdgeSource::Origin);
         self.origin_read_count.fetch_add(1, Ordering::Relaxed);
         match self.origin.get(key, self.object_max_bytes).await {
+            // A delayed write has replaced the final playlist, which will be restored.
+            Ok(bytes) if is_growing_playlist(&bytes) => Ok(bytes),
             Ok(bytes) => {
                 self.remember(key, bytes.clone());
                 if let Some(disk_tier) = &self.disk_tier {
@@ -358,6 +360,13 @@ impl Inner {
         };
         self.memory.insert(key.to_owned(), Arc::new(entry));
     }
+}
+
+fn is_growing_playlist(bytes: &[u8]) -> bool {
+    bytes.starts_with(b"#EXTM3U")
+        && std::str::from_utf8(bytes).is_ok_and(|text| {
+            text.contains("#EXT-X-PLAYLIST-TYPE:EVENT") && !text.contains("#EXT-X-ENDLIST")
+        })
 }
 
 /// Number of shards for a cache of `bytes`: a power of two.

@@ -215,3 +215,15 @@ async fn segments_made_on_this_node_need_no_origin() {
     edge.keep(KEY, &Bytes::from_static(b"made here"));
     assert_eq!(&edge.get(KEY).await.unwrap()[..], b"made here");
 }
+
+#[tokio::test]
+async fn a_growing_playlist_is_not_cached() {
+    let key = "hls/v/g/720p/media.m3u8";
+    let growing = "#EXTM3U\n#EXT-X-PLAYLIST-TYPE:EVENT\n";
+    let edge = Edge::in_memory(Origin::in_memory(), 1 << 20);
+    for text in [growing.to_owned(), format!("{growing}#EXT-X-ENDLIST\n")] {
+        edge.origin().put(key, text.clone().into()).await.unwrap();
+        assert_eq!(edge.get(key).await.unwrap(), text);
+    }
+    assert!(edge.inner.memory.contains_key(key));
+}

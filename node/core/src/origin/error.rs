@@ -73,6 +73,16 @@ impl Error {
         }
     }
 
+    pub(super) fn is_full(&self) -> bool {
+        matches!(
+            self,
+            Self::Store {
+                mend: Some(explain::FULL),
+                ..
+            }
+        )
+    }
+
     /// If this error means that no credentials were found, adds `why` the configured ones are not
     /// used.
     pub(super) fn without_credentials(self, why: &str) -> Self {

@@ -37,8 +37,11 @@ pub enum Class {
 /// Remedy if no credentials are configured and the machine's metadata service has none.
 pub(super) const NO_CREDENTIALS: &str = "no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AZURE_STORAGE_ACCOUNT_KEY or GOOGLE_APPLICATION_CREDENTIALS in the node's environment";
 
+/// Remedy if the store is full.
+pub(super) const FULL: &str = "the store is full: add space, or delete videos permanently and run `reelmesh origin sweep --retired`";
+
 /// Known error codes and texts with their remedies. The first match wins.
-const KNOWN: [(&[&str], Class, &str); 17] = [
+const KNOWN: [(&[&str], Class, &str); 18] = [
     (
         &[
             "NoSuchBucket",
@@ -129,9 +132,20 @@ const KNOWN: [(&[&str], Class, &str); 17] = [
         "the store requires a different part size: change origin.part_size",
     ),
     (
-        &["QuotaExceeded", "StorageFull", "No space left", "HTTP 507"],
+        &[
+            "QuotaExceeded",
+            "StorageFull",
+            "No space left",
+            "(os error 122)",
+            "HTTP 507",
+        ],
         Class::Away,
-        "the store is full: free up space",
+        FULL,
+    ),
+    (
+        &[" is not responding"],
+        Class::Away,
+        "check the mount and its file server",
     ),
     (
         &[

@@ -10,19 +10,22 @@ mod credentials;
 mod error;
 mod explain;
 mod flow;
+mod folder;
+mod health;
 mod mark;
 mod open;
 mod read;
 mod unfinished;
 mod write;
 
-use std::path::{Path as FilePath, PathBuf};
+use std::path::Path as FilePath;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::{Duration, Instant};
 
 pub use error::Error;
 pub use explain::Class;
+pub use health::Problem;
 use node_base::config;
 use node_base::config::Provider;
 use object_store::ObjectStore;
@@ -36,6 +39,7 @@ use tokio::sync::{Semaphore, watch};
 pub use unfinished::{Unfinished, UnfinishedList};
 pub use write::{Headers, PutReceipt};
 
+use crate::mount::Mount;
 use crate::telemetry::metrics;
 
 /// Ratio of the read concurrency limit to the write limit. Reads get more because there are many
@@ -66,7 +70,7 @@ struct Inner {
     rejects_bulk_deletes: AtomicBool,
     keeps_headers: bool,
     conditional_put: bool,
-    folder: Option<PathBuf>,
+    folder: Option<Mount>,
     provider: Option<Provider>,
     /// Why configured credentials are not used.
     unused_credentials: Option<String>,
@@ -76,6 +80,7 @@ struct Inner {
     /// Why the store is currently unavailable.
     trouble: watch::Sender<Option<String>>,
     memory: mark::MarkCache,
+    health: health::Health,
 }
 
 impl std::fmt::Debug for Inner {
@@ -172,6 +177,7 @@ impl Origin {
                 reads: Semaphore::new(requests_at_once * READS_FOR_A_WRITE),
                 trouble: watch::Sender::new(None),
                 memory,
+                health: health::Health::default(),
             }),
         }
     }
@@ -189,6 +195,11 @@ impl Origin {
     /// Objects larger than this are uploaded in parts.
     pub fn part_bytes(&self) -> u64 {
         self.inner.part_bytes
+    }
+
+    /// Whether the origin is a folder, as opposed to a bucket.
+    pub fn is_folder(&self) -> bool {
+        self.inner.folder.is_some()
     }
 
     /// Whether the store supports conditional puts.

@@ -1,6 +1,6 @@
 //! Creates a store's client from its configuration and the environment's credentials.
 
-use std::path::{Path as FilePath, PathBuf};
+use std::path::Path as FilePath;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,7 +9,6 @@ use node_base::config::Provider;
 use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey, Checksum, S3ConditionalPut};
 use object_store::azure::{MicrosoftAzure, MicrosoftAzureBuilder};
 use object_store::gcp::{GoogleCloudStorage, GoogleCloudStorageBuilder};
-use object_store::local::LocalFileSystem;
 use object_store::multipart::MultipartStore;
 use object_store::path::Path;
 use object_store::signer::Signer;
@@ -20,6 +19,8 @@ use super::Error;
 use super::client::{CONNECT_TIMEOUT, Connector};
 use super::credentials;
 use super::credentials::Profile;
+use super::folder::FolderStore;
+use crate::mount::Mount;
 
 /// Initial and maximum delay of the exponential backoff, which has random jitter.
 const BACKOFF_INIT: Duration = Duration::from_millis(100);
@@ -44,7 +45,7 @@ pub(super) struct Opened {
     pub(super) keeps_headers: bool,
     /// Whether the store supports conditional puts.
     pub(super) conditional_put: bool,
-    pub(super) folder: Option<PathBuf>,
+    pub(super) folder: Option<Mount>,
     pub(super) provider: Option<Provider>,
     /// Why configured credentials are not used.
     pub(super) unused_credentials: Option<String>,
@@ -106,15 +107,8 @@ pub(super) fn open(
 }
 
 fn folder(path: &FilePath) -> Result<Opened, Error> {
-    let failed = |source| Error::Folder {
-        path: path.to_owned(),
-        source,
-    };
-    std::fs::create_dir_all(path).map_err(failed)?;
-    let store = LocalFileSystem::new_with_prefix(path)
-        .map_err(Error::of("open", &path.to_string_lossy()))?
-        .with_fsync(true)
-        .with_automatic_cleanup(true);
+    let mount = Mount::new(path);
+    let store = FolderStore::open(mount.clone())?;
     Ok(Opened {
         store: Arc::new(store),
         // A folder needs no prefix.
@@ -125,7 +119,7 @@ fn folder(path: &FilePath) -> Result<Opened, Error> {
         single_deletes: None,
         keeps_headers: false,
         conditional_put: false,
-        folder: Some(path.to_owned()),
+        folder: Some(mount),
         provider: None,
         unused_credentials: None,
     })

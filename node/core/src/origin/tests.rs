@@ -1,10 +1,14 @@
 //! Tests of the origin with a folder, in memory, and with an unreachable store.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use futures::TryStreamExt as _;
 use node_base::config;
 
+use super::folder::FolderStore;
 use super::{Error, Found, Headers, Origin, fake_store};
+use crate::mount::Mount;
 
 const HEADERS: Headers = Headers {
     content_type: "video/mp4",
@@ -128,4 +132,67 @@ fn an_invalid_endpoint_is_refused_without_a_panic() {
             }
         }
     }
+}
+
+#[tokio::test]
+async fn a_folder_is_read_and_listed_in_several_calls() {
+    let data = tempfile::tempdir().unwrap();
+    let origin = Origin::open("file://./origin", data.path()).unwrap();
+    let bytes: Vec<u8> = (0..=250).cycle().take(3 << 20).collect();
+    origin.put("a/large", bytes.clone().into()).await.unwrap();
+    assert_eq!(origin.get("a/large", u64::MAX).await.unwrap(), bytes);
+    let part = origin.open_object("a/large", Some(5..2_500_000)).await;
+    let part: Vec<Bytes> = part.unwrap().stream.try_collect().await.unwrap();
+    assert_eq!(part.concat(), bytes[5..2_500_000]);
+
+    // A reader never gets a mixture of two versions.
+    let reading = origin.open_object("a/large", None).await.unwrap();
+    origin
+        .put("a/large", vec![1; 4 << 20].into())
+        .await
+        .unwrap();
+    assert!(reading.stream.try_collect::<Vec<_>>().await.is_err());
+
+    for number in 0..511 {
+        std::fs::write(data.path().join(format!("origin/a/{number}")), "").unwrap();
+    }
+    assert_eq!(origin.list("a").await.unwrap().len(), 512);
+}
+
+#[tokio::test]
+async fn creating_an_object_never_replaces_one() {
+    let data = tempfile::tempdir().unwrap();
+    let folder = Origin::open("file://./origin", data.path()).unwrap();
+    for origin in [folder, Origin::in_memory()] {
+        assert!(origin.create("a/k", "one".into(), HEADERS).await.unwrap());
+        assert!(!origin.create("a/k", "two".into(), HEADERS).await.unwrap());
+        assert_eq!(&origin.get("a/k", 9).await.unwrap()[..], b"one");
+    }
+}
+
+#[tokio::test]
+async fn a_hung_folder_fails_at_once_and_recovers() {
+    let data = tempfile::tempdir().unwrap();
+    let mount = Mount::unmonitored(data.path().to_owned());
+    let mut origin = Origin::over(Arc::new(FolderStore::open(mount.clone()).unwrap()), false);
+    Arc::get_mut(&mut origin.inner).unwrap().folder = Some(mount.clone());
+    origin.put("a/k", "one".into()).await.unwrap();
+
+    mount.set_hung(true);
+    let problem = format!("the origin at {} is not responding", data.path().display());
+    assert_eq!(origin.publish_problem(), Some(problem));
+    for error in [
+        origin.get("a/k", 9).await.unwrap_err(),
+        origin.put("a/k", "two".into()).await.unwrap_err(),
+        origin.list("a").await.unwrap_err(),
+        origin.delete("a/k").await.unwrap_err(),
+        origin.unfinished().await.unwrap_err(),
+    ] {
+        assert!(error.is_outage(), "{error}");
+        assert!(error.to_string().contains("is not responding"), "{error}");
+    }
+
+    mount.set_hung(false);
+    assert_eq!(origin.publish_problem(), None);
+    assert_eq!(&origin.get("a/k", 9).await.unwrap()[..], b"one");
 }

@@ -8,7 +8,7 @@ use object_store::path::Path;
 use object_store::signer::{Method, SignedUrlOptions};
 use serde::Deserialize;
 
-use super::{Class, Error, Origin, SIGNED_FOR};
+use super::{Class, Error, Origin, SIGNED_FOR, folder};
 
 /// Page size, the largest that S3 allows.
 const LIST_MAX: usize = 1000;
@@ -48,9 +48,11 @@ impl Origin {
     /// The store fails.
     pub async fn unfinished(&self) -> Result<UnfinishedList, Error> {
         let inner = &self.inner;
-        if let Some(folder) = inner.folder.clone() {
-            let found = tokio::task::spawn_blocking(move || temporary_files(&folder));
-            let found = found.await.expect("walking a folder does not panic");
+        if let Some(mount) = &inner.folder {
+            let path = mount.path().to_owned();
+            let found = mount.run(folder::LONG_TIMEOUT, move || temporary_files(&path));
+            let found = found.await.map_err(folder::generic);
+            let found = found.map_err(Error::of("list", "unfinished uploads"))?;
             return Ok(UnfinishedList::Found(found));
         }
         if inner.multiparts.is_none() || inner.signer.is_none() {
@@ -91,9 +93,11 @@ impl Origin {
     /// The store fails.
     pub async fn abort(&self, upload: &Unfinished) -> Result<(), Error> {
         let inner = &self.inner;
-        if let Some(folder) = &inner.folder {
-            let path = folder.join(&upload.id);
-            return match tokio::fs::remove_file(&path).await {
+        if let Some(mount) = &inner.folder {
+            let path = mount.path().join(&upload.id);
+            let file = path.clone();
+            let removed = mount.run(folder::TIMEOUT, move || std::fs::remove_file(file));
+            return match removed.await.and_then(|removed| removed) {
                 Err(source) if source.kind() != std::io::ErrorKind::NotFound => {
                     Err(Error::File { path, source })
                 }

@@ -21,7 +21,7 @@ use object_store::{
 use tokio::io::AsyncReadExt as _;
 use tracing::info;
 
-use super::{Error, ObjectInfo, Origin, adopt};
+use super::{Error, ObjectInfo, Origin, adopt, folder};
 
 /// Number of parts of one object that are uploaded concurrently.
 const PARTS_AT_ONCE: usize = 4;
@@ -85,8 +85,37 @@ impl Origin {
             (true, Some(standing)) => PutMode::Update(standing.version),
             (true, None) => PutMode::Create,
         };
+        self.put_if(key, bytes, headers, mode).await
+    }
+
+    /// Writes the object only if it does not exist, and returns whether it was written. This is
+    /// atomic with conditional puts and in a folder with hard links; other stores always write.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub async fn create(&self, key: &str, bytes: Bytes, headers: Headers) -> Result<bool, Error> {
+        if self.is_folder() {
+            let created = self.put_if(key, bytes.clone(), headers, PutMode::Create);
+            match created.await {
+                // The file system may not support hard links.
+                Err(error) if !error.is_outage() => {}
+                created => return created,
+            }
+        }
+        self.replace(key, bytes, headers, None).await
+    }
+
+    /// Returns false if the condition of `mode` is not met.
+    async fn put_if(
+        &self,
+        key: &str,
+        bytes: Bytes,
+        headers: Headers,
+        mode: PutMode,
+    ) -> Result<bool, Error> {
         let path = self.path(key)?;
         let options = self.put_options(Some(headers), mode);
+        let size_bytes = bytes.len();
         let written = self.write_request("write", key, || async {
             let payload = PutPayload::from_bytes(bytes);
             match self.inner.store.put_opts(&path, payload, options).await {
@@ -98,7 +127,8 @@ impl Origin {
                 Err(error) => Err(error),
             }
         });
-        written.await
+        let written = written.await;
+        written.inspect_err(|error| self.note_failed_write(error, size_bytes))
     }
 
     async fn put_mode(
@@ -110,11 +140,14 @@ impl Origin {
     ) -> Result<PutReceipt, Error> {
         let path = self.path(key)?;
         let options = self.put_options(headers, mode);
+        let size_bytes = bytes.len();
         let put = self.write_request("write", key, || async {
             let payload = PutPayload::from_bytes(bytes);
             self.inner.store.put_opts(&path, payload, options).await
         });
-        put.await.map(|put| PutReceipt {
+        let put = put.await;
+        let put = put.inspect_err(|error| self.note_failed_write(error, size_bytes));
+        put.map(|put| PutReceipt {
             version: put.into(),
         })
     }
@@ -192,10 +225,12 @@ impl Origin {
             // The partial upload is useless. Ignore a failure to abort it, because the first error
             // is more informative.
             drop(writer.abort().await);
+            self.note_failed_write(&error, part_bytes);
             return self.record("write", began, Err(error));
         }
         let finished = writer.finish().await;
         let finished = finished.map_err(Error::of("complete the multipart upload of", key));
+        let finished = finished.inspect_err(|error| self.note_failed_write(error, part_bytes));
         let finished = self.record("write", began, finished)?;
         Ok(PutReceipt {
             version: finished.into(),
@@ -210,15 +245,15 @@ impl Origin {
     /// The key is invalid.
     pub async fn adopt(&self, key: &str, source: &FilePath) -> Result<Option<PutReceipt>, Error> {
         let path = self.path(key)?;
-        let Some(folder) = self.inner.folder.clone() else {
+        let Some(mount) = &self.inner.folder else {
             return Ok(None);
         };
-        let source = source.to_owned();
+        let (root, source) = (mount.path().to_owned(), source.to_owned());
         let _permit = self.inner.writes.acquire().await;
         let began = Instant::now();
-        let linked = tokio::task::spawn_blocking(move || {
+        let linked = mount.run(folder::TIMEOUT, move || {
             let parts: Vec<String> = path.parts().map(|part| part.as_ref().to_owned()).collect();
-            adopt::adopt(&folder, parts.iter().map(String::as_str), &source)
+            adopt::adopt(&root, parts.iter().map(String::as_str), &source)
         });
         match linked.await {
             Ok(Ok(())) => self.record("write", began, Ok(())).map(|()| {
@@ -243,16 +278,18 @@ impl Origin {
     /// The store fails.
     pub async fn delete(&self, key: &str) -> Result<(), Error> {
         let path = self.path(key)?;
-        let store = self
-            .inner
-            .single_deletes
-            .as_ref()
-            .unwrap_or(&self.inner.store);
+        let store = self.deleter();
         let removed = self.write_request("remove", key, || store.delete(&path));
         match removed.await {
             Err(error) if !error.is_not_found() => Err(error),
             _ => Ok(()),
         }
+    }
+
+    /// The client for deleting a single object.
+    pub(super) fn deleter(&self) -> &Arc<dyn ObjectStore> {
+        let single_deletes = self.inner.single_deletes.as_ref();
+        single_deletes.unwrap_or(&self.inner.store)
     }
 
     /// Deletes objects, several with one request if the store supports it.

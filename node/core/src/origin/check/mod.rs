@@ -115,7 +115,7 @@ fn settings(section: &config::Origin, origin: &Origin) -> String {
         Ok(config::Store::Gcs { bucket, .. }) => format!("Google Cloud Storage, bucket {bucket}"),
         Ok(config::Store::Azure { container, .. }) => format!("Azure, container {container}"),
         _ => match &origin.inner.folder {
-            Some(folder) => format!("folder {}", folder.display()),
+            Some(mount) => format!("folder {}", mount.path().display()),
             None => origin.url().to_owned(),
         },
     }
