@@ -32,7 +32,7 @@ use hash::{HashRequests, Hasher};
 use node_base::runtime::{blocking, now};
 use node_core::blob::Store;
 use node_core::node_status::Table;
-use node_core::origin;
+use node_core::{mount, origin};
 use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{ProjectId, VideoId};
 use protocol::name::is_same;
@@ -153,14 +153,39 @@ impl Service {
     /// Runs until `shutdown`.
     pub async fn run(mut self, shutdown: CancellationToken) {
         let reading = self.reading();
+        let monitor = self.monitor();
         let work = async {
             loop {
                 self.step(now()).await;
                 tokio::time::sleep(STEP_EVERY).await;
             }
         };
-        let both = async { tokio::join!(work, reading) };
-        Box::pin(shutdown.run_until_cancelled(both)).await;
+        let all = async { tokio::join!(work, reading, monitor) };
+        Box::pin(shutdown.run_until_cancelled(all)).await;
+    }
+
+    /// The background task that reports a hung folder, and unregisters this node from it so that
+    /// other nodes render its files. The next listing registers the node again.
+    fn monitor(&self) -> BoxFuture<'static, ()> {
+        let Source::Folder(Folder { root, .. }) = &self.options.source else {
+            return Box::pin(std::future::ready(()));
+        };
+        let mount = mount::Mount::new(root);
+        let (catalog, warnings) = (self.catalog.clone(), self.told.clone());
+        let folder = self.options.name.clone();
+        Box::pin(async move {
+            let unregister = async {
+                loop {
+                    mount.wait_until_hung(true).await;
+                    if let Err(error) = register(&catalog, &folder, false).await {
+                        warn!(folder, %error, "cannot report a hung folder to the cluster");
+                    }
+                    tokio::time::sleep(RETRY_AFTER).await;
+                }
+            };
+            let report = mount.warn_while_hung(|change| warnings.send_modify(change));
+            tokio::join!(unregister, report);
+        })
     }
 
     /// The background task that hashes the files. Never completes.
@@ -252,7 +277,7 @@ impl Service {
         let had_files =
             (self.catalog).read(|all| all.videos_in_folder(name, None).next().is_some());
         let found = self.options.source.check(had_files).await;
-        self.mount(found.is_ok()).await?;
+        register(&self.catalog, name, found.is_ok()).await?;
         if found.is_err() && !self.options.is_expected {
             return Ok(());
         }
@@ -268,25 +293,6 @@ impl Service {
             self.refused.clear();
             Ok(())
         }
-    }
-
-    async fn mount(&self, is_mounted: bool) -> Result<(), Error> {
-        let node = self.catalog.node();
-        let folder = &self.options.name;
-        let is_known = self.catalog.read(|all| {
-            let folder = all.folder(folder);
-            folder.is_some_and(|folder| folder.nodes.contains(&node))
-        });
-        if is_known != is_mounted {
-            let folder = folder.clone();
-            self.propose_change(InPlaceCommand::Mount(Mount {
-                folder,
-                node,
-                is_mounted,
-            }))
-            .await?;
-        }
-        Ok(())
     }
 
     async fn propose_change(&self, command: InPlaceCommand) -> Result<(), raft::Error> {
@@ -494,6 +500,25 @@ impl Service {
     }
 }
 
+/// Records in the catalogue whether this node can read `folder`, if that has changed.
+async fn register(catalog: &Handle, folder: &str, is_mounted: bool) -> Result<(), raft::Error> {
+    let node = catalog.node();
+    let is_known = catalog.read(|all| {
+        let folder = all.folder(folder);
+        folder.is_some_and(|folder| folder.nodes.contains(&node))
+    });
+    if is_known != is_mounted {
+        let mount = Mount {
+            folder: folder.to_owned(),
+            node,
+            is_mounted,
+        };
+        let command = Command::InPlace(Only(InPlaceCommand::Mount(mount)));
+        catalog.propose(Caller::Node, command).await?;
+    }
+    Ok(())
+}
+
 /// Whether the file at `path` becomes a video. `clips` are the camera clips of the whole storage.
 fn is_entry(clips: &Clips, path: &str) -> bool {
     (is_video(path) || clips.is_standalone_audio(path)) && check_path(path).is_ok()
@@ -514,13 +539,7 @@ pub async fn unregister_other_folders(
         others.map(|folder| folder.name.clone()).collect()
     });
     for folder in others {
-        let mount = Mount {
-            folder,
-            node,
-            is_mounted: false,
-        };
-        let command = Command::InPlace(Only(InPlaceCommand::Mount(mount)));
-        catalog.propose(Caller::Node, command).await?;
+        register(catalog, &folder, false).await?;
     }
     Ok(())
 }

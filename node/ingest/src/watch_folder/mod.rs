@@ -27,6 +27,7 @@ use node_base::listing::deliveries::Deliveries;
 use node_base::listing::skipped::Reason;
 use node_base::listing::stable_files::{self, FileStamp, StabilityTracker};
 use node_base::runtime::{blocking, now};
+use node_core::mount::Mount;
 use protocol::cluster::format_level::FormatLevel;
 use protocol::id::ProjectId;
 use protocol::name::is_same;
@@ -142,16 +143,18 @@ impl Service {
                 return;
             }
         };
-        loop {
-            let step = self.step(&mut journal, now());
-            if shutdown.run_until_cancelled(step).await.is_none() {
-                return;
+        // Steps run one at a time, so a hung mount blocks only this folder.
+        let (mount, status) = (Mount::new(&self.options.path), self.status.clone());
+        let monitor = mount
+            .warn_while_hung(|change| status.send_modify(|status| change(&mut status.problems)));
+        let work = async {
+            loop {
+                self.step(&mut journal, now()).await;
+                tokio::time::sleep(self.options.rescan).await;
             }
-            let pause = tokio::time::sleep(self.options.rescan);
-            if shutdown.run_until_cancelled(pause).await.is_none() {
-                return;
-            }
-        }
+        };
+        let both = async { tokio::join!(work, monitor) };
+        Box::pin(shutdown.run_until_cancelled(both)).await;
     }
 
     /// Polls the folder once and imports files that are ready into the folder's project.

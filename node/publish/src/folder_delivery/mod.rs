@@ -37,6 +37,7 @@ use node_base::delivery_journal::Journals;
 use node_base::delivery_journal::record::{Entry, File, Source, Subject, original_key};
 use node_base::runtime::{blocking, now};
 use node_core::blob;
+use node_core::mount::Mount;
 use node_core::node_status::Table;
 use node_core::origin::Origin;
 use plan::{Plan, Write};
@@ -185,6 +186,10 @@ impl Service {
     /// Runs until `shutdown`.
     pub async fn run(mut self, shutdown: CancellationToken) {
         let mut changes = self.catalog.changes();
+        // Steps run one at a time, so a hung mount blocks only one thread and only this folder.
+        let mount = Mount::new(&self.options.location.path);
+        let warnings = self.troubles.sender();
+        let monitor = mount.warn_while_hung(|change| warnings.send_modify(change));
         let work = async {
             loop {
                 changes.mark_unchanged();
@@ -200,7 +205,8 @@ impl Service {
                 tokio::time::sleep(COLLECT).await;
             }
         };
-        shutdown.run_until_cancelled(work).await;
+        let both = async { tokio::join!(work, monitor) };
+        Box::pin(shutdown.run_until_cancelled(both)).await;
     }
 
     /// Time until the next step or check is due, if nothing changes.

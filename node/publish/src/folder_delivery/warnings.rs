@@ -65,6 +65,11 @@ impl Problems {
         (troubles, receiver)
     }
 
+    /// The channel of the warnings, for a task that runs while a step is blocked.
+    pub(super) fn sender(&self) -> watch::Sender<Vec<String>> {
+        self.told.clone()
+    }
+
     /// Reports a problem with the file at `place`, or with the whole folder if `place` is `None`.
     pub(super) fn report(&mut self, cause: Cause, why: String, place: Option<&str>) {
         let is_new = !self.standing.contains_key(&cause);
