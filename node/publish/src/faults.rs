@@ -36,6 +36,10 @@ struct State {
     /// The call at which failures begin. All later calls fail as well.
     fails_at: Option<(usize, Fault)>,
     broken: Vec<String>,
+    /// Puts never return if their key contains this text.
+    stalled: Option<String>,
+    /// Puts of larger objects fail as on a full disk.
+    size_limit: Option<usize>,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -50,6 +54,14 @@ impl Faulty {
         let mut state = self.state.lock().unwrap();
         state.calls = 0;
         state.fails_at = Some((at, fault));
+    }
+
+    pub(super) fn stall(&self, part_of_key: &str) {
+        self.state.lock().unwrap().stalled = Some(part_of_key.to_owned());
+    }
+
+    pub(super) fn limit_size(&self, size_bytes: Option<usize>) {
+        self.state.lock().unwrap().size_limit = size_bytes;
     }
 
     /// Stops injecting failures. Returns whether any call failed.
@@ -140,6 +152,19 @@ impl ObjectStore for Faulty {
         payload: PutPayload,
         opts: PutOptions,
     ) -> Result<PutResult> {
+        let (stalled, size_limit) = {
+            let state = self.state.lock().unwrap();
+            (state.stalled.clone(), state.size_limit)
+        };
+        if stalled.is_some_and(|part| location.as_ref().contains(&part)) {
+            std::future::pending::<()>().await;
+        }
+        if size_limit.is_some_and(|limit| payload.content_length() > limit) {
+            return Err(Error::Generic {
+                store: "faulty",
+                source: "No space left on device (os error 28)".into(),
+            });
+        }
         let fault = self.call();
         let put = match fault {
             Some(Fault::Before) => return Err(away()),

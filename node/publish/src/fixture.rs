@@ -27,6 +27,17 @@ use uuid::Uuid;
 
 pub(crate) const ME: NodeId = NodeId(1);
 
+/// Options for publishing from `outbox` on the leader, without a grace period.
+pub fn options(outbox: &Path) -> crate::Options {
+    crate::Options {
+        outbox: outbox.to_owned(),
+        retired_grace: std::time::Duration::ZERO,
+        growing: true,
+        keep: crate::OnWritten::default(),
+        statuses: tokio::sync::watch::channel(std::sync::Arc::default()).1,
+    }
+}
+
 /// A catalogue with one node.
 pub async fn library() -> Handle {
     announced(Handle::in_memory(ME)).await

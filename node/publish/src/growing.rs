@@ -1,18 +1,18 @@
 //! Writes the playlists of videos that are still being rendered to the origin.
 //!
-//! They serve players and CDNs that read the store directly. The leader writes them, media
+//! They serve players and CDNs that read the store directly. One node writes them, media
 //! playlists before the multivariant one, and only after a fresh read of the catalogue confirms
 //! that the video is still being rendered. If the store supports conditional puts, each put is
-//! conditional on the object that existed before that read. A deposed leader therefore cannot
+//! conditional on the object that existed before that read. A previous writer therefore cannot
 //! overwrite a newer playlist with an older one.
 
-use std::collections::BTreeMap;
-use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use bytes::Bytes;
 use catalog::render::generation::{Generation, Stage};
 use coordinator::raft::Handle;
+use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use media::hls::{manifest, names};
 use node_core::origin::{Headers, Origin};
 use node_core::playlists::{self, Building};
@@ -30,6 +30,9 @@ const EVERY: Duration = Duration::from_secs(2);
 /// Maximum number of videos whose manifests are cached in memory. Other manifests are read again.
 const KEPT_MAX: usize = 32;
 
+/// Number of manifests that are read concurrently.
+const READS_AT_ONCE: usize = 32;
+
 /// Tracks the playlists written for each video that is being rendered.
 #[derive(Debug, Default)]
 pub(super) struct Growing {
@@ -40,8 +43,15 @@ pub(super) struct Growing {
 struct PlaylistState {
     /// Number of units that the playlists in the origin list.
     listed: usize,
+    /// When the last write was attempted.
     at: Option<Instant>,
+    /// Whether manifests stay in memory between writes.
+    keeps: bool,
+    /// Manifests of the playable units.
     manifests: BTreeMap<Unit, Manifest>,
+    /// Manifests of the other published units.
+    ahead: BTreeMap<Unit, Manifest>,
+    read_ahead_at: Option<Instant>,
     /// Hashes of the playlists in the origin, by name.
     written: BTreeMap<String, BlobHash>,
 }
@@ -56,8 +66,7 @@ impl Growing {
         origin: &Origin,
     ) -> Result<Option<Duration>, Error> {
         let units = playlists::playable(generation);
-        let keeps = self.of.len() < KEPT_MAX || self.of.contains_key(&generation.id);
-        let grown = self.of.entry(generation.id).or_default();
+        let grown = self.state(generation.id);
         if units.len() <= grown.listed {
             return Ok(None);
         }
@@ -67,31 +76,105 @@ impl Growing {
             return Ok(Some(EVERY.saturating_sub(since)));
         }
         grown.at = Some(Instant::now());
-        for &unit in &units {
-            if let Entry::Vacant(vacant) = grown.manifests.entry(unit) {
-                vacant.insert(read(generation, unit, origin).await?);
-            }
+        for unit in &units {
+            grown.manifests.extend(grown.ahead.remove_entry(unit));
         }
+        let count = units.len();
+        read_missing(generation, units, &mut grown.manifests, origin).await?;
         let building = catalog.read(|catalog| Building::of(catalog, generation));
         let texts = playlists::growing(generation, &grown.manifests, building)?;
         if put(generation, texts, &mut grown.written, catalog, origin).await? {
-            grown.listed = units.len();
+            grown.listed = count;
         }
-        if !keeps {
+        if !grown.keeps {
             grown.manifests.clear();
         }
         Ok(None)
     }
 
-    /// The manifest of a unit, if it is cached.
-    pub(super) fn manifest(&self, generation: GenerationId, unit: Unit) -> Option<&Manifest> {
-        self.of.get(&generation)?.manifests.get(&unit)
+    /// Reads the manifests of newly published units, so that few are left to read when the last unit
+    /// arrives.
+    pub(super) async fn read_ahead(
+        &mut self,
+        generation: &Generation,
+        origin: &Origin,
+    ) -> Result<(), Error> {
+        let state = self.state(generation.id);
+        if !state.keeps || state.read_ahead_at.is_some_and(|at| at.elapsed() < EVERY) {
+            return Ok(());
+        }
+        state.read_ahead_at = Some(Instant::now());
+        let mut units: Vec<Unit> = generation.units.keys().copied().collect();
+        units.retain(|unit| {
+            playlists::is_published(generation, *unit) && !state.manifests.contains_key(unit)
+        });
+        match read_missing(generation, units, &mut state.ahead, origin).await {
+            // A missing manifest is handled when the generation is complete.
+            Err(Error::Origin(error)) if error.is_not_found() => Ok(()),
+            result => result,
+        }
     }
 
-    /// Drops the state of generations that are no longer being rendered.
-    pub(super) fn keep(&mut self, is_building: impl Fn(GenerationId) -> bool) {
-        self.of.retain(|id, _| is_building(*id));
+    /// Removes and returns the cached manifests of a generation.
+    pub(super) fn take_manifests(&mut self, id: GenerationId) -> BTreeMap<Unit, Manifest> {
+        let state = self.state(id);
+        let mut manifests = std::mem::take(&mut state.manifests);
+        manifests.append(&mut state.ahead);
+        manifests
     }
+
+    pub(super) fn forget(&mut self, id: GenerationId) {
+        self.of.remove(&id);
+    }
+
+    /// Forgets all other generations. Returns those for which this node has attempted a write.
+    pub(super) fn retain(&mut self, ids: &BTreeSet<GenerationId>) -> Vec<GenerationId> {
+        let mut written = Vec::new();
+        self.of.retain(|id, state| {
+            if !ids.contains(id) && state.at.is_some() {
+                written.push(*id);
+            }
+            ids.contains(id)
+        });
+        written
+    }
+
+    /// Discards all knowledge of the origin's contents.
+    pub(super) fn invalidate(&mut self) {
+        for state in self.of.values_mut() {
+            *state = PlaylistState {
+                at: state.at,
+                keeps: state.keeps,
+                ..PlaylistState::default()
+            };
+        }
+    }
+
+    fn state(&mut self, id: GenerationId) -> &mut PlaylistState {
+        let keeps = self.of.len() < KEPT_MAX;
+        let state = self.of.entry(id).or_default();
+        state.keeps |= keeps;
+        state
+    }
+}
+
+/// Reads the manifests of those `units` that `manifests` lacks, concurrently.
+pub(super) async fn read_missing(
+    generation: &Generation,
+    mut units: Vec<Unit>,
+    manifests: &mut BTreeMap<Unit, Manifest>,
+    origin: &Origin,
+) -> Result<(), Error> {
+    units.retain(|unit| !manifests.contains_key(unit));
+    let reads: Vec<_> = (units.iter())
+        .map(|&unit| read(generation, unit, origin))
+        .collect();
+    let found: Vec<Manifest> = stream::iter(reads)
+        .buffered(READS_AT_ONCE)
+        .try_collect()
+        .await?;
+    manifests.extend(units.into_iter().zip(found));
+    Ok(())
 }
 
 /// Reads the manifest of a unit from the origin.

@@ -1,6 +1,6 @@
 //! Publishes finished units to the origin, playlists last.
 //!
-//! A single loop compares the desired state in the catalogue with the origin. It can be stopped or
+//! The service compares the desired state in the catalogue with the origin. It can be stopped or
 //! killed at any point, and continues from there.
 
 pub mod audit_archive;
@@ -10,7 +10,6 @@ mod growing;
 pub mod missing;
 pub mod mounted;
 pub mod orphans;
-mod pending;
 pub mod plan;
 mod presence;
 mod retention;

@@ -27,7 +27,7 @@ const CHECKS_AT_ONCE: usize = 16;
 /// # Errors
 /// The store or the catalogue fails.
 pub(super) async fn render_missing(catalog: &Handle, origin: &Origin) -> Result<(), Error> {
-    let Some(cluster) = catalog.cluster().filter(|_| catalog.is_leader()) else {
+    let Some(cluster) = catalog.cluster() else {
         return Ok(());
     };
     if !origin.is_incomplete(cluster).await? {

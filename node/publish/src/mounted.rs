@@ -7,6 +7,7 @@ use catalog::render::generation::{Generation, Stage};
 use coordinator::raft::Handle;
 use media::hls::names;
 use node_core::origin::{self, Origin};
+use node_core::playlists;
 use protocol::id::{ClusterId, NodeId};
 use uuid::Uuid;
 
@@ -118,13 +119,29 @@ async fn sample_published(
 ) -> Result<(usize, usize), origin::Error> {
     let keys: Vec<String> = catalog.read(|catalog| {
         let sample = catalog.sample_of(Stage::Published, SAMPLE);
-        sample.map(|generation| last_written(generation)).collect()
+        let keys: Vec<String> = sample.map(|generation| last_written(generation)).collect();
+        if !keys.is_empty() {
+            return keys;
+        }
+        // Before the first video is complete, its units show whether the cluster already has an
+        // origin. Otherwise a new leader without the mount would start a second one.
+        let building = catalog.generations_in(Stage::Building);
+        let manifests = building.filter_map(|generation| first_manifest(generation));
+        manifests.take(SAMPLE).collect()
     });
     let mut found = 0;
     for key in &keys {
         found += usize::from(origin.size(key).await?.is_some());
     }
     Ok((keys.len(), found))
+}
+
+/// Key of the manifest of the first published unit.
+fn first_manifest(generation: &Generation) -> Option<String> {
+    let mut units = generation.units.keys().copied();
+    let unit = units.find(|unit| playlists::is_published(generation, *unit))?;
+    let name = names::unit_manifest(unit);
+    Some(names::key(generation.video, generation.id, &name))
 }
 
 async fn is_leaders(

@@ -29,14 +29,17 @@ pub enum Reason {
     Check,
     /// An unfinished multipart upload.
     Unfinished,
+    /// The generation is retired, and its grace period is skipped on request.
+    Retired,
 }
 
 impl Reason {
-    pub const ALL: [Self; 4] = [
+    pub const ALL: [Self; 5] = [
         Self::NoGeneration,
         Self::NotNamed,
         Self::Check,
         Self::Unfinished,
+        Self::Retired,
     ];
 
     /// Machine-readable identifier.
@@ -46,6 +49,7 @@ impl Reason {
             Self::NotNamed => "not_named",
             Self::Check => "check",
             Self::Unfinished => "unfinished",
+            Self::Retired => "retired",
         }
     }
 
@@ -56,6 +60,7 @@ impl Reason {
             Self::NotNamed => "left over from a failed attempt",
             Self::Check => "left over from an interrupted check of the origin",
             Self::Unfinished => "unfinished upload of a large object",
+            Self::Retired => "its video was deleted or rendered again",
         }
     }
 }
@@ -69,6 +74,8 @@ pub enum Classification {
     Orphan(Reason),
     /// The object is needed only if the manifests of this generation list it.
     Ask(GenerationId),
+    /// The object is removed with its generation, after the grace period for viewers.
+    Retired,
 }
 
 /// Classifies an object by its key. `check` is the folder used by origin checks.
@@ -94,6 +101,7 @@ pub fn classify(catalog: &Catalog, key: &str, check: &str) -> Classification {
                 Some(generation) if generation.stage == Stage::Published => {
                     Classification::Ask(generation_id)
                 }
+                Some(generation) if generation.stage == Stage::Retired => Classification::Retired,
                 Some(_) => Classification::Keep,
             }
         }
@@ -162,6 +170,6 @@ mod tests {
             .await
             .unwrap();
         // Retired generations are removed elsewhere, playlists first.
-        check(&key, Classification::Keep);
+        check(&key, Classification::Retired);
     }
 }

@@ -74,7 +74,7 @@ impl Presence {
             .await?;
         let there = origin.list(&format!("{FOLDER}/{cluster}")).await?;
         let missing: Vec<NodeId> = catalog.read(|catalog| {
-            let members = catalog.members().map(|node| node.id);
+            let members = catalog.permanent_members().map(|node| node.id);
             members
                 .filter(|node| !there.contains_key(&mark(cluster, *node)))
                 .collect()

@@ -1,6 +1,6 @@
 //! Removes unreferenced data: retired generations from the origin, and old units from the outbox.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::Path;
 use std::time::Duration;
@@ -33,8 +33,9 @@ impl GracePeriods {
             .is_some_and(|since| now.duration_since(*since) >= grace)
     }
 
-    pub(super) fn end(&mut self, generation: GenerationId) {
-        self.since.remove(&generation);
+    /// Forgets the generations that this or another node has removed.
+    pub(super) fn retain(&mut self, retired: &BTreeSet<GenerationId>) {
+        self.since.retain(|id, _| retired.contains(id));
     }
 }
 

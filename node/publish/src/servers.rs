@@ -24,7 +24,7 @@ use object_store::client::HttpRequestBody;
 use protocol::id::{BlobHash, GenerationId, VideoId};
 use tokio_util::sync::CancellationToken;
 
-use super::{OnWritten, Options, Service, fixture, sweep};
+use super::{Service, fixture, sweep};
 
 /// Default account of the Azurite emulator, with its publicly documented key.
 const ACCOUNT: &str = "devstoreaccount1";
@@ -228,12 +228,7 @@ async fn killed_in_the_middle(kind: ServerKind) {
         fixture::render(&catalog, made.0, outbox.path()).await;
         videos.push(made);
     }
-    let options = Options {
-        outbox: outbox.path().to_owned(),
-        retired_grace: Duration::ZERO,
-        growing: true,
-        keep: OnWritten::default(),
-    };
+    let options = fixture::options(outbox.path());
     let shutdown = CancellationToken::new();
     let service = Service::new(options.clone(), catalog.clone(), origin.clone());
     let running = tokio::spawn(service.run(shutdown.clone()));
@@ -283,6 +278,7 @@ async fn killed_in_the_middle(kind: ServerKind) {
     let all = sweep::Options {
         grace: Duration::ZERO,
         dry_run: false,
+        retired: false,
         list_max: 10,
         every: None,
     };
@@ -371,6 +367,7 @@ async fn an_abandoned_multipart_upload_is_removed() {
     let sweeping = |dry_run| sweep::Options {
         grace: Duration::ZERO,
         dry_run,
+        retired: false,
         list_max: 10,
         every: None,
     };

@@ -17,9 +17,8 @@ use protocol::media::Resolution;
 use tokio_util::sync::CancellationToken;
 
 use super::faults::{Fault, Faulty};
-use super::pending::Pending;
 use super::service::unit_folder;
-use super::{OnWritten, Options, Service, fixture, retention, uploader};
+use super::{OnWritten, Service, fixture, retention, uploader};
 
 struct Setup {
     outbox: tempfile::TempDir,
@@ -45,12 +44,7 @@ async fn setup() -> Setup {
 
 impl Setup {
     fn service(&self) -> Service {
-        let options = Options {
-            outbox: self.outbox.path().to_owned(),
-            retired_grace: Duration::ZERO,
-            growing: true,
-            keep: OnWritten::default(),
-        };
+        let options = fixture::options(self.outbox.path());
         Service::new(options, self.catalog.clone(), self.origin.clone())
     }
 
@@ -108,7 +102,7 @@ async fn published_files_are_added_to_the_viewer_cache() {
     let mut service = setup.service();
     let kept: std::sync::Arc<std::sync::Mutex<Vec<String>>> = std::sync::Arc::default();
     let heard = std::sync::Arc::clone(&kept);
-    service.options.keep = OnWritten::new(move |key, bytes| {
+    service.context.options.keep = OnWritten::new(move |key, bytes| {
         assert!(!bytes.is_empty());
         heard.lock().unwrap().push(key.to_owned());
     });
@@ -127,22 +121,19 @@ async fn published_files_are_added_to_the_viewer_cache() {
 async fn a_crash_between_any_two_steps_is_recovered() {
     let setup = setup().await;
     let mut service = setup.service();
-    let pending = setup.catalog.read(|c| Pending::of(c, fixture::ME, true));
+    let units: Vec<Unit> = setup.catalog.read(|c| {
+        let units = c.rendered_units_on(fixture::ME);
+        units.map(|(_, unit, _)| unit).collect()
+    });
     // Simulate a kill between writing the files and updating the catalogue, with one truncated
     // file.
-    for (generation, unit, _) in &pending.units {
-        let folder = unit_folder(setup.outbox.path(), generation.id, *unit);
+    let base = names::folder(setup.video, setup.generation);
+    for unit in units {
+        let folder = unit_folder(setup.outbox.path(), setup.generation, unit);
         let keep = OnWritten::default();
-        uploader::upload(
-            &setup.origin,
-            setup.video,
-            setup.generation,
-            *unit,
-            &folder,
-            &keep,
-        )
-        .await
-        .unwrap();
+        let uploaded = uploader::upload_files(&setup.origin, &base, unit, &folder, &keep).await;
+        let key = format!("{base}/{}", names::unit_manifest(unit));
+        setup.origin.put(&key, uploaded.unwrap().1).await.unwrap();
     }
     let keys = setup.keys().await;
     let segment = keys
@@ -202,14 +193,14 @@ async fn a_deleted_video_leaves_nothing_in_the_origin() {
     service.reconcile().await;
     let delete = Command::DeleteVideo { video: setup.video };
     setup.catalog.propose(Caller::Node, delete).await.unwrap();
-    service.options.retired_grace = Duration::from_hours(1);
+    service.context.options.retired_grace = Duration::from_hours(1);
     assert!(service.reconcile().await.fine);
     let keys = setup.keys().await;
     assert!(
         !keys.is_empty() && keys.iter().all(|key| Kind::of(key) != Some(Kind::Playlist)),
         "{keys:?}"
     );
-    service.options.retired_grace = Duration::ZERO;
+    service.context.options.retired_grace = Duration::ZERO;
     assert!(service.reconcile().await.fine);
     assert!(setup.keys().await.is_empty());
     assert!(
@@ -264,12 +255,7 @@ async fn live(
     origin: &Origin,
     until: impl Fn(&catalog::Catalog) -> bool,
 ) -> bool {
-    let options = Options {
-        outbox: outbox.to_owned(),
-        retired_grace: Duration::ZERO,
-        growing: true,
-        keep: OnWritten::default(),
-    };
+    let options = fixture::options(outbox);
     let mut service = Service::new(options, catalog.clone(), origin.clone());
     for _ in 0..20 {
         if catalog.read(&until) {
@@ -362,12 +348,7 @@ async fn a_video_can_be_watched_from_the_origin_while_it_renders() {
     let probe = fixture::long_probe();
     let (video, generation) = fixture::probed_as(&catalog, 1, "a.mov", b"original", probe).await;
     let origin = Origin::in_memory();
-    let options = Options {
-        outbox: outbox.path().to_owned(),
-        retired_grace: Duration::ZERO,
-        growing: true,
-        keep: OnWritten::default(),
-    };
+    let options = fixture::options(outbox.path());
     let mut service = Service::new(options, catalog.clone(), origin.clone());
     let media = names::key(video, generation, "720p/media.m3u8");
     let first = |unit| matches!(unit, Unit::Piece(0) | Unit::Audio(_));
@@ -409,12 +390,7 @@ async fn an_outage_loses_no_unit_and_is_not_probed_for_each_one() {
     let setup = setup().await;
     let store = Faulty::default();
     let origin = Origin::over(std::sync::Arc::new(store.clone()), true);
-    let options = Options {
-        outbox: setup.outbox.path().to_owned(),
-        retired_grace: Duration::ZERO,
-        growing: true,
-        keep: OnWritten::default(),
-    };
+    let options = fixture::options(setup.outbox.path());
     store.fail_at(0, Fault::Before);
     let shutdown = CancellationToken::new();
     let service = Service::new(options, setup.catalog.clone(), origin.clone());

@@ -9,7 +9,7 @@ use media::hls::names;
 use node_core::origin::Origin;
 use protocol::id::{GenerationId, VideoId};
 
-use super::{OnWritten, Options, Service, fixture, missing, sweep};
+use super::{Service, fixture, missing, sweep};
 
 /// A node with a catalogue, an outbox and the folder `shared`, into which storage is mounted.
 struct Node {
@@ -32,12 +32,7 @@ impl Node {
     fn start(&self) -> (Service, Origin) {
         let url = format!("file://{}", self.path("shared").display());
         let origin = Origin::open(&url, self.folder.path()).unwrap();
-        let options = Options {
-            outbox: self.path("outbox"),
-            retired_grace: Duration::ZERO,
-            growing: true,
-            keep: OnWritten::default(),
-        };
+        let options = fixture::options(&self.path("outbox"));
         let service = Service::new(options, self.catalog.clone(), origin.clone());
         (service, origin)
     }
@@ -101,6 +96,7 @@ async fn a_video_finished_while_storage_is_unmounted_is_published_later() {
     let options = sweep::Options {
         grace: Duration::ZERO,
         dry_run: false,
+        retired: false,
         list_max: 1,
         every: None,
     };
@@ -186,4 +182,21 @@ async fn everything_is_rendered_again_for_an_accepted_origin() {
     let segment = list.keys().find(|key| key.contains(".m4s")).unwrap();
     origin.delete(segment).await.unwrap();
     assert!(!missing::is_whole(&origin, &generation).await.unwrap());
+}
+
+#[tokio::test]
+async fn a_leader_without_the_mount_does_not_start_a_second_origin() {
+    let node = Node::new().await;
+    let (video, _) = node.video(1).await;
+    let (mut service, _) = node.start();
+    service.reconcile().await;
+    assert_eq!(node.status(video), Status::Rendering);
+    // The next leader has never seen the origin, and no video is complete yet.
+    node.mount("none", "storage");
+    std::fs::remove_file(node.path("origin.json")).unwrap();
+    let (mut service, origin) = node.start();
+    service.reconcile().await;
+    assert!(is_empty(&node.path("shared")));
+    let problem = origin.publish_problem().unwrap();
+    assert!(problem.contains("is empty"), "{problem}");
 }

@@ -13,8 +13,8 @@ use bytes::Bytes;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use media::hls::names::Kind;
 use media::hls::{manifest, names};
-use node_core::origin::{self, Headers, Origin, PutReceipt};
-use protocol::id::{BlobHash, GenerationId, VideoId};
+use node_core::origin::{self, Headers, ObjectInfo, Origin, PutReceipt};
+use protocol::id::BlobHash;
 use protocol::job::Unit;
 use protocol::media::manifest::{Manifest, Object};
 
@@ -73,45 +73,55 @@ pub(super) enum Error {
     Bytes { key: String },
 }
 
-impl Error {
-    /// Whether all other units would fail as well.
-    pub(super) fn is_outage(&self) -> bool {
-        matches!(self, Self::Origin(error) if error.is_outage())
-    }
-}
-
-/// Writes all of `folder`, the unit's folder in the outbox, to the origin. The unit is durable once
-/// this returns.
+/// Writes the files in `folder`, the unit's folder in the outbox, below `base` in the origin.
+/// Returns the manifest and its bytes, for [`write_manifest`].
 ///
 /// # Errors
 /// [`Error::Lost`] if the outbox does not match its manifest; all other errors may be temporary.
-pub(super) async fn upload(
+pub(super) async fn upload_files(
     origin: &Origin,
-    video: VideoId,
-    generation: GenerationId,
+    base: &str,
     unit: Unit,
     folder: &Path,
     keep: &OnWritten,
-) -> Result<Manifest, Error> {
+) -> Result<(Manifest, Bytes), Error> {
     let bytes = read(folder.join(Manifest::FILE_NAME), manifest::BYTES_MAX).await?;
     let manifest = manifest::parse(unit, &bytes).map_err(|error| Error::Lost(error.to_string()))?;
-    let base = names::folder(video, generation);
-    let present = present(origin, &base, &manifest).await?;
+    let present = present(origin, base, &manifest).await?;
     let puts: Vec<_> = plan::puts(&manifest, &present)
         .into_iter()
-        .map(|object| put(origin, &base, folder, object, keep))
+        .map(|object| put(origin, base, folder, object, keep))
         .collect();
     stream::iter(puts)
         .buffer_unordered(CONCURRENCY)
         .try_collect::<()>()
         .await?;
-    // Write the manifest last, so that everything it lists exists when it is read.
-    let name = names::unit_manifest(unit);
-    let key = format!("{base}/{name}");
-    let (hash, size_bytes) = (BlobHash::of(&bytes), bytes.len() as u64);
-    let written = origin.put_with(&key, bytes, headers(&name)).await?;
-    verify_put(origin, key, size_bytes, hash, &written).await?;
-    Ok(manifest)
+    Ok((manifest, bytes))
+}
+
+/// Writes a unit's manifest, unless the object has changed since `standing` was read and the store
+/// can detect that. Call it last, so that everything it lists exists when it is read.
+///
+/// # Errors
+/// The store fails, or has another manifest.
+pub(super) async fn write_manifest(
+    origin: &Origin,
+    key: &str,
+    bytes: Bytes,
+    standing: Option<ObjectInfo>,
+) -> Result<(), Error> {
+    let (copy, headers) = (bytes.clone(), headers(key));
+    if standing.is_some() {
+        origin.replace(key, copy, headers, standing).await?;
+    } else {
+        origin.create(key, copy, headers).await?;
+    }
+    // A rejected write is fine if the content is the same, as it is after a retried request.
+    if origin.get(key, manifest::BYTES_MAX).await? == bytes {
+        return Ok(());
+    }
+    let key = key.to_owned();
+    Err(Error::Bytes { key })
 }
 
 /// Returns the objects of the unit that are already in the origin.
@@ -245,7 +255,7 @@ async fn verify_put(
         match stream.try_next().await {
             Ok(Some(bytes)) => drop(hasher.update(&bytes)),
             Ok(None) if BlobHash::from(hasher.finalize()) == hash => return Ok(()),
-            // Truncated or different content: the next round writes it again.
+            // Truncated or different content: the next attempt writes it again.
             _ => return Err(Error::Bytes { key }),
         }
     }

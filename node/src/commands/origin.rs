@@ -37,6 +37,11 @@ pub(crate) struct SweepArgs {
     /// List the unused files, without deleting them.
     #[arg(long)]
     dry_run: bool,
+    /// Also delete the files of permanently deleted videos and replaced renditions now.
+    ///
+    /// They are normally kept for `origin.retired_grace`, for viewers who are still playing them.
+    #[arg(long)]
+    retired: bool,
     /// Maximum number of files to list. The rest are only counted.
     #[arg(long, value_name = "N", default_value_t = 1000)]
     limit: usize,
@@ -180,6 +185,7 @@ async fn sweep(shared: &Shared, args: &SweepArgs) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let begin = BeginSweep {
         dry_run: args.dry_run,
+        retired: args.retired,
         limit: Some(args.limit),
     };
     let mut sweeps: Sweeps = client.post_json("/origin/sweep", &begin).await?;

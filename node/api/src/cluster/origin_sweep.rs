@@ -41,6 +41,7 @@ pub(crate) async fn begin(
     let options = Options {
         grace: api.sweeping.grace,
         dry_run: wanted.dry_run,
+        retired: wanted.retired,
         list_max: wanted.limit.unwrap_or(LISTED).min(sweep::LISTED_MAX),
         every: None,
     };

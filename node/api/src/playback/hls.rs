@@ -307,15 +307,29 @@ pub(crate) async fn manifests(
     // A day of video has megabytes of manifests, so only a few requests may hold them at once.
     let _permit = api.transient.manifest_readers.acquire().await;
     let mut manifests = BTreeMap::new();
-    for &unit in units {
-        let name = names::unit_manifest(unit);
-        let key = names::key(generation.video, generation.id, &name);
-        let bytes = whole(api, &key, hls::manifest::BYTES_MAX).await?;
-        let manifest = hls::manifest::parse(unit, &bytes)
-            .map_err(|error| Error::internal("read a segment manifest", &error))?;
-        manifests.insert(unit, manifest);
+    for batch in units.chunks(MANIFESTS_AT_ONCE) {
+        let mut reads = Vec::new();
+        for &unit in batch {
+            reads.push(read_manifest(api, generation, unit));
+        }
+        manifests.extend(futures::future::try_join_all(reads).await?);
     }
     Ok(manifests)
+}
+
+/// Number of manifests that one request reads concurrently.
+const MANIFESTS_AT_ONCE: usize = 16;
+
+async fn read_manifest(
+    api: &Api,
+    generation: &Generation,
+    unit: Unit,
+) -> Result<(Unit, Manifest), Error> {
+    let key = names::key(generation.video, generation.id, &names::unit_manifest(unit));
+    let bytes = whole(api, &key, hls::manifest::BYTES_MAX).await?;
+    let manifest = hls::manifest::parse(unit, &bytes)
+        .map_err(|error| Error::internal("read a segment manifest", &error))?;
+    Ok((unit, manifest))
 }
 
 /// Reads an object through the edge cache, or directly from the origin if it is too large for the

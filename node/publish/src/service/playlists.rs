@@ -1,6 +1,6 @@
-//! Writes the playlists of complete videos, which makes them playable.
+//! Writes the playlists of videos: growing ones while they render, then the final ones.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,41 +11,150 @@ use catalog::playback::DeliveryCommand;
 use catalog::render::generation::{Generation, Stage};
 use coordinator::raft;
 use media::hls::names;
-use node_core::origin;
+use node_core::origin::{self, Origin};
 use node_core::playlists;
 use protocol::id::GenerationId;
-use tokio::time::Instant;
+use protocol::job::Unit;
+use protocol::media::manifest::Manifest;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
 use tracing::{debug, info, warn};
 
-use super::{Error, Service};
-use crate::{growing, uploader};
+use super::{Context, Error, RETRY_AFTER, Round, TICK, next_change};
+use crate::growing::{self, Growing};
+use crate::uploader;
 
 /// Delay before the playlists of a complete video are checked again. Applies to stores without
 /// conditional puts, which cannot reject a delayed write of an older version.
 const RESTORE_AFTER: Duration = Duration::from_mins(2);
 
-impl Service {
-    /// Writes the playlists of a generation whose units are all in the origin.
-    pub(super) async fn publish_playlists(&mut self, generation: &Generation) -> Result<(), Error> {
-        let written = self.write_playlists(generation, true).await;
-        if !self.is_still_mounted().await? {
-            return Ok(());
+/// Delay of an additional check by a node that lost its turn. Its write may have been stuck until
+/// the mount recovered just now.
+const RESTORE_OWN_AFTER: Duration = Duration::from_secs(2);
+
+#[derive(Debug, Default)]
+pub(super) struct Writer {
+    growing: Growing,
+    /// Scheduled checks of final playlists.
+    restores: BTreeSet<(Instant, GenerationId)>,
+}
+
+impl Writer {
+    /// Writes playlists while `is_ours` is true. Never returns.
+    pub(super) async fn run(mut self, context: &Context, is_ours: watch::Receiver<bool>) {
+        let mut changes = context.catalog.changes();
+        loop {
+            let began = Instant::now();
+            let can_write = *is_ours.borrow() && context.origin.read_problem().is_none();
+            let mut longest = TICK;
+            if can_write {
+                let round = Box::pin(self.step(context)).await;
+                longest = round.soon.map_or(TICK, |soon| soon.min(TICK));
+                if !round.fine {
+                    sleep(RETRY_AFTER).await;
+                }
+            } else {
+                self.invalidate();
+            }
+            next_change(&mut changes, began, longest).await;
         }
+    }
+
+    /// Discards everything cached from the origin, which may be a different one when it returns.
+    pub(super) fn invalidate(&mut self) {
+        self.growing.invalidate();
+    }
+
+    /// Writes all playlists that are due.
+    pub(super) async fn step(&mut self, context: &Context) -> Round {
+        let mut building: Vec<Arc<Generation>> = Vec::new();
+        if context.is_writer() {
+            context.catalog.read(|catalog| {
+                building.extend(catalog.generations_in(Stage::Building).map(Arc::clone));
+            });
+        }
+        let ids = building.iter().map(|generation| generation.id).collect();
+        for id in self.growing.retain(&ids) {
+            self.restore_later(context, id, RESTORE_OWN_AFTER);
+            self.restore_later(context, id, RESTORE_AFTER);
+        }
+        // Complete videos go first.
+        building.sort_by_cached_key(|generation| !generation.is_whole());
+        let mut round = Round {
+            fine: true,
+            soon: None,
+        };
+        for generation in &building {
+            match self.update(context, generation).await {
+                Ok(soon) => round.soon = round.soon.into_iter().chain(soon).min(),
+                Err(error) => {
+                    warn!(generation = %generation.id, video = %generation.video, %error, "cannot write playlists");
+                    round.fine = false;
+                    if matches!(&error, Error::Origin(error) if error.is_outage()) {
+                        break;
+                    }
+                }
+            }
+        }
+        if let Err(error) = self.restore(context).await {
+            warn!(%error, "cannot check playlists again");
+            round.fine = false;
+        }
+        if !round.fine {
+            context.failure.notify_one();
+        }
+        round
+    }
+
+    /// Updates the playlists of one generation. If that has to be postponed, returns the delay.
+    async fn update(
+        &mut self,
+        context: &Context,
+        generation: &Generation,
+    ) -> Result<Option<Duration>, Error> {
+        let Context {
+            options,
+            catalog,
+            origin,
+            ..
+        } = context;
+        if generation.is_whole() {
+            self.publish(context, generation).await?;
+            return Ok(None);
+        }
+        if generation.is_file() {
+            return Ok(None);
+        }
+        let soon = if options.growing {
+            self.growing.write(generation, catalog, origin).await?
+        } else {
+            None
+        };
+        self.growing.read_ahead(generation, origin).await?;
+        Ok(soon)
+    }
+
+    /// Writes the playlists of a generation whose units are all in the origin, and publishes it.
+    async fn publish(&mut self, context: &Context, generation: &Generation) -> Result<(), Error> {
+        let cached = self.growing.take_manifests(generation.id);
+        let written = write(&context.origin, generation, cached, true).await;
+        context.confirm_mounted().await?;
         match written {
             Err(Error::Origin(error)) if error.is_not_found() => {
-                return self.render_again(generation, &error).await;
+                self.growing.forget(generation.id);
+                return render_again(context, generation, &error).await;
             }
             written => written?,
         }
         let command = Command::PublishGeneration {
             generation: generation.id,
         };
-        match self.catalog.propose(Caller::Node, command).await {
+        match context.catalog.propose(Caller::Node, command).await {
             Ok(_) => {
                 info!(video = %generation.video, generation = %generation.id, "video published");
-                let may_be_overwritten = self.options.growing && !self.origin.has_conditional_put();
-                if may_be_overwritten && !generation.is_of_clip() {
-                    self.written_at.insert(generation.id, Instant::now());
+                self.growing.forget(generation.id);
+                if !generation.is_file() {
+                    self.restore_later(context, generation.id, RESTORE_AFTER);
                 }
                 Ok(())
             }
@@ -57,80 +166,80 @@ impl Service {
         }
     }
 
-    /// Schedules a new render of all units of a generation whose files in the origin are lost.
-    async fn render_again(
-        &self,
-        generation: &Generation,
-        error: &origin::Error,
-    ) -> Result<(), Error> {
-        let id = generation.id;
-        warn!(video = %generation.video, generation = %id, %error, "the published files of a video are missing, re-rendering it");
-        // The catalogue can only revert a fully published generation, so publish it first.
-        let lose = DeliveryCommand::LoseGeneration { generation: id };
-        for command in [
-            Command::PublishGeneration { generation: id },
-            Command::Delivery(lose),
-        ] {
-            match self.catalog.propose(Caller::Node, command).await {
-                Ok(_) => {}
-                Err(raft::Error::Rejected(rejection)) => {
-                    debug!(generation = %id, %rejection, "the generation is no longer needed");
-                    return Ok(());
-                }
-                Err(error) => return Err(error.into()),
-            }
+    fn restore_later(&mut self, context: &Context, id: GenerationId, delay: Duration) {
+        if context.options.growing && !context.origin.has_conditional_put() {
+            self.restores.insert((Instant::now() + delay, id));
         }
-        Ok(())
     }
 
-    /// Writes the playlists of a complete generation: all of them, or only those that differ.
-    async fn write_playlists(&self, generation: &Generation, all: bool) -> Result<(), Error> {
-        let mut manifests = BTreeMap::new();
-        for &unit in generation.units.keys() {
-            let manifest = match self.growing.manifest(generation.id, unit) {
-                Some(manifest) => manifest.clone(),
-                None => growing::read(generation, unit, &self.origin).await?,
-            };
-            manifests.insert(unit, manifest);
-        }
-        for (name, text) in playlists::whole(generation, &manifests)? {
-            let key = names::key(generation.video, generation.id, &name);
-            if !all
-                && self
-                    .origin
-                    .get(&key, text.len() as u64)
-                    .await
-                    .ok()
-                    .as_deref()
-                    == Some(text.as_bytes())
-            {
-                continue;
-            }
-            let headers = uploader::headers(&name);
-            self.origin
-                .put_with(&key, Bytes::from(text), headers)
-                .await?;
-        }
-        Ok(())
-    }
-
-    /// Restores playlists that a deposed leader may have overwritten with older versions.
-    pub(super) async fn restore_playlists(&mut self) -> Result<(), Error> {
-        let due = |at: &Instant| at.elapsed() >= RESTORE_AFTER;
-        let due: Vec<GenerationId> = (self.written_at.iter())
-            .filter(|(_, at)| due(at))
-            .map(|(id, _)| *id)
-            .collect();
-        for id in due {
-            let generation = self.catalog.read(|catalog| {
+    /// Restores final playlists that a delayed write may have replaced with growing ones.
+    async fn restore(&mut self, context: &Context) -> Result<(), Error> {
+        while let Some(&(due, id)) = self.restores.first()
+            && due <= Instant::now()
+        {
+            let generation = context.catalog.read(|catalog| {
                 let generation = catalog.generation(id).map(Arc::clone);
                 generation.filter(|generation| generation.stage == Stage::Published)
             });
-            if let Some(generation) = generation {
-                self.write_playlists(&generation, false).await?;
+            self.restores.pop_first();
+            if let Some(generation) = generation
+                && let Err(error) =
+                    write(&context.origin, &generation, BTreeMap::new(), false).await
+            {
+                self.restore_later(context, id, RESTORE_AFTER);
+                return Err(error);
             }
-            self.written_at.remove(&id);
         }
         Ok(())
     }
+}
+
+/// Schedules a new render of all units of a generation whose files in the origin are lost.
+async fn render_again(
+    context: &Context,
+    generation: &Generation,
+    error: &origin::Error,
+) -> Result<(), Error> {
+    let id = generation.id;
+    warn!(video = %generation.video, generation = %id, %error, "the published files of a video are missing, re-rendering it");
+    // The catalogue can only revert a fully published generation, so publish it first.
+    let lose = DeliveryCommand::LoseGeneration { generation: id };
+    for command in [
+        Command::PublishGeneration { generation: id },
+        Command::Delivery(lose),
+    ] {
+        match context.catalog.propose(Caller::Node, command).await {
+            Ok(_) => {}
+            Err(raft::Error::Rejected(rejection)) => {
+                debug!(generation = %id, %rejection, "the generation is no longer needed");
+                return Ok(());
+            }
+            Err(error) => return Err(error.into()),
+        }
+    }
+    Ok(())
+}
+
+/// Writes the playlists of a complete generation: all of them, or only those that differ.
+/// `manifests` has those that were already read.
+async fn write(
+    origin: &Origin,
+    generation: &Generation,
+    mut manifests: BTreeMap<Unit, Manifest>,
+    all: bool,
+) -> Result<(), Error> {
+    let units: Vec<Unit> = generation.units.keys().copied().collect();
+    growing::read_missing(generation, units, &mut manifests, origin).await?;
+    for (name, text) in playlists::whole(generation, &manifests)? {
+        let key = names::key(generation.video, generation.id, &name);
+        if !all {
+            let found = origin.get(&key, text.len() as u64).await;
+            if found.is_ok_and(|found| found == text) {
+                continue;
+            }
+        }
+        let headers = uploader::headers(&name);
+        origin.put_with(&key, Bytes::from(text), headers).await?;
+    }
+    Ok(())
 }

@@ -35,6 +35,8 @@ pub struct Options {
     pub grace: Duration,
     /// Report the removable objects without removing them.
     pub dry_run: bool,
+    /// Also remove the objects of retired generations, whatever their age.
+    pub retired: bool,
     /// Number of objects to list in the report.
     pub list_max: usize,
     /// Interval between sweeps, if this is a scheduled one.
@@ -159,11 +161,12 @@ impl Sweep<'_> {
                 {
                     Some(Reason::NotNamed)
                 }
+                Classification::Retired => self.options.retired.then_some(Reason::Retired),
                 Classification::Keep | Classification::Ask(_) => None,
             };
             match reason {
                 None => self.report.needed.add(found.size_bytes),
-                Some(_) if self.is_young(found.modified_ms) => {
+                Some(reason) if reason != Reason::Retired && self.is_young(found.modified_ms) => {
                     self.report.young.add(found.size_bytes);
                 }
                 Some(reason) => orphans.push(Listed {

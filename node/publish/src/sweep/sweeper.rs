@@ -146,6 +146,7 @@ impl LeaderTask for Periodic {
             let options = Options {
                 grace: self.grace,
                 dry_run: false,
+                retired: false,
                 list_max: 100,
                 every: Some(self.every),
             };

@@ -5,12 +5,13 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::library::video::Status;
 
-use super::super::{OnWritten, Options as PublishOptions, Service, fixture};
+use super::super::{Service, fixture};
 use super::*;
 
 const ALL_OLD: Options = Options {
     grace: Duration::ZERO,
     dry_run: false,
+    retired: false,
     list_max: 2,
     every: None,
 };
@@ -23,12 +24,7 @@ async fn only_old_unreferenced_objects_are_removed() {
     fixture::render(&catalog, video, outbox.path()).await;
     let (building, _) = fixture::probed(&catalog, 2, "b.mov", b"another").await;
     let origin = Origin::in_memory();
-    let options = PublishOptions {
-        outbox: outbox.path().to_owned(),
-        retired_grace: Duration::ZERO,
-        growing: true,
-        keep: OnWritten::default(),
-    };
+    let options = fixture::options(outbox.path());
     let mut service = Service::new(options, catalog.clone(), origin.clone());
     for _ in 0..3 {
         service.reconcile().await;
@@ -87,12 +83,7 @@ async fn nothing_is_removed_if_manifests_cannot_be_read() {
     let (video, generation) = fixture::probed(&catalog, 1, "a.mov", b"original").await;
     fixture::render(&catalog, video, outbox.path()).await;
     let origin = Origin::in_memory();
-    let options = PublishOptions {
-        outbox: outbox.path().to_owned(),
-        retired_grace: Duration::ZERO,
-        growing: true,
-        keep: OnWritten::default(),
-    };
+    let options = fixture::options(outbox.path());
     let mut service = Service::new(options, catalog.clone(), origin.clone());
     for _ in 0..3 {
         service.reconcile().await;

@@ -11,6 +11,10 @@ use crate::time::Timestamp;
 pub struct BeginSweep {
     /// Report what would be deleted, and delete nothing.
     pub dry_run: bool,
+    /// Also delete the files of permanently deleted videos and replaced renditions, without waiting
+    /// for `origin.retired_grace`. This interrupts viewers who are still playing them.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub retired: bool,
     /// Number of objects to list in the result, at most 10000; 1000 if left out.
     pub limit: Option<usize>,
 }
@@ -60,7 +64,7 @@ pub struct Sum {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Reason {
-    /// `no_generation`, `not_named`, `check` or `unfinished`.
+    /// `no_generation`, `not_named`, `check`, `unfinished` or `retired`.
     pub reason: String,
     /// Explanation of the reason.
     pub text: String,

@@ -1,0 +1,150 @@
+//! Removes retired generations from the origin and unneeded folders from the outbox.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::render::generation::{Generation, Stage};
+use coordinator::raft;
+use media::hls::names;
+use protocol::id::GenerationId;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep};
+use tracing::{info, warn};
+
+use super::{Context, Error, RETRY_AFTER, TICK, next_change};
+use crate::missing;
+use crate::retention::{self, GracePeriods};
+
+/// Interval between checks of the outbox, and checks for a newly accepted origin.
+const CHECK_EVERY: Duration = Duration::from_secs(10);
+
+/// Pause after each pass, which reads all retired generations.
+const PAUSE: Duration = Duration::from_millis(250);
+
+/// Maximum number of outbox folders to check at a time.
+const OUTBOX_MAX: usize = 10_000;
+
+#[derive(Debug, Default)]
+pub(super) struct Cleanup {
+    waiting: GracePeriods,
+}
+
+impl Cleanup {
+    /// Never returns. The origin is changed only while `is_ours` is true.
+    pub(super) async fn run(mut self, context: &Context, is_ours: watch::Receiver<bool>) {
+        let mut changes = context.catalog.changes();
+        let mut check_at = Instant::now();
+        loop {
+            let began = Instant::now();
+            let can_change = *is_ours.borrow();
+            if began >= check_at {
+                check_at = began + CHECK_EVERY;
+                if let Err(error) = clean_outbox(context).await {
+                    warn!(%error, "cannot clean up the outbox");
+                }
+                if can_change {
+                    render_missing(context).await;
+                }
+            }
+            let is_fine = !can_change || self.retire_all(context).await;
+            sleep(if is_fine { PAUSE } else { RETRY_AFTER }).await;
+            next_change(&mut changes, began, TICK).await;
+        }
+    }
+
+    /// Removes retired generations, if that is this node's task. Returns false after a failure.
+    pub(super) async fn retire_all(&mut self, context: &Context) -> bool {
+        if !context.is_writer() {
+            return true;
+        }
+        let retired: Vec<Arc<Generation>> = context.catalog.read(|catalog| {
+            let retired = catalog.generations_in(Stage::Retired);
+            retired.map(Arc::clone).collect()
+        });
+        let ids: BTreeSet<GenerationId> = retired.iter().map(|generation| generation.id).collect();
+        self.waiting.retain(&ids);
+        let mut is_fine = true;
+        for generation in &retired {
+            if let Err(error) = self.retire(context, generation).await {
+                warn!(generation = %generation.id, video = %generation.video, %error, "cannot remove a retired generation");
+                context.failure.notify_one();
+                is_fine = false;
+                if matches!(&error, Error::Origin(error) if error.is_outage()) {
+                    break;
+                }
+            }
+        }
+        is_fine
+    }
+
+    /// Removes a retired generation from the origin: playlists now, the rest after the grace
+    /// period.
+    async fn retire(&mut self, context: &Context, generation: &Generation) -> Result<(), Error> {
+        let id = generation.id;
+        if self.waiting.is_new(id) {
+            retention::close(&context.origin, &names::folder(generation.video, id)).await?;
+            self.waiting.begin(id, Instant::now());
+        }
+        let grace = context.options.retired_grace;
+        if !self.waiting.is_over(id, grace, Instant::now()) {
+            return Ok(());
+        }
+        let base = names::folder(generation.video, id);
+        let objects = retention::sweep(&context.origin, &base).await?;
+        let forget = Command::ForgetGeneration { generation: id };
+        match context.catalog.propose(Caller::Node, forget).await {
+            Ok(_) | Err(raft::Error::Rejected(_)) => {}
+            Err(error) => return Err(error.into()),
+        }
+        info!(video = %generation.video, generation = %id, objects, "removed a retired generation");
+        Ok(())
+    }
+}
+
+/// Re-renders the files that a newly accepted origin lacks, if that is this node's task. Returns
+/// false after a failure.
+pub(super) async fn render_missing(context: &Context) -> bool {
+    if context.is_writer()
+        && let Err(error) = missing::render_missing(&context.catalog, &context.origin).await
+    {
+        warn!(%error, "cannot check for files missing from the origin");
+        return false;
+    }
+    true
+}
+
+/// Removes outbox folders of generations that are deleted, retired or published.
+pub(super) async fn clean_outbox(context: &Context) -> Result<(), Error> {
+    let outbox = &context.options.outbox;
+    let failed = |path: &Path| {
+        let path = path.to_owned();
+        move |source| Error::Outbox { path, source }
+    };
+    let found = retention::outbox(outbox, OUTBOX_MAX)
+        .await
+        .map_err(failed(outbox))?;
+    if found.is_empty() {
+        return Ok(());
+    }
+    // Wait until the catalogue is up to date. Otherwise it may lack a generation that this node is
+    // working on.
+    context.catalog.linearize().await?;
+    for generation in found {
+        let dead = context.catalog.read(|catalog| {
+            catalog
+                .generation(generation)
+                .is_none_or(|generation| generation.stage != Stage::Building)
+        });
+        if dead {
+            let folder = outbox.join(generation.to_string());
+            retention::remove_folder(&folder)
+                .await
+                .map_err(failed(&folder))?;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,123 @@
+//! Pure: chooses the next unit to publish, with backoff after failures.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::time::Duration;
+
+use protocol::id::{GenerationId, VideoId};
+use protocol::job::Unit;
+use tokio::time::Instant;
+
+/// Number of units published concurrently: enough to keep the origin's concurrent writes busy while
+/// some units wait for the catalogue.
+const UNITS_AT_ONCE: usize = 16;
+
+/// Initial backoff after a failure; it doubles with each further one.
+const BACKOFF: Duration = Duration::from_secs(2);
+const BACKOFF_MAX: Duration = Duration::from_secs(15);
+
+/// A unit in this node's outbox.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Finished {
+    pub(super) video: VideoId,
+    pub(super) generation: GenerationId,
+    pub(super) unit: Unit,
+    pub(super) epoch: u32,
+}
+
+/// Omits the epoch, because all attempts at a unit use the same folder.
+type Key = (GenerationId, Unit);
+
+/// Result of publishing one unit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Outcome {
+    Done,
+    Failed,
+    /// The origin is unavailable, for other units as well.
+    Outage,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Queue {
+    waiting: VecDeque<Finished>,
+    running: BTreeSet<Key>,
+    failed: BTreeMap<Key, Backoff>,
+    outage: Option<Backoff>,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Backoff {
+    delay: Duration,
+    until: Instant,
+}
+
+impl Finished {
+    const fn key(self) -> Key {
+        (self.generation, self.unit)
+    }
+}
+
+impl Queue {
+    /// Replaces the waiting units with those of `all` that are not running or backing off.
+    pub(super) fn refill(&mut self, all: Vec<Finished>, now: Instant) {
+        if !self.failed.is_empty() {
+            let keys: BTreeSet<Key> = all.iter().map(|unit| unit.key()).collect();
+            self.failed.retain(|key, _| keys.contains(key));
+        }
+        let is_due = |unit: &Finished| {
+            let backoff = self.failed.get(&unit.key());
+            !self.running.contains(&unit.key()) && backoff.is_none_or(|it| it.until <= now)
+        };
+        self.waiting = all.into_iter().filter(is_due).collect();
+    }
+
+    /// Takes the next unit, if one can start now. During an outage, one unit is tried at a time.
+    pub(super) fn start(&mut self, now: Instant) -> Option<Finished> {
+        let limit = match self.outage {
+            None => UNITS_AT_ONCE,
+            Some(backoff) => usize::from(backoff.until <= now),
+        };
+        if self.running.len() >= limit {
+            return None;
+        }
+        let unit = self.waiting.pop_front()?;
+        self.running.insert(unit.key());
+        Some(unit)
+    }
+
+    pub(super) fn finish(&mut self, unit: Finished, outcome: Outcome, now: Instant) {
+        let key = unit.key();
+        self.running.remove(&key);
+        match outcome {
+            Outcome::Done => self.outage = None,
+            Outcome::Failed => {
+                let previous = self.failed.get(&key).copied();
+                self.failed.insert(key, Backoff::after(previous, now));
+            }
+            // Units that fail together count as one failure.
+            Outcome::Outage if self.outage.is_some_and(|backoff| backoff.until > now) => {}
+            Outcome::Outage => self.outage = Some(Backoff::after(self.outage, now)),
+        }
+    }
+
+    /// Ends all backoffs, because the origin has recovered.
+    pub(super) fn resume(&mut self) {
+        self.outage = None;
+        self.failed.clear();
+    }
+}
+
+impl Backoff {
+    fn after(previous: Option<Self>, now: Instant) -> Self {
+        let delay = previous.map_or(BACKOFF, |previous| (previous.delay * 2).min(BACKOFF_MAX));
+        Self {
+            delay,
+            until: now + delay,
+        }
+    }
+}

@@ -1,0 +1,250 @@
+//! Tests of the running service with an origin that is slow, full or written to by another node.
+
+use bytes::Bytes;
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::library::video::Status;
+use media::hls::names;
+use protocol::cluster::node_status::StatusReport;
+use protocol::id::VideoId;
+use protocol::media::manifest::Manifest;
+use tokio::time::sleep;
+
+use super::queue::{Finished, Outcome, Queue};
+use super::*;
+use crate::faults::{Fault, Faulty};
+use crate::{fixture, sweep};
+
+struct Setup {
+    outbox: tempfile::TempDir,
+    catalog: Handle,
+    store: Faulty,
+    origin: Origin,
+    statuses: watch::Sender<Table>,
+}
+
+impl Setup {
+    /// The store has no conditional puts, like a folder.
+    async fn new() -> Self {
+        let store = Faulty::default();
+        Self {
+            outbox: tempfile::tempdir().unwrap(),
+            catalog: fixture::library().await,
+            origin: Origin::over(Arc::new(store.clone()), false),
+            store,
+            statuses: watch::Sender::default(),
+        }
+    }
+
+    fn service(&self) -> Service {
+        let options = Options {
+            retired_grace: Duration::from_hours(26),
+            statuses: self.statuses.subscribe(),
+            ..fixture::options(self.outbox.path())
+        };
+        Service::new(options, self.catalog.clone(), self.origin.clone())
+    }
+
+    fn start(&self) {
+        tokio::spawn(self.service().run(CancellationToken::new()));
+    }
+
+    async fn video(&self, number: u128) -> (VideoId, GenerationId) {
+        let name = format!("{number}.mov");
+        let made = fixture::probed(&self.catalog, number, &name, &number.to_be_bytes()).await;
+        fixture::render(&self.catalog, made.0, self.outbox.path()).await;
+        made
+    }
+
+    fn status(&self, video: VideoId) -> Status {
+        self.catalog.read(|c| c.video(video).unwrap().status)
+    }
+
+    /// Reports that this node, the leader, can't publish, and that another voter can.
+    async fn lose_turn(&self) {
+        let other = NodeId(2);
+        let node = Box::new(testkit::cluster::voter(other));
+        let announce = Command::AnnounceNode { node };
+        self.catalog.propose(Caller::Node, announce).await.unwrap();
+        let mut own = StatusReport::empty(fixture::ME, now());
+        own.publish_problem.0 = Some("the origin is not responding".to_owned());
+        let reports = [
+            (fixture::ME, own),
+            (other, StatusReport::empty(other, now())),
+        ];
+        self.statuses.send_replace(Arc::new(reports.into()));
+    }
+}
+
+async fn seconds(count: u64) {
+    sleep(Duration::from_secs(count)).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_stuck_unit_does_not_delay_later_videos() {
+    let setup = Setup::new().await;
+    let (stuck, _) = setup.video(1).await;
+    setup.store.stall(&format!("hls/{stuck}/"));
+    setup.start();
+    seconds(5).await;
+    let (later, _) = setup.video(2).await;
+    seconds(1).await;
+    assert_eq!(setup.status(stuck), Status::Rendering);
+    assert_eq!(setup.status(later), Status::Ready);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_idle_node_reports_a_lasting_problem_and_its_end() {
+    let setup = Setup::new().await;
+    setup.store.fail_at(0, Fault::Before);
+    setup.start();
+    sleep(Duration::from_millis(500)).await;
+    assert_eq!(setup.origin.publish_problem(), None, "one failed request");
+    seconds(1).await;
+    let problem = setup.origin.publish_problem().unwrap();
+    assert!(problem.contains("cannot be written (HTTP 503"), "{problem}");
+    setup.store.heal();
+    seconds(6).await;
+    assert_eq!(setup.origin.publish_problem(), None);
+    assert!(setup.origin.list("nodes").await.unwrap().is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_full_origin_is_reported_and_can_be_emptied() {
+    let setup = Setup::new().await;
+    let (old, generation) = setup.video(1).await;
+    setup.start();
+    seconds(2).await;
+    // Small objects still fit, but a manifest doesn't.
+    setup.store.limit_size(Some(100));
+    let (new, _) = setup.video(2).await;
+    seconds(4).await;
+    let problem = setup.origin.publish_problem().unwrap();
+    assert!(problem.contains("origin sweep --retired"), "{problem}");
+    assert_eq!(setup.origin.read_problem(), None);
+
+    let delete = Command::DeleteVideo { video: old };
+    setup.catalog.propose(Caller::Node, delete).await.unwrap();
+    let folder = names::folder(old, generation);
+    for retired in [false, true] {
+        let options = sweep::Options {
+            grace: Duration::from_hours(24),
+            dry_run: false,
+            retired,
+            list_max: 0,
+            every: None,
+        };
+        let swept = sweep::run(&setup.origin, &setup.catalog, options).await;
+        assert_eq!(swept.unwrap().gone.is_empty(), !retired);
+        let left = setup.origin.list(&folder).await.unwrap();
+        assert_eq!(left.is_empty(), retired);
+    }
+
+    setup.store.limit_size(None);
+    seconds(10).await;
+    assert_eq!(setup.origin.publish_problem(), None);
+    assert_eq!(setup.status(new), Status::Ready);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_leader_that_cannot_publish_leaves_playlists_to_another_node() {
+    let setup = Setup::new().await;
+    let (video, _) = setup.video(1).await;
+    setup.lose_turn().await;
+    setup.start();
+    seconds(2).await;
+    assert_eq!(setup.status(video), Status::Rendering);
+    setup.statuses.send_replace(Table::default());
+    seconds(2).await;
+    assert_eq!(setup.status(video), Status::Ready);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_repairs_a_final_playlist_that_its_late_write_replaced() {
+    let setup = Setup::new().await;
+    let (catalog, outbox) = (&setup.catalog, setup.outbox.path());
+    let probe = fixture::long_probe();
+    let (video, generation) = fixture::probed_as(catalog, 1, "a.mov", b"original", probe).await;
+    let first = |unit| matches!(unit, Unit::Piece(0) | Unit::Audio(_));
+    fixture::render_some(catalog, video, outbox, first).await;
+    let (mut hung, mut other) = (setup.service(), setup.service());
+    hung.reconcile().await;
+    hung.reconcile().await;
+    let key = names::key(video, generation, "720p/media.m3u8");
+    let growing = setup.origin.get(&key, u64::MAX).await.unwrap();
+
+    fixture::render(catalog, video, outbox).await;
+    other.reconcile().await;
+    other.reconcile().await;
+    let complete = setup.origin.get(&key, u64::MAX).await.unwrap();
+    assert_ne!(complete, growing);
+
+    hung.reconcile().await;
+    setup.origin.put(&key, growing).await.unwrap();
+    seconds(2).await;
+    hung.reconcile().await;
+    assert_eq!(setup.origin.get(&key, u64::MAX).await.unwrap(), complete);
+}
+
+#[tokio::test]
+async fn a_superseded_result_does_not_replace_the_published_manifest() {
+    let setup = Setup::new().await;
+    let (video, generation) = setup.video(1).await;
+    let mut service = setup.service();
+    let all = units::finished(&service.context);
+    let stale = *all.iter().find(|it| it.unit == Unit::Stills).unwrap();
+    service.reconcile().await;
+    let key = names::key(video, generation, &names::unit_manifest(Unit::Stills));
+    let published = setup.origin.get(&key, u64::MAX).await.unwrap();
+
+    let folder = unit_folder(setup.outbox.path(), generation, Unit::Stills);
+    std::fs::create_dir_all(&folder).unwrap();
+    let different = [&published[..], b"\n"].concat();
+    std::fs::write(folder.join(Manifest::FILE_NAME), different).unwrap();
+    let (_, outcome) = Box::pin(units::publish(&service.context, stale)).await;
+    assert_eq!(outcome, Outcome::Done);
+    assert_eq!(setup.origin.get(&key, u64::MAX).await.unwrap(), published);
+}
+
+#[tokio::test]
+async fn a_delayed_write_does_not_replace_a_newer_manifest() {
+    let data = tempfile::tempdir().unwrap();
+    let folder = Origin::open("file://./origin", data.path()).unwrap();
+    for origin in [folder, Origin::in_memory()] {
+        let key = "hls/v/g/units/stills.json";
+        // Both nodes found no manifest before they wrote theirs.
+        let write =
+            |text: &'static str| uploader::write_manifest(&origin, key, Bytes::from(text), None);
+        write("newer").await.unwrap();
+        assert!(write("older").await.is_err());
+        assert_eq!(origin.get(key, u64::MAX).await.unwrap(), "newer");
+    }
+}
+
+#[test]
+fn units_run_concurrently_except_during_an_outage() {
+    let id = uuid::Uuid::from_u128(1);
+    let piece = |number| Finished {
+        video: VideoId::from_uuid(id),
+        generation: GenerationId::from_uuid(id),
+        unit: Unit::Piece(number),
+        epoch: 1,
+    };
+    let start_all = |queue: &mut Queue, now| -> Vec<Finished> {
+        queue.refill((0..1000).map(piece).collect(), now);
+        std::iter::from_fn(|| queue.start(now)).collect()
+    };
+    let (mut queue, now) = (Queue::default(), Instant::now());
+    assert_eq!(start_all(&mut queue, now).len(), 16);
+    // A failed unit backs off, and the next one takes its slot.
+    queue.finish(piece(0), Outcome::Failed, now);
+    assert_eq!(start_all(&mut queue, now), [piece(16)]);
+    for number in 1..=16 {
+        queue.finish(piece(number), Outcome::Outage, now);
+    }
+    assert!(start_all(&mut queue, now).is_empty());
+    let later = now + Duration::from_secs(2);
+    assert_eq!(start_all(&mut queue, later), [piece(0)]);
+    queue.finish(piece(0), Outcome::Done, later);
+    assert_eq!(start_all(&mut queue, later).len(), 16);
+}

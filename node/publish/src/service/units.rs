@@ -1,0 +1,177 @@
+//! Publishes this node's finished units as they arrive, several at a time.
+//!
+//! A node can be too late: while its origin hung, the unit may have been rendered and published by
+//! another node. Its media files can't replace the other node's, because their names contain their
+//! hashes. The manifest has a fixed name, so [`upload`] fences that write.
+
+use std::path::Path;
+
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::command::{LoseUnit, PublishUnit};
+use catalog::render::generation::{Stage, UnitState};
+use coordinator::raft;
+use futures::stream::{FuturesUnordered, StreamExt as _};
+use media::hls::names;
+use node_core::telemetry::metrics;
+use tokio::sync::watch;
+use tokio::time::Instant;
+use tracing::{debug, info, warn};
+
+use super::queue::{Finished, Outcome, Queue};
+use super::{Context, Error, TICK, next_change, unit_folder};
+use crate::{retention, uploader};
+
+/// Publishes units while `is_ours` is true. Never returns.
+pub(super) async fn run(context: &Context, mut is_ours: watch::Receiver<bool>) {
+    let mut changes = context.catalog.changes();
+    changes.mark_changed();
+    let mut read_at = Instant::now();
+    let mut queue = Queue::default();
+    let mut running = FuturesUnordered::new();
+    loop {
+        let can_start = *is_ours.borrow();
+        while can_start && let Some(unit) = queue.start(Instant::now()) {
+            running.push(publish(context, unit));
+        }
+        tokio::select! {
+            Some((unit, outcome)) = running.next() => queue.finish(unit, outcome, Instant::now()),
+            () = next_change(&mut changes, read_at, TICK) => {
+                read_at = Instant::now();
+                let all = finished(context);
+                metrics::publish_waiting(all.len());
+                queue.refill(all, read_at);
+            }
+            Ok(()) = is_ours.changed() => {
+                queue.resume();
+                changes.mark_changed();
+            }
+        }
+    }
+}
+
+/// The units in this node's outbox, according to the catalogue.
+pub(super) fn finished(context: &Context) -> Vec<Finished> {
+    let me = context.catalog.node();
+    context.catalog.read(|catalog| {
+        let units = catalog.rendered_units_on(me);
+        let units = units.map(|(generation, unit, epoch)| Finished {
+            video: generation.video,
+            generation: generation.id,
+            unit,
+            epoch,
+        });
+        units.collect()
+    })
+}
+
+/// Publishes one unit, or reports it to the catalogue as lost.
+pub(super) async fn publish(context: &Context, finished: Finished) -> (Finished, Outcome) {
+    let Err(error) = try_publish(context, finished).await else {
+        return (finished, Outcome::Done);
+    };
+    metrics::publish_failed();
+    warn!(video = %finished.video, generation = %finished.generation, unit = %finished.unit, %error, "cannot publish a unit, trying again");
+    let is_outage = match &error {
+        Error::Catalog(_) => return (finished, Outcome::Failed),
+        Error::Origin(error) | Error::Upload(uploader::Error::Origin(error)) => error.is_outage(),
+        Error::Unmounted => true,
+        _ => false,
+    };
+    context.failure.notify_one();
+    let outcome = if is_outage {
+        Outcome::Outage
+    } else {
+        Outcome::Failed
+    };
+    (finished, outcome)
+}
+
+async fn try_publish(context: &Context, finished: Finished) -> Result<(), Error> {
+    let Finished {
+        video,
+        generation,
+        unit,
+        epoch,
+    } = finished;
+    let folder = unit_folder(&context.options.outbox, generation, unit);
+    let began = Instant::now();
+    let command = match Box::pin(upload(context, finished, &folder)).await {
+        Ok(Some(size_bytes)) => {
+            metrics::published(size_bytes, began.elapsed());
+            info!(%video, %generation, %unit, size_bytes, "unit published");
+            Command::PublishUnit(PublishUnit {
+                generation,
+                unit,
+                epoch,
+            })
+        }
+        Ok(None) => {
+            debug!(%video, %generation, %unit, "the unit is no longer needed");
+            return Ok(());
+        }
+        Err(Error::Upload(error @ uploader::Error::Lost(_))) => {
+            warn!(%video, %generation, %unit, %error, "a finished unit was lost, re-rendering it");
+            Command::LoseUnit(LoseUnit {
+                generation,
+                unit,
+                epoch,
+            })
+        }
+        Err(error) => return Err(error),
+    };
+    match context.catalog.propose(Caller::Node, command).await {
+        Ok(_) => {}
+        // Another node's result was accepted, or the video was deleted. The folder may already
+        // belong to a newer attempt, so keep it until the generation is finished.
+        Err(raft::Error::Rejected(rejection)) => {
+            debug!(%video, %generation, %unit, %rejection, "the unit is no longer needed");
+            return Ok(());
+        }
+        Err(error) => return Err(error.into()),
+    }
+    // The catalogue has recorded the unit, so its folder is no longer needed.
+    if let Err(error) = retention::remove_folder(&folder).await {
+        warn!(%error, folder = %folder.display(), "cannot remove a published unit from the outbox");
+    }
+    Ok(())
+}
+
+/// Writes the unit's files and then its manifest. Returns the size of the files, or `None` if this
+/// result has been superseded.
+async fn upload(
+    context: &Context,
+    finished: Finished,
+    folder: &Path,
+) -> Result<Option<u64>, Error> {
+    let Context {
+        options,
+        catalog,
+        origin,
+        ..
+    } = context;
+    let base = names::folder(finished.video, finished.generation);
+    let (manifest, bytes) =
+        uploader::upload_files(origin, &base, finished.unit, folder, &options.keep).await?;
+    // The order matters. A successor writes its manifest only after this result is superseded, and
+    // so after `standing` was read. The conditional write then fails, however late it arrives.
+    let key = format!("{base}/{}", names::unit_manifest(finished.unit));
+    let standing = origin.head(&key).await?;
+    catalog.linearize().await?;
+    let state = catalog.read(|catalog| {
+        let generation = catalog.generation(finished.generation);
+        let generation = generation.filter(|generation| generation.stage == Stage::Building)?;
+        generation.units.get(&finished.unit).copied()
+    });
+    let is_current = matches!(
+        state,
+        Some(UnitState::Rendered { node, epoch, .. })
+            if node == catalog.node() && epoch == finished.epoch
+    );
+    if !is_current {
+        return Ok(None);
+    }
+    uploader::write_manifest(origin, &key, bytes, standing).await?;
+    context.confirm_mounted().await?;
+    Ok(Some(manifest.size_bytes()))
+}
