@@ -8,6 +8,10 @@ use protocol::id::{ClusterId, NodeId};
 use catalog::Rejection;
 
 use super::membership::Refusal;
+use super::storage::files;
+
+/// Why changes are refused while the disk is full, as a clause.
+pub const DISK_FULL: &str = "the data disk of this node is full. Free up space, and the node will resume automatically. No acknowledged changes were lost";
 
 /// Why a proposal failed.
 #[derive(Debug, thiserror::Error)]
@@ -21,7 +25,7 @@ pub enum Error {
     /// It is unknown whether the command took effect.
     #[error("the cluster did not respond in time")]
     Timeout,
-    #[error("the catalogue's storage failed: {0}")]
+    #[error("{}", storage_failed(.0))]
     Storage(String),
     #[error("the catalogue is closed")]
     Closed,
@@ -36,6 +40,11 @@ pub enum Error {
 }
 
 impl Error {
+    /// Whether Raft has stopped because the disk is full.
+    pub fn is_disk_full(&self) -> bool {
+        matches!(self, Self::Storage(why) if means_disk_full(why))
+    }
+
     /// Copies the error for another proposer that is waiting for the same entry.
     pub(super) fn duplicate(&self) -> Self {
         match self {
@@ -48,6 +57,42 @@ impl Error {
             Self::Quarantined(why) => Self::Quarantined(why.clone()),
         }
     }
+}
+
+/// Inspects the text, because openraft keeps nothing else of a storage error.
+pub(super) fn means_disk_full(text: &str) -> bool {
+    [DISK_FULL, "No space left on device", "(os error 122)"]
+        .iter()
+        .any(|phrase| text.contains(phrase))
+}
+
+fn storage_failed(why: &str) -> String {
+    if means_disk_full(why) {
+        return DISK_FULL.to_owned();
+    }
+    format!("the catalogue's storage failed: {}", without_debug(why))
+}
+
+/// Removes the Rust debug output that openraft and sled add to an IO error.
+fn without_debug(mut text: &str) -> String {
+    // openraft: `when Write Log(LogId { .. }): std::io::error::Error: MESSAGE`, possibly nested.
+    while text.starts_with("when ") {
+        let mut depth = 0_i32;
+        let end = text.find(|letter: char| {
+            depth +=
+                i32::from(matches!(letter, '(' | '{')) - i32::from(matches!(letter, ')' | '}'));
+            letter == ':' && depth == 0
+        });
+        let Some(end) = end else { break };
+        text = text[end + 1..].trim_start();
+        text = text.trim_start_matches("std::io::error::Error: ");
+    }
+    // sled: `Os { code: 5, kind: Other, message: "MESSAGE" }`.
+    let parts = text.split_once("Os { code").and_then(|(before, rest)| {
+        let (message, after) = rest.split_once("message: \"")?.1.split_once("\" }")?;
+        Some(format!("{before}{message}{after}"))
+    });
+    parts.unwrap_or_else(|| text.to_owned())
 }
 
 fn not_leader(leader: Option<NodeId>) -> String {
@@ -99,11 +144,20 @@ pub enum OpenError {
         found: ClusterId,
         expected: ClusterId,
     },
-    #[error("cannot start Raft: {0}")]
+    #[error("cannot start Raft: {}", without_debug(.0))]
     Raft(String),
 }
 
 impl OpenError {
+    /// Whether opening can succeed once the disk has free space.
+    pub fn is_disk_full(&self) -> bool {
+        match self {
+            Self::Io { source, .. } => files::is_full(source),
+            Self::Raft(why) => means_disk_full(why),
+            _ => false,
+        }
+    }
+
     pub(super) fn io(doing: &'static str, path: &Path) -> impl Fn(io::Error) -> Self {
         move |source| Self::Io {
             doing,
@@ -117,5 +171,22 @@ impl OpenError {
             path: path.to_owned(),
             why: why.to_string(),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn storage_errors_have_no_debug_output() {
+        let shown = |why: &str| Error::Storage(why.to_owned()).to_string();
+        let nested = r#"when Write Log(LogId { term: 1, index: 7 }): std::io::error::Error: /d/raft cannot be written (Os { code: 5, kind: Other, message: "Input/output error" }); check its disk"#;
+        assert_eq!(
+            shown(nested),
+            "the catalogue's storage failed: /d/raft cannot be written (Input/output error); check its disk"
+        );
+        let full = "when Write Logs: No space left on device (os error 28)";
+        assert_eq!(shown(full), DISK_FULL);
     }
 }

@@ -83,6 +83,8 @@ impl fmt::Debug for Memory {
 
 /// The Raft state behind a handle. In-memory and remote catalogues have none.
 pub(super) struct Consensus {
+    /// The data folder.
+    pub(super) dir: PathBuf,
     pub(super) raft: Raft,
     pub(super) proposals: mpsc::Sender<Proposal>,
     pub(super) reads: mpsc::Sender<read_index::Waiting>,
@@ -212,13 +214,20 @@ impl Handle {
         match &self.inner.backend {
             Backend::Memory(_) => Some(self.inner.node),
             Backend::Remote(remote) => remote.leader().filter(|_| self.has_majority()),
-            Backend::Raft(consensus) if consensus.contact.is_lost() => None,
+            Backend::Raft(consensus) if consensus.contact.is_lost() || self.is_disk_full() => None,
             Backend::Raft(consensus) => {
                 let metrics = consensus.raft.metrics();
                 let leader = metrics.borrow_watched().current_leader;
                 leader.map(NodeId)
             }
         }
+    }
+
+    /// Whether Raft has stopped because the data disk is full. The catalogue can still be read, but
+    /// it no longer changes.
+    pub fn is_disk_full(&self) -> bool {
+        let running = self.raft().map(batcher::check_running);
+        matches!(running, Some(Err(error)) if error.is_disk_full())
     }
 
     /// Commits `command` for `caller` on a majority of voters and returns its reply. The command is
@@ -396,6 +405,7 @@ impl Handle {
             let Some(consensus) = self.consensus() else {
                 return Ok(());
             };
+            batcher::check_running(&consensus.raft)?;
             let (told, hears) = oneshot::channel();
             let asked = consensus.reads.send(told).await;
             asked.map_err(|_| Error::Closed)?;

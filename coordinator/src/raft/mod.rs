@@ -50,7 +50,7 @@ use protocol::id::{ClusterId, NodeId};
 use protocol::time::Timestamp;
 use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
-use tracing::{debug, info};
+use tracing::{debug, info, warn};
 
 use batcher::Batcher;
 use clock::Clocks;
@@ -74,6 +74,7 @@ pub use storage::disk::{Disk, Durability};
 pub use storage::log_store::LogStore;
 pub use storage::record::ENTRY_MAX;
 pub use storage::snapshots::{SnapshotFile, Snapshots};
+pub use storage::space::wait_for_space;
 pub use thin_worker::remote::{RemoteOptions, SaveContacts};
 pub use types::{Batch, Raft, Replies, TypeConfig};
 
@@ -346,6 +347,7 @@ struct Started {
 impl Started {
     fn into_parts(self, options: &Options, threads: Threads) -> (Handle, Service) {
         let consensus = Consensus {
+            dir: options.dir.clone(),
             raft: self.raft,
             proposals: self.proposals,
             reads: self.reads,
@@ -458,8 +460,11 @@ pub struct Service {
 impl Service {
     /// Runs until `shutdown`, then closes the catalogue.
     ///
+    /// If the disk fills up, Raft stops but the catalogue stays readable. When there is space again,
+    /// [`Handle::restarts`] asks for a restart.
+    ///
     /// # Errors
-    /// The log can no longer be written. The node must stop then, since nothing can be acknowledged
+    /// The log can no longer be written for another reason. The node must stop then, since nothing can be acknowledged
     /// any more.
     pub fn run(self, shutdown: CancellationToken) -> BoxFuture<'static, Result<(), Error>> {
         Box::pin(async move {
@@ -505,7 +510,27 @@ impl Service {
                 },
             };
             self.handle.shutdown().await;
+            if result.as_ref().is_err_and(Error::is_disk_full) {
+                shutdown
+                    .run_until_cancelled(self.restart_when_possible())
+                    .await;
+                return Ok(());
+            }
             result
         })
+    }
+
+    /// Asks for a restart once the disk has space. Never returns. Raft can't simply continue,
+    /// because the state of the disk after a failed write is known only after recovering the log.
+    async fn restart_when_possible(&self) {
+        let consensus = self.handle.consensus().expect("a service has a raft");
+        warn!(
+            dir = %consensus.dir.display(),
+            "the data disk is full; this node is read-only until there is free space"
+        );
+        wait_for_space(&consensus.dir).await;
+        info!("the data disk has free space again");
+        consensus.restarts.send_replace(true);
+        std::future::pending::<()>().await;
     }
 }

@@ -5,6 +5,8 @@ use std::io;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 
+use crate::raft::error::DISK_FULL;
+
 /// Creates `dir` and its missing parents with mode 0700, and syncs each parent.
 pub(crate) fn create_dir(dir: &Path) -> io::Result<()> {
     if dir.as_os_str().is_empty() || dir.is_dir() {
@@ -41,17 +43,18 @@ pub(crate) fn first_in(dir: &Path) -> io::Result<Option<PathBuf>> {
     }
 }
 
+pub(crate) fn is_full(error: &io::Error) -> bool {
+    matches!(
+        error.kind(),
+        io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded
+    )
+}
+
 /// Adds the folder and a suggested fix to an error from writing in `dir`.
 pub(crate) fn write_error(dir: &Path, error: &io::Error) -> io::Error {
     let dir = dir.display();
-    let is_full = matches!(
-        error.kind(),
-        io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded
-    );
-    let why = if is_full {
-        format!(
-            "{dir} cannot be written because its disk is full ({error}); free up space and restart this node. No acknowledged changes were lost"
-        )
+    let why = if is_full(error) {
+        format!("{dir} cannot be written because {DISK_FULL}")
     } else {
         format!("{dir} cannot be written ({error}); check its disk and restart this node")
     };
@@ -67,6 +70,6 @@ mod tests {
         let full = io::Error::from(io::ErrorKind::StorageFull);
         let told = write_error(Path::new("/srv/reels/raft"), &full).to_string();
         assert!(told.starts_with("/srv/reels/raft cannot"), "{told}");
-        assert!(told.contains("free up space"), "{told}");
+        assert!(told.contains("Free up space"), "{told}");
     }
 }

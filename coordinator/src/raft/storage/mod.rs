@@ -7,4 +7,5 @@ pub(crate) mod keys;
 pub(crate) mod log_store;
 pub(crate) mod record;
 pub(crate) mod snapshots;
+pub(crate) mod space;
 pub(crate) mod writer;

@@ -137,7 +137,13 @@ impl Snapshots {
     /// Writes a snapshot, which is durable when this returns. Blocks.
     pub(crate) fn write(&self, meta: &SnapshotMeta, catalog: &Catalog) -> io::Result<SnapshotFile> {
         let written = self.try_write(meta, catalog);
-        written.map_err(|error| files::write_error(&self.dir, &error))
+        written.map_err(|error| {
+            // Remove the partial file, which may be what filled the disk.
+            drop(fs::remove_file(
+                self.dir.join(name(meta)).with_extension("tmp"),
+            ));
+            files::write_error(&self.dir, &error)
+        })
     }
 
     fn try_write(&self, meta: &SnapshotMeta, catalog: &Catalog) -> io::Result<SnapshotFile> {

@@ -350,7 +350,7 @@ impl State {
 
     fn fail(&mut self, error: &io::Error) {
         let error = files::write_error(&self.dir, error);
-        error!(%error, "the log cannot be written; stopping this node");
+        error!(%error, "the log cannot be written");
         self.failed.get_or_insert_with(|| error.to_string());
     }
 }
