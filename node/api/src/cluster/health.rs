@@ -11,6 +11,7 @@ use catalog::library::video::{Status, Video};
 use catalog::render::generation::{Stage, UnitState};
 use catalog::render::job::Phase;
 use coordinator::raft::Handle;
+use coordinator::raft::error::DISK_FULL;
 use node_core::cluster::settings;
 use node_core::telemetry::metrics;
 use protocol::cluster::format_level::FormatLevel;
@@ -22,7 +23,8 @@ use serde::Serialize;
 use super::node_urls::url_for_links;
 use crate::state::Api;
 
-/// Liveness check: succeeds whenever the process can respond.
+/// Liveness check: succeeds whenever the process can respond. Storage problems don't fail it,
+/// because a restart would not fix them.
 pub(crate) async fn healthz() -> Response {
     uncached((StatusCode::OK, axum::Json(Health { ok: true })))
 }
@@ -79,8 +81,16 @@ fn reasons(api: &Api) -> Vec<String> {
     let mut reasons = Vec::new();
     // Don't report a missing leader if the cluster rejects this node. A removed node sees no leader
     // either, but its operator must not be advised to recover the cluster.
-    if !api.catalog.has_majority() && api.trouble.borrow().is_none() {
+    if api.catalog.is_disk_full() {
+        reasons.push(format!("No changes can be made because {DISK_FULL}."));
+    } else if !api.catalog.has_majority() && api.trouble.borrow().is_none() {
         reasons.push(no_leader(api));
+    }
+    // If all nodes are affected, they stay ready, because uploads and cached playback still work.
+    if let Some(problem) = api.edge.origin().read_problem()
+        && can_another_node_serve(api)
+    {
+        reasons.push(format!("This node cannot serve playback: {problem}."));
     }
     if !api.catalog.has_caught_up() {
         let reason = "This node has just started and is still catching up with the cluster.";
@@ -107,6 +117,52 @@ fn reasons(api: &Api) -> Vec<String> {
         reasons.push("This node is shutting down.".to_owned());
     }
     reasons
+}
+
+/// Whether another online voter or learner can use the origin.
+fn can_another_node_serve(api: &Api) -> bool {
+    let me = api.catalog.node();
+    let reports = api.live.vitals.borrow().clone();
+    let online = online_nodes(api);
+    api.catalog.read(|catalog| {
+        catalog.permanent_members().any(|node| {
+            let report = reports.get(&node.id);
+            node.id != me
+                && node.role != Role::Worker
+                && online.contains(&node.id)
+                && report.is_some_and(|report| report.publish_problem.0.is_none())
+        })
+    })
+}
+
+fn online_nodes(api: &Api) -> BTreeSet<NodeId> {
+    let nodes = super::node::all(api).into_iter();
+    let online = nodes.filter(|node| node.state == "up");
+    online.map(|node| node.id).collect()
+}
+
+/// Names of the nodes without a marker in this node's origin, apart from offline workers.
+fn nodes_without_marker(api: &Api) -> Vec<String> {
+    let ids = api.strangers.borrow().clone();
+    if ids.is_empty() {
+        return Vec::new();
+    }
+    let online = online_nodes(api);
+    api.catalog.read(|catalog| {
+        let nodes = catalog.permanent_members().filter(|node| {
+            ids.contains(&node.id) && (node.role != Role::Worker || online.contains(&node.id))
+        });
+        nodes.map(|node| node.name.clone()).collect()
+    })
+}
+
+/// Why the origin can't be used, according to the last request or to the periodic checks.
+fn origin_problem(api: &Api) -> Option<String> {
+    let origin = api.edge.origin();
+    let trouble = origin.trouble().borrow().clone();
+    (origin.doubt())
+        .or_else(|| origin.publish_problem())
+        .or(trouble)
 }
 
 fn no_leader(api: &Api) -> String {
@@ -163,8 +219,7 @@ fn clocks(api: &Api) -> Vec<String> {
 /// Twice the difference that is tolerated between the clocks of voters.
 const AHEAD_MAX: Span = Span::from_secs(60);
 
-/// Problems that need an operator. An unreachable origin is only a warning: uploads and cached
-/// playback continue, so the node stays ready.
+/// Problems that need an operator.
 fn warnings(api: &Api) -> Vec<String> {
     let mut warnings = clocks(api);
     warnings.extend(damaged_originals(api));
@@ -173,19 +228,13 @@ fn warnings(api: &Api) -> Vec<String> {
     warnings.extend(file.and_then(|file| settings::warning(&api.catalog, &file)));
     let parts = api.warnings.iter();
     warnings.extend(parts.flat_map(|part| part.borrow().clone()));
-    let strangers = api.strangers.borrow().clone();
-    for node in strangers {
-        let name = api
-            .catalog
-            .read(|catalog| catalog.node(node).map(|node| node.name.clone()));
+    for name in nodes_without_marker(api) {
         warnings.push(format!(
-            "Node {} has not written its marker file to this node's origin ({}). If it is running, it is publishing to a different origin. Configure the same [origin] on all nodes, or a folder that all of them share.",
-            name.unwrap_or_else(|| node.to_string()),
+            "Node {name} has not written its marker file to this node's origin ({}). If it is running, it is publishing to a different origin. Configure the same [origin] on all nodes, or a folder that all of them share.",
             api.edge.origin().url(),
         ));
     }
-    let trouble = api.edge.origin().trouble().borrow().clone();
-    let Some(trouble) = trouble else {
+    let Some(trouble) = origin_problem(api) else {
         return warnings;
     };
     let me = api.catalog.node();
@@ -254,7 +303,7 @@ const VIDEO_STATUSES: [(&str, Status); 5] = [
 /// Updates gauges that are computed when they are read.
 async fn measure(api: &Api) {
     metrics::ready(reasons(api).is_empty());
-    metrics::origin_up(api.edge.origin().trouble().borrow().is_none());
+    metrics::origin_up(origin_problem(api).is_none());
     metrics::originals_damaged(api.blobs.damaged().borrow().len());
     let (memory_bytes, disk_bytes) = api.edge.used_bytes();
     metrics::edge_used(memory_bytes, disk_bytes);
@@ -309,7 +358,7 @@ async fn under_replicated(catalog: &Handle) -> u64 {
 /// store one. Copies on draining nodes don't count.
 fn under_replicated_after(catalog: &Catalog, after: Option<VideoId>) -> (u64, Option<VideoId>) {
     let keeps = |node: &&Node| node.role != Role::Worker && !node.draining;
-    let keepers: BTreeSet<NodeId> = (catalog.members().filter(keeps))
+    let keepers: BTreeSet<NodeId> = (catalog.permanent_members().filter(keeps))
         .map(|node| node.id)
         .collect();
     let (mut count, mut last) = (0, None);
