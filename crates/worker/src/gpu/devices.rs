@@ -8,6 +8,8 @@ use gst::prelude::*;
 use protocol::gpu::Api;
 use protocol::worker::Encoder;
 
+use super::visible::{self, Identity};
+
 /// Plug-ins whose elements each belong to one device.
 const PLUGINS: [(&str, Api); 4] = [
     ("nvcodec", Api::Nvidia),
@@ -48,7 +50,9 @@ impl Device {
         let driver = fs::read_link(format!("/sys/class/drm/{id}/device/driver")).ok();
         let driver = driver.as_deref().map(file_name).unwrap_or_default();
         let name = match (api, driver.as_str()) {
-            (Api::Nvidia, _) => nvidia_model(&id).unwrap_or_else(|| "NVIDIA GPU".to_owned()),
+            (Api::Nvidia, _) => {
+                nvidia_field(&id, "Model:").unwrap_or_else(|| "NVIDIA GPU".to_owned())
+            }
             (Api::V4l2, _) => "V4L2 encoder".to_owned(),
             (_, "i915" | "xe") => "Intel GPU".to_owned(),
             (_, "amdgpu" | "radeon") => "AMD GPU".to_owned(),
@@ -84,6 +88,13 @@ impl Device {
             .err()
     }
 
+    /// Whether the process's cgroup denies access to the device. File permissions and the sandbox
+    /// cause `EACCES` instead.
+    fn is_denied(&self) -> bool {
+        let errno = self.open_error().and_then(|error| error.raw_os_error());
+        errno == Some(rustix::io::Errno::PERM.raw_os_error())
+    }
+
     pub(super) fn plugin(&self) -> Plugin {
         let Some((name, _)) = PLUGINS.iter().find(|(_, api)| *api == self.api) else {
             return Plugin::Missing;
@@ -102,8 +113,8 @@ impl Device {
     }
 }
 
-/// Every GPU that has a device file or an element, each listed once. NVIDIA's driver is listed
-/// instead if it has no GPU.
+/// Every GPU that has a device file or an element, each listed once, except those that this
+/// process was not given. NVIDIA's driver is listed instead if it has no GPU.
 pub(super) fn find() -> Vec<Device> {
     // Test each name, because the sandbox does not allow listing `/dev`.
     let nvidia = (0..32).map(|number| (Api::Nvidia, format!("/dev/nvidia{number}")));
@@ -114,27 +125,82 @@ pub(super) fn find() -> Vec<Device> {
     let mut devices: Vec<Device> = files
         .map(|(api, path)| Device::new(api, file_name(path.as_ref())))
         .collect();
-    let nvidia = devices
-        .iter_mut()
-        .filter(|device| device.api == Api::Nvidia);
-    for (index, device) in (0..).zip(nvidia) {
-        device.cuda_index = Some(index);
-    }
+    let has_nvidia_files = devices.iter().any(|device| device.api == Api::Nvidia);
+    let mut hidden: Vec<bool> = devices.iter().map(Device::is_denied).collect();
+    select_nvidia(&mut devices, &mut hidden);
+    select_amd(&devices, &mut hidden);
+    // Hidden devices are removed last, because their elements would add them again.
     for (plugin, api) in PLUGINS {
         for name in element_names(plugin) {
             add_element(&mut devices, api, name);
         }
     }
+    let mut hidden = hidden.into_iter();
+    devices.retain(|_| !hidden.next().unwrap_or(false));
     // NVIDIA's driver also creates a render node for the same chip.
-    if devices.iter().any(|device| device.api == Api::Nvidia) {
+    if has_nvidia_files || devices.iter().any(|device| device.api == Api::Nvidia) {
         devices.retain(|device| device.driver != "nvidia");
-    } else if Path::new("/dev").join(NVIDIA_CONTROL).exists() {
+    } else if Path::new("/dev").join(NVIDIA_CONTROL).exists()
+        && variable("CUDA_VISIBLE_DEVICES").is_none()
+        && variable("NVIDIA_VISIBLE_DEVICES").as_deref() != Some("none")
+    {
         devices.push(Device {
             name: "NVIDIA driver".to_owned(),
             ..Device::new(Api::Nvidia, NVIDIA_CONTROL.to_owned())
         });
     }
     devices
+}
+
+/// Numbers the NVIDIA GPUs as CUDA does, and hides those that the environment doesn't select.
+fn select_nvidia(devices: &mut [Device], hidden: &mut [bool]) {
+    let mut gpus = Vec::new();
+    for (position, device) in devices.iter().enumerate() {
+        if device.api == Api::Nvidia && !hidden[position] {
+            let field = |name| nvidia_field(&device.id, name).unwrap_or_default();
+            let uuid = field("GPU UUID:");
+            gpus.push((field("Bus Location:"), Identity { position, uuid }));
+        }
+    }
+    // CUDA counts in the order of the PCI bus, which the device files don't always follow.
+    gpus.sort_by(|one, other| one.0.cmp(&other.0));
+    let gpus: Vec<Identity> = gpus.into_iter().map(|(_, gpu)| gpu).collect();
+    let in_cuda = visible::by_runtime(&gpus, variable("CUDA_VISIBLE_DEVICES").as_deref());
+    let given = visible::by_container(&gpus, variable("NVIDIA_VISIBLE_DEVICES").as_deref());
+    for (index, position) in (0..).zip(&in_cuda) {
+        devices[*position].cuda_index = Some(index);
+    }
+    for Identity { position, .. } in gpus {
+        hidden[position] = !in_cuda.contains(&position) || !given.contains(&position);
+    }
+}
+
+/// Hides the AMD GPUs that `ROCR_VISIBLE_DEVICES` doesn't select. It counts the GPUs in the
+/// topology of the compute driver; a GPU that isn't listed there stays visible.
+fn select_amd(devices: &[Device], hidden: &mut [bool]) {
+    let Some(list) = variable("ROCR_VISIBLE_DEVICES") else {
+        return;
+    };
+    let gpu = |node: u32| {
+        let path = format!("/sys/class/kfd/kfd/topology/nodes/{node}/properties");
+        let text = fs::read_to_string(path).ok()?;
+        let id = format!("renderD{}", field(&text, "drm_render_minor ")?);
+        let position = devices.iter().position(|device| device.id == id)?;
+        let unique: Option<u64> = field(&text, "unique_id ").and_then(|id| id.parse().ok());
+        let uuid = unique
+            .map(|id| format!("GPU-{id:016x}"))
+            .unwrap_or_default();
+        (!hidden[position]).then_some(Identity { position, uuid })
+    };
+    let gpus: Vec<Identity> = (0..128).filter_map(gpu).collect();
+    let given = visible::by_runtime(&gpus, Some(&list));
+    for Identity { position, .. } in gpus {
+        hidden[position] = !given.contains(&position);
+    }
+}
+
+fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok()
 }
 
 /// The encoders, decoders and VA-API filters of `plugin`. Those of the first device come first.
@@ -195,15 +261,21 @@ fn render_node_in(element: &str) -> Option<String> {
     Some(format!("renderD{number}"))
 }
 
-fn nvidia_model(id: &str) -> Option<String> {
+/// A field of the driver's description of the GPU with the device file `id`.
+fn nvidia_field(id: &str, name: &str) -> Option<String> {
     let minor = id.strip_prefix("nvidia")?;
     let mut gpus = fs::read_dir("/proc/driver/nvidia/gpus").ok()?.flatten();
     gpus.find_map(|gpu| {
         let text = fs::read_to_string(gpu.path().join("information")).ok()?;
-        let field = |name: &str| text.lines().find_map(|line| line.strip_prefix(name));
-        let model = field("Model:")?.trim().to_owned();
-        (field("Device Minor:")?.trim() == minor).then_some(model)
+        let value = field(&text, name)?.to_owned();
+        (field(&text, "Device Minor:")? == minor).then_some(value)
     })
+}
+
+/// The rest of the line of `text` that starts with `name`.
+fn field<'a>(text: &'a str, name: &str) -> Option<&'a str> {
+    let value = text.lines().find_map(|line| line.strip_prefix(name));
+    value.map(str::trim)
 }
 
 fn file_name(path: &Path) -> String {

@@ -10,3 +10,4 @@ pub(crate) mod setup;
 #[cfg(test)]
 mod tests;
 pub(crate) mod trial;
+mod visible;

@@ -10,11 +10,12 @@ use tokio::process::Command;
 use super::{Options, SUBCOMMAND};
 
 /// Variables with which an administrator selects devices and drivers.
-const DEVICE_VARIABLES: [&str; 4] = [
+const DEVICE_VARIABLES: [&str; 5] = [
     "CUDA_VISIBLE_DEVICES",
     "LIBVA_DRIVER_NAME",
     "LIBVA_DRIVERS_PATH",
     "NVIDIA_VISIBLE_DEVICES",
+    "ROCR_VISIBLE_DEVICES",
 ];
 
 /// Variables with which an administrator adds folders of libraries and plug-ins.
