@@ -197,6 +197,21 @@ fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Out
     Ok(Output::Manifest)
 }
 
+/// Whether an error message of Rust, `GLib`, GStreamer or a codec reports a failed allocation.
+pub fn is_out_of_memory(text: &str) -> bool {
+    const PHRASES: [&str; 7] = [
+        "bad_alloc",
+        "cannot allocate memory",
+        "failed to allocate",
+        "malloc of size",
+        "memory allocation of",
+        "out of memory",
+        "unable to allocate memory",
+    ];
+    let text = text.to_lowercase();
+    PHRASES.iter().any(|phrase| text.contains(phrase))
+}
+
 /// Limits the rate of progress events, and drops those without progress.
 struct ProgressThrottle {
     done: u64,

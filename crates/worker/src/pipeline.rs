@@ -621,6 +621,15 @@ fn classify(error: &gst::glib::Error, debug: Option<&str>) -> Failure {
             detail,
         );
     }
+    // Decoders report a failed allocation as a stream error, which would fail the video permanently.
+    if crate::is_out_of_memory(&detail) {
+        return Failure::new(
+            FailureClass::Resource,
+            "out_of_memory",
+            "The worker ran out of memory. Raise render.worker_memory or the node's memory limit.",
+            detail,
+        );
+    }
     if error.is::<gst::StreamError>() {
         return undecodable(&detail);
     }

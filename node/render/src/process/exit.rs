@@ -65,9 +65,31 @@ impl Exit {
             Some(libc::SIGXCPU) => TIMED_OUT,
             _ => CRASHED,
         };
-        let message =
-            format!("The worker exited without a result: {self}. The file may be damaged.");
+        let advice = self.advice(&detail);
+        let message = format!("The worker exited without a result: {self}.{advice}");
         Failure::new(FailureClass::Crashed, code, message, detail)
+    }
+
+    /// A sentence to append to the message. Only a crash can be caused by a damaged file; limits
+    /// and signals from other processes are not.
+    fn advice(self, stderr: &str) -> &'static str {
+        match self.signal {
+            Some(libc::SIGKILL) => " Give the node more memory or fewer slots.",
+            _ if worker::is_out_of_memory(stderr) => {
+                " It ran out of memory. Raise render.worker_memory or the node's memory limit."
+            }
+            None
+            | Some(
+                libc::SIGSEGV
+                | libc::SIGBUS
+                | libc::SIGABRT
+                | libc::SIGILL
+                | libc::SIGFPE
+                | libc::SIGTRAP
+                | libc::SIGSYS,
+            ) => " The file may be damaged.",
+            Some(_) => "",
+        }
     }
 }
 
@@ -130,6 +152,32 @@ mod tests {
             assert!(failure.message.contains(part), "{}", failure.message);
             assert_eq!(failure.code, code);
             assert_eq!(failure.class, FailureClass::Crashed);
+        }
+    }
+
+    #[test]
+    fn only_a_crash_is_blamed_on_the_file() {
+        for (signal, stderr, is_blamed) in [
+            (libc::SIGSEGV, "", true),
+            (libc::SIGABRT, "assertion failed", true),
+            (libc::SIGKILL, "", false),
+            (libc::SIGTERM, "", false),
+            (libc::SIGXCPU, "", false),
+            (libc::SIGXFSZ, "", false),
+            (libc::SIGABRT, "memory allocation of 8 bytes failed", false),
+            (
+                libc::SIGTRAP,
+                "GLib-ERROR: failed to allocate 8 bytes",
+                false,
+            ),
+            (libc::SIGABRT, "what():  std::bad_alloc", false),
+        ] {
+            let exit = Exit {
+                code: None,
+                signal: Some(signal),
+            };
+            let message = exit.failure(stderr.to_owned()).message;
+            assert_eq!(message.contains("damaged"), is_blamed, "{message}");
         }
     }
 
