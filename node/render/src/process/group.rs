@@ -5,6 +5,7 @@ use std::process::ExitStatus;
 use std::sync::mpsc;
 use std::time::Duration;
 
+use nix::sys::signal::{self, SigSet};
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions};
 use tokio::process::{Child, Command};
 use tokio::sync::oneshot;
@@ -14,6 +15,9 @@ use tokio::time::Instant;
 ///
 /// Children set `PR_SET_PDEATHSIG` to die with their parent. The kernel sends that signal when the
 /// spawning thread exits, and the async runtime's threads can exit at any time.
+///
+/// They also inherit the thread's signal mask. Slurm and systemd signal every process of a job or
+/// service, and a child that died of it would fail its job before the node could release it.
 #[derive(Debug)]
 pub(super) struct Spawner {
     orders: mpsc::Sender<SpawnRequest>,
@@ -34,6 +38,9 @@ impl Spawner {
         std::thread::Builder::new()
             .name("worker-spawner".to_owned())
             .spawn(move || {
+                let blocked = [signal::SIGTERM, signal::SIGINT, signal::SIGHUP];
+                let blocked: SigSet = blocked.into_iter().collect();
+                blocked.thread_block().expect("the signals are valid");
                 for SpawnRequest {
                     mut command,
                     runtime,
