@@ -1,7 +1,7 @@
 //! Writes the output files of a job.
 //!
-//! Files get names that contain their hash, are synced to disk, and are then listed in the
-//! manifest.
+//! Files get names that contain their hash, and are then listed in the manifest. The node that
+//! keeps the result syncs it to disk.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -93,9 +93,7 @@ impl Output {
         let path = self
             .folder
             .join(format!("{}{PROGRESS_FILE_SUFFIX}", track.name));
-        let temp = path.with_extension("tmp");
-        let written = fs::write(&temp, text).and_then(|()| fs::rename(&temp, &path));
-        written.map_err(|error| disk_error(&path, &error))
+        write_atomically(&path, &text).map_err(|error| disk_error(&path, &error))
     }
 
     /// Creates a subfolder for temporary files, which the manifest does not list.
@@ -140,21 +138,11 @@ impl Output {
         File::open(&path).map_err(|error| disk_error(&path, &error))
     }
 
-    /// Syncs all listed files to disk, then writes the manifest.
+    /// Writes the manifest.
     pub(super) fn finish(&self, manifest: &Manifest) -> Result<(), Failure> {
-        for object in manifest.objects() {
-            let path = self.folder.join(&object.name);
-            sync(&path).map_err(|error| disk_error(&path, &error))?;
-        }
-        for track in &manifest.tracks {
-            let path = self.folder.join(&track.name);
-            sync(&path).map_err(|error| disk_error(&path, &error))?;
-        }
         let text = serde_json::to_vec(manifest).map_err(|error| internal(&error.to_string()))?;
         let path = self.folder.join(Manifest::FILE_NAME);
-        write_durably(&path, &text)
-            .and_then(|()| sync(&self.folder))
-            .map_err(|error| disk_error(&path, &error))?;
+        write_atomically(&path, &text).map_err(|error| disk_error(&path, &error))?;
         // Remove the segment lists last, so that players always find either the lists or the
         // manifest.
         for track in &manifest.tracks {
@@ -349,17 +337,10 @@ fn write_with_parents(path: &Path, bytes: &[u8]) -> io::Result<()> {
     fs::write(path, bytes)
 }
 
-fn write_durably(path: &Path, bytes: &[u8]) -> io::Result<()> {
+fn write_atomically(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let temp = path.with_extension("tmp");
-    let mut file = File::create(&temp)?;
-    file.write_all(bytes)?;
-    file.sync_all()?;
+    fs::write(&temp, bytes)?;
     fs::rename(&temp, path)
-}
-
-/// Syncs a file or folder to disk.
-fn sync(path: &Path) -> io::Result<()> {
-    File::open(path)?.sync_all()
 }
 
 fn disk_error(path: &Path, error: &io::Error) -> Failure {
@@ -426,7 +407,7 @@ mod tests {
             tracks: vec![track],
             ..Manifest::default()
         };
-        output.finish(&manifest).expect("durable");
+        output.finish(&manifest).expect("written");
         for object in manifest.objects() {
             let bytes = fs::read(folder.path().join(&object.name)).expect("there");
             assert_eq!(bytes.len() as u64, object.size_bytes);

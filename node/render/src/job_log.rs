@@ -1,16 +1,19 @@
 //! Job logs, which let users follow what a worker is doing.
 //!
 //! Logs are soft state on the node that ran the attempt: a ring buffer of lines for each recent
-//! job, lost when the node stops. Other nodes request them over a peer connection.
+//! job, lost when the node stops. Other nodes request them over a peer connection. Pool
+//! workers can't be dialled, so they send their logs to a voter or learner.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use coordinator::raft;
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, join_all};
 use node_base::runtime::now;
 use protocol::cluster::alpn::peer_name;
+use protocol::cluster::format_level::Since;
+use protocol::cluster::result::LogQuery;
 use protocol::http::job::LogLine;
 use protocol::id::{ClusterId, JobId, NodeId};
 use protocol::time::Timestamp;
@@ -29,9 +32,13 @@ const LINES_MAX: usize = 200;
 const LINE_MAX: usize = 400;
 /// Number of jobs whose logs are kept, which takes at most 20 MB.
 const JOBS_MAX: usize = 256;
+/// Number of pool workers' logs that are kept. One long video has a thousand jobs, and most logs
+/// have a dozen lines.
+const RECEIVED_MAX: usize = 1024;
 
 const REQUEST_MAX: usize = 64;
-const RESPONSE_MAX: usize = 256 << 10;
+/// Maximum size of a message with a whole log.
+pub(crate) const FRAME_MAX: usize = 256 << 10;
 const FRAME_WITHIN: Duration = Duration::from_secs(2);
 /// Timeout for fetching a log from another node. Short, because a user is waiting.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(4);
@@ -47,6 +54,8 @@ struct Kept {
     jobs: BTreeMap<JobId, VecDeque<LogLine>>,
     /// Jobs in the order of their first line, oldest first.
     order: VecDeque<JobId>,
+    /// The logs of pool workers, least recently updated first.
+    received: VecDeque<((JobId, NodeId), Vec<LogLine>)>,
 }
 
 impl Logs {
@@ -92,6 +101,41 @@ impl Logs {
         let lines = kept.jobs.get(&job);
         lines.map_or_else(Vec::new, |lines| lines.iter().cloned().collect())
     }
+
+    /// Stores the log that a pool worker sent, unless a later version has overtaken it.
+    pub(crate) fn store_received(&self, job: JobId, worker: NodeId, mut lines: Vec<LogLine>) {
+        let mut lines = lines.split_off(lines.len().saturating_sub(LINES_MAX));
+        lines.shrink_to_fit();
+        for line in &mut lines {
+            line.text = printable(&line.text);
+        }
+        let mut kept = self.kept.lock().expect("no holder panics");
+        let received = &mut kept.received;
+        let index = received.iter().position(|(key, _)| *key == (job, worker));
+        if let Some((_, known)) = index.and_then(|index| received.remove(index))
+            && recency(&known) > recency(&lines)
+        {
+            lines = known;
+        }
+        received.push_back(((job, worker), lines));
+        if received.len() > RECEIVED_MAX {
+            received.pop_front();
+        }
+    }
+
+    fn answer(&self, query: LogQuery) -> Vec<LogLine> {
+        let Some(worker) = *query.worker else {
+            return self.lines(query.job);
+        };
+        let kept = self.kept.lock().expect("no holder panics");
+        let found = (kept.received.iter()).find(|(key, _)| *key == (query.job, worker));
+        found.map_or_else(Vec::new, |(_, lines)| lines.clone())
+    }
+}
+
+/// Orders the versions of one log, oldest first.
+fn recency(lines: &[LogLine]) -> (Option<Timestamp>, usize) {
+    (lines.last().map(|line| line.at), lines.len())
 }
 
 /// Strips control characters, which could move a terminal's cursor, and truncates the line.
@@ -128,10 +172,39 @@ impl Reader {
     /// The log of `job` on `node`, oldest line first.
     ///
     /// # Errors
-    /// `node` is a remote node and does not respond.
+    /// `node` is a remote node and does not respond. For a pool worker: no responding node has its
+    /// log, and another one does not respond.
     pub async fn lines(&self, job: JobId, node: NodeId) -> Result<Vec<LogLine>, Error> {
+        let worker = Since(node.is_pool_worker().then_some(node));
+        let query = LogQuery { job, worker };
+        if worker.is_none() {
+            return self.fetch(node, query).await;
+        }
+        // The worker may have switched receivers, so ask them all and take the latest version.
+        let receivers: Vec<NodeId> = self.catalog.read(|catalog| {
+            let receivers = catalog.result_receivers(node);
+            receivers.iter().map(|receiver| receiver.id).collect()
+        });
+        let fetches: Vec<_> = (receivers.into_iter())
+            .map(|receiver| self.fetch(receiver, query))
+            .collect();
+        let (mut latest, mut failure) = (Vec::new(), None);
+        for answer in join_all(fetches).await {
+            match answer {
+                Ok(lines) if recency(&lines) > recency(&latest) => latest = lines,
+                Ok(_) => {}
+                Err(error) => failure = Some(error),
+            }
+        }
+        match failure {
+            Some(error) if latest.is_empty() => Err(error),
+            _ => Ok(latest),
+        }
+    }
+
+    async fn fetch(&self, node: NodeId, query: LogQuery) -> Result<Vec<LogLine>, Error> {
         if node == self.catalog.node() {
-            return Ok(self.logs.lines(job));
+            return Ok(self.logs.answer(query));
         }
         let (cluster, pool) = self.peers.as_ref().ok_or(Error::Unknown)?;
         let address = |catalog: &catalog::Catalog| {
@@ -144,9 +217,10 @@ impl Reader {
             let name = peer_name(node, *cluster);
             let connection = pool.connection(&address, &name).await?;
             let (mut send, mut receive) = connection.open_bi().await?;
-            stream::write_frame(&mut send, &job, FRAME_WITHIN).await?;
+            let level = transport::level(&connection);
+            stream::write_frame_at(level, &mut send, &query, FRAME_WITHIN).await?;
             drop(send.finish());
-            Ok(stream::read_frame(&mut receive, RESPONSE_MAX, FRAME_WITHIN).await?)
+            Ok(stream::read_frame(&mut receive, FRAME_MAX, FRAME_WITHIN).await?)
         };
         let answer = tokio::time::timeout(FETCH_TIMEOUT, asked).await;
         answer.unwrap_or(Err(Error::Silent))
@@ -172,9 +246,9 @@ impl Server {
         };
         while let Ok((mut send, mut receive)) = connection.accept_bi().await {
             let exchange = async {
-                let job: JobId =
+                let query: LogQuery =
                     stream::read_frame(&mut receive, REQUEST_MAX, FRAME_WITHIN).await?;
-                let lines = self.logs.lines(job);
+                let lines = self.logs.answer(query);
                 stream::write_frame(&mut send, &lines, FRAME_WITHIN).await?;
                 drop(send.finish());
                 Ok::<_, stream::Error>(())
@@ -226,6 +300,19 @@ mod tests {
         logs.clear(job(0));
         assert_eq!(logs.lines(job(0)), []);
         assert_eq!(logs.lines(job(1)).len(), 1);
+    }
+
+    #[test]
+    fn a_query_for_an_own_log_is_what_released_versions_send() {
+        let query = LogQuery {
+            job: job(1),
+            worker: Since(None),
+        };
+        let level = protocol::cluster::format_level::FormatLevel::SECOND;
+        assert_eq!(
+            protocol::frame::encode(level, &query).unwrap(),
+            protocol::frame::encode(level, &job(1)).unwrap()
+        );
     }
 
     #[test]

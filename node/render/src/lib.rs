@@ -4,8 +4,10 @@ pub mod audio_sync;
 pub mod carry_comments;
 pub mod colour_transform;
 pub mod gpu;
+pub mod handover;
 pub mod job_log;
 pub mod outbox;
+pub mod preflight;
 pub mod preview;
 pub mod process;
 pub mod runner;
@@ -13,4 +15,5 @@ pub mod sandbox;
 mod speeds;
 pub mod task;
 
+pub use preflight::{Preflight, preflight};
 pub use runner::{Capabilities, Error, Handle, Hardware, Options, Service, device_files};

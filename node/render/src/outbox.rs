@@ -7,15 +7,33 @@
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
 
-use protocol::id::{GenerationId, JobId};
+use catalog::command::UnitTotals;
+use media::verify;
+use protocol::id::{GenerationId, JobId, NodeId};
 use protocol::job::Unit;
+use protocol::media::FrameRange;
+use protocol::media::manifest::Manifest;
+
+/// The file in a delivered folder that holds the epoch of its attempt. No manifest can list it.
+const EPOCH_FILE: &str = ".epoch";
 
 /// The scratch and outbox folders. Both are in the data folder, and so on the same file system.
 #[derive(Debug, Clone)]
 pub struct Outbox {
     scratch: PathBuf,
     outbox: PathBuf,
+    /// Held while a delivery decides whether to replace a folder, and moves its own.
+    moving: Arc<Mutex<()>>,
+}
+
+/// The result that is in the outbox after a delivery.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Delivery {
+    pub totals: UnitTotals,
+    /// False if the result of another attempt was kept.
+    pub is_own: bool,
 }
 
 impl Outbox {
@@ -30,6 +48,7 @@ impl Outbox {
         let outbox = Self {
             scratch: data_dir.join("scratch"),
             outbox: data_dir.join("outbox"),
+            moving: Arc::default(),
         };
         remove(&outbox.scratch)?;
         fs::create_dir_all(&outbox.scratch)?;
@@ -43,7 +62,19 @@ impl Outbox {
     /// # Errors
     /// The disk fails.
     pub fn begin(&self, job: JobId, epoch: u32) -> io::Result<PathBuf> {
-        let folder = self.scratch.join(format!("{job}-{epoch}"));
+        self.create(&format!("{job}-{epoch}"))
+    }
+
+    /// Creates an empty scratch folder for a result that `worker` sends.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn begin_transfer(&self, job: JobId, worker: NodeId) -> io::Result<PathBuf> {
+        self.create(&format!("{job}-from-{worker}"))
+    }
+
+    fn create(&self, name: &str) -> io::Result<PathBuf> {
+        let folder = self.scratch.join(name);
         remove(&folder)?;
         fs::create_dir(&folder)?;
         Ok(folder)
@@ -54,8 +85,10 @@ impl Outbox {
         self.generation(generation).join(unit.to_string())
     }
 
-    /// Syncs the verified files in `folder` and moves them to the unit's outbox folder, replacing
-    /// the result of any earlier attempt.
+    /// Syncs the verified files in `folder` and moves them to the unit's outbox folder.
+    ///
+    /// This replaces only the result of an earlier epoch. Otherwise `folder` is left where it is,
+    /// because the publisher may already be reading the result of a duplicate attempt.
     ///
     /// # Errors
     /// The disk fails. The folder is then intact, in either location.
@@ -64,23 +97,34 @@ impl Outbox {
         folder: &Path,
         generation: GenerationId,
         unit: Unit,
-    ) -> io::Result<PathBuf> {
+        epoch: u32,
+    ) -> io::Result<Delivery> {
+        let own = totals(&verify::read_manifest(folder).map_err(io::Error::other)?);
+        fs::write(folder.join(EPOCH_FILE), epoch.to_string())?;
         sync_tree(folder)?;
-        let shelf = self.generation(generation);
+        let (shelf, to) = (self.generation(generation), self.unit(generation, unit));
+        let old = folder.with_extension("old");
+        remove(&old)?;
+        let moving = self.moving.lock().expect("no holder panics");
         if !shelf.exists() {
             fs::create_dir_all(&shelf)?;
             sync(&self.outbox)?;
         }
-        let to = self.unit(generation, unit);
-        if to.exists() {
-            let old = folder.with_extension("old");
-            remove(&old)?;
-            fs::rename(&to, &old)?;
-            remove(&old)?;
+        let kept = delivered_since(&to, epoch);
+        if kept.is_none() {
+            if to.exists() {
+                fs::rename(&to, &old)?;
+            }
+            fs::rename(folder, &to)?;
         }
-        fs::rename(folder, &to)?;
+        drop(moving);
+        // Also sync for a kept result, whose own delivery may not have got this far yet.
         sync(&shelf)?;
-        Ok(to)
+        remove(&old)?;
+        Ok(Delivery {
+            totals: kept.unwrap_or(own),
+            is_own: kept.is_none(),
+        })
     }
 
     /// Free disk space in bytes.
@@ -95,6 +139,25 @@ impl Outbox {
     fn generation(&self, id: GenerationId) -> PathBuf {
         self.outbox.join(id.to_string())
     }
+}
+
+/// The totals that the catalogue records.
+pub(crate) fn totals(manifest: &Manifest) -> UnitTotals {
+    let count = manifest.objects().count();
+    UnitTotals {
+        objects: u32::try_from(count).unwrap_or(u32::MAX),
+        size_bytes: manifest.size_bytes(),
+        frames: manifest.frames.map_or(0, FrameRange::len),
+    }
+}
+
+/// The totals of the result in `folder`, if it is readable and from `epoch` or a later one.
+fn delivered_since(folder: &Path, epoch: u32) -> Option<UnitTotals> {
+    let text = fs::read_to_string(folder.join(EPOCH_FILE)).ok()?;
+    if text.parse::<u32>().ok()? < epoch {
+        return None;
+    }
+    verify::read_manifest(folder).ok().as_ref().map(totals)
 }
 
 /// Removes a folder recursively, if it exists.
@@ -136,21 +199,38 @@ mod tests {
         (JobId::derived(at, 1, 0), GenerationId::derived(at, 2, 0))
     }
 
+    /// Creates a scratch folder with the manifest of a result that has `frames` frames.
+    fn rendered(outbox: &Outbox, epoch: u32, frames: u64) -> PathBuf {
+        let folder = outbox.begin(ids().0, epoch).expect("made");
+        let manifest = Manifest {
+            frames: Some(FrameRange {
+                start: 0,
+                end: frames,
+            }),
+            ..Manifest::default()
+        };
+        let text = serde_json::to_vec(&manifest).expect("JSON");
+        fs::write(folder.join(Manifest::FILE_NAME), text).expect("written");
+        folder
+    }
+
     #[test]
-    fn a_result_moves_whole_and_replaces_an_older_one() {
+    fn a_result_replaces_only_that_of_an_earlier_epoch() {
         let data = tempfile::tempdir().expect("a folder");
-        let outbox = Outbox::open(data.path()).expect("made");
-        let (job, generation) = ids();
-        for text in ["first", "second"] {
-            let folder = outbox.begin(job, 1).expect("made");
-            fs::create_dir(folder.join("720p")).expect("made");
-            fs::write(folder.join("720p/a"), text).expect("written");
-            let to = outbox
-                .deliver(&folder, generation, Unit::Piece(0))
-                .expect("moved");
+        let (generation, unit) = (ids().1, Unit::Piece(0));
+        for (epoch, frames, kept) in [(2, 10, 10), (2, 20, 10), (1, 30, 10), (3, 40, 40)] {
+            // The rule also holds across restarts.
+            let outbox = Outbox::open(data.path()).expect("made");
+            let folder = rendered(&outbox, epoch, frames);
+            let delivery = outbox.deliver(&folder, generation, unit, epoch);
+            let delivery = delivery.expect("delivered");
+            assert_eq!(delivery.totals.frames, kept);
+            assert_eq!(delivery.is_own, frames == kept);
+            assert_eq!(folder.exists(), !delivery.is_own);
+            let to = outbox.unit(generation, unit);
             assert!(to.ends_with(format!("outbox/{generation}/piece-0000")));
-            assert_eq!(fs::read(to.join("720p/a")).expect("there"), text.as_bytes());
-            assert!(!folder.exists());
+            let manifest = verify::read_manifest(&to).expect("there");
+            assert_eq!(totals(&manifest), delivery.totals);
         }
     }
 
@@ -161,10 +241,11 @@ mod tests {
         let (job, generation) = ids();
         let half = outbox.begin(job, 1).expect("made");
         fs::write(half.join("half"), "x").expect("written");
-        let whole = outbox.begin(job, 2).expect("made");
-        let whole = outbox
-            .deliver(&whole, generation, Unit::Audio(0))
+        let whole = rendered(&outbox, 2, 1);
+        outbox
+            .deliver(&whole, generation, Unit::Audio(0), 2)
             .expect("moved");
+        let whole = outbox.unit(generation, Unit::Audio(0));
         Outbox::open(data.path()).expect("made again");
         assert!(!half.exists());
         assert!(whole.exists());

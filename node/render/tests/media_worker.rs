@@ -33,7 +33,8 @@ use node_render::process::{
     End, Launcher, Options, PREPARE_FLAG, Parts, SPARE_FLAG, SUBCOMMAND, TimeLimits,
 };
 use node_render::sandbox::{self, Enforcement, Limits};
-use protocol::cluster::node_status::PauseReason;
+use protocol::cluster::format_level::Since;
+use protocol::cluster::node_status::{Hold, PauseReason};
 use protocol::failure::{Failure, FailureClass};
 use protocol::gpu::{Api, Filters, Gpu};
 use protocol::id::{BlobHash, JobId, NodeId, UploadId, VideoId};
@@ -89,6 +90,8 @@ fn main() -> ExitCode {
         ("jobs_are_carried_out", || Box::pin(jobs_are_carried_out())),
         ("jobs_are_let_go", || Box::pin(jobs_are_let_go())),
         ("renders_make_way", || Box::pin(renders_make_way())),
+        ("a_hold_releases_jobs", || Box::pin(a_hold_releases_jobs())),
+        ("preflight", || Box::pin(preflight())),
     ];
     let mut arguments = Arguments::from_args();
     // The cases have short time limits, so `cargo test` runs them one at a time.
@@ -496,6 +499,7 @@ struct Site {
     catalogue: raft::Handle,
     media: node_render::Handle,
     rest: watch::Sender<Option<PauseReason>>,
+    hold: watch::Sender<Option<Hold>>,
     shutdown: CancellationToken,
     service: tokio::task::JoinHandle<()>,
 }
@@ -573,7 +577,9 @@ impl Site {
             keep_location: false,
             early: node_render::preview::uploading::Handle::none(),
             so_far: node_render::preview::rendering::Handle::default(),
+            handover: None,
         };
+        let hold = options.status.hold.clone();
         let (service, media) = node_render::Service::new(
             options,
             catalogue.clone(),
@@ -587,6 +593,7 @@ impl Site {
             catalogue,
             media,
             rest,
+            hold,
             shutdown,
             service,
         }
@@ -729,7 +736,12 @@ async fn jobs_are_let_go() {
     let first_pid = pid(epoch);
     let reason = "the lease lapsed".to_owned();
     let job = piece;
-    let command = Command::ReleaseJob(ReleaseJob { job, epoch, reason });
+    let command = Command::ReleaseJob(ReleaseJob {
+        job,
+        epoch,
+        reason,
+        node: Since(None),
+    });
     site.catalogue
         .propose(Caller::Node, command)
         .await
@@ -790,6 +802,54 @@ async fn renders_make_way() {
     .await;
     assert_eq!(site.job(piece).failed_attempts, 0);
     site.shut_down().await;
+}
+
+async fn a_hold_releases_jobs() {
+    let site = Site::new("probes, never ends otherwise").await;
+    site.probe().await;
+    let (idle, running) = (site.media.is_idle(), site.media.progress());
+    until("the node is idle", || *idle.borrow()).await;
+    let piece = site.assign(|kind| is_unit(kind, Unit::Piece(0))).await;
+    let done = || running.borrow().get(&piece).map(|progress| progress.done);
+    until("it renders", || done().is_some()).await;
+    assert!(!*idle.borrow());
+
+    // Slurm and systemd signal the render process too.
+    let pid = site.dir.path().join(format!("data/scratch/{piece}-1/pid"));
+    let pid = std::fs::read_to_string(pid).expect("running");
+    let process = rustix::process::Pid::from_raw(pid.parse().expect("a number"));
+    for signal in [Signal::TERM, Signal::INT] {
+        rustix::process::kill_process(process.expect("not zero"), signal).expect("sent");
+    }
+    let later = done().map(|done| done + 3);
+    until("it still renders", || done() > later).await;
+
+    site.hold.send_replace(Some(Hold::Paused));
+    site.rest.send_replace(Some(PauseReason::InUse));
+    let is_released = || site.job(piece).state == State::Waiting;
+    until("the job is released", is_released).await;
+    process_ends(&pid).await;
+    site.assign(|kind| is_unit(kind, Unit::Piece(0))).await;
+    until("a late assignment is released too", is_released).await;
+    assert_eq!(site.job(piece).failed_attempts, 0);
+
+    let hold = site.hold.clone();
+    site.shut_down().await;
+    assert_eq!(*hold.borrow(), Some(Hold::ShuttingDown));
+}
+
+async fn preflight() {
+    let dir = tempfile::tempdir().expect("a folder");
+    let cache = dir.path().join("cache/gstreamer.registry");
+    let mut options = options(dir.path(), Limits::default());
+    let passed = node_render::preflight(options.clone(), Some(cache.clone())).await;
+    passed.expect("it can render");
+    assert_eq!(std::fs::read(cache).expect("cached"), b"list");
+
+    options.program = dir.path().join("missing");
+    let failed = node_render::preflight(options, None).await;
+    let message = failed.expect_err("it can't render").to_string();
+    assert!(message.contains("cannot start"), "{message}");
 }
 
 async fn appears(path: &Path) {

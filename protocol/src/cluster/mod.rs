@@ -5,4 +5,5 @@ pub mod format_level;
 pub mod join;
 pub mod node_status;
 pub mod raft;
+pub mod result;
 pub mod throughput;

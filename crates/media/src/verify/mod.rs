@@ -20,11 +20,14 @@ use std::path::{Path, PathBuf};
 
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::BlobHash;
+use protocol::job::Unit;
 use protocol::media::isobmff::{Header, fragment};
 use protocol::media::manifest::{Manifest, Object, Still};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Resolution};
 use protocol::worker::{ClipTask, ProxyTask, StillsTask, Task};
+
+use crate::hls;
 
 /// Why a result was rejected.
 #[derive(Debug, thiserror::Error)]
@@ -33,6 +36,8 @@ pub enum Error {
     Io { path: PathBuf, source: io::Error },
     #[error("the manifest cannot be read: {0}")]
     Manifest(serde_json::Error),
+    #[error(transparent)]
+    Listing(#[from] hls::manifest::Error),
     #[error("{what} should be {expected}, but is {found}")]
     Mismatch {
         what: String,
@@ -154,6 +159,21 @@ pub fn unit(folder: &Path, task: &Task) -> Result<Manifest, Error> {
     Ok(manifest)
 }
 
+/// Reads the manifest in `folder`, and checks that it lists only files that `unit` can have. Their
+/// names are then safe to create, here and in the origin.
+///
+/// A name has the extension of a media file and contains the hash of its content, so it can't
+/// replace a playlist or a different file of another unit once [`unit()`] has checked that hash.
+///
+/// # Errors
+/// The first problem found.
+pub fn listing(folder: &Path, unit: Unit) -> Result<Manifest, Error> {
+    let bytes = read_bounded(&folder.join(Manifest::FILE_NAME), MANIFEST_MAX)?;
+    let manifest = hls::manifest::parse(unit, &bytes)?;
+    check_names(&manifest)?;
+    Ok(manifest)
+}
+
 /// Checks the plausibility of a reported probe.
 ///
 /// # Errors
@@ -202,7 +222,8 @@ fn check_names(manifest: &Manifest) -> Result<BTreeMap<&str, &Object>, Error> {
     Ok(listed)
 }
 
-/// Whether a name has at most two parts of `[a-z0-9._-]+`, none of them only dots.
+/// Whether a name has at most two parts of `[a-z0-9._-]+`, none of them only dots. A folder has no
+/// dot, so that it can't take the name of a file such as the multivariant playlist.
 fn is_safe(name: &str) -> bool {
     let is_part = |part: &str| {
         part.len() <= 100
@@ -212,7 +233,10 @@ fn is_safe(name: &str) -> bool {
                 .bytes()
                 .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'.' | b'_' | b'-'))
     };
-    name.split('/').count() <= 2 && name.split('/').all(is_part)
+    match name.split_once('/') {
+        Some((folder, file)) => is_part(folder) && !folder.contains('.') && is_part(file),
+        None => is_part(name),
+    }
 }
 
 /// Checks that `folder` contains exactly the listed files with their sizes, and no links or

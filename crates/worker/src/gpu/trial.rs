@@ -85,8 +85,16 @@ pub(crate) fn run(gpus: bool, progress: &mut dyn FnMut(u64, u64)) -> Output {
             progress(ticks, ticks + 1);
         },
     };
-    let software = [Encoder::X264, Encoder::SvtAv1].into_iter();
-    let software = software.filter(|kind| trial.software(*kind)).collect();
+    // The encoders are tested concurrently, because a new worker's first job waits for them.
+    let passed = std::thread::scope(|scope| {
+        let av1 = scope.spawn(|| Trial { tick: &mut || {} }.software(Encoder::SvtAv1));
+        [
+            (Encoder::X264, trial.software(Encoder::X264)),
+            (Encoder::SvtAv1, av1.join().unwrap_or(false)),
+        ]
+    });
+    let software = passed.into_iter().filter(|(_, has_passed)| *has_passed);
+    let software = software.map(|(kind, _)| kind).collect();
     let devices = if gpus { devices::find() } else { Vec::new() };
     let gpus = devices.iter().map(|device| trial.gpu(device)).collect();
     Output::Hardware { software, gpus }

@@ -90,6 +90,9 @@ pub enum Error {
 
 /// How long a worker may take to exit after its last event.
 const GRACE: Duration = Duration::from_secs(5);
+/// How long to wait before reporting that a worker was killed. A farm manager kills a job's
+/// processes one by one, and the attempt must not count as failed if the node is next.
+const KILLED_DELAY: Duration = Duration::from_millis(200);
 /// Time limit for writing the plug-in registry, and for checking the sandbox.
 const SETUP_MAX: Duration = Duration::from_mins(2);
 /// Maximum output to read from a worker that runs without a request.
@@ -168,9 +171,18 @@ impl Launcher {
         if let Some(folder) = path.parent() {
             std::fs::create_dir_all(folder).map_err(Error::Registry)?;
         }
-        let mut command = command::unconfined(&self.options);
-        command.arg(PREPARE_FLAG).env("GST_REGISTRY", path);
-        self.output_of(command).await.map(drop)
+        let scan = |fork: &str| {
+            let mut command = command::unconfined(&self.options);
+            command.arg(PREPARE_FLAG).env("GST_REGISTRY", path);
+            command.env("GST_REGISTRY_FORK", fork);
+            command
+        };
+        // Scanning in the process itself takes a fifth less CPU time, but only GStreamer's separate
+        // scanner survives a plug-in that crashes.
+        if self.output_of(scan("no")).await.is_ok() {
+            return Ok(());
+        }
+        self.output_of(scan("yes")).await.map(drop)
     }
 
     /// Starts spare workers, which have loaded GStreamer by the time they get a task. Call this
@@ -335,12 +347,7 @@ impl Launcher {
                 Err(reason) => break ExitReason::Invalid(reason),
             }
         };
-        let grace = match exit_reason {
-            ExitReason::Done(_) | ExitReason::Failed(_) | ExitReason::Silent => GRACE,
-            _ => Duration::ZERO,
-        };
-        let ended = group.end(grace).await;
-        Ok(exit_reason.end(ended, clocks, stderr.text().await))
+        Ok(exit_reason.finish(group, clocks, stderr).await)
     }
 
     fn worker_started(&self, gstreamer: String) {
@@ -441,6 +448,20 @@ enum ExitReason {
 }
 
 impl ExitReason {
+    /// Ends the worker's process group, and returns how the attempt ended.
+    async fn finish(self, group: Group, clocks: TimeLimits, stderr: StderrTail) -> End {
+        let grace = match self {
+            Self::Done(_) | Self::Failed(_) | Self::Silent => GRACE,
+            _ => Duration::ZERO,
+        };
+        let ended = group.end(grace).await;
+        let was_killed = |ended: &Ended| ended.status.signal() == Some(libc::SIGKILL);
+        if matches!(self, Self::Silent) && ended.as_ref().is_ok_and(was_killed) {
+            tokio::time::sleep(KILLED_DELAY).await;
+        }
+        self.end(ended, clocks, stderr.text().await)
+    }
+
     fn end(self, ended: io::Result<Ended>, clocks: TimeLimits, stderr: String) -> End {
         let crashed = |code, message: String| {
             End::Failed(Failure::new(

@@ -1,5 +1,6 @@
 //! Runs one attempt in its own task, and reports its result while the lease is valid.
 
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -7,19 +8,24 @@ use std::time::Duration;
 use catalog::access::caller::Caller;
 use catalog::command::{FailJob, FinishJob, JobResult};
 use catalog::limits::fit_into_command;
+use catalog::render::generation::UnitState;
 use catalog::render::job::Work;
 use catalog::{Catalog, Command};
 use coordinator::raft;
 use node_core::telemetry::metrics::{self, AttemptEnd};
 use protocol::failure::{Failure, FailureClass};
-use protocol::id::JobId;
+use protocol::id::{GenerationId, JobId};
+use protocol::job::Unit;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use super::Running;
 use super::attempt::{AttemptContext, Outcome};
+use super::{Running, release};
 use crate::task::AttemptTask;
+
+/// Interval at which a pool worker sends the log of a running attempt, if it has changed.
+const LOG_EVERY: Duration = Duration::from_secs(2);
 
 /// An attempt to run a job that is assigned to this node.
 pub(super) struct Assignment {
@@ -43,19 +49,25 @@ impl Assignment {
                 Arc::make_mut(running).insert(job, progress);
             });
         };
+        let opening = task.as_ref().ok().filter(|task| task.is_opening());
+        let opening = opening.and_then(|task| task.unit);
         let outcome = match task {
-            Ok(task) => {
-                self.context
-                    .run_on_processor(&task, on_progress, &self.stop)
-                    .await
-            }
+            Ok(task) => tokio::select! {
+                outcome = self.context.run_on_processor(&task, on_progress, &self.stop) => outcome,
+                never = Box::pin(self.forward_log()) => match never {},
+            },
             Err(failure) => Outcome::Failed(failure),
         };
+        if let Some(sender) = self.context.handover.clone() {
+            // The slot is free for the next job in the meantime.
+            let lines = self.context.logs.lines(job);
+            tokio::spawn(async move { sender.send_log(job, lines).await });
+        }
         self.has_ended.store(true, Ordering::Relaxed);
         let end = match &outcome {
             Outcome::Finished(..) => AttemptEnd::Done,
             Outcome::Failed(_) => AttemptEnd::Failed,
-            Outcome::Stopped => AttemptEnd::Stopped,
+            Outcome::NoReceiver | Outcome::Stopped => AttemptEnd::Stopped,
         };
         metrics::attempt_ended(self.work, end);
         let node = self.catalogue.node();
@@ -65,6 +77,9 @@ impl Assignment {
                 info!(%job, epoch, "attempt finished");
                 if let JobResult::Probe(probe) = &mut result {
                     fit_into_command(probe, self.catalogue.read(Catalog::level));
+                } else if self.context.handover.is_some() {
+                    // The receiver has finished the job.
+                    return job;
                 }
                 Command::FinishJob(FinishJob {
                     job,
@@ -82,6 +97,13 @@ impl Assignment {
                     failure,
                 })
             }
+            Outcome::NoReceiver => {
+                let reason = "no node accepted the worker's result";
+                warn!(%job, epoch, "job released: {reason}");
+                let released = release::release(&self.catalogue, vec![(job, epoch)], reason);
+                self.stop.run_until_cancelled(released).await;
+                return job;
+            }
             Outcome::Stopped => {
                 info!(%job, epoch, "attempt stopped");
                 return job;
@@ -89,7 +111,38 @@ impl Assignment {
         };
         let reported = report(&self.catalogue, command);
         self.stop.run_until_cancelled(reported).await;
+        if let Some((generation, unit)) = opening
+            && self.is_held_elsewhere(generation, unit)
+        {
+            // A duplicate has won, so stop playing this attempt's segments.
+            self.context.so_far.forget(generation);
+        }
         job
+    }
+
+    /// On a pool worker, keeps another node's copy of this attempt's log up to date.
+    async fn forward_log(&self) -> Infallible {
+        let Some(sender) = &self.context.handover else {
+            return std::future::pending().await;
+        };
+        let mut sent = Vec::new();
+        loop {
+            tokio::time::sleep(LOG_EVERY).await;
+            let lines = self.context.logs.lines(self.job);
+            if lines != sent {
+                sent.clone_from(&lines);
+                sender.send_log(self.job, lines).await;
+            }
+        }
+    }
+
+    fn is_held_elsewhere(&self, generation: GenerationId, unit: Unit) -> bool {
+        let me = self.catalogue.node();
+        self.catalogue.read(|catalog| {
+            let generation = catalog.generation(generation);
+            let state = generation.and_then(|generation| generation.units.get(&unit));
+            matches!(state, Some(UnitState::Rendered { node, .. }) if *node != me)
+        })
     }
 }
 

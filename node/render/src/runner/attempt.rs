@@ -1,11 +1,12 @@
-//! Runs one attempt, from an empty folder to a verified result in the outbox.
+//! Runs one attempt, from an empty folder to a verified result in an outbox.
 
 use std::io;
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
-use catalog::command::{JobResult, UnitTotals};
+use catalog::command::JobResult;
+use coordinator::raft;
 use futures::future::BoxFuture;
 use media::verify;
 use node_core::blob;
@@ -13,8 +14,6 @@ use protocol::cluster::node_status::PauseReason;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, GenerationId, JobId};
 use protocol::job::{Progress, Unit};
-use protocol::media::FrameRange;
-use protocol::media::manifest::Manifest;
 use protocol::media::probe::Recording;
 use protocol::worker::{AvailableChunks, Output, Request, Task};
 use tokio::sync::watch;
@@ -24,6 +23,7 @@ use tracing::warn;
 
 use super::gpu_lease::SharedPool;
 use super::processor::may_be_caused_by_gpu;
+use crate::handover;
 use crate::job_log::Logs;
 use crate::outbox::{self, Outbox};
 use crate::preview::rendering;
@@ -35,8 +35,11 @@ use crate::task::AttemptTask;
 /// State shared by all attempts on a node.
 #[derive(Debug)]
 pub(super) struct AttemptContext {
+    pub(super) catalogue: raft::Handle,
     pub(super) launcher: Launcher,
     pub(super) outbox: Outbox,
+    /// Set on a pool worker, whose results go to another node's outbox.
+    pub(super) handover: Option<handover::Sender>,
     pub(super) originals: blob::Fetcher,
     /// Disk space to leave free.
     pub(super) disk_reserve_bytes: u64,
@@ -57,10 +60,12 @@ pub(super) struct AttemptContext {
 /// How an attempt ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Outcome {
-    /// The result is verified, durable and in the outbox. The render time excludes transfers, and is
+    /// The result is verified, durable and in an outbox. The render time excludes transfers, and is
     /// `None` for a part that was rendered during the upload.
     Finished(JobResult, Option<Duration>),
     Failed(Failure),
+    /// No node took a pool worker's result, which is not the job's fault.
+    NoReceiver,
     /// Stopped by this node; there is nothing to report.
     Stopped,
 }
@@ -68,6 +73,7 @@ pub(super) enum Outcome {
 /// Why an attempt ended early.
 enum StopReason {
     Failed(Failure),
+    NoReceiver(String),
     Stopped,
 }
 
@@ -79,6 +85,9 @@ impl From<Failure> for StopReason {
 
 /// Interval for checking the free disk space while a worker writes.
 const DISK_CHECK: Duration = Duration::from_secs(5);
+/// How long a stopped attempt still waits for a receiver's reply. An accepted result ends the
+/// assignment, and the worker can see that before the reply arrives.
+const REPLY_GRACE: Duration = Duration::from_millis(250);
 
 impl AttemptContext {
     /// Adds a line to the log of `job`.
@@ -126,12 +135,16 @@ impl AttemptContext {
                 Err(StopReason::Failed(failure)) => {
                     format!("Failed ({}): {}", failure.code, failure.message)
                 }
+                Err(StopReason::NoReceiver(why)) => {
+                    format!("No node accepted the result ({why}). The job will run again.")
+                }
                 Err(StopReason::Stopped) => "Stopped.".to_owned(),
             },
         );
         match result {
             Ok((result, took)) => Outcome::Finished(result, took),
             Err(StopReason::Failed(failure)) => Outcome::Failed(failure),
+            Err(StopReason::NoReceiver(_)) => Outcome::NoReceiver,
             Err(StopReason::Stopped) => Outcome::Stopped,
         }
     }
@@ -146,13 +159,13 @@ impl AttemptContext {
         let begin = self.outbox.clone();
         let folder = blocking(move || begin.begin(job, epoch)).await?;
         let taken = self.early.take(attempt.video, &attempt.task, &folder);
-        let result = if stop.run_until_cancelled(taken).await == Some(true) {
+        let mut result = if stop.run_until_cancelled(taken).await == Some(true) {
             self.log_line(job, "This part was already rendered during the upload.");
-            let handed_over = self.hand_over(attempt, &folder, stop).await;
-            handed_over.map(|result| (result, None))
+            let delivered = self.deliver(attempt, &folder, stop).await;
+            delivered.map(|result| (result, None))
         } else {
             let playing = attempt.unit.filter(|_| attempt.is_opening());
-            let on_progress = self.showing(playing, &folder, on_progress);
+            let on_progress = self.showing(job, playing, &folder, on_progress);
             let made = self.fetch_and_produce(attempt, &folder, on_progress, stop);
             let made = made.await;
             if let (Err(_), Some((generation, _))) = (&made, playing) {
@@ -160,7 +173,14 @@ impl AttemptContext {
             }
             made.map(|(result, took)| (result, Some(took)))
         };
-        // On success, the folder has already been moved to the outbox.
+        if let Some(sender) = &self.handover
+            && attempt.unit.is_some()
+            && result.is_ok()
+            && let Err(reason) = Box::pin(self.hand_over(sender, attempt, &folder, stop)).await
+        {
+            result = Err(reason);
+        }
+        // The folder is already gone if it was moved to the outbox.
         let left = folder.clone();
         if let Err(failure) = blocking(move || outbox::remove(&left)).await {
             warn!(%job, detail = %failure.detail, "cannot remove the scratch folder");
@@ -168,18 +188,21 @@ impl AttemptContext {
         result
     }
 
-    /// Wraps `on_progress` to make the video playable as soon as its first segment is written.
+    /// Wraps `on_progress` to make the video playable as soon as its first segment is written. That
+    /// is skipped while the job has a duplicate, whose segments could replace those shown.
     fn showing(
         &self,
+        job: JobId,
         playing: Option<(GenerationId, Unit)>,
         folder: &Path,
         mut on_progress: impl FnMut(Progress),
     ) -> impl FnMut(Progress) {
         let (so_far, outbox) = (self.so_far.clone(), self.outbox.clone());
-        let folder = folder.to_owned();
+        let (folder, catalogue) = (folder.to_owned(), self.catalogue.clone());
         move |progress| {
             if let Some((generation, unit)) = playing
                 && !so_far.contains(generation)
+                && catalogue.read(|all| all.job(job).is_some_and(|job| job.duplicate.is_none()))
                 && rendering::has_begun(&folder)
             {
                 let folders = rendering::Folders {
@@ -272,13 +295,13 @@ impl AttemptContext {
                 verify::facts(&probe).map_err(Failure::from)?;
                 Ok(JobResult::Probe(probe))
             }
-            (Output::Manifest, Some(_)) => self.hand_over(attempt, folder, stop).await,
+            (Output::Manifest, Some(_)) => self.deliver(attempt, folder, stop).await,
             _ => Err(Failure::from(verify::Error::WrongOutput).into()),
         }
     }
 
-    /// Verifies the files of a unit, and moves them to the outbox.
-    async fn hand_over(
+    /// Verifies the files of a unit, and moves them to the outbox unless this is a pool worker.
+    async fn deliver(
         &self,
         attempt: &AttemptTask,
         folder: &Path,
@@ -294,8 +317,48 @@ impl AttemptContext {
         if stop.is_cancelled() {
             return Err(StopReason::Stopped);
         }
-        self.deliver(attempt.job, folder, generation, unit).await?;
-        Ok(JobResult::Unit(totals(&manifest)))
+        if self.handover.is_some() {
+            return Ok(JobResult::Unit(outbox::totals(&manifest)));
+        }
+        let (outbox, from, epoch) = (self.outbox.clone(), folder.to_owned(), attempt.epoch);
+        let delivery = blocking(move || outbox.deliver(&from, generation, unit, epoch)).await?;
+        if !delivery.is_own {
+            let line = "Another attempt finished first, so its result is used.";
+            self.log_line(attempt.job, line);
+            if attempt.is_opening() {
+                self.so_far.forget(generation);
+            }
+        }
+        Ok(JobResult::Unit(delivery.totals))
+    }
+
+    /// Sends a pool worker's verified result to a node that can publish it.
+    async fn hand_over(
+        &self,
+        sender: &handover::Sender,
+        attempt: &AttemptTask,
+        folder: &Path,
+        stop: &CancellationToken,
+    ) -> Result<(), StopReason> {
+        let job = attempt.job;
+        self.log_line(job, "Sending the result to a node that can publish it.");
+        let stopped = async {
+            stop.cancelled().await;
+            tokio::time::sleep(REPLY_GRACE).await;
+        };
+        let sent = tokio::select! {
+            sent = sender.send(job, attempt.epoch, folder) => sent,
+            () = stopped => return Err(StopReason::Stopped),
+        };
+        match sent.map_err(|error| disk(&error))? {
+            handover::Outcome::Accepted(receiver) => {
+                self.log_line(job, &format!("Node {receiver} accepted the result."));
+                Ok(())
+            }
+            handover::Outcome::NoLease => Err(StopReason::Stopped),
+            handover::Outcome::Invalid(failure) => Err(failure.into()),
+            handover::Outcome::NoReceiver(why) => Err(StopReason::NoReceiver(why)),
+        }
     }
 
     async fn render(
@@ -365,19 +428,6 @@ impl AttemptContext {
         // Make the path absolute, because workers run in a different working directory.
         let path = std::path::absolute(&path).unwrap_or(path);
         Ok(process::path_text(&path).map_err(|error| not_started(&error))?)
-    }
-
-    async fn deliver(
-        &self,
-        job: JobId,
-        folder: &Path,
-        generation: GenerationId,
-        unit: Unit,
-    ) -> Result<(), Failure> {
-        let (outbox, from) = (self.outbox.clone(), folder.to_owned());
-        let to = blocking(move || outbox.deliver(&from, generation, unit)).await?;
-        tracing::debug!(%job, folder = %to.display(), "result delivered");
-        Ok(())
     }
 
     /// Returns once the free disk space drops below the reserve.
@@ -490,16 +540,6 @@ impl process::Parts for FetchedParts {
             }
             is_here
         })
-    }
-}
-
-/// The totals that the catalogue records.
-fn totals(manifest: &Manifest) -> UnitTotals {
-    let count = manifest.objects().count();
-    UnitTotals {
-        objects: u32::try_from(count).unwrap_or(u32::MAX),
-        size_bytes: manifest.size_bytes(),
-        frames: manifest.frames.map_or(0, FrameRange::len),
     }
 }
 

@@ -27,6 +27,7 @@ use catalog::access::caller::Caller;
 use catalog::command::RenewLease;
 use coordinator::raft;
 use node_base::config::YieldPolicy;
+use node_base::runtime::Reading;
 use node_core::{blob, node_status};
 use protocol::cluster::node_status::PauseReason;
 use protocol::cluster::throughput::Processor;
@@ -53,6 +54,7 @@ use super::process::{self, Launcher};
 use super::task::{AttemptTask, Resources};
 use crate::preview::rendering;
 use crate::preview::uploading;
+use crate::{Preflight, handover};
 
 #[derive(Debug, Clone)]
 pub struct Options {
@@ -81,6 +83,8 @@ pub struct Options {
     pub early: uploading::Handle,
     /// Videos that play while this node renders them.
     pub so_far: rendering::Handle,
+    /// Set on a pool worker, which sends its results and job logs to other nodes.
+    pub handover: Option<handover::Sender>,
 }
 
 /// Jobs that run on this node, with their current progress.
@@ -91,13 +95,29 @@ pub type Running = Arc<BTreeMap<JobId, Progress>>;
 pub struct Handle {
     progress: watch::Receiver<Running>,
     abilities: watch::Receiver<Option<Capabilities>>,
-    logs: Logs,
+    idle: watch::Receiver<bool>,
+    inbox: handover::Inbox,
 }
 
 impl Handle {
     /// Logs of the attempts on this node.
     pub fn logs(&self) -> &Logs {
-        &self.logs
+        &self.inbox.logs
+    }
+
+    /// Creates the handler for `alpn::RESULT`, which puts pool workers' results into this node's
+    /// outbox. A node needs exactly one, because it limits the concurrent transfers.
+    pub fn receiver(
+        &self,
+        can_publish: Reading<bool>,
+        admit: transport::Admit,
+    ) -> handover::Receiver {
+        handover::Receiver::new(self.inbox.clone(), can_publish, admit)
+    }
+
+    /// Whether this node is ready to render and has no attempt running.
+    pub fn is_idle(&self) -> watch::Receiver<bool> {
+        self.idle.clone()
     }
 
     /// Current progress. The catalogue's copy is only updated when a lease is renewed.
@@ -130,7 +150,10 @@ pub struct Service {
     context: Arc<AttemptContext>,
     progress: watch::Sender<Running>,
     abilities: watch::Sender<Option<Capabilities>>,
+    idle: watch::Sender<bool>,
 
+    /// Replaces the tests at startup.
+    preflight: Option<Preflight>,
     resources: Resources,
     /// The software encoders that passed their trial.
     software: Vec<Encoder>,
@@ -174,8 +197,6 @@ const DEBOUNCE: Duration = Duration::from_millis(2);
 const SETUP_RETRY: Duration = Duration::from_secs(30);
 /// Maximum number of times to test the encoders if none works.
 const ENCODER_TRIALS: u32 = 3;
-/// Time limit for releasing jobs at shutdown.
-const RELEASE_MAX: Duration = Duration::from_secs(3);
 
 impl Service {
     /// Creates the service, and removes unfinished results of an earlier process.
@@ -192,8 +213,10 @@ impl Service {
             source,
         })?;
         let context = AttemptContext {
+            catalogue: catalogue.clone(),
             launcher: Launcher::new(options.process.clone())?,
             outbox,
+            handover: options.handover.clone(),
             originals,
             disk_reserve_bytes: options.disk_reserve_bytes,
             stall: options.stall,
@@ -206,7 +229,13 @@ impl Service {
             rest: options.rest.clone(),
             began: Instant::now(),
         };
-        let logs = context.logs.clone();
+        let inbox = handover::Inbox {
+            catalog: catalogue.clone(),
+            outbox: context.outbox.clone(),
+            logs: context.logs.clone(),
+            disk_reserve_bytes: options.disk_reserve_bytes,
+        };
+        let (idle, idle_seen) = watch::channel(false);
         let (progress, progress_seen) = watch::channel(Running::default());
         let (abilities, abilities_seen) = watch::channel(None);
         let resources = Resources {
@@ -220,6 +249,8 @@ impl Service {
             context: Arc::new(context),
             progress,
             abilities,
+            idle,
+            preflight: None,
             resources,
             software: Vec::new(),
             sandbox: String::new(),
@@ -236,23 +267,38 @@ impl Service {
         let handle = Handle {
             progress: progress_seen,
             abilities: abilities_seen,
-            logs,
+            idle: idle_seen,
+            inbox,
         };
         Ok((service, handle))
+    }
+
+    /// Makes the service accept jobs at once, and test the GPUs in the background. `preflight` must
+    /// have run with this service's process options.
+    #[must_use]
+    pub fn with_preflight(mut self, preflight: Preflight) -> Self {
+        self.preflight = Some(preflight);
+        self
     }
 
     /// Runs until `shutdown`, and then stops all workers and releases their jobs.
     pub async fn run(mut self, shutdown: CancellationToken) {
         if shutdown.run_until_cancelled(self.set_up()).await.is_none() {
+            self.shut_down().await;
             return;
         }
+        let mut hold = self.options.status.hold.subscribe();
         let mut changes = self.catalogue.changes();
         let mut rest = self.options.rest.clone();
         while !shutdown.is_cancelled() {
             let why = *rest.borrow_and_update();
-            self.yield_machine(why);
+            let held = *hold.borrow_and_update();
+            self.yield_machine(why, held);
             self.monitor_gpus();
             self.reconcile();
+            let is_idle = self.running.is_empty();
+            self.idle
+                .send_if_modified(|idle| std::mem::replace(idle, is_idle) != is_idle);
             let tick = self.tick();
             tokio::select! {
                 biased;
@@ -268,6 +314,7 @@ impl Service {
                     changes.mark_unchanged();
                 }
                 Ok(()) = rest.changed() => {}
+                Ok(()) = hold.changed() => {}
                 () = tokio::time::sleep(tick) => self.start_spares().await,
             }
         }
@@ -318,16 +365,29 @@ impl Service {
 
     /// Tests the sandbox, the encoders and the GPUs, and announces the result.
     async fn detect(&mut self) -> Result<(), process::Error> {
-        self.sandbox = self.context.launcher.level().await?.to_string();
         self.device_files = device_files();
-        let Hardware { software, gpus } =
-            Hardware::test(&self.context.launcher, self.options.hardware).await?;
+        let preflight = self.preflight.take();
+        let defers_gpus = preflight.is_some();
+        let Hardware { software, gpus } = if let Some(preflight) = preflight {
+            self.sandbox = preflight.sandbox;
+            Hardware {
+                software: preflight.software,
+                gpus: Vec::new(),
+            }
+        } else {
+            let launcher = &self.context.launcher;
+            self.sandbox = launcher.level().await?.to_string();
+            Hardware::test(launcher, self.options.hardware).await?
+        };
         self.resources.encoder = software.contains(&Encoder::X264).then_some(Encoder::X264);
         self.software = software;
         self.context
             .gpus
             .lock()
             .trial_ended(Some(gpus), self.now_ms());
+        if defers_gpus && self.options.hardware && !self.device_files.is_empty() {
+            self.context.gpus.lock().request_trial();
+        }
         self.publish_status();
         Ok(())
     }
@@ -340,7 +400,7 @@ impl Service {
                 .jobs_running_on(node)
                 .map(|job| {
                     let (epoch, class) = (job.epoch, job.kind.class());
-                    let on_gpu = job.processor() == Some(Processor::Gpu);
+                    let on_gpu = job.processor_on(node) == Some(Processor::Gpu);
                     (
                         job.id,
                         Assigned {
@@ -375,11 +435,13 @@ impl Service {
     }
 
     fn start(&mut self, job: JobId, epoch: u32, now_ms: u64) {
+        let node = self.catalogue.node();
         let found = self.catalogue.read(|catalog| {
             let record = catalog.job(job).filter(|record| record.epoch == epoch)?;
-            let on_gpu = record.processor() == Some(Processor::Gpu);
+            let processor = record.processor_on(node);
             let task = AttemptTask::new(catalog, record, &self.resources);
-            Some((record.kind, on_gpu, task))
+            let task = task.map(|task| AttemptTask { processor, ..task });
+            Some((record.kind, processor == Some(Processor::Gpu), task))
         });
         // The job has changed in the meantime, and that change wakes the loop again.
         let Some((kind, on_gpu, task)) = found else {
@@ -485,26 +547,13 @@ impl Service {
         if let Some(job) = job
             && let Some(entry) = self.running.remove(&job)
         {
-            self.ended.insert(job, entry.attempt.epoch);
+            // A later epoch may already have been released without starting.
+            let ended = self.ended.entry(job).or_default();
+            *ended = entry.attempt.epoch.max(*ended);
             self.progress.send_modify(|running| {
                 Arc::make_mut(running).remove(&job);
             });
         }
-    }
-
-    async fn shut_down(mut self) {
-        for entry in self.running.values() {
-            entry.stop.cancel();
-        }
-        let running: Vec<(JobId, u32)> = self
-            .running
-            .iter()
-            .map(|(job, entry)| (*job, entry.attempt.epoch))
-            .collect();
-        while self.attempts.join_next().await.is_some() {}
-        let released = release::release(self.catalogue.clone(), running, "the node was shut down");
-        // Leases that are not released in time will expire.
-        let _elapsed = tokio::time::timeout(RELEASE_MAX, released).await;
     }
 
     fn now_ms(&self) -> u64 {

@@ -3,25 +3,38 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::command::ReleaseJob;
+use catalog::{Catalog, Command};
 use coordinator::raft;
+use futures::future::join_all;
 use node_base::config::YieldPolicy;
-use protocol::cluster::node_status::PauseReason;
-use protocol::id::{JobId, NodeId};
-use tokio::time::Instant;
+use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::cluster::node_status::{Hold, PauseReason};
+use protocol::id::JobId;
+use tokio::sync::watch;
+use tokio::time::{Instant, timeout};
 use tracing::{info, warn};
 
 use super::Service;
 
 /// Paused jobs are released after this time: another node may finish them sooner.
 const PAUSED_MAX: Duration = Duration::from_mins(5);
+/// How long a release waits for the status report that keeps the job from coming back.
+const REPORT_MAX: Duration = Duration::from_millis(300);
+/// Time limit for stopping and releasing all jobs at shutdown.
+const SHUTDOWN_MAX: Duration = Duration::from_millis(900);
 
 impl Service {
     /// While the machine is needed for something else, applies the configured policy: running jobs
-    /// finish, are paused or are released. Resumes paused jobs afterwards.
-    pub(super) fn yield_machine(&mut self, why: Option<PauseReason>) {
+    /// finish, are paused or are released. Resumes paused jobs afterwards. A hold always releases
+    /// the jobs.
+    pub(super) fn yield_machine(&mut self, why: Option<PauseReason>, hold: Option<Hold>) {
+        if let Some(hold) = hold {
+            self.paused_since.get_or_insert_with(Instant::now);
+            self.release_all(reason(hold));
+            return;
+        }
         let Some(why) = why else {
             if self.paused_since.take().is_some() {
                 self.context.launcher.hold(false);
@@ -42,7 +55,9 @@ impl Service {
                     });
                 }
             }
-            YieldPolicy::Paused | YieldPolicy::GivenBack => self.release_all(),
+            YieldPolicy::Paused | YieldPolicy::GivenBack => {
+                self.release_all("the node is in use or outside its render hours");
+            }
         }
     }
 
@@ -53,40 +68,105 @@ impl Service {
         }
     }
 
-    fn release_all(&mut self) {
+    /// Stops and releases all jobs, including those that have not started yet.
+    fn release_all(&mut self, reason: &'static str) {
         let mut released = Vec::new();
-        for (job, entry) in &mut self.running {
-            if !entry.attempt.stopping && !entry.has_ended.load(Ordering::Relaxed) {
-                entry.attempt.stopping = true;
-                entry.stop.cancel();
-                released.push((*job, entry.attempt.epoch));
+        for (job, epoch) in assigned(&self.catalogue) {
+            let running = self.running.get_mut(&job);
+            match running.filter(|entry| entry.attempt.epoch == epoch) {
+                Some(entry) if entry.attempt.stopping => {}
+                Some(entry) if entry.has_ended.load(Ordering::Relaxed) => {}
+                Some(entry) => {
+                    entry.attempt.stopping = true;
+                    entry.stop.cancel();
+                    released.push((job, epoch));
+                }
+                None if self.ended.get(&job) == Some(&epoch) => {}
+                None => {
+                    self.ended.insert(job, epoch);
+                    released.push((job, epoch));
+                }
             }
         }
         if !released.is_empty() {
-            let reason = "the node is in use or outside its render hours";
             info!(jobs = released.len(), "jobs released: {reason}");
-            tokio::spawn(release(self.catalogue.clone(), released, reason));
+            let (catalogue, rest) = (self.catalogue.clone(), self.options.rest.clone());
+            tokio::spawn(async move {
+                status_reported(rest).await;
+                release(&catalogue, released, reason).await;
+            });
         }
+    }
+
+    /// Stops all attempts, tells the leader to assign no more, and releases the jobs.
+    pub(super) async fn shut_down(mut self) {
+        self.idle.send_replace(false);
+        let hold = Hold::ShuttingDown;
+        self.options.status.hold.send_replace(Some(hold));
+        for entry in self.running.values() {
+            entry.stop.cancel();
+        }
+        let (catalogue, attempts) = (&self.catalogue, &mut self.attempts);
+        let rest = self.options.rest.clone();
+        let released = async {
+            status_reported(rest).await;
+            // The second round is for jobs that the leader assigned just before the report.
+            for _ in 0..2 {
+                release(catalogue, assigned(catalogue), reason(hold)).await;
+            }
+        };
+        let stopped = async { while attempts.join_next().await.is_some() {} };
+        // Leases that are not released in time will expire.
+        let _elapsed = timeout(SHUTDOWN_MAX, async { tokio::join!(released, stopped) }).await;
     }
 }
 
-/// Releases each of `jobs` that is still assigned to this node.
-pub(super) async fn release(catalogue: raft::Handle, jobs: Vec<(JobId, u32)>, reason: &str) {
+const fn reason(hold: Hold) -> &'static str {
+    match hold {
+        Hold::Paused => "the node was paused",
+        Hold::ShuttingDown => "the node was shut down",
+    }
+}
+
+/// Waits briefly until the leader has been told that this node accepts no jobs.
+async fn status_reported(mut rest: watch::Receiver<Option<PauseReason>>) {
+    let reported = async { rest.wait_for(Option::is_some).await.is_ok() };
+    let _elapsed = timeout(REPORT_MAX, reported).await;
+}
+
+/// Releases this node's attempt of each of `jobs` that is still assigned to it, concurrently.
+pub(super) async fn release(catalogue: &raft::Handle, jobs: Vec<(JobId, u32)>, reason: &str) {
+    // Below format level 3 the field can't be encoded, and a job has only one attempt.
+    let has_duplicates = catalogue.read(Catalog::level) >= FormatLevel::THIRD;
+    let node = Since(has_duplicates.then_some(catalogue.node()));
+    let assigned = assigned(catalogue);
+    let mut releases = Vec::new();
     for (job, epoch) in jobs {
-        if !is_assigned(&catalogue, catalogue.node(), job, epoch) {
+        if !assigned.contains(&(job, epoch)) {
             continue;
         }
-        let reason = reason.to_owned();
-        let command = Command::ReleaseJob(ReleaseJob { job, epoch, reason });
-        if let Err(error) = catalogue.propose(Caller::Node, command).await {
-            warn!(%job, %error, "cannot release the job");
-        }
+        let command = Command::ReleaseJob(ReleaseJob {
+            job,
+            epoch,
+            reason: reason.to_owned(),
+            node,
+        });
+        releases.push(async move {
+            match catalogue.propose(Caller::Node, command).await {
+                // A rejection means that the attempt has ended in the meantime.
+                Ok(_) | Err(raft::Error::Rejected(_)) => {}
+                Err(error) => warn!(%job, %error, "cannot release the job"),
+            }
+        });
     }
+    join_all(releases).await;
 }
 
-fn is_assigned(catalogue: &raft::Handle, node: NodeId, job: JobId, epoch: u32) -> bool {
+/// The jobs that the catalogue assigns to this node, with their epochs.
+fn assigned(catalogue: &raft::Handle) -> Vec<(JobId, u32)> {
+    let node = catalogue.node();
     catalogue.read(|catalog| {
-        let mut jobs = catalog.jobs_running_on(node);
-        jobs.any(|record| record.id == job && record.epoch == epoch)
+        let jobs = catalog.jobs_running_on(node);
+        jobs.map(|job| (job.id, job.epoch)).collect()
     })
 }

@@ -1,0 +1,87 @@
+//! Pure: the largest result that a receiver accepts for a job.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use media::hls::manifest;
+use protocol::cluster::result::Offer;
+use protocol::failure::{Failure, FailureClass};
+use protocol::media::manifest::Manifest;
+use protocol::worker::Task;
+
+use crate::task::AttemptTask;
+
+/// Allowance for the files that the estimate doesn't cover, such as sprite sheets and waveforms.
+const EXTRA_BYTES: u64 = 64 << 20;
+
+/// Limits that no correct result exceeds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Limits {
+    files: u64,
+    bytes: u64,
+}
+
+impl Limits {
+    /// The limits for `attempt`, whose original has `original_bytes`.
+    pub(super) fn of(attempt: &AttemptTask, original_bytes: u64) -> Self {
+        // A track has at most one segment per frame, an init segment and a waveform.
+        let tracks = |count: usize, frames: u64| (count as u64).saturating_mul(frames + 2);
+        let (files, copies_source) = match &attempt.task {
+            // Sprite sheets count as another track.
+            Task::Ladder(task) => (
+                tracks(task.all().count() + 1, task.frames.len()),
+                task.kept.is_some(),
+            ),
+            Task::Audio(task) => {
+                let frames = task.frames.end.saturating_sub(task.frames.start);
+                (tracks(task.outputs.len(), frames), false)
+            }
+            Task::Subtitles(task) => {
+                let probe = &task.probe;
+                (tracks(probe.subtitles.len(), probe.video.frames), false)
+            }
+            Task::Stills(task) => (task.widths.len() as u64 * 2 + 1, false),
+            Task::Clip(_) => (1, true),
+            _ => (1, false),
+        };
+        // The estimate uses the average bit rate, but a copied range can hold most of the original.
+        let copied_bytes = if copies_source { original_bytes } else { 0 };
+        let bytes = (attempt.needed_bytes.saturating_mul(4))
+            .saturating_add(copied_bytes)
+            .saturating_add(EXTRA_BYTES);
+        Self { files, bytes }
+    }
+
+    /// Checks the announced sizes, before anything is transferred.
+    pub(super) fn check_offer(self, offer: &Offer) -> Result<(), Failure> {
+        let manifest_max = manifest::BYTES_MAX.min((1 << 20) + self.bytes / 64);
+        at_most("the manifest's size", offer.manifest_bytes, manifest_max)?;
+        at_most("the size in bytes", offer.files_bytes, self.bytes)
+    }
+
+    /// Checks that the manifest lists no more than the offer announced.
+    pub(super) fn check_manifest(self, offer: &Offer, manifest: &Manifest) -> Result<(), Failure> {
+        let count = manifest.objects().count() as u64;
+        at_most("the number of files", count, self.files)?;
+        let sizes = manifest.objects().map(|object| object.size_bytes);
+        let bytes = sizes.fold(0, u64::saturating_add);
+        at_most("the size in bytes", bytes, offer.files_bytes)
+    }
+}
+
+fn at_most(what: &str, found: u64, max: u64) -> Result<(), Failure> {
+    if found <= max {
+        return Ok(());
+    }
+    Err(Failure::new(
+        FailureClass::Verification,
+        "result_mismatch",
+        format!(
+            "The rendered output failed verification: {what} should be at most {max}, but is {found}."
+        ),
+        "",
+    ))
+}
