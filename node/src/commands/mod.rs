@@ -5,12 +5,14 @@ mod cluster;
 mod doctor;
 mod machine;
 mod origin;
+mod pause;
 mod recover;
 #[cfg(test)]
 mod reference;
 mod serve;
 #[cfg(test)]
 mod tests;
+mod work;
 mod worker;
 
 use std::process::ExitCode;
@@ -29,6 +31,26 @@ pub(crate) enum Command {
     /// Run a node.
     #[command(after_help = examples!("serve", "serve --config cluster.toml --node node-1"))]
     Serve(serve::Args),
+    /// Render as a pool worker, for example in a render farm job.
+    ///
+    /// The worker needs only a pool token and outgoing UDP connections to the cluster's nodes. On
+    /// SIGTERM, SIGINT or SIGHUP it hands back its jobs and leaves the cluster.
+    ///
+    /// Exit codes: 0 after a signal, when idle, or if the pool stayed full; 1 if this machine can't
+    /// render; 2 for invalid options; 4 if the cluster stayed unreachable; 5 if the cluster rejected
+    /// the worker, for example because its token was revoked.
+    #[command(after_help = examples!("work --join \"$TOKEN\"", "work --join-file /etc/reelmesh/pool-token --exit-when-idle 2m", "work --join-file pool-token --when \"19:00-07:00 local\""))]
+    Work(work::Args),
+    /// Pause rendering on this machine, and wait until its jobs have been handed back.
+    ///
+    /// This applies to your own workers and nodes, or to all of them if you are root, including
+    /// those that start later. It needs no token, and succeeds if nothing is running. To control
+    /// only some workers, set `REELMESH_PAUSE_DIR` to the same folder for them and for this command.
+    #[command(after_help = examples!("pause", "pause --id slurm-4711"))]
+    Pause(pause::PauseArgs),
+    /// Resume rendering on this machine after `reelmesh pause`.
+    #[command(after_help = examples!("resume", "resume --id slurm-4711", "resume --all"))]
+    Resume(pause::ResumeArgs),
     /// Create or recover a cluster, or finalise an upgrade.
     #[command(subcommand, after_help = examples!("cluster init --config cluster.toml --node node-1"))]
     Cluster(Cluster),
@@ -61,11 +83,14 @@ pub(crate) enum Command {
 }
 
 impl NodeCommands for Command {
-    const OFFLINE: &[&str] = &["serve", "doctor"];
+    const OFFLINE: &[&str] = &["serve", "work", "pause", "resume", "doctor"];
 
     fn run(self, shared: &Shared) -> Result<ExitCode, Error> {
         match self {
             Self::Serve(args) => serve::run(args),
+            Self::Work(args) => work::run(args),
+            Self::Pause(args) => pause::pause(shared, &args),
+            Self::Resume(args) => pause::resume(shared, &args),
             Self::Cluster(Cluster::Init(args)) => {
                 cluster::init(shared, &args).map(|()| ExitCode::SUCCESS)
             }
@@ -76,7 +101,13 @@ impl NodeCommands for Command {
             Self::Backup(args) => block_on(interruptible(backup::backup(shared, args))),
             Self::Restore(args) => block_on(backup::restore(shared, args)),
             Self::Origin(action) => block_on(origin::run(shared, action)),
-            Self::Doctor(args) => block_on(doctor::run(shared, &args)),
+            Self::Doctor(args) => {
+                let runtime = serve::runtime()?;
+                let result = runtime.block_on(doctor::run(shared, &args));
+                // Don't wait for threads that are stuck in a hung mount.
+                runtime.shutdown_background();
+                result.map(|()| ExitCode::SUCCESS)
+            }
             Self::Worker(args) => worker::run(&args),
             Self::Reel(args) => worker::reel(&args),
         }

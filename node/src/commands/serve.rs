@@ -3,9 +3,11 @@
 use std::io::IsTerminal as _;
 use std::os::unix::process::CommandExt as _;
 use std::process::{Command, ExitCode};
+use std::time::Duration;
 
 use node_cli::{Error, Kind, secret};
 use node_core::telemetry::logging;
+use tokio::runtime::Runtime;
 
 use super::machine;
 use crate::app::{App, Ended, JoinToken, Start, binary_upgrade};
@@ -32,16 +34,18 @@ pub(crate) struct Args {
 /// because no disk benefits from that much concurrency.
 const DISK_THREADS: usize = 64;
 
-pub(crate) fn run(args: Args) -> Result<ExitCode, Error> {
-    let (config, node) = args.machine.load()?;
-    #[expect(
-        clippy::disallowed_methods,
-        reason = "only the command line reads the environment"
-    )]
-    let filter = std::env::var(logging::FILTER_VAR).ok();
+/// How long the process waits for blocking I/O when it exits. A thread that is stuck in a hung
+/// mount never finishes.
+const EXIT_WITHIN: Duration = Duration::from_secs(1);
+
+pub(super) fn start_logging() -> Result<(), Error> {
+    let filter = node_cli::environment(logging::FILTER_VAR);
     logging::init(logging::Format::Auto, filter.as_deref())
-        .map_err(|error| Error::new(Kind::Usage, error.to_string()))?;
-    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .map_err(|error| Error::new(Kind::Usage, error.to_string()))
+}
+
+pub(super) fn runtime() -> Result<Runtime, Error> {
+    tokio::runtime::Builder::new_multi_thread()
         .max_blocking_threads(DISK_THREADS)
         .enable_all()
         .build()
@@ -50,21 +54,26 @@ pub(crate) fn run(args: Args) -> Result<ExitCode, Error> {
                 Kind::Failed,
                 format!("cannot start the async runtime: {error}"),
             )
-        })?;
+        })
+}
+
+pub(crate) fn run(args: Args) -> Result<ExitCode, Error> {
+    let (config, node) = args.machine.load()?;
+    start_logging()?;
+    let runtime = runtime()?;
     let start = Start {
         file: args.machine.config,
         token: args.join_token,
     };
-    let ended = runtime
-        .block_on(async {
-            let app = App::load(config, node, start).await?;
-            if let Some(url) = &app.url {
-                print_address(url);
-            }
-            app.run().await
-        })
-        .map_err(super::failure)?;
-    match ended {
+    let ended = runtime.block_on(async {
+        let app = App::load(config, node, start).await?;
+        if let Some(url) = &app.url {
+            print_address(url);
+        }
+        app.run().await
+    });
+    runtime.shutdown_timeout(EXIT_WITHIN);
+    match ended.map_err(super::failure)? {
         Ended::Stopped => Ok(ExitCode::SUCCESS),
         Ended::Restart => Err(restart()),
     }
