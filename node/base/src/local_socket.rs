@@ -24,12 +24,28 @@ const LISTENS: &str = "0A";
 
 /// Folders for the socket of a node that runs as `user`, in order of preference. The names are
 /// short because the path of a socket has at most 107 bytes.
-fn folders(user: u32) -> [PathBuf; 2] {
+pub fn folders(user: u32) -> [PathBuf; 2] {
     [
         // Created by root or by the unit file: `RuntimeDirectory=reelmesh`.
         PathBuf::from("/run/reelmesh"),
         PathBuf::from(format!("/tmp/reelmesh-{user}")),
     ]
+}
+
+/// The folders of [`folders`] for every user that has one.
+pub fn folders_of_all_users() -> Vec<PathBuf> {
+    let entries = fs::read_dir("/tmp").into_iter().flatten().flatten();
+    let users = entries.filter_map(|entry| {
+        let name = entry.file_name();
+        name.to_str()?
+            .strip_prefix("reelmesh-")?
+            .parse::<u32>()
+            .ok()
+    });
+    let mut all: Vec<PathBuf> = users.chain([ROOT]).flat_map(folders).collect();
+    all.sort_unstable();
+    all.dedup();
+    all
 }
 
 /// File name for a node that listens at `http`. Nodes may share a port on different addresses.
@@ -121,7 +137,7 @@ impl Drop for Socket {
 
 /// Creates `folder` for this user alone, or restricts its permissions. Fails if another user owns
 /// it.
-fn own(folder: &Path) -> io::Result<()> {
+pub fn own(folder: &Path) -> io::Result<()> {
     match DirBuilder::new().mode(0o700).create(folder) {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(error),
         _ => {}

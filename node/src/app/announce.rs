@@ -2,10 +2,8 @@
 
 use std::time::Duration;
 
-use catalog::Command;
-use catalog::access::caller::Caller;
 use catalog::cluster::node::{Node, Role};
-use coordinator::raft::{Error, Handle};
+use coordinator::raft::{Error, Eviction, Handle};
 use node_base::config;
 use node_render::Capabilities;
 use protocol::cluster::format_level::{FormatLevels, Since, Version};
@@ -29,8 +27,17 @@ pub(super) struct Service {
 }
 
 impl Service {
-    pub(super) async fn run(mut self, shutdown: CancellationToken) {
+    /// Runs until `shutdown`.
+    ///
+    /// # Errors
+    /// This process is a clone of a running worker, or is too old for the cluster.
+    pub(super) async fn run(mut self, shutdown: CancellationToken) -> Result<(), Eviction> {
+        let catalog = self.catalog.clone();
         let work = async {
+            if self.catalog.node().is_pool_worker() {
+                // Its admission has already created its record.
+                drop(self.abilities.wait_for(Option::is_some).await);
+            }
             loop {
                 let abilities = self.abilities.borrow_and_update().clone();
                 let announced = self.announce(abilities).await;
@@ -49,7 +56,10 @@ impl Service {
                 }
             }
         };
-        shutdown.run_until_cancelled(work).await;
+        tokio::select! {
+            _ = shutdown.run_until_cancelled(work) => Ok(()),
+            eviction = catalog.evicted() => Err(eviction),
+        }
     }
 
     async fn announce(&self, abilities: Option<Capabilities>) -> Result<(), Error> {
@@ -78,12 +88,9 @@ impl Service {
             address: self.node.peer_address().unwrap_or_default(),
             removed_at: None,
             no_replica: Since(self.node.catalogue == config::Catalogue::OwnWork),
+            instance: Since(None),
         };
-        let node = Box::new(node);
-        self.catalog
-            .propose(Caller::Node, Command::AnnounceNode { node })
-            .await
-            .map(drop)
+        self.catalog.announce(node).await
     }
 }
 

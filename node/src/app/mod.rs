@@ -10,6 +10,8 @@ mod doctor;
 mod identity;
 mod in_place;
 mod net;
+pub(crate) mod pause;
+pub(crate) mod pool_worker;
 mod preview;
 pub(crate) mod recover;
 mod reload;
@@ -23,6 +25,7 @@ mod watches;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::Context;
 use coordinator::raft;
@@ -41,6 +44,9 @@ pub(crate) use data_folder::TooNew;
 pub(crate) use doctor::{GpuReport, examine};
 pub(crate) use identity::{JoinToken, found, join_only};
 pub(crate) use restore::restore;
+
+/// Longest wait for a service that may be stuck in a hung mount. Their work resumes after a restart.
+const FEATURE_STOP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Start options in addition to the machine's section of the configuration file.
 #[derive(Debug, Clone, Default)]
@@ -98,7 +104,7 @@ impl App {
         let render = start::render::start(&core, &ingest, &mut rendering)?;
         let cluster =
             start::cluster::start(&core, options.file.clone(), &render.runner, &mut services);
-        services.append(features);
+        services.append(features.stopping_within(FEATURE_STOP_TIMEOUT));
         services.append(rendering);
         let handles = start::api::Handles {
             metrics,
@@ -160,7 +166,7 @@ impl App {
                 }
             }
         };
-        self.services.run(stop).await?;
+        self.services.run(stop, || catalog.is_disk_full()).await?;
         Ok(ended)
     }
 }

@@ -5,10 +5,12 @@ use std::sync::Arc;
 use anyhow::Context;
 use node_base::authority::Identity;
 use node_base::config;
+use node_base::runtime::Reading;
 use node_core::auth::public_certificate::{Certificate, HTTP3};
 use node_core::blob;
 use node_core::cluster;
 use node_core::node_status;
+use node_core::origin::Origin;
 use node_ingest::upload;
 use protocol::cluster::alpn::Protocol;
 use protocol::http::upload::quic::Quic;
@@ -33,9 +35,9 @@ pub(crate) struct Net {
 
 impl Net {
     pub(crate) fn open(identity: &Arc<Identity>, node: &config::Node) -> anyhow::Result<Self> {
-        use protocol::cluster::alpn::{BLOB, JOIN, LOG, RAFT, SPOOL, UPLOAD, VITALS};
+        use protocol::cluster::alpn::{BLOB, JOIN, LOG, RAFT, RESULT, SPOOL, UPLOAD, VITALS};
         let address = node.quic;
-        let protocols = [UPLOAD, RAFT, BLOB, VITALS, JOIN, SPOOL, LOG].map(Protocol::names);
+        let protocols = [UPLOAD, RAFT, BLOB, VITALS, JOIN, SPOOL, LOG, RESULT].map(Protocol::names);
         let mut tls = identity
             .server_config(protocols.concat())
             .context("cannot use this node's keys")?;
@@ -84,14 +86,28 @@ impl Net {
         uploads: &upload::Handle,
         vitals: &node_status::Handle,
         blobs: &blob::Store,
-        logs: &node_render::job_log::Logs,
+        runner: &node_render::Handle,
+        origin: &Origin,
     ) -> transport::Router {
-        use protocol::cluster::alpn::{BLOB, JOIN, LOG, RAFT, SPOOL, UPLOAD, VITALS};
+        use protocol::cluster::alpn::{BLOB, JOIN, LOG, RAFT, RESULT, SPOOL, UPLOAD, VITALS};
         let admit = || {
             let peers = peers.clone();
             Box::new(move |connection: &quinn::Connection| peers.admit(connection))
         };
-        transport::Router::default()
+        let admit_with_pool_workers = || {
+            let peers = peers.clone();
+            Box::new(move |connection: &quinn::Connection| {
+                peers.admit_with_pool_workers(connection)
+            })
+        };
+        let mut router = transport::Router::default();
+        if !peers.catalog.has_no_replica() {
+            let origin = origin.clone();
+            let can_publish = Reading::new(move || origin.publish_problem().is_none());
+            let receiver = runner.receiver(can_publish, admit_with_pool_workers());
+            router = router.route(RESULT.names(), Arc::new(receiver), PEERS_MAX);
+        }
+        router
             .route(
                 UPLOAD.names(),
                 Arc::new(upload::quic::Server::new(uploads.clone())),
@@ -106,7 +122,8 @@ impl Net {
                 BLOB.names(),
                 Arc::new(blob::Server {
                     store: blobs.clone(),
-                    admit: admit(),
+                    catalog: peers.catalog.clone(),
+                    admit: admit_with_pool_workers(),
                 }),
                 PEERS_MAX,
             )
@@ -123,14 +140,14 @@ impl Net {
                 Arc::new(node_status::Server {
                     handle: vitals.clone(),
                     catalog: peers.catalog.clone(),
-                    admit: admit(),
+                    admit: admit_with_pool_workers(),
                 }),
                 PEERS_MAX,
             )
             .route(
                 LOG.names(),
                 Arc::new(node_render::job_log::Server {
-                    logs: logs.clone(),
+                    logs: runner.logs().clone(),
                     admit: admit(),
                 }),
                 PEERS_MAX,

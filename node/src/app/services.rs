@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use futures::future::BoxFuture;
-use tokio::task::{JoinHandle, JoinSet};
+use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
@@ -18,7 +18,8 @@ type Run = BoxFuture<'static, anyhow::Result<()>>;
 /// The services of a node in start order; each can use those before it.
 #[derive(Default)]
 pub(crate) struct Services {
-    parts: Vec<(&'static str, CancellationToken, Run)>,
+    /// Name, stop token, service and stop timeout.
+    parts: Vec<(&'static str, CancellationToken, Run, Duration)>,
     has_catalogue: bool,
 }
 
@@ -49,7 +50,7 @@ impl Services {
         let token = CancellationToken::new();
         let run = run(token.clone());
         let run = Box::pin(async move { run.await.into_result() });
-        self.parts.push((name, token, run));
+        self.parts.push((name, token, run, STOP_TIMEOUT));
     }
 
     /// Adds a service that needs a replica of the catalogue. Worker nodes without one don't run it.
@@ -79,19 +80,32 @@ impl Services {
         self.parts.rotate_right(1);
     }
 
+    /// Changes how long each of these services can take to stop.
+    pub(crate) fn stopping_within(mut self, timeout: Duration) -> Self {
+        for part in &mut self.parts {
+            part.3 = timeout;
+        }
+        self
+    }
+
     pub(crate) fn append(&mut self, later: Self) {
         self.parts.extend(later.parts);
     }
 
     /// Runs all services until `stop` resolves or one of them ends, then stops them in reverse
-    /// order.
+    /// order. While `is_disk_full`, services can end: the node keeps serving playback, and restarts
+    /// once there is space.
     ///
     /// # Errors
     /// A service failed, or ended without being stopped.
-    pub(crate) async fn run(self, stop: impl Future<Output = ()>) -> anyhow::Result<()> {
+    pub(crate) async fn run(
+        self,
+        stop: impl Future<Output = ()>,
+        is_disk_full: impl Fn() -> bool,
+    ) -> anyhow::Result<()> {
         let mut ends = JoinSet::new();
-        let mut running: Vec<(&'static str, CancellationToken, JoinHandle<()>)> = Vec::new();
-        for (name, token, run) in self.parts {
+        let mut running = Vec::new();
+        for (name, token, run, timeout) in self.parts {
             let task = tokio::spawn(run);
             let watched = token.clone();
             // Reports a service that ends without being stopped.
@@ -113,18 +127,18 @@ impl Services {
                 // The receiver is gone once stopping has begun.
                 drop(told.send(result));
             });
-            running.push((name, token, task));
+            running.push((name, token, task, timeout));
         }
         let result = tokio::select! {
             () = stop => Ok(()),
-            Some((name, result)) = first(&mut ends) => result
+            Some((name, result)) = first(&mut ends, is_disk_full) => result
                 .and_then(|()| anyhow::bail!("it exited unexpectedly"))
                 .with_context(|| format!("the node stopped because its service {name:?} failed")),
         };
-        for (name, token, task) in running.into_iter().rev() {
+        for (name, token, task, timeout) in running.into_iter().rev() {
             debug!(part = name, "stopping");
             token.cancel();
-            if tokio::time::timeout(STOP_TIMEOUT, task).await.is_err() {
+            if tokio::time::timeout(timeout, task).await.is_err() {
                 warn!(
                     part = name,
                     "service did not stop in time; continuing the shutdown"
@@ -136,9 +150,14 @@ impl Services {
     }
 }
 
-async fn first<T: 'static>(ends: &mut JoinSet<Option<T>>) -> Option<T> {
+async fn first<T: 'static>(
+    ends: &mut JoinSet<Option<T>>,
+    is_ignored: impl Fn() -> bool,
+) -> Option<T> {
     while let Some(end) = ends.join_next().await {
-        if let Ok(Some(end)) = end {
+        if let Ok(Some(end)) = end
+            && !is_ignored()
+        {
             return Some(end);
         }
     }
@@ -179,8 +198,22 @@ mod tests {
                 order.lock().unwrap().push(name);
             });
         }
-        parts.run(async {}).await.unwrap();
+        parts.run(async {}, || false).await.unwrap();
         assert_eq!(*order.lock().unwrap(), ["http", "ingest", "store"]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn neither_a_full_disk_nor_a_stuck_service_decides_when_the_node_stops() {
+        let mut parts = Services::default();
+        parts.add("scheduler", |_| async {});
+        parts.add("publish", |_| std::future::pending::<()>());
+        let (began, second) = (tokio::time::Instant::now(), Duration::from_secs(1));
+        let parts = parts.stopping_within(second);
+        parts
+            .run(tokio::time::sleep(second), || true)
+            .await
+            .unwrap();
+        assert_eq!(began.elapsed().as_secs(), 2);
     }
 
     #[tokio::test]
@@ -188,7 +221,10 @@ mod tests {
         let mut parts = Services::default();
         parts.add("store", |token| async move { token.cancelled().await });
         parts.add("http", |_| async { anyhow::bail!("the port was closed") });
-        let error = parts.run(std::future::pending()).await.unwrap_err();
+        let error = parts
+            .run(std::future::pending(), || false)
+            .await
+            .unwrap_err();
         let text = format!("{error:#}");
         assert!(
             text.contains("http") && text.contains("the port was closed"),

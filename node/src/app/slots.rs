@@ -1,8 +1,6 @@
 //! Computes how many renders a machine runs at once, from its CPU cores and its memory; a small
 //! container on a large machine is limited by memory.
 
-use std::num::NonZeroU16;
-
 use node_base::config::Slots;
 use tracing::info;
 
@@ -17,7 +15,7 @@ pub(super) fn bounded(wanted: Slots, cores: u16, memory_bytes: u64) -> Slots {
     if wanted != Slots::Auto || memory_bytes == 0 || by_memory >= by_cores {
         return wanted;
     }
-    let slots = NonZeroU16::new(by_memory).unwrap_or(NonZeroU16::MIN);
+    let slots = by_memory.max(1);
     info!(
         slots,
         by_cores, "the number of parallel renders is limited by memory"
@@ -45,7 +43,7 @@ mod tests {
         assert_eq!(slots(64, 256), 33);
         assert_eq!([slots(64, 4), slots(64, 1), slots(64, 0)], [4, 1, 33]);
         assert_eq!(bounded(Slots::Auto, 64, 100 << 20).count(64), 1);
-        let seven = Slots::Count(7.try_into().unwrap());
+        let seven = Slots::Count(7);
         assert_eq!(bounded(seven, 64, 1 << 30), seven);
     }
 }

@@ -173,7 +173,7 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
     let mut seen: BTreeMap<String, String> = BTreeMap::new();
     let begun = Instant::now();
     let mut changed = begun;
-    let silent = loop {
+    let mut silent = loop {
         let page: Page<Node> = client.fetch("/nodes", &[]).await?;
         let mut waiting = Vec::new();
         for machine in &wanted {
@@ -182,8 +182,12 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
             };
             let step = step(node, wanted_member(&config, machine));
             if let Some(step) = &step {
-                waiting.push(step.clone());
-                if node.seen_at.is_none() && begun.elapsed() < FIRST_REPORT_WITHIN {
+                let is_new = node.seen_at.is_none() && begun.elapsed() < FIRST_REPORT_WITHIN;
+                // An offline worker gets its change when it is back.
+                if is_new || machine.role != "worker" || node.state != "away" {
+                    waiting.push(step.clone());
+                }
+                if is_new {
                     continue;
                 }
             }
@@ -207,10 +211,13 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
         }
         tokio::time::sleep(POLL_EVERY).await;
     };
-    let missing: Vec<&str> = (wanted.iter())
-        .map(|machine| machine.name.as_str())
-        .filter(|name| !seen.contains_key(*name))
-        .collect();
+    let (workers, missing): (Vec<&Machine>, Vec<&Machine>) = (wanted.iter())
+        .filter(|machine| !seen.contains_key(&machine.name))
+        .partition(|machine| machine.role == "worker");
+    for Machine { name, .. } in workers {
+        silent.push(format!("Worker {name} has not joined yet."));
+    }
+    let missing: Vec<&str> = missing.iter().map(|it| it.name.as_str()).collect();
     if !missing.is_empty() {
         let message = format!("these nodes have not joined yet: {}", missing.join(", "));
         return Err(

@@ -253,6 +253,10 @@ fn check_node(node: &Node) -> (Outcome, String, Option<String>) {
             }
         };
     }
+    if node.role == "worker" {
+        // Workstations and laptops are often switched off, and the cluster doesn't depend on them.
+        return (Outcome::Skipped, format!("worker {name} is offline"), None);
+    }
     let start = format!("start it, and allow UDP traffic to {address}");
     if node.seen_at.is_none() {
         // Expected for a node that has just joined, and for all nodes after a leader election.

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use bincode::{Decode, Encode};
 
-use crate::cluster::format_level::{FormatLevel, FormatLevels, Since};
+use crate::cluster::format_level::{FormatLevel, FormatLevels, Only, Since};
 use crate::codec;
 use crate::id::{BlobHash, NodeId};
 use crate::time::Timestamp;
@@ -19,7 +19,7 @@ pub const MESSAGE_MAX: usize = 64 << 10;
 /// Maximum clock skew. A machine that exceeds it must correct its clock before it can join.
 pub const CLOCK_SKEW_MAX_MS: u64 = 30_000;
 
-/// A join token, valid for one machine and a limited time.
+/// A join token, valid for one machine and a limited time, or a reusable pool token.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Token {
     /// Hash of the cluster's CA certificate, the only one that the machine trusts.
@@ -82,7 +82,7 @@ pub struct Request {
     pub secret: [u8; 32],
     pub name: String,
     pub site: String,
-    /// Address for connections from other nodes.
+    /// Address for connections from other nodes; empty for a pool worker, which accepts none.
     pub address: String,
     /// P-256 public key, uncompressed.
     pub public_key: Vec<u8>,
@@ -92,6 +92,12 @@ pub struct Request {
     pub levels: Since<2, FormatLevels>,
 }
 
+impl Request {
+    pub fn is_from_pool_worker(&self) -> bool {
+        self.address.is_empty()
+    }
+}
+
 /// The response to a join request.
 #[derive(Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
@@ -99,6 +105,10 @@ pub enum Answer {
     Admitted(Box<Admission>) = 0,
     /// The reason, and what to do about it.
     Refused(String) = 1,
+    /// This node can't admit a pool worker now; another node or a later attempt might.
+    Unavailable(Only<3, String>) = 2,
+    /// The pool or the cluster has reached its maximum number of workers.
+    PoolFull(Only<3, String>) = 3,
 }
 
 /// The identity and certificates that a new node needs.
@@ -127,6 +137,8 @@ impl fmt::Debug for Answer {
         match self {
             Self::Admitted(admission) => admission.fmt(f),
             Self::Refused(why) => f.debug_tuple("Refused").field(why).finish(),
+            Self::Unavailable(why) => f.debug_tuple("Unavailable").field(&why.0).finish(),
+            Self::PoolFull(why) => f.debug_tuple("PoolFull").field(&why.0).finish(),
         }
     }
 }

@@ -35,16 +35,16 @@ pub(super) fn authority_params() -> Result<CertificateParams, Error> {
 
 /// Contents of a node's certificate.
 pub(super) fn node_params(node: NodeId, cluster: ClusterId) -> Result<CertificateParams, Error> {
-    let names = vec![
-        protocol::cluster::alpn::SERVER_NAME.to_owned(),
-        peer_name(node, cluster),
-    ];
+    let mut names = vec![peer_name(node, cluster)];
+    let mut usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
+    // A pool worker must not be able to pose as a node to clients or to machines that join.
+    if !node.is_pool_worker() {
+        names.insert(0, protocol::cluster::alpn::SERVER_NAME.to_owned());
+        usages.insert(0, ExtendedKeyUsagePurpose::ServerAuth);
+    }
     let mut params = CertificateParams::new(names)?;
     params.not_after = rcgen::date_time_ymd(NOT_AFTER_YEAR, 1, 1);
-    params.extended_key_usages = vec![
-        ExtendedKeyUsagePurpose::ServerAuth,
-        ExtendedKeyUsagePurpose::ClientAuth,
-    ];
+    params.extended_key_usages = usages;
     params
         .distinguished_name
         .push(DnType::CommonName, format!("Reelmesh node {node}"));

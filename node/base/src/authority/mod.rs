@@ -19,7 +19,7 @@ use protocol::cluster::join::Admission;
 use protocol::id::{BlobHash, ClusterId, NodeId};
 use rcgen::{Issuer, KeyPair};
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
 use rustls::server::WebPkiClientVerifier;
 use rustls::version::TLS13;
 use rustls::{ClientConfig, RootCertStore, ServerConfig};
@@ -63,6 +63,8 @@ pub enum Error {
     NoAuthorityKey,
     #[error("the public key is not a P-256 key")]
     PublicKey,
+    #[error("the certificate that the cluster issued is invalid")]
+    Issued,
 }
 
 /// Certificates and keys with which a node authenticates itself and its peers.
@@ -87,7 +89,46 @@ impl std::fmt::Debug for Secret {
     }
 }
 
+/// The private key of a pool worker, which is never written to disk.
+pub struct MemoryKey(KeyPair);
+
+impl MemoryKey {
+    pub fn generate() -> Result<Self, Error> {
+        Ok(Self(KeyPair::generate()?))
+    }
+
+    pub fn public_key(&self) -> &[u8] {
+        self.0.public_key_raw()
+    }
+}
+
+impl std::fmt::Debug for MemoryKey {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("MemoryKey")
+    }
+}
+
 impl Identity {
+    /// The identity of a pool worker that was admitted with `key`.
+    ///
+    /// # Errors
+    /// A certificate in `admission` is invalid.
+    pub fn in_memory(key: &MemoryKey, admission: &Admission) -> Result<Self, Error> {
+        let authority = CertificateDer::from_pem_slice(admission.authority_pem.as_bytes())
+            .map_err(Error::Given)?;
+        let certificate = CertificateDer::from_pem_slice(admission.certificate_pem.as_bytes())
+            .map_err(|_| Error::Issued)?;
+        Ok(Self {
+            node: admission.node,
+            cluster: cluster_of(&authority),
+            authority_pem: admission.authority_pem.clone(),
+            authority_key_pem: None,
+            chain: vec![certificate, authority.clone()],
+            authority,
+            key: PrivatePkcs8KeyDer::from(key.0.serialize_der()).into(),
+        })
+    }
+
     /// Reads CA and certificate from `dir`, or creates both for a new cluster.
     ///
     /// # Errors

@@ -2,6 +2,10 @@
 
 use std::os::unix::fs::PermissionsExt;
 
+use protocol::cluster::alpn::{SERVER_NAME, peer_name};
+use rustls::client::WebPkiServerVerifier;
+use rustls::client::danger::ServerCertVerifier as _;
+
 use super::*;
 
 #[test]
@@ -75,4 +79,43 @@ fn a_joined_node_has_the_same_cluster_and_its_own_id() {
 #[test]
 fn an_invalid_certificate_is_an_error() {
     assert!(client_config("hello", vec![b"x".to_vec()]).is_err());
+}
+
+#[test]
+fn a_pool_worker_can_authenticate_only_as_a_client() {
+    let dir = tempfile::tempdir().unwrap();
+    let founder = Identity::open(dir.path()).unwrap();
+    let (node, key) = (NodeId::FIRST_POOL_WORKER, MemoryKey::generate().unwrap());
+    let admission = Admission {
+        node,
+        certificate_pem: founder.certify(node, key.public_key()).unwrap(),
+        authority_pem: founder.authority_pem().to_owned(),
+        authority_key_pem: None,
+        level: protocol::cluster::format_level::Since::default(),
+    };
+    let worker = Identity::in_memory(&key, &admission).unwrap();
+    worker.peer_config(vec![b"x".to_vec()]).unwrap();
+    assert_eq!(
+        peers::identify(&worker.chain),
+        Some((node, founder.cluster()))
+    );
+
+    let now = rustls::pki_types::UnixTime::now();
+    let clients = WebPkiClientVerifier::builder_with_provider(founder.roots().unwrap(), provider());
+    let clients = clients.build().unwrap();
+    assert!(
+        clients
+            .verify_client_cert(&worker.chain[0], &[], now)
+            .is_ok()
+    );
+    let servers = WebPkiServerVerifier::builder_with_provider(founder.roots().unwrap(), provider());
+    let servers = servers.build().unwrap();
+    let is_server = |identity: &Identity, name: &str| {
+        let name = rustls::pki_types::ServerName::try_from(name).unwrap();
+        let verified = servers.verify_server_cert(&identity.chain[0], &[], &name, &[], now);
+        verified.is_ok()
+    };
+    assert!(is_server(&founder, SERVER_NAME));
+    assert!(!is_server(&worker, SERVER_NAME));
+    assert!(!is_server(&worker, &peer_name(node, founder.cluster())));
 }

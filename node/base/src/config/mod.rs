@@ -43,7 +43,7 @@ pub use in_place::InPlace;
 pub use ingest::Ingest;
 pub use limits::Limits;
 pub use mail::{Mail, MailTls};
-pub use node::{Catalogue, Node, Peer, Role, Slots, Work, YieldPolicy};
+pub use node::{Catalogue, Node, Peer, Role, Slots, Work, YieldPolicy, Zone};
 pub use notify::Notify;
 pub use oidc::Oidc;
 pub use origin::{Addressing, Checksum, ConditionalPut, Origin};

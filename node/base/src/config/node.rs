@@ -1,7 +1,6 @@
 //! `[[node]]`: one machine of the cluster.
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::num::NonZeroU16;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -223,14 +222,15 @@ pub enum Slots {
     /// ladder keeps nearly two cores busy, and the extra render uses the cores that are idle at the
     /// start and end of the others.
     Auto,
-    Count(NonZeroU16),
+    /// A node with zero slots gets no jobs.
+    Count(u16),
 }
 
 impl Slots {
     pub fn count(self, cores: u16) -> u16 {
         match self {
             Self::Auto => (cores / 2).saturating_add(1),
-            Self::Count(count) => count.get(),
+            Self::Count(count) => count,
         }
     }
 }
@@ -239,7 +239,7 @@ impl Serialize for Slots {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self {
             Self::Auto => serializer.serialize_str("auto"),
-            Self::Count(count) => serializer.serialize_u16(count.get()),
+            Self::Count(count) => serializer.serialize_u16(*count),
         }
     }
 }
@@ -247,13 +247,10 @@ impl Serialize for Slots {
 impl<'de> Deserialize<'de> for Slots {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         #[derive(Deserialize)]
-        #[serde(
-            untagged,
-            expecting = "slots must be \"auto\" or a number of at least 1"
-        )]
+        #[serde(untagged, expecting = "slots must be \"auto\" or a whole number")]
         enum Raw {
             Word(Auto),
-            Count(NonZeroU16),
+            Count(u16),
         }
         #[derive(Deserialize)]
         #[serde(rename_all = "lowercase")]
@@ -281,17 +278,28 @@ pub enum YieldPolicy {
 }
 
 /// When a machine renders.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub enum Work {
     Always,
     /// While no user or other program needs the machine.
     Idle,
-    /// Between two times of day in minutes after midnight UTC; the range may include midnight.
+    /// Between two times of day in minutes after midnight; the range may include midnight.
     Hours {
         from: u16,
         to: u16,
+        zone: Zone,
     },
+}
+
+/// The time zone of working hours.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Zone {
+    Utc,
+    /// The machine's own time zone.
+    Local,
+    /// An IANA name, which the node looks up in its machine's time zone database when it starts.
+    Named(String),
 }
 
 impl TryFrom<String> for Work {
@@ -299,15 +307,25 @@ impl TryFrom<String> for Work {
 
     fn try_from(text: String) -> Result<Self, String> {
         let hours = |text: &str| {
-            let (from, to) = text.split_once('-')?;
+            let is_name = |byte: u8| byte.is_ascii_alphanumeric() || b"/_+-".contains(&byte);
+            let (range, zone) = match text.split_once(' ') {
+                None => (text, Zone::Utc),
+                Some((range, "UTC")) => (range, Zone::Utc),
+                Some((range, "local")) => (range, Zone::Local),
+                Some((range, name)) if !name.is_empty() && name.bytes().all(is_name) => {
+                    (range, Zone::Named(name.to_owned()))
+                }
+                Some(_) => return None,
+            };
+            let (from, to) = range.split_once('-')?;
             let (from, to) = (minute_of_day(from)?, minute_of_day(to)?);
-            (from != to).then_some(Self::Hours { from, to })
+            (from != to).then_some(Self::Hours { from, to, zone })
         };
         match text.as_str() {
             "always" => Ok(Self::Always),
             "idle" => Ok(Self::Idle),
             text => hours(text).ok_or_else(|| {
-                format!("work must be \"always\", \"idle\" or a time range such as \"22:00-06:00\" (UTC), not {text:?}")
+                format!("work must be \"always\", \"idle\" or a time range such as \"22:00-06:00\" (UTC), \"22:00-06:00 local\" or \"22:00-06:00 Europe/Berlin\", not {text:?}")
             }),
         }
     }
@@ -319,7 +337,14 @@ impl From<Work> for String {
         match work {
             Work::Always => "always".to_owned(),
             Work::Idle => "idle".to_owned(),
-            Work::Hours { from, to } => format!("{}-{}", time(from), time(to)),
+            Work::Hours { from, to, zone } => {
+                let range = format!("{}-{}", time(from), time(to));
+                match zone {
+                    Zone::Utc => range,
+                    Zone::Local => format!("{range} local"),
+                    Zone::Named(name) => format!("{range} {name}"),
+                }
+            }
         }
     }
 }
@@ -365,7 +390,14 @@ mod tests {
 
     #[test]
     fn valid_hours_round_trip_and_invalid_ones_are_refused() {
-        for text in ["always", "idle", "22:00-06:00", "00:01-23:59"] {
+        for text in [
+            "always",
+            "idle",
+            "22:00-06:00",
+            "00:01-23:59",
+            "22:00-06:00 local",
+            "22:00-06:00 America/Port-au-Prince",
+        ] {
             let work = Work::try_from(text.to_owned()).unwrap();
             assert_eq!(String::from(work), text);
         }
@@ -376,6 +408,7 @@ mod tests {
             "24:00-06:00",
             "1:00-02:00",
             "22:00",
+            "22:00-06:00 local time",
         ] {
             let error = Work::try_from(text.to_owned()).unwrap_err();
             assert!(

@@ -238,7 +238,7 @@ impl Render {
             ));
         }
         if let Slots::Count(count) = self.gpu_slots {
-            within("render.gpu_slots", count.get().into(), 1, 32)?;
+            within("render.gpu_slots", count.into(), 1, 32)?;
         }
         within("render.audio_kbps", self.audio_kbps.into(), 32, 512)?;
         within("render.max_attempts", self.max_attempts.into(), 1, 100)?;

@@ -6,6 +6,7 @@
 pub mod bucket;
 mod damage;
 mod digest;
+pub mod evict;
 pub mod file_hash;
 pub mod gc;
 mod hash_lists;

@@ -181,6 +181,19 @@ impl Fetcher {
         Ok(None)
     }
 
+    /// Deletes the partial copies that no render reads, except the `keep` most recently used.
+    pub(super) async fn evict_partials(&self, keep: usize) {
+        let mut partials = self.partials().lock().await;
+        let mut idle: Vec<(Instant, BlobHash)> = (partials.values())
+            .filter(|partial| Arc::strong_count(partial) == 1)
+            .map(|partial| (partial.chunks().left_at, partial.hash))
+            .collect();
+        idle.sort_unstable();
+        for (_, hash) in idle.iter().rev().skip(keep) {
+            partials.remove(hash);
+        }
+    }
+
     /// Deletes the parts some time after the last render.
     fn forget_later(&self, partial: Weak<Partial>) {
         let fetcher = self.clone();

@@ -158,7 +158,7 @@ impl MissingCopies {
             id == self.me || now.since(heard) < GONE_FOR
         };
         let storage_nodes: BTreeMap<NodeId, String> = catalog
-            .members()
+            .permanent_members()
             .filter(|node| node.role != Role::Worker && !node.draining && is_there(node.id))
             .map(|node| (node.id, node.site.clone()))
             .collect();

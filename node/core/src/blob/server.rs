@@ -1,9 +1,11 @@
 //! Serves ranges of the originals on this node's disk to other nodes.
 
 use bytes::Bytes;
+use coordinator::raft::Handle;
 use futures::future::BoxFuture;
 use node_base::runtime::blocking;
 use protocol::blob::{MESSAGE_MAX, PART_BYTES, RangeResponse, ReadRange};
+use protocol::id::{BlobHash, NodeId};
 use quinn::{Connection, RecvStream, SendStream};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -19,6 +21,7 @@ const WRITE_BYTES: usize = 256 << 10;
 /// Serves originals to other nodes.
 pub struct Server {
     pub store: Store,
+    pub catalog: Handle,
     pub admit: Admit,
 }
 
@@ -35,9 +38,9 @@ impl Server {
         };
         let tasks = TaskTracker::new();
         while let Ok((send, receive)) = connection.accept_bi().await {
-            let store = self.store.clone();
+            let (store, catalog) = (self.store.clone(), self.catalog.clone());
             tasks.spawn(async move {
-                if let Err(error) = send_range(store, send, receive).await {
+                if let Err(error) = send_range(store, &catalog, node, send, receive).await {
                     debug!(%node, %error, "cannot send a range of an original");
                 }
             });
@@ -65,9 +68,24 @@ async fn of_bucket(store: &Store, want: &ReadRange, length: u64) -> Option<(u64,
     Some((size_bytes, read.ok()?))
 }
 
+/// Whether `node` can read an original. A pool worker can read only those of its running jobs.
+async fn can_read(catalog: &Handle, node: NodeId, blob: &BlobHash) -> bool {
+    if !node.is_pool_worker() {
+        return true;
+    }
+    if catalog.has_no_replica() {
+        return false;
+    }
+    let is_allowed = || catalog.read(|catalog| catalog.can_read_original(node, blob));
+    // The worker may have heard of its job before this replica did.
+    is_allowed() || (catalog.linearize().await.is_ok() && is_allowed())
+}
+
 /// Answers one request for a range of an original.
 async fn send_range(
     store: Store,
+    catalog: &Handle,
+    node: NodeId,
     mut send: SendStream,
     mut receive: RecvStream,
 ) -> Result<(), frames::Error> {
@@ -75,9 +93,14 @@ async fn send_range(
     let length = want.length.min(PART_BYTES);
     let own = store.clone();
     let read = move || reading::part(&own, &want.blob, want.offset, length);
-    let found = match blocking(read).await {
-        None => of_bucket(&store, &want, length).await,
-        found => found,
+    let found = if can_read(catalog, node, &want.blob).await {
+        match blocking(read).await {
+            None => of_bucket(&store, &want, length).await,
+            found => found,
+        }
+    } else {
+        debug!(%node, blob = %want.blob, "refused an original that the worker's jobs don't read");
+        None
     };
     let Some((size_bytes, mut bytes)) = found else {
         frames::write_frame(&mut send, &RangeResponse::Missing, FRAME_TIMEOUT).await?;
@@ -95,4 +118,16 @@ async fn send_range(
     }
     drop(send.finish());
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_pool_worker_without_a_job_cannot_read_an_original() {
+        let (catalog, blob) = (Handle::in_memory(NodeId(1)), BlobHash::of(b"video"));
+        assert!(can_read(&catalog, NodeId(2), &blob).await);
+        assert!(!can_read(&catalog, NodeId::FIRST_POOL_WORKER, &blob).await);
+    }
 }

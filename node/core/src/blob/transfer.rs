@@ -15,6 +15,7 @@ use std::sync::{Arc, Mutex, Weak};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use catalog::cluster::node::Node;
 use coordinator::raft;
 use futures::future::{BoxFuture, FutureExt, Shared};
 use futures::stream::{self, StreamExt};
@@ -385,10 +386,18 @@ impl Fetcher {
                 .filter_map(|holder| catalog.node(holder))
                 .filter(|node| !node.address.is_empty())
                 .collect();
-            holders.sort_by_key(|node| {
+            let rank = |node: &Node| {
                 let is_wrong = distrusted.contains(&(node.id, hash));
-                (is_wrong, Some(&node.site) != site.as_ref(), node.id)
-            });
+                (is_wrong, Some(&node.site) != site.as_ref())
+            };
+            holders.sort_by_key(|node| (rank(node), node.id));
+            if me.is_pool_worker() {
+                // Spread a pool's reads over the holders that are equally near.
+                for equal in holders.chunk_by_mut(|one, other| rank(one) == rank(other)) {
+                    let turn = usize::try_from(me.0).unwrap_or(0) % equal.len();
+                    equal.rotate_left(turn);
+                }
+            }
             let holders = holders.iter().map(|node| (node.id, node.address.clone()));
             Ok((video.size_bytes, holders.collect()))
         })

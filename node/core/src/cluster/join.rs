@@ -1,6 +1,7 @@
 //! Joining a cluster: a machine trades a single-use token for a node id and a certificate.
 
 use std::fmt;
+use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,18 +9,19 @@ use std::time::Duration;
 use catalog::access::caller::Caller;
 use catalog::cluster::membership::{AdmitNode, ClusterCommand};
 use catalog::cluster::node::Role;
-use catalog::{Command, Reply};
+use catalog::cluster::pool::{AdmitWorker, PoolCommand};
+use catalog::{Command, Rejection, Reply};
 use coordinator::raft::{Error as RaftError, Handle};
 use futures::future::BoxFuture;
 use node_base::authority::{self, Identity};
 use protocol::cluster::alpn::{JOIN, SERVER_NAME};
-use protocol::cluster::format_level::{FormatLevel, FormatLevels, Since};
+use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only, Since};
 use protocol::cluster::join::{Admission, Answer, CLOCK_SKEW_MAX_MS, MESSAGE_MAX, Request, Token};
 use protocol::id::{BlobHash, NodeId};
 use protocol::time::Timestamp;
 use quinn::Connection;
 use tokio_util::sync::CancellationToken;
-use tracing::{info, warn};
+use tracing::{debug, info, warn};
 use transport::{DialError, Handler, Pool, bind_client, stream};
 
 /// Timeout for a frame. It is long because the response waits for a catalogue commit.
@@ -46,17 +48,7 @@ impl Server {
             let request: Request = stream::read_frame(&mut receive, MESSAGE_MAX, FRAME_WITHIN)
                 .await
                 .ok()?;
-            let name = request.name.clone();
-            let answer = match self.admit(request).await {
-                Ok(admission) => {
-                    info!(node = %admission.node, name, "a node joined the cluster");
-                    Answer::Admitted(Box::new(admission))
-                }
-                Err(why) => {
-                    warn!(name, remote = %connection.remote_address(), "rejected a join request: {why}");
-                    Answer::Refused(why)
-                }
-            };
+            let answer = self.answer(request, connection.remote_address()).await;
             let level = transport::level(&connection);
             stream::write_frame_at(level, &mut send, &answer, FRAME_WITHIN)
                 .await
@@ -69,7 +61,77 @@ impl Server {
         shutdown.run_until_cancelled(exchange).await;
     }
 
+    async fn answer(&self, request: Request, remote: SocketAddr) -> Answer {
+        let name = request.name.clone();
+        let admitted = if request.is_from_pool_worker() {
+            self.admit_worker(request).await
+        } else {
+            self.admit(request).await.map_err(Answer::Refused)
+        };
+        let answer = admitted.map_or_else(|answer| answer, |it| Answer::Admitted(Box::new(it)));
+        match &answer {
+            Answer::Admitted(admission) => {
+                info!(node = %admission.node, name, "a node joined the cluster");
+            }
+            Answer::Refused(why) => warn!(name, %remote, "rejected a join request: {why}"),
+            Answer::Unavailable(Only(why)) | Answer::PoolFull(Only(why)) => {
+                debug!(name, %remote, "cannot admit a pool worker now: {why}");
+            }
+        }
+        answer
+    }
+
+    fn is_pool_token(&self, token: &BlobHash) -> bool {
+        (self.catalog).read(|catalog| catalog.pool_of_token(token).is_some())
+    }
+
+    async fn admit_worker(&self, request: Request) -> Result<Admission, Answer> {
+        let unavailable = |error: &dyn fmt::Display| Answer::Unavailable(Only(error.to_string()));
+        (self.identity.authority_key_pem()).map_err(|error| unavailable(&error))?;
+        authority::check_public_key(&request.public_key)
+            .map_err(|error| Answer::Refused(error.to_string()))?;
+        check_clocks(self.catalog.time_of_day(), request.at).map_err(Answer::Refused)?;
+        let token = BlobHash::of(&request.secret);
+        if !self.is_pool_token(&token) {
+            // The token may be newer than this replica.
+            (self.catalog.linearize().await).map_err(|error| unavailable(&error))?;
+            if !self.is_pool_token(&token) {
+                return Err(Answer::Refused(
+                    self.why_not_a_pool_token(&token).to_owned(),
+                ));
+            }
+        }
+        let admit = Command::Pool(Only(PoolCommand::AdmitWorker(AdmitWorker {
+            token,
+            key: BlobHash::of(&request.public_key),
+            host: request.name,
+            levels: request.levels.0,
+        })));
+        match self.catalog.propose(Caller::Node, admit).await {
+            Ok(Reply::NodeAdmitted { node, .. }) => self
+                .admission(node, Role::Worker, &request.public_key)
+                .map_err(|error| unavailable(&error)),
+            Ok(reply) => Err(unavailable(&format!(
+                "unexpected reply from the catalogue: {reply:?}"
+            ))),
+            Err(RaftError::Rejected(why @ Rejection::Limit { .. })) => {
+                Err(Answer::PoolFull(Only(why.to_string())))
+            }
+            Err(RaftError::Rejected(why)) => Err(Answer::Refused(why.to_string())),
+            Err(error) => Err(unavailable(&error)),
+        }
+    }
+
+    fn why_not_a_pool_token(&self, token: &BlobHash) -> &'static str {
+        if (self.catalog).read(|catalog| catalog.tokens().any(|known| known.hash == *token)) {
+            "this is a single-use join token for `reelmesh serve`; create a pool token with `reelmesh tokens create --pool NAME`"
+        } else {
+            "the pool token was revoked or does not exist; create another with `reelmesh tokens create --pool NAME`"
+        }
+    }
+
     async fn admit(&self, request: Request) -> Result<Admission, String> {
+        let token = BlobHash::of(&request.secret);
         check_clocks(self.catalog.time_of_day(), request.at)?;
         // Check the keys before consuming the token, so that a failure does not waste it.
         self.identity
@@ -77,7 +139,7 @@ impl Server {
             .map_err(|error| error.to_string())?;
         authority::check_public_key(&request.public_key).map_err(|error| error.to_string())?;
         let admit = Command::Cluster(ClusterCommand::AdmitNode(AdmitNode {
-            token: BlobHash::of(&request.secret),
+            token,
             key: BlobHash::of(&request.public_key),
             name: request.name,
             site: request.site,
@@ -93,6 +155,10 @@ impl Server {
         let (node, role) = match self.catalog.propose(Caller::Node, admit).await {
             Ok(Reply::NodeAdmitted { node, role }) => (node, role),
             Ok(reply) => return Err(format!("unexpected reply from the catalogue: {reply:?}")),
+            // After a rejection, this replica is recent enough to know the token.
+            Err(RaftError::Rejected(_)) if self.is_pool_token(&token) => {
+                return Err("this is a pool token, which only `reelmesh work` accepts; create a single-use token with `reelmesh tokens create`".to_owned());
+            }
             Err(error @ RaftError::NotLeader { .. }) => {
                 return Err(format!("{error}; then try again"));
             }
@@ -192,20 +258,27 @@ pub async fn join(
     };
     let mut silent = Vec::new();
     for address in &token.addresses {
-        match ask(address, token.authority, &request).await {
+        let answer = match connect(address, token.authority).await {
+            Ok(connection) => exchange(&connection, &request).await,
+            Err(why) => Err(why),
+        };
+        match answer {
             Ok(Answer::Admitted(admission)) => {
                 Identity::keep(tls, &admission)?;
                 info!(node = %admission.node, "joined the cluster");
                 return Ok((Identity::open(tls)?, admission.level.0));
             }
             Ok(Answer::Refused(why)) => return Err(Error::Refused(why)),
-            Err(why) => silent.push(why),
+            Ok(Answer::Unavailable(Only(why)) | Answer::PoolFull(Only(why))) | Err(why) => {
+                silent.push(why)
+            }
         }
     }
     Err(Error::Unreachable(silent.join("; ")))
 }
 
-async fn ask(address: &str, authority: BlobHash, request: &Request) -> Result<Answer, String> {
+/// Connects to a node whose CA certificate has the hash `authority`.
+pub(super) async fn connect(address: &str, authority: BlobHash) -> Result<Connection, String> {
     let text = |error: &dyn fmt::Display| error.to_string();
     let no_host = || DialError::NoHost {
         address: address.to_owned(),
@@ -216,14 +289,17 @@ async fn ask(address: &str, authority: BlobHash, request: &Request) -> Result<An
     let target = found.next().ok_or_else(|| no_host().to_string())?;
     let tls = authority::pinned_config(authority, JOIN.names()).map_err(|e| text(&e))?;
     let endpoint = bind_client(target, tls.clone()).map_err(|e| text(&e))?;
-    let pool = Pool::new(endpoint.clone(), tls).map_err(|e| text(&e))?;
-    let connection = pool
-        .connection(address, SERVER_NAME)
-        .await
-        .map_err(|e| text(&e))?;
+    let pool = Pool::new(endpoint, tls).map_err(|e| text(&e))?;
+    let connection = pool.connection(address, SERVER_NAME).await;
+    connection.map_err(|e| text(&e))
+}
+
+/// Sends a join request, and closes the connection after the response.
+pub(super) async fn exchange(connection: &Connection, request: &Request) -> Result<Answer, String> {
+    let text = |error: &dyn fmt::Display| error.to_string();
     let exchange = async {
         let (mut send, mut receive) = connection.open_bi().await.map_err(|e| text(&e))?;
-        let level = transport::level(&connection);
+        let level = transport::level(connection);
         stream::write_frame_at(level, &mut send, request, FRAME_WITHIN)
             .await
             .map_err(|e| text(&e))?;
@@ -234,7 +310,6 @@ async fn ask(address: &str, authority: BlobHash, request: &Request) -> Result<An
     };
     let answer = exchange.await;
     connection.close(0_u32.into(), b"done");
-    endpoint.wait_idle().await;
     answer
 }
 

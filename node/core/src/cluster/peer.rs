@@ -1,12 +1,21 @@
 //! Identifies the node at the other end of a connection, and checks that it belongs to the cluster.
 
+use std::time::Duration;
+
 use coordinator::raft::Handle;
 use node_base::authority::peers;
 use protocol::id::{ClusterId, NodeId};
 use quinn::Connection;
-use tracing::warn;
+use tracing::{debug, warn};
 use transport::pool::CLOSE_PEER_REFUSED;
 use transport::router::peer_certificates;
+
+/// The close reason for a pool worker that has left or was forgotten. Workers compare it, so it
+/// must not change.
+pub const REMOVED_FROM_POOL: &str = "this worker was removed from its pool";
+
+/// Interval between checks that a connected pool worker is still in its pool.
+const RECHECK: Duration = Duration::from_millis(500);
 
 /// Checks the cluster membership of peers. Cheap to clone.
 #[derive(Debug, Clone)]
@@ -16,14 +25,33 @@ pub struct Peers {
 }
 
 impl Peers {
-    /// Returns the id of the peer. If it is not a member, closes the connection with the reason and
-    /// returns `None`.
+    /// Returns the id of the peer. If it is not a member, or is a pool worker, closes the
+    /// connection with the reason and returns `None`.
     pub fn admit(&self, connection: &Connection) -> Option<NodeId> {
+        let judged = self.identify(connection).and_then(|node| {
+            if node.is_pool_worker() {
+                return Err("pool workers can only render".to_owned());
+            }
+            self.check_membership(node)
+        });
+        close_if_refused(connection, judged)
+    }
+
+    /// Like [`Self::admit`], but also accepts a pool worker. Its connection is closed when it is
+    /// removed from its pool.
+    pub fn admit_with_pool_workers(&self, connection: &Connection) -> Option<NodeId> {
         let judged = self.identify(connection);
-        close_if_refused(
-            connection,
-            judged.and_then(|node| self.check_membership(node)),
-        )
+        let judged = judged.and_then(|node| self.check_membership(node));
+        let node = close_if_refused(connection, judged)?;
+        if node.is_pool_worker() {
+            let (peers, connection) = (self.clone(), connection.clone());
+            tokio::spawn(async move {
+                while connection.close_reason().is_none() && peers.keep(&connection, node) {
+                    tokio::time::sleep(RECHECK).await;
+                }
+            });
+        }
+        Some(node)
     }
 
     /// Whether `node`, admitted earlier on this connection, is still a member. If not, closes the
@@ -49,6 +77,9 @@ impl Peers {
     fn check_membership(&self, node: NodeId) -> Result<NodeId, String> {
         // A new replica of the catalogue is still empty, so an unknown node is admitted; only one
         // that is listed as removed is refused.
+        if node.is_pool_worker() && (self.catalog).read(|it| it.was_removed_from_pool(node)) {
+            return Err(REMOVED_FROM_POOL.to_owned());
+        }
         let removed = self.catalog.read(|catalog| {
             let node = catalog.node(node)?;
             node.removed_at.map(|at| (node.name.clone(), at))
@@ -65,7 +96,12 @@ impl Peers {
 fn close_if_refused(connection: &Connection, judged: Result<NodeId, String>) -> Option<NodeId> {
     judged
         .inspect_err(|why| {
-            warn!(remote = %connection.remote_address(), "rejected a peer: {why}");
+            let remote = connection.remote_address();
+            if why.as_str() == REMOVED_FROM_POOL {
+                debug!(%remote, "closed the connection of a removed pool worker");
+            } else {
+                warn!(%remote, "rejected a peer: {why}");
+            }
             connection.close(CLOSE_PEER_REFUSED, why.as_bytes());
         })
         .ok()

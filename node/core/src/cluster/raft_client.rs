@@ -83,7 +83,10 @@ impl Client {
             self.trouble.send_if_modified(|known| {
                 let news = known.as_ref() != Some(why);
                 if news {
-                    error!("the cluster rejected this node: {why}");
+                    // A pool worker recovers from this by joining again.
+                    if why != super::REMOVED_FROM_POOL {
+                        error!("the cluster rejected this node: {why}");
+                    }
                     *known = Some(why.clone());
                 }
                 news

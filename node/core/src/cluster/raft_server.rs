@@ -29,7 +29,7 @@ impl Server {
     }
 
     async fn serve(&self, connection: Connection, shutdown: CancellationToken) {
-        let Some(node) = self.peers.admit(&connection) else {
+        let Some(node) = self.peers.admit_with_pool_workers(&connection) else {
             return;
         };
         debug!(%node, "peer connected");

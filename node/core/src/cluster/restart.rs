@@ -1,24 +1,26 @@
 //! Leader task for rolling upgrades: restarts nodes with a new binary, one at a time.
 //!
-//! It keeps no state that another leader would need. If a node does not come back, it counts as
-//! unhealthy, which blocks further restarts.
+//! It keeps no state that another leader would need. A voter that does not come back blocks further
+//! restarts.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::bail;
 use catalog::Catalog;
+use catalog::cluster::node::Role;
 use catalog::render::job::Work;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use coordinator::raft::{Error, Handle};
+use node_base::runtime::now;
 use protocol::id::NodeId;
-use protocol::time::Span;
+use protocol::time::{Span, Timestamp};
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use crate::node_status::Table;
+use crate::node_status::{Table, is_online};
 
 /// Interval between checks.
 const PAUSE: Duration = Duration::from_secs(2);
@@ -60,10 +62,10 @@ impl LeaderTask for Restarter {
                 .get(node)
                 .is_some_and(|report| report.installed.is_some())
         });
-        let Some(node) = next(&table, catalog.node()) else {
+        let Some(node) = next(&table, catalog.node(), now()) else {
             return Ok(());
         };
-        if let Some((_, why)) = catalog.unhealthy_members().into_iter().next() {
+        if let Some((_, why)) = catalog.restart_obstacles().into_iter().next() {
             if self.logged.as_ref() != Some(&why) {
                 warn!(%node, "the rolling restart is paused: {why}");
                 self.logged = Some(why);
@@ -72,7 +74,8 @@ impl LeaderTask for Restarter {
         }
         let now = catalog.now();
         let has_settled = |catalog: &Catalog| {
-            let mut members = catalog.members();
+            let members = catalog.permanent_members();
+            let mut members = members.filter(|member| member.role != Role::Worker);
             members.all(|member| now.since(member.announced_at) >= SETTLED_AFTER)
         };
         let since = *self.waiting_since.entry(node).or_insert_with(Instant::now);
@@ -95,10 +98,10 @@ impl LeaderTask for Restarter {
 }
 
 /// The node to restart next. The leader goes last, so that leadership moves only once.
-fn next(statuses: &Table, leader: NodeId) -> Option<NodeId> {
+fn next(statuses: &Table, leader: NodeId, now: Timestamp) -> Option<NodeId> {
     let waiting = statuses
         .values()
-        .filter(|report| report.installed.is_some());
+        .filter(|report| report.installed.is_some() && is_online(report, now));
     let waiting = waiting.map(|report| report.node);
     waiting.min_by_key(|&node| (node == leader, node))
 }
@@ -107,4 +110,26 @@ fn next(statuses: &Table, leader: NodeId) -> Option<NodeId> {
 fn is_busy(catalog: &Catalog, node: NodeId) -> bool {
     let mut jobs = catalog.jobs_running_on(node);
     jobs.any(|job| matches!(job.kind.work(), Work::Clip | Work::Proxy))
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::cluster::format_level::Since;
+    use protocol::cluster::node_status::StatusReport;
+
+    use super::*;
+
+    #[test]
+    fn an_offline_node_with_a_new_binary_is_skipped() {
+        let at = Timestamp::from_millis;
+        let reports = [(1, 60_000), (2, 0), (3, 60_000)].map(|(node, millis)| {
+            let report = StatusReport {
+                installed: Since(Some("2.0.0".to_owned())),
+                ..StatusReport::empty(NodeId(node), at(millis))
+            };
+            (report.node, report)
+        });
+        let table = Table::new(BTreeMap::from(reports));
+        assert_eq!(next(&table, NodeId(1), at(61_000)), Some(NodeId(3)));
+    }
 }

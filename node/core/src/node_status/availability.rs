@@ -6,6 +6,7 @@
     clippy::iter_over_hash_type
 )]
 
+use jiff::tz::TimeZone;
 use node_base::config::Work;
 use protocol::cluster::node_status::PauseReason;
 use protocol::time::{Span, Timestamp};
@@ -31,19 +32,21 @@ impl MachineUse {
 const IN_USE_PERMILLE: u16 = 250;
 /// The machine must be unused for this long to count as idle, since users pause to think.
 const IDLE_AFTER: Span = Span::from_secs(60);
-const MINUTES_A_DAY: i64 = 24 * 60;
 
 /// Tracks when the machine was last in use.
 #[derive(Debug)]
 pub(super) struct IdleTime {
     work: Work,
+    /// Time zone of the working hours.
+    zone: TimeZone,
     used_at: Option<Timestamp>,
 }
 
 impl IdleTime {
-    pub(super) fn new(work: Work) -> Self {
+    pub(super) fn new(work: Work, zone: TimeZone) -> Self {
         Self {
             work,
+            zone,
             used_at: None,
         }
     }
@@ -60,8 +63,10 @@ impl IdleTime {
                 let used = self.used_at.is_some_and(|at| at + IDLE_AFTER > now);
                 used.then_some(PauseReason::InUse)
             }
-            Work::Hours { from, to } => {
-                let minute = now.as_millis().div_euclid(60_000).rem_euclid(MINUTES_A_DAY);
+            Work::Hours { from, to, .. } => {
+                let now = jiff::Timestamp::from_millisecond(now.as_millis()).unwrap_or_default();
+                let time = self.zone.to_datetime(now);
+                let minute = i64::from(time.hour()) * 60 + i64::from(time.minute());
                 let (from, to) = (i64::from(from), i64::from(to));
                 let open = if from <= to {
                     (from..to).contains(&minute)
@@ -76,6 +81,8 @@ impl IdleTime {
 
 #[cfg(test)]
 mod tests {
+    use node_base::config::Zone;
+
     use super::*;
 
     fn at(secs: i64) -> Timestamp {
@@ -84,7 +91,7 @@ mod tests {
 
     #[test]
     fn a_machine_in_use_gets_jobs_after_a_minute_of_idling() {
-        let mut resting = IdleTime::new(Work::Idle);
+        let mut resting = IdleTime::new(Work::Idle, TimeZone::UTC);
         let looks = [(0, 100), (2, 400), (4, 0), (61, 0), (62, 0), (64, 251)];
         let rests = looks.map(|(secs, processors_permille)| {
             let others = MachineUse {
@@ -107,21 +114,53 @@ mod tests {
             ..MachineUse::default()
         };
         for others in [touched, encodes] {
-            let mut resting = IdleTime::new(Work::Idle);
+            let mut resting = IdleTime::new(Work::Idle, TimeZone::UTC);
             assert_eq!(resting.check(at(0), others), Some(PauseReason::InUse));
             assert_eq!(
                 resting.check(at(59), MachineUse::default()),
                 Some(PauseReason::InUse)
             );
             assert_eq!(resting.check(at(60), MachineUse::default()), None);
-            assert_eq!(IdleTime::new(Work::Always).check(at(0), others), None);
+            assert_eq!(
+                IdleTime::new(Work::Always, TimeZone::UTC).check(at(0), others),
+                None
+            );
+        }
+    }
+
+    #[test]
+    fn local_hours_follow_daylight_saving_time() {
+        let berlin = TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
+        let work = Work::try_from("22:00-06:00 local".to_owned()).unwrap();
+        let mut resting = IdleTime::new(work, berlin);
+        // The clocks go forward in the first night, and back in the second.
+        for (time, is_open) in [
+            ("2026-03-28T20:59:00Z", false),
+            ("2026-03-28T21:00:00Z", true),
+            ("2026-03-29T03:59:00Z", true),
+            ("2026-03-29T04:00:00Z", false),
+            ("2026-10-24T19:59:00Z", false),
+            ("2026-10-24T20:00:00Z", true),
+            ("2026-10-25T04:59:00Z", true),
+            ("2026-10-25T05:00:00Z", false),
+        ] {
+            let now = at(time.parse::<jiff::Timestamp>().unwrap().as_second());
+            let rest = resting.check(now, MachineUse::default());
+            assert_eq!(rest.is_none(), is_open, "{time}");
         }
     }
 
     #[test]
     fn hours_may_span_midnight() {
         let open = |from, to, minute: i64| {
-            let mut resting = IdleTime::new(Work::Hours { from, to });
+            let mut resting = IdleTime::new(
+                Work::Hours {
+                    from,
+                    to,
+                    zone: Zone::Utc,
+                },
+                TimeZone::UTC,
+            );
             resting
                 .check(at(minute * 60), MachineUse::default())
                 .is_none()

@@ -68,6 +68,11 @@ impl Links {
         shutdown: &CancellationToken,
     ) {
         let me = catalog.node();
+        if me.is_pool_worker() {
+            // Hundreds of workers would flood the voters, and the measurements would be lost with
+            // each worker.
+            return shutdown.cancelled().await;
+        }
         let mut pause = Duration::ZERO;
         loop {
             tokio::select! {
@@ -79,7 +84,7 @@ impl Links {
                 continue;
             };
             let others: Vec<Peer> = catalog.read(|catalog| {
-                let others = catalog.members().filter(|node| node.id != me);
+                let others = catalog.permanent_members().filter(|node| node.id != me);
                 let others = others.filter(|node| !node.address.is_empty());
                 let peers = others.map(|node| Peer {
                     id: node.id,
@@ -101,10 +106,13 @@ impl Links {
             let now: BTreeMap<_, _> = trips.into_iter().collect();
             let mut known = self.trips.lock().expect("no holder panics");
             for (node, answers) in reachability_changes(&known, &now) {
-                let name = catalog.read(|catalog| catalog.node(node).map(|node| node.name.clone()));
-                let name = name.unwrap_or_else(|| node.to_string());
+                let record = catalog.read(|catalog| catalog.node(node).cloned());
+                let is_worker = record.as_ref().is_some_and(|it| it.role == Role::Worker);
+                let name = record.map_or_else(|| node.to_string(), |it| it.name.clone());
                 if answers {
                     info!("node {name} is responding again");
+                } else if is_worker {
+                    info!("worker {name} is offline");
                 } else {
                     warn!("node {name} is not responding");
                 }

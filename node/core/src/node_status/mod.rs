@@ -7,11 +7,12 @@ mod availability;
 mod gpu_load;
 mod links;
 mod neighbours;
+mod pool_reports;
 mod report;
 pub mod sample;
 mod user_activity;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -20,26 +21,61 @@ use std::time::Duration;
 use availability::IdleTime;
 pub use availability::MachineUse;
 use coordinator::raft;
+use jiff::tz::TimeZone;
 use links::Links;
 pub use links::Speeds;
-use node_base::config::Work;
-use node_base::runtime::{Reading, now};
+use node_base::config::{Work, Zone};
+use node_base::runtime::{Reading, blocking, now};
 use protocol::cluster::format_level::Since;
-use protocol::cluster::node_status::{PauseReason, StatusReport, VitalsReply, WrongPasswords};
+use protocol::cluster::node_status::{
+    Hold, PauseReason, StatusReport, VitalsReply, WrongPasswords,
+};
 use protocol::cluster::throughput::Throughput;
 use protocol::gpu::{GpuState, GpuStatus};
 use protocol::id::{ClusterId, NodeId};
-use protocol::time::Timestamp;
+use protocol::time::{Span, Timestamp};
 pub use report::Server;
-use sample::Sampler;
+use sample::{Sampler, Share};
 use tokio::sync::watch;
-use tokio::time::MissedTickBehavior;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 use transport::Pool;
 
 /// Interval between samples.
 const PERIOD: Duration = Duration::from_secs(2);
+
+/// Interval between a pool worker's reports until one is delivered. It gets no job before that, and
+/// is forgotten after a few seconds of silence.
+const RETRY: Duration = Duration::from_millis(100);
+/// How long a node that renders only on an idle machine measures the load before its first job.
+const FIRST_MEASUREMENT: Duration = Duration::from_millis(500);
+/// A node whose latest report is older than this is offline.
+const OFFLINE_AFTER: Span = Span::from_secs(15);
+/// Maximum length of the reported publishing problem in characters.
+const PROBLEM_CHARS_MAX: usize = 400;
+
+/// Whether the node that sent `report` counts as online. `now` is this machine's time.
+pub fn is_online(report: &StatusReport, now: Timestamp) -> bool {
+    now.since(report.at) < OFFLINE_AFTER
+}
+
+/// The time zone of the working hours is unknown on this machine.
+#[derive(Debug, thiserror::Error)]
+#[error("cannot find the time zone of the working hours: {0}; check its name, and install tzdata")]
+pub struct UnknownZone(jiff::Error);
+
+/// Looks up the time zone of the working hours.
+pub fn time_zone(work: &Work) -> Result<TimeZone, UnknownZone> {
+    let Work::Hours { zone, .. } = work else {
+        return Ok(TimeZone::UTC);
+    };
+    match zone {
+        Zone::Utc => Ok(TimeZone::UTC),
+        Zone::Local => TimeZone::try_system().map_err(UnknownZone),
+        Zone::Named(name) => TimeZone::get(name).map_err(UnknownZone),
+    }
+}
 
 /// Latest report of each node.
 pub type Table = Arc<BTreeMap<NodeId, StatusReport>>;
@@ -65,6 +101,9 @@ pub struct Options {
     /// Version of the installed binary, if it differs from the running one.
     pub installed: watch::Receiver<Option<String>>,
     pub wrong_passwords: Reading<Vec<WrongPasswords>>,
+    /// Why this node can't write to the origin, if it can't.
+    pub publish_problem: Reading<Option<String>>,
+    pub share: Share,
 }
 
 /// The values that the renderer and the status reports exchange. Cheap to clone.
@@ -76,6 +115,8 @@ pub struct Rendering {
     pub throughputs: watch::Sender<Vec<Throughput>>,
     /// Load that other programs put on each GPU, in thousandths by GPU id. Read by the renderer.
     pub gpu_load: watch::Sender<BTreeMap<String, u16>>,
+    /// Set while the node must hand back its jobs and accept no more. A change is reported at once.
+    pub hold: watch::Sender<Option<Hold>>,
 }
 
 /// Background task that samples and reports.
@@ -85,6 +126,7 @@ pub struct Service {
     handle: Handle,
     rest: watch::Sender<Option<PauseReason>>,
     rendering: Rendering,
+    resting: IdleTime,
 }
 
 /// Handle to the latest reports. Cheap to clone.
@@ -108,6 +150,7 @@ impl Handle {
     /// Stores a report, and replaces its timestamp with the time on this node's clock.
     fn take(&self, mut vitals: StatusReport, now: Timestamp) {
         vitals.at = now;
+        pool_reports::restrict(&mut vitals);
         self.table.send_modify(|table| {
             Arc::make_mut(table).insert(vitals.node, vitals);
         });
@@ -119,14 +162,42 @@ impl Handle {
 
     /// All reports that this node has.
     fn statuses(&self, now: Timestamp) -> VitalsReply {
-        VitalsReply {
-            now,
-            reports: self.table.borrow().values().cloned().collect(),
+        let mut reports: Vec<_> = self.table.borrow().values().cloned().collect();
+        pool_reports::fit(&mut reports, report::FLEET_MAX);
+        VitalsReply { now, reports }
+    }
+
+    /// Drops the reports of pool workers that are gone, and tells the catalogue which nodes are
+    /// offline.
+    fn review(&self, catalog: &raft::Handle, now: Timestamp) {
+        let table = Arc::clone(&self.table.borrow());
+        let (gone, offline) = catalog.read(|catalog| {
+            let workers = table.values().filter(|it| it.node.is_pool_worker());
+            let gone: Vec<NodeId> = workers
+                .filter(|it| !is_online(it, now) || catalog.was_removed_from_pool(it.node))
+                .map(|it| it.node)
+                .collect();
+            let ids = catalog.permanent_members().map(|node| node.id);
+            let offline = ids.filter(|id| !table.get(id).is_some_and(|it| is_online(it, now)));
+            (gone, offline.collect::<BTreeSet<NodeId>>())
+        });
+        catalog.set_offline(offline);
+        if !gone.is_empty() {
+            self.table.send_modify(|table| {
+                let table = Arc::make_mut(table);
+                for node in &gone {
+                    table.remove(node);
+                }
+            });
         }
     }
 
     /// Builds the reply to a report from `asker`.
     fn answer(&self, catalog: &raft::Handle, asker: NodeId, now: Timestamp) -> VitalsReply {
+        if asker.is_pool_worker() {
+            let reports = Vec::new();
+            return VitalsReply { now, reports };
+        }
         let is_member = || catalog.members().iter().any(|member| member.node == asker);
         let reports = self.table.borrow().len();
         if neighbours::forwards_all_reports(reports, || catalog.is_leader() && is_member()) {
@@ -161,7 +232,8 @@ impl Handle {
 }
 
 impl Service {
-    pub fn new(options: Options) -> (Self, Handle) {
+    pub fn new(options: Options) -> Result<(Self, Handle), UnknownZone> {
+        let resting = IdleTime::new(options.work.clone(), time_zone(&options.work)?);
         let (rest, seen) = watch::channel(None);
         let handle = Handle {
             table: Arc::new(watch::channel(Table::default()).0),
@@ -172,8 +244,9 @@ impl Service {
             handle: handle.clone(),
             rest,
             rendering: Rendering::default(),
+            resting,
         };
-        (service, handle)
+        Ok((service, handle))
     }
 
     /// The handle to give to the renderer.
@@ -182,83 +255,113 @@ impl Service {
     }
 
     /// Samples and reports until `shutdown`.
-    pub async fn run(self, shutdown: CancellationToken) {
-        let Options {
-            catalog,
-            cluster,
-            pool,
-            data_dir,
-            reserve_bytes,
-            link,
-            speeds,
-            cache,
-            work,
-            installed,
-            wrong_passwords,
-        } = self.options;
-        let links = Links::new(speeds);
-        let looks = links.run(&catalog, cluster, &pool, &self.handle, &shutdown);
-        tokio::pin!(looks);
-        let mut resting = IdleTime::new(work);
-        let me = catalog.node();
-        let mut sampler = Sampler::new(me, data_dir, work == Work::Idle);
-        let mut tick = tokio::time::interval(PERIOD);
-        tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    pub async fn run(mut self, shutdown: CancellationToken) {
+        let (options, handle) = (self.options.clone(), self.handle.clone());
+        let links = Links::new(Arc::clone(&options.speeds));
+        let (catalog, pool) = (&options.catalog, &options.pool);
+        tokio::select! {
+            // The link measurements end only on shutdown.
+            () = links.run(catalog, options.cluster, pool, &handle, &shutdown) => {}
+            () = self.report_regularly(&links) => {}
+        }
+    }
+
+    async fn report_regularly(&mut self, links: &Links) {
+        let me = self.options.catalog.node();
+        let is_polite = self.options.work == Work::Idle;
+        let data_dir = self.options.data_dir.clone();
+        let mut sampler = Sampler::new(me, data_dir, self.options.share, is_polite);
+        let mut hold = self.rendering.hold.subscribe();
+        let mut gpus = self.rendering.gpus.subscribe();
+        let mut has_gpus = false;
+        // When the first sample was taken; only later ones show the machine's load.
+        let mut baseline: Option<Instant> = None;
         loop {
-            tokio::select! {
-                _ = tick.tick() => {}
-                // The link measurements end only on shutdown, so stop this loop too.
-                () = &mut looks => return,
-            }
-            let gpus = self.rendering.gpus.borrow().clone();
+            let began = Instant::now();
+            hold.mark_unchanged();
             let needs_gpu_load =
-                work == Work::Idle || gpus.iter().any(|gpu| gpu.state != GpuState::Unusable);
+                is_polite || (gpus.borrow().iter()).any(|gpu| gpu.state != GpuState::Unusable);
             // Sampling reads only a few small kernel files, but can block if the data disk is a
             // slow network mount.
-            let sampled = tokio::task::spawn_blocking(move || {
+            let sampled = blocking(move || {
                 let sample = sampler.sample();
                 let gpu_load = needs_gpu_load.then(|| sampler.gpu_load());
                 (sampler, sample, gpu_load.unwrap_or_default())
             });
-            let (back, sample, gpu_load) = sampled.await.expect("a sample does not panic");
+            let (back, sample, gpu_load) = sampled.await;
             sampler = back;
-            let (mut vitals, mut others) = match sample {
-                Ok(sample) => sample,
-                Err(error) => {
-                    warn!(%error, "cannot read this machine's resource usage");
-                    continue;
+            let measured_at = *baseline.get_or_insert_with(Instant::now) + FIRST_MEASUREMENT;
+            let is_measuring = is_polite && began < measured_at;
+            let mut next = if is_measuring {
+                measured_at
+            } else {
+                began + PERIOD
+            };
+            match sample {
+                Ok((mut vitals, mut others)) => {
+                    others.gpu_permille = gpu_load.values().copied().max().unwrap_or(0);
+                    self.rendering.gpu_load.send_replace(gpu_load);
+                    vitals.rest = self.resting.check(vitals.at, others);
+                    self.complete(&mut vitals, links);
+                    if is_measuring || vitals.hold.is_some() {
+                        vitals.rest = Some(PauseReason::InUse);
+                    }
+                    if !self.report(vitals).await && me.is_pool_worker() {
+                        next = Instant::now() + RETRY;
+                    }
                 }
-            };
-            vitals.applied = *catalog.changes().borrow();
-            vitals.disk_reserve_bytes = reserve_bytes;
-            vitals.link_bytes_per_s = link.load(Ordering::Relaxed);
-            vitals.links = links.all();
-            vitals.cache_bytes = cache.read();
-            vitals.installed = Since(installed.borrow().clone());
-            vitals.wrong_passwords = Since(wrong_passwords.read());
-            vitals.gpus = Since(gpus);
-            vitals.throughputs = Since(self.rendering.throughputs.borrow().clone());
-            others.gpu_permille = gpu_load.values().copied().max().unwrap_or(0);
-            self.rendering.gpu_load.send_replace(gpu_load);
-            let rest = resting.check(vitals.at, others);
-            vitals.rest = rest;
-            self.handle.take(vitals.clone(), vitals.at);
-            let told = report::report(&catalog, cluster, &pool, &vitals);
-            let told = tokio::select! {
-                told = told => Some(told),
-                () = &mut looks => None,
-            };
-            match told {
-                None => return,
-                Some(Ok(Some(statuses))) => self.handle.merge(me, statuses, now()),
-                Some(Ok(None)) => {}
-                Some(Err(error)) => debug!(%error, "cannot report to the leader"),
+                Err(error) => warn!(%error, "cannot read this machine's resource usage"),
             }
-            if *self.rest.borrow() != rest {
-                info!(?rest, "the availability of this node changed");
-                self.rest.send_replace(rest);
+            tokio::select! {
+                () = tokio::time::sleep_until(next) => {}
+                Ok(()) = hold.changed() => {}
+                // The renderer first sets the GPUs when it knows its capabilities.
+                Ok(()) = gpus.changed(), if !has_gpus => has_gpus = true,
             }
         }
+    }
+
+    /// Adds the values of other services to a sample.
+    fn complete(&self, vitals: &mut StatusReport, links: &Links) {
+        let options = &self.options;
+        vitals.applied = *options.catalog.changes().borrow();
+        vitals.disk_reserve_bytes = options.reserve_bytes;
+        vitals.link_bytes_per_s = options.link.load(Ordering::Relaxed);
+        vitals.links = links.all();
+        vitals.cache_bytes = options.cache.read();
+        vitals.installed = Since(options.installed.borrow().clone());
+        vitals.wrong_passwords = Since(options.wrong_passwords.read());
+        vitals.gpus = Since(self.rendering.gpus.borrow().clone());
+        vitals.throughputs = Since(self.rendering.throughputs.borrow().clone());
+        vitals.hold = Since(*self.rendering.hold.borrow());
+        let problem = options.publish_problem.read();
+        vitals.publish_problem =
+            Since(problem.map(|text| text.chars().take(PROBLEM_CHARS_MAX).collect()));
+    }
+
+    /// Stores this node's report and sends it to the leader. Returns whether it was delivered.
+    async fn report(&self, vitals: StatusReport) -> bool {
+        let Options {
+            catalog,
+            cluster,
+            pool,
+            ..
+        } = &self.options;
+        self.handle.take(vitals.clone(), vitals.at);
+        let reply = report::report(catalog, *cluster, pool, &vitals).await;
+        let reply = reply.inspect_err(|error| debug!(%error, "cannot report to the leader"));
+        let reply = reply.ok().flatten();
+        let is_delivered = reply.is_some();
+        if let Some(statuses) = reply {
+            self.handle.merge(vitals.node, statuses, now());
+        }
+        self.handle.review(catalog, now());
+        let rest = vitals.rest;
+        if *self.rest.borrow() != rest {
+            info!(?rest, "the availability of this node changed");
+            self.rest.send_replace(rest);
+        }
+        is_delivered
     }
 }
 
@@ -286,6 +389,29 @@ mod tests {
         assert_eq!((told(1), told(2)), (3, 3));
         (4..=300).for_each(|node| handle.take(vitals(node, 0), now));
         assert_eq!((told(1), told(2)), (300, 1));
+    }
+
+    #[tokio::test]
+    async fn pool_workers_get_no_reports_and_leave_none_behind() {
+        let handle = Handle {
+            table: Arc::new(watch::channel(Table::default()).0),
+            rest: watch::channel(None).1,
+        };
+        let (catalog, now) = (raft::Handle::in_memory(NodeId(1)), Timestamp::default());
+        let worker = NodeId::FIRST_POOL_WORKER;
+        handle.take(vitals(1, 0), now);
+        handle.take(vitals(worker.0, 0), now);
+        assert!(handle.answer(&catalog, worker, now).reports.is_empty());
+        handle.review(&catalog, now);
+        assert!(handle.of(worker).is_some());
+        handle.review(&catalog, now + OFFLINE_AFTER);
+        assert!(handle.of(worker).is_none() && handle.of(NodeId(1)).is_some());
+    }
+
+    #[test]
+    fn an_unknown_time_zone_is_an_error() {
+        let work = Work::try_from("22:00-06:00 Europe/Nowhere".to_owned()).unwrap();
+        assert!(time_zone(&work).is_err());
     }
 
     #[test]

@@ -15,10 +15,10 @@ use transport::{Admit, DialError, Handler, Pool, stream};
 
 use super::Handle;
 
-/// Maximum size of a report, which takes a few hundred bytes plus a few for each link.
-const REPORT_MAX: usize = 4 << 10;
-/// Maximum size of a reply; enough for a thousand nodes.
-const FLEET_MAX: usize = 256 << 10;
+/// Maximum size of a report, which takes a few hundred bytes plus more for each link and GPU.
+const REPORT_MAX: usize = 16 << 10;
+/// Maximum size of a reply.
+pub(super) const FLEET_MAX: usize = protocol::frame::BODY_MAX;
 const FRAME_WITHIN: Duration = Duration::from_secs(2);
 
 /// Why a report was not delivered.

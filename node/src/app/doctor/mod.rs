@@ -3,6 +3,7 @@
 mod gpu_report;
 mod rendering;
 
+use std::convert::identity;
 use std::io::Write as _;
 use std::net::{SocketAddr, TcpListener, UdpSocket};
 use std::path::{Path, PathBuf};
@@ -11,6 +12,7 @@ use std::time::{Duration, Instant};
 use node_base::config;
 use node_base::config::Config;
 use node_core::auth::oidc;
+use node_core::mount::Mount;
 use node_core::origin::check;
 use node_core::origin::check::{Outcome, Step};
 use node_ingest::in_place;
@@ -20,6 +22,9 @@ pub(crate) use self::gpu_report::GpuReport;
 
 /// A disk sync that takes longer than this counts as slow, because it delays every upload.
 const SLOW_SYNC: Duration = Duration::from_millis(100);
+
+/// Time limit for each check that touches a folder.
+const MOUNT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Number of writes to time.
 const SYNCS: u32 = 8;
@@ -35,11 +40,15 @@ pub(crate) async fn examine(
     mut tell: impl FnMut(Step),
 ) {
     let runs = node_warnings.is_some();
-    let mut created = match config.origin.store() {
-        Ok(config::Store::Folder(path)) => missing(&node.data_dir.join(path)),
+    let mut folders = match config.origin.store() {
+        Ok(config::Store::Folder(path)) => vec![node.data_dir.join(path)],
         _ => Vec::new(),
     };
-    created.extend(missing(&node.data_dir));
+    folders.push(node.data_dir.clone());
+    let mut created = Vec::new();
+    for folder in &folders {
+        created.extend(on_mount(folder, missing).await.unwrap_or_default());
+    }
     let mut timed = |name, began: Instant, (outcome, seen, mend): CheckResult| {
         tell(Step {
             name,
@@ -56,23 +65,33 @@ pub(crate) async fn examine(
         timed(name, Instant::now(), step);
     }
     let began = Instant::now();
-    timed("data_folder", began, folder(&node.data_dir));
-    let began = Instant::now();
-    timed("disk", began, disk(&node.data_dir, config));
-    let began = Instant::now();
-    timed("fsync", began, sync(&node.data_dir));
-    let began = Instant::now();
-    timed("keys", began, keys(node, config));
+    let data = on_mount(&node.data_dir, folder).await;
+    let is_responding = data.is_ok();
+    timed("data_folder", began, data.unwrap_or_else(identity));
+    if is_responding {
+        let (began, own) = (Instant::now(), config.clone());
+        let seen = check_mount(&node.data_dir, move |path| disk(path, &own)).await;
+        timed("disk", began, seen);
+        let began = Instant::now();
+        timed("fsync", began, check_mount(&node.data_dir, sync).await);
+        let (began, own) = (Instant::now(), config.clone());
+        let seen = check_mount(&node.data_dir, move |path| keys(path, &own)).await;
+        timed("keys", began, seen);
+    }
     for each in &config.delivery_folders {
         if each.is_on(node) {
             let began = Instant::now();
-            timed("delivery_folder", began, delivery(&each.path));
+            timed(
+                "delivery_folder",
+                began,
+                check_mount(&each.path, delivery).await,
+            );
         }
     }
     for each in config.places.iter().filter(|each| each.is_on(node)) {
         let began = Instant::now();
         let seen = match (&each.path, &each.bucket) {
-            (Some(path), _) => place(path),
+            (Some(path), _) => check_mount(path, place).await,
             (None, Some(section)) => bucket(section, &node.data_dir, environment).await,
             (None, None) => continue,
         };
@@ -112,8 +131,30 @@ pub(crate) async fn examine(
     }
     for folder in created {
         // Fails if the folder is not empty, which means that the node was started in the meantime.
-        drop(std::fs::remove_dir(folder));
+        drop(on_mount(&folder, |path| std::fs::remove_dir(path)).await);
     }
+}
+
+/// Runs `work` on a path whose mount may hang. The error is the result of a check that timed out.
+async fn on_mount<T: Send + 'static>(
+    path: &Path,
+    work: impl FnOnce(&Path) -> T + Send + 'static,
+) -> Result<T, CheckResult> {
+    let (mount, own) = (Mount::new(path), path.to_owned());
+    let done = mount.run(MOUNT_TIMEOUT, move || work(&own)).await;
+    done.map_err(|_| {
+        failed(
+            format!("{} is not responding", path.display()),
+            "check its mount and its file server",
+        )
+    })
+}
+
+async fn check_mount(
+    path: &Path,
+    check: impl FnOnce(&Path) -> CheckResult + Send + 'static,
+) -> CheckResult {
+    on_mount(path, check).await.unwrap_or_else(identity)
 }
 
 /// Tests the identity provider for a web UI at the URL `page`.
@@ -349,9 +390,9 @@ fn sync(data_dir: &Path) -> CheckResult {
 
 /// Checks the node's keys: they must exist in a cluster, and be readable only by their owner. They
 /// are valid for a century.
-fn keys(node: &config::Node, config: &Config) -> CheckResult {
+fn keys(data_dir: &Path, config: &Config) -> CheckResult {
     use std::os::unix::fs::PermissionsExt as _;
-    let folder = node.data_dir.join("tls");
+    let folder = data_dir.join("tls");
     let files = match std::fs::read_dir(&folder) {
         Ok(files) => files,
         Err(_) if config.nodes.len() == 1 => {

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use node_base::config::{self, Config};
+use node_core::node_status::sample::Share;
 use node_render::Hardware;
 use node_render::gpu::status;
 use node_render::process::{End, Launcher, TimeLimits};
@@ -35,7 +36,11 @@ impl Trial {
     ) -> Result<Self, CheckResult> {
         let scratch = tempfile::tempdir().map_err(|error| broken(&error))?;
         let at_work = tokio::sync::watch::channel(None).1;
-        let options = render::options(config, node, scratch.path(), 1, at_work);
+        let share = Share {
+            cores: 1,
+            memory_bytes: None,
+        };
+        let options = render::options(config, node, scratch.path(), share, at_work);
         let launcher = Launcher::new(options.process).map_err(|error| broken(&error))?;
         let sandbox = launcher.level().await.map_err(|error| {
             failed(

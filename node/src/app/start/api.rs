@@ -73,13 +73,13 @@ pub(crate) fn start(
         catalog: core.catalog.clone(),
     };
     let uploads = handles.ingest.uploads.clone();
-    let logs = handles.render.runner.logs();
     let mut protocols = core.net.router(
         &peers,
         &uploads,
         &core.statuses,
         core.originals.store(),
-        logs,
+        &handles.render.runner,
+        &core.origin,
     );
 
     let (certificate, certificate_warnings) = watch::channel(Vec::new());

@@ -47,7 +47,7 @@ pub(crate) fn start(
     let announce = announce::Service {
         catalog: catalog.clone(),
         refused,
-        cores: core.cores,
+        cores: core.share.cores,
         abilities: renderer.abilities(),
         node: core.node.clone(),
     };

@@ -10,11 +10,12 @@ use node_base::config::{self, Config};
 use node_base::runtime::{Reading, now};
 use node_core::auth::password::Passwords;
 use node_core::edge::{self, Edge};
-use node_core::node_status::{self, sample::memory};
+use node_core::node_status::{self, sample::Share};
 use node_core::origin::Origin;
 use node_core::{blob, cluster};
 use protocol::cluster::alpn;
 use tokio::sync::watch;
+use tracing::error;
 
 use crate::app::data_folder::DataFolder;
 use crate::app::identity::{mark_log_created, raft_options};
@@ -27,7 +28,7 @@ pub(crate) struct Core {
     pub(crate) config: Config,
     /// This machine's section of the configuration, with the slots that its hardware allows.
     pub(crate) node: config::Node,
-    pub(crate) cores: u16,
+    pub(crate) share: Share,
     pub(crate) data_dir: PathBuf,
     pub(crate) identity: Arc<Identity>,
     pub(crate) net: Net,
@@ -52,11 +53,7 @@ pub(crate) async fn start(
     let net = Net::open(&identity, &node)?;
     let (client, refusal) = cluster::Client::new(net.pool(alpn::RAFT)?, identity.cluster());
     let (catalog, raft_service) = if node.has_catalogue() {
-        let options = raft_options(&node, folder, &identity, &net.threads)?;
-        let opened = raft::open(options, client).await;
-        let opened = opened.context("cannot open the catalogue")?;
-        mark_log_created(&data_dir)?;
-        opened
+        open_replica(&node, folder, &identity, &net, client).await?
     } else {
         let options = raft::RemoteOptions {
             node: identity.node(),
@@ -92,6 +89,8 @@ pub(crate) async fn start(
         .context("cannot open the cache")?;
     let (replaced, installed) = watch::channel(None);
     let passwords = Passwords::default();
+    let share = Share::of_process();
+    let publisher = origin.clone();
     let (status_service, statuses) = node_status::Service::new(node_status::Options {
         catalog: catalog.clone(),
         cluster: identity.cluster(),
@@ -107,29 +106,29 @@ pub(crate) async fn start(
                 memory.saturating_add(disk)
             })
         },
-        work: node.work,
+        work: node.work.clone(),
         installed,
         wrong_passwords: {
             let passwords = passwords.clone();
             Reading::new(move || passwords.wrong())
         },
-    });
+        publish_problem: Reading::new(move || publisher.publish_problem()),
+        share,
+    })?;
     let render_status = status_service.rendering();
     services.add("node status", |stop| status_service.run(stop));
     services.add("binary upgrade", |stop| {
         binary_upgrade::watch(replaced, stop)
     });
 
-    let cores = std::thread::available_parallelism()
-        .map_or(1, |n| u16::try_from(n.get()).unwrap_or(u16::MAX));
     let node = config::Node {
-        slots: slots::bounded(node.slots, cores, memory::total_bytes()),
+        slots: slots::bounded(node.slots, share.cores, share.total_memory_bytes()),
         ..node
     };
     Ok(Core {
         config,
         node,
-        cores,
+        share,
         data_dir,
         identity,
         net,
@@ -142,6 +141,30 @@ pub(crate) async fn start(
         render_status,
         passwords,
     })
+}
+
+/// Opens this node's replica of the catalogue, waiting for space if the disk is full.
+async fn open_replica(
+    node: &config::Node,
+    folder: &DataFolder,
+    identity: &Identity,
+    net: &Net,
+    client: cluster::Client,
+) -> anyhow::Result<(raft::Handle, raft::Service)> {
+    loop {
+        let options = raft_options(node, folder, identity, &net.threads)?;
+        match raft::open(options, client.clone()).await {
+            Err(error) if error.is_disk_full() => {
+                error!(%error, "the data disk is full; waiting for free space");
+                raft::wait_for_space(folder.path()).await;
+            }
+            opened => {
+                let opened = opened.context("cannot open the catalogue")?;
+                mark_log_created(folder.path())?;
+                return Ok(opened);
+            }
+        }
+    }
 }
 
 /// An origin in a local folder needs neither a disk cache nor prefetching.

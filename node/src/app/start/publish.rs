@@ -47,6 +47,7 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> Publish {
     let options = node_publish::Options {
         outbox: core.data_dir.join("outbox"),
         retired_grace: config.origin.retired_grace.into(),
+        statuses: core.statuses.watch(),
         growing: config.origin.growing_playlists,
         keep: node_publish::OnWritten::new(move |key, bytes| edge.keep(key, bytes)),
     };

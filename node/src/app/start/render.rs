@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use node_base::config::{self, Config};
-use node_core::node_status::{self, sample::memory};
+use node_core::node_status::{self, sample::Share};
 use node_render::gpu::pool::Sizing;
 use node_render::preview::{rendering, uploading};
 use node_render::{audio_sync, carry_comments};
@@ -14,7 +14,7 @@ use tokio::sync::watch;
 use super::core::Core;
 use super::ingest::Ingest;
 use crate::app::services::Services;
-use crate::app::{binary_upgrade, preview, slots};
+use crate::app::{binary_upgrade, pause, preview, slots};
 
 pub(crate) struct Render {
     pub(crate) runner: node_render::Handle,
@@ -35,7 +35,7 @@ pub(crate) fn start(
         &core.config,
         &core.node,
         &core.data_dir,
-        core.cores,
+        core.share,
         core.statuses.rest(),
     );
     options.status = core.render_status.clone();
@@ -59,6 +59,11 @@ pub(crate) fn start(
         previews,
     )
     .context("cannot initialise rendering")?;
+    let switch = pause::Switch::new(pause::Folders::of_this_user(), options.status.hold.clone());
+    let switch = switch.run(catalog.clone(), core.statuses.rest(), runner.progress());
+    services.add("pause", |stop| async move {
+        stop.run_until_cancelled(switch).await;
+    });
     services.add("jobs", |stop| jobs.run(stop));
     services.add_on_replica("upload previews", |stop| preview.run(stop));
     services.add_on_replica("carry comments", |stop| comments.run(stop));
@@ -74,10 +79,10 @@ pub(crate) fn options(
     config: &Config,
     node: &config::Node,
     data_dir: &Path,
-    cores: u16,
+    share: Share,
     rest: watch::Receiver<Option<PauseReason>>,
 ) -> node_render::Options {
-    let slots = node.slots.count(cores);
+    let slots = node.slots.count(share.cores).max(1);
     let limits = node_render::sandbox::Limits {
         address_space_bytes: config.render.worker_memory.as_bytes(),
         ..node_render::sandbox::Limits::default()
@@ -94,7 +99,7 @@ pub(crate) fn options(
             limits,
         },
         slots,
-        threads: (cores / slots).max(1),
+        threads: (share.cores / slots).max(1),
         disk_reserve_bytes: config.limits.disk_reserve.as_bytes(),
         stall: config.render.stall_timeout.into(),
         rest,
@@ -104,14 +109,15 @@ pub(crate) fn options(
             ladder_sessions: ladder_sessions(config),
             slots: match config.render.gpu_slots {
                 config::Slots::Auto => None,
-                config::Slots::Count(count) => Some(count.get()),
+                config::Slots::Count(count) => Some(count),
             },
-            slots_by_memory: slots::left_for_gpus(slots, memory::total_bytes()),
+            slots_by_memory: slots::left_for_gpus(slots, share.total_memory_bytes()),
         },
         status: node_status::Rendering::default(),
         keep_location: config.render.keep_location,
         early: uploading::Handle::none(),
         so_far: rendering::Handle::default(),
+        handover: None,
     }
 }
 

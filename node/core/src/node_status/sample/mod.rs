@@ -1,6 +1,7 @@
 //! Samples the load, memory and disk space of this machine.
 
 pub mod memory;
+mod processes;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -33,52 +34,48 @@ pub struct Sampler {
     node: NodeId,
     data_dir: PathBuf,
     system: System,
-    /// Processor times at the previous sample.
-    ticks: Option<Ticks>,
+    share: Share,
+    processes: processes::Meter,
     /// `None` unless the node renders only while the machine is idle.
     user_activity: Option<UserActivity>,
     gpu_load: GpuLoad,
 }
 
-/// Time of all processors, in kernel ticks.
+/// The part of its machine that a node can use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Ticks {
-    /// CPU time of the kernel and of processes with normal priority. This excludes workers, which
-    /// run with reduced priority (`nice`).
-    others: u64,
-    all: u64,
+pub struct Share {
+    pub cores: u16,
+    /// Memory that a farm manager has allocated, possibly without enforcing it with a cgroup.
+    pub memory_bytes: Option<u64>,
 }
 
-impl Ticks {
-    /// Parses the first line of `/proc/stat`: user, nice, system, idle and further fields.
-    fn parse(stat: &str) -> Option<Self> {
-        let line = stat.lines().next()?.strip_prefix("cpu ")?;
-        let numbers: Option<Vec<u64>> = line.split_whitespace().map(|n| n.parse().ok()).collect();
-        let numbers = numbers?;
-        Some(Self {
-            others: numbers.first()?.saturating_add(*numbers.get(2)?),
-            // Guest time, from the ninth field on, is already included in the first two.
-            all: numbers.iter().take(8).sum(),
-        })
+impl Share {
+    /// The share that this process's cgroups and CPU affinity allow.
+    pub fn of_process() -> Self {
+        let cores = std::thread::available_parallelism();
+        Self {
+            cores: cores.map_or(1, |n| u16::try_from(n.get()).unwrap_or(u16::MAX)),
+            memory_bytes: None,
+        }
     }
 
-    fn others_permille_since(self, before: Self) -> u16 {
-        let all = self.all.saturating_sub(before.all);
-        let others = self.others.saturating_sub(before.others).min(all);
-        u16::try_from(others.saturating_mul(1000) / all.max(1)).unwrap_or(1000)
+    /// The memory in bytes, also limited by the machine and the cgroups; 0 if unknown.
+    pub fn total_memory_bytes(self) -> u64 {
+        memory::total_bytes().min(self.memory_bytes.unwrap_or(u64::MAX))
     }
 }
 
 impl Sampler {
-    /// Creates a sampler. With `polite`, it also detects user input.
-    pub fn new(node: NodeId, data_dir: PathBuf, polite: bool) -> Self {
+    /// Creates a sampler. With `polite`, it also detects user input and the load of other programs.
+    pub fn new(node: NodeId, data_dir: PathBuf, share: Share, polite: bool) -> Self {
         let mut system = System::new();
         system.refresh_cpu_usage();
         Self {
             node,
             data_dir,
             system,
-            ticks: None,
+            share,
+            processes: processes::Meter::default(),
             user_activity: polite.then(UserActivity::new),
             gpu_load: GpuLoad::default(),
         }
@@ -87,17 +84,6 @@ impl Sampler {
     /// Load that other programs have put on each GPU since the last call, in thousandths.
     pub(super) fn gpu_load(&mut self) -> BTreeMap<String, u16> {
         self.gpu_load.others_permille()
-    }
-
-    /// Processor load of processes with normal priority since the last call.
-    fn others_permille(&mut self) -> u16 {
-        let stat = std::fs::read_to_string("/proc/stat").unwrap_or_default();
-        let ticks = Ticks::parse(&stat);
-        let before = std::mem::replace(&mut self.ticks, ticks);
-        match (ticks, before) {
-            (Some(ticks), Some(before)) => ticks.others_permille_since(before),
-            _ => 0,
-        }
     }
 
     /// Samples the current memory and disk space, and the load since the previous sample. Also
@@ -112,18 +98,35 @@ impl Sampler {
             path: self.data_dir.clone(),
             source: errno.into(),
         })?;
-        let processors_permille = self.others_permille();
+        let has_all_cores = usize::from(self.share.cores) >= self.system.cpus().len();
+        let load = if has_all_cores && self.user_activity.is_none() {
+            processes::Load::default()
+        } else {
+            self.processes.measure(self.share.cores)
+        };
         let others = MachineUse {
-            processors_permille,
+            processors_permille: load.others_permille,
             touched: self.user_activity.as_mut().is_some_and(UserActivity::moved),
             ..MachineUse::default()
         };
-        let memory = memory::available(Memory {
+        let mut memory = memory::available(Memory {
             total_bytes: self.system.total_memory(),
             used_bytes: self.system.used_memory(),
         });
+        if let Some(total_bytes) = self.share.memory_bytes
+            && total_bytes < memory.total_bytes
+        {
+            memory = Memory {
+                total_bytes,
+                used_bytes: processes::resident_bytes().min(total_bytes),
+            };
+        }
         let vitals = StatusReport {
-            cpu_permille: permille(self.system.global_cpu_usage()),
+            cpu_permille: if has_all_cores {
+                permille(self.system.global_cpu_usage())
+            } else {
+                load.own_permille
+            },
             memory_total_bytes: memory.total_bytes,
             memory_used_bytes: memory.used_bytes,
             disk_total_bytes: disk.f_blocks.saturating_mul(disk.f_frsize),
@@ -177,7 +180,7 @@ mod tests {
 
     #[test]
     fn memory_and_disk_space_are_sampled() {
-        let mut sampler = Sampler::new(NodeId(1), std::env::temp_dir(), true);
+        let mut sampler = Sampler::new(NodeId(1), std::env::temp_dir(), Share::of_process(), true);
         let (vitals, others) = sampler.sample().unwrap();
         assert!(others.processors_permille <= 1000);
         assert!(vitals.cpu_permille <= 1000);
@@ -185,7 +188,12 @@ mod tests {
         assert!(vitals.memory_total_bytes > 0);
         assert!(vitals.disk_free_bytes <= vitals.disk_total_bytes);
         assert!(vitals.disk_total_bytes > 0);
-        let mut lost = Sampler::new(NodeId(1), "/nowhere/at/all".into(), false);
+        let mut lost = Sampler::new(
+            NodeId(1),
+            "/nowhere/at/all".into(),
+            Share::of_process(),
+            false,
+        );
         assert!(lost.sample().is_err());
     }
 
@@ -197,24 +205,6 @@ mod tests {
         std::fs::write(folder.path().join("2"), [0; 5]).unwrap();
         assert_eq!(size_of(folder.path()), 12);
         assert_eq!(size_of(Path::new("/nowhere/at/all")), 0);
-    }
-
-    #[test]
-    fn renders_do_not_count_as_use_by_others() {
-        let ticks = |stat: &str| Ticks::parse(stat).expect("as the kernel writes it");
-        let before = ticks("cpu  100 50 30 800 20 0 0 0 9 9\ncpu0 1 2 3\n");
-        let after = ticks("cpu  120 130 50 860 40 0 0 0 9 9\n");
-        assert_eq!(
-            before,
-            Ticks {
-                others: 130,
-                all: 1000
-            }
-        );
-        assert_eq!(after.others_permille_since(before), 200);
-        assert_eq!(before.others_permille_since(after), 0);
-        assert_eq!(Ticks::parse("cpu  1 x"), None);
-        assert_eq!(Ticks::parse(""), None);
     }
 
     #[test]

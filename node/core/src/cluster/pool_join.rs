@@ -1,0 +1,81 @@
+//! Joining a pool: a worker trades a reusable token for a node id and a client certificate.
+
+use std::net::SocketAddr;
+
+use futures::StreamExt as _;
+use futures::stream::FuturesUnordered;
+use node_base::authority::{self, Identity, MemoryKey};
+use node_base::runtime::now;
+use protocol::cluster::format_level::{FormatLevels, Only, Since};
+use protocol::cluster::join::{Answer, Request, Token};
+
+use super::join::{connect, exchange};
+
+/// Why a worker could not join its pool.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// Another attempt would be rejected too.
+    #[error("the cluster rejected this worker: {0}")]
+    Refused(String),
+    #[error("the pool is full: {0}")]
+    Full(String),
+    #[error("cannot join the cluster: {0}")]
+    Unreachable(String),
+    #[error(transparent)]
+    Keys(#[from] authority::Error),
+}
+
+/// A worker's new identity, and the node that admitted it.
+#[derive(Debug)]
+pub struct Joined {
+    pub identity: Identity,
+    /// The node's address as listed in the token.
+    pub address: String,
+    pub resolved: SocketAddr,
+}
+
+/// Dials all nodes in `token` at once, and asks them in the order in which they respond. Repeated
+/// requests with the same `key` admit only one worker.
+///
+/// # Errors
+/// No node admitted the worker.
+pub async fn join(token: &Token, host: &str, key: &MemoryKey) -> Result<Joined, Error> {
+    let mut dials = FuturesUnordered::new();
+    for address in &token.addresses {
+        dials.push(async move { (address, connect(address, token.authority).await) });
+    }
+    let mut problems = Vec::new();
+    while let Some((address, dialled)) = dials.next().await {
+        let connection = match dialled {
+            Ok(connection) => connection,
+            Err(why) => {
+                problems.push(why);
+                continue;
+            }
+        };
+        let request = Request {
+            secret: token.secret,
+            name: host.to_owned(),
+            site: String::new(),
+            address: String::new(),
+            public_key: key.public_key().to_vec(),
+            at: now(),
+            levels: Since(FormatLevels::OWN),
+        };
+        match exchange(&connection, &request).await {
+            Ok(Answer::Admitted(admission)) => {
+                return Ok(Joined {
+                    identity: Identity::in_memory(key, &admission)?,
+                    address: address.clone(),
+                    resolved: connection.remote_address(),
+                });
+            }
+            Ok(Answer::Refused(why)) => return Err(Error::Refused(why)),
+            Ok(Answer::PoolFull(Only(why))) => return Err(Error::Full(why)),
+            Ok(Answer::Unavailable(Only(why))) | Err(why) => {
+                problems.push(format!("{address}: {why}"));
+            }
+        }
+    }
+    Err(Error::Unreachable(problems.join("; ")))
+}

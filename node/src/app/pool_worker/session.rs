@@ -1,0 +1,260 @@
+//! One membership of a pool worker: the services that run from its admission until it leaves.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, anyhow};
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::cluster::pool::{Departure, PoolCommand};
+use coordinator::raft;
+use node_base::runtime::{Reading, now};
+use node_core::cluster::pool_join::Joined;
+use node_core::{blob, cluster, node_status};
+use node_render::handover;
+use protocol::cluster::alpn::{self, Protocol};
+use protocol::cluster::format_level::Only;
+use tokio::sync::watch;
+use tokio::task::{AbortHandle, JoinSet};
+use tokio::time::{Instant, sleep, timeout};
+use tokio_util::sync::CancellationToken;
+use tracing::{info, warn};
+
+use super::Worker;
+use crate::app::services::ServiceResult;
+use crate::app::{announce, pause};
+
+/// Time limit for leaving the pool. Afterwards the cluster forgets the worker by itself.
+const LEAVE_WITHIN: Duration = Duration::from_millis(600);
+/// Interval between checks of the idle time and of the membership.
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// A new worker that has not received its own record after this long has been forgotten.
+const FIRST_CONTACT_WITHIN: Duration = Duration::from_secs(10);
+
+/// Why a session ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum End {
+    Left,
+    /// The cluster removed the worker, because it was silent or its token was revoked.
+    Forgotten,
+}
+
+/// The running services. They store nothing that has to survive, so they are aborted on drop.
+#[derive(Debug)]
+pub(super) struct Session {
+    services: JoinSet<anyhow::Result<()>>,
+    endpoint: quinn::Endpoint,
+    catalog: raft::Handle,
+    refusal: cluster::RefusalReason,
+    runner: node_render::Handle,
+    /// The services that take jobs, which stop before the worker leaves.
+    intake: [AbortHandle; 2],
+}
+
+impl Session {
+    pub(super) fn start(
+        worker: &Worker<'_>,
+        joined: &Joined,
+        folder: &Path,
+    ) -> anyhow::Result<Self> {
+        let identity = &joined.identity;
+        let cluster = identity.cluster();
+        let endpoint = transport::bind_client(joined.resolved, identity.peer_config(Vec::new())?)?;
+        let pool = |protocol: Protocol| -> anyhow::Result<transport::Pool> {
+            let tls = identity.peer_config(protocol.names())?;
+            Ok(transport::Pool::new(endpoint.clone(), tls)?)
+        };
+        let (client, refusal) = cluster::Client::new(pool(alpn::RAFT)?, cluster);
+        let remote = raft::RemoteOptions {
+            node: identity.node(),
+            cluster: Some(cluster),
+            clock: Arc::new(now),
+            // This node is up and has seen the admission. Its first response lists the others.
+            contacts: vec![raft::Peer {
+                node: cluster::ANY,
+                address: joined.address.clone(),
+            }],
+            remember: Arc::new(|_| {}),
+        };
+        let (catalog, feed) = raft::open_remote(remote, client);
+
+        let reserve_bytes = worker.options.config.limits.disk_reserve.as_bytes();
+        let store = blob::Store::open(folder.join("fetched"))?;
+        let originals = blob::Fetcher::new(
+            store,
+            catalog.clone(),
+            cluster,
+            pool(alpn::BLOB)?,
+            reserve_bytes,
+        )?;
+        let (reporter, statuses) = node_status::Service::new(node_status::Options {
+            catalog: catalog.clone(),
+            cluster,
+            pool: pool(alpn::VITALS)?,
+            data_dir: folder.to_owned(),
+            reserve_bytes,
+            link: originals.link(),
+            speeds: originals.speeds(),
+            cache: Reading::new(|| 0),
+            work: worker.options.work.clone(),
+            installed: watch::channel(None).1,
+            wrong_passwords: Reading::new(Vec::new),
+            publish_problem: Reading::new(|| None),
+            share: worker.share,
+        })?;
+        let mut options = worker.render_options(folder, Some(&statuses));
+        options.status = reporter.rendering();
+        options.handover = Some(handover::Sender::new(
+            catalog.clone(),
+            cluster,
+            pool(alpn::RESULT)?,
+        ));
+        let switch =
+            pause::Switch::new(pause::Folders::of_this_user(), options.status.hold.clone());
+        let (jobs, runner) = node_render::Service::new(options, catalog.clone(), originals.clone())
+            .context("cannot initialise rendering")?;
+        let announce = announce::Service {
+            catalog: catalog.clone(),
+            node: worker.node.clone(),
+            cores: worker.share.cores,
+            abilities: runner.abilities(),
+            refused: watch::channel(None).0,
+        };
+
+        let mut services = JoinSet::new();
+        let never = CancellationToken::new;
+        spawn(&mut services, feed.run(never()));
+        spawn(&mut services, reporter.run(never()));
+        spawn(&mut services, blob::evict::run(catalog.clone(), originals));
+        spawn(
+            &mut services,
+            switch.run(catalog.clone(), statuses.rest(), runner.progress()),
+        );
+        let intake = [
+            spawn(&mut services, jobs.run(never())),
+            spawn(&mut services, announce.run(never())),
+        ];
+        info!(node = %identity.node(), cores = worker.share.cores, "joined the pool");
+        Ok(Self {
+            services,
+            endpoint,
+            catalog,
+            refusal,
+            runner,
+            intake,
+        })
+    }
+
+    /// Runs until the worker leaves or is forgotten.
+    pub(super) async fn run(mut self, worker: &mut Worker<'_>) -> anyhow::Result<End> {
+        let stop = worker.stop.clone();
+        let mut abilities = self.runner.abilities();
+        let cannot_render = async {
+            let found =
+                abilities.wait_for(|it| it.as_ref().is_some_and(|it| it.encoders.is_empty()));
+            let sandbox = found.await.ok()?.as_ref()?.sandbox.clone();
+            // A signal to the whole job also kills the encoder test, and may arrive here later.
+            sleep(POLL_INTERVAL).await;
+            Some(sandbox)
+        };
+        let result = tokio::select! {
+            biased;
+            () = stop.cancelled() => {
+                info!("received a signal; leaving the pool");
+                Ok(End::Left)
+            }
+            () = removal(&self.catalog, self.refusal.clone()) => Ok(End::Forgotten),
+            Some(status) = cannot_render => Err(anyhow!(
+                "this machine cannot render, because no encoder passed its test (status: {status}); run `reelmesh doctor` on it"
+            )),
+            Some(ended) = self.services.join_next() => Err(match ended {
+                Ok(Ok(())) => anyhow!("a service of the worker exited unexpectedly"),
+                Ok(Err(error)) => error,
+                Err(error) => error.into(),
+            }),
+            () = idle_timeout(worker, &self.catalog, &self.runner) => {
+                info!("no jobs for the time given in --exit-when-idle; leaving the pool");
+                Ok(End::Left)
+            }
+        };
+        // Aborting the runner kills the renders without reporting them as failed.
+        self.intake.iter().for_each(AbortHandle::abort);
+        if !matches!(result, Ok(End::Forgotten)) {
+            leave(&self.catalog, self.refusal.clone()).await;
+        }
+        self.endpoint.close(0_u32.into(), b"done");
+        result
+    }
+}
+
+fn spawn<R: ServiceResult>(
+    services: &mut JoinSet<anyhow::Result<()>>,
+    service: impl Future<Output = R> + Send + 'static,
+) -> AbortHandle {
+    services.spawn(async move { service.await.into_result() })
+}
+
+fn is_member(catalog: &raft::Handle) -> bool {
+    let me = catalog.node();
+    catalog.read(|catalog| catalog.pool_worker(me).is_some())
+}
+
+/// Returns once the cluster has removed this worker. Other refusals are temporary.
+async fn removal(catalog: &raft::Handle, refusal: cluster::RefusalReason) {
+    let (me, began) = (catalog.node(), Instant::now());
+    while refusal.borrow().as_deref() != Some(cluster::REMOVED_FROM_POOL)
+        && !catalog.read(|catalog| catalog.was_removed_from_pool(me))
+        && (is_member(catalog) || began.elapsed() < FIRST_CONTACT_WITHIN)
+    {
+        sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Returns once the worker has had no job for the time in `--exit-when-idle`.
+async fn idle_timeout(
+    worker: &mut Worker<'_>,
+    catalog: &raft::Handle,
+    runner: &node_render::Handle,
+) {
+    let mut is_idle = runner.is_idle();
+    loop {
+        if !*is_idle.borrow_and_update() {
+            // The encoder test also counts as work, so that a slow one can't use up the time.
+            drop(is_idle.wait_for(|is_idle| *is_idle).await);
+            if is_member(catalog) {
+                worker.idle_since = Instant::now();
+            }
+        }
+        if worker
+            .idle_deadline()
+            .is_some_and(|at| Instant::now() >= at)
+        {
+            return;
+        }
+        tokio::select! {
+            () = sleep(POLL_INTERVAL) => {}
+            Ok(()) = is_idle.changed() => {}
+        }
+    }
+}
+
+/// Removes this worker from its pool, which requeues its jobs.
+async fn leave(catalog: &raft::Handle, mut refusal: cluster::RefusalReason) {
+    let command = Command::Pool(Only(PoolCommand::RemoveWorker {
+        node: catalog.node(),
+        why: Departure::Left,
+    }));
+    let removed = async {
+        tokio::select! {
+            reply = catalog.propose(Caller::Node, command) => reply.is_ok(),
+            // The cluster may close the connection before it confirms the removal.
+            Ok(_) = refusal.wait_for(|why| why.as_deref() == Some(cluster::REMOVED_FROM_POOL)) => true,
+        }
+    };
+    if !timeout(LEAVE_WITHIN, removed).await.unwrap_or(false) {
+        warn!(
+            "the cluster did not confirm the departure; it will forget this worker in a few seconds"
+        );
+    }
+}
