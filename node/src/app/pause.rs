@@ -22,7 +22,7 @@ use tracing::{info, warn};
 
 use super::environment;
 
-/// Folder for root's pauses. It is not in `/tmp`, which jobs and services may have a private copy of.
+/// Folder for root's pauses. It is not in `/tmp`, because jobs and services may have their own.
 const ROOT_FOLDER: &str = "/run/reelmesh-pause";
 const PREFIX: &str = "paused-";
 const LOCK: &str = "rendering.lock";

@@ -18,6 +18,7 @@ impl Worker {
         let mut command = command(cluster, &["work", "--sandbox", "best-effort", "--no-gpu"]);
         command.args(["--disk-reserve", "16MiB"]).args(options);
         command.env("REELMESH_JOIN_TOKEN", token);
+        command.env("XDG_CACHE_HOME", cluster.path("cache"));
         command.env("REELMESH_SCRATCH", cluster.path("scratch"));
         Self(command.spawn().expect("starts"))
     }

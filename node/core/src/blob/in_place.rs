@@ -10,6 +10,7 @@ use coordinator::raft::Handle;
 use protocol::id::BlobHash;
 
 use super::bucket::Object;
+use crate::mount::Mount;
 use crate::origin::Origin;
 
 /// Folders and buckets by name, and the catalogue, which lists their files.
@@ -21,13 +22,17 @@ pub struct InPlace {
 }
 
 impl InPlace {
-    /// Path of the original with this hash, if its file is there and unchanged. Blocks on the disk.
-    pub fn find(&self, hash: &BlobHash) -> Option<PathBuf> {
+    /// Path of the original with this hash, if its file is there and unchanged. Blocks on the disk,
+    /// but skips the folders whose entry in `mounts` is hung.
+    pub fn find(&self, hash: &BlobHash, mounts: &[Mount]) -> Option<PathBuf> {
         let places: Vec<(PathBuf, FileState)> = self.catalog.read(|catalog| {
             let videos = catalog.originals_of_blob(hash);
             let places = videos.filter_map(|video| {
                 let place = video.in_place.as_deref()?;
                 let folder = self.folders.get(&place.folder)?;
+                if mounts.iter().any(|it| it.path() == folder && it.is_hung()) {
+                    return None;
+                }
                 Some((folder.join(&place.path), video.state_in_place()?))
             });
             places.collect()

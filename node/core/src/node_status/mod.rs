@@ -127,6 +127,7 @@ pub struct Service {
     rest: watch::Sender<Option<PauseReason>>,
     rendering: Rendering,
     resting: IdleTime,
+    began: Timestamp,
 }
 
 /// Handle to the latest reports. Cheap to clone.
@@ -168,8 +169,8 @@ impl Handle {
     }
 
     /// Drops the reports of pool workers that are gone, and tells the catalogue which nodes are
-    /// offline.
-    fn review(&self, catalog: &raft::Handle, now: Timestamp) {
+    /// offline. Nodes have had time to report since `began`.
+    fn review(&self, catalog: &raft::Handle, began: Timestamp, now: Timestamp) {
         let table = Arc::clone(&self.table.borrow());
         let (gone, offline) = catalog.read(|catalog| {
             let workers = table.values().filter(|it| it.node.is_pool_worker());
@@ -181,7 +182,9 @@ impl Handle {
             let offline = ids.filter(|id| !table.get(id).is_some_and(|it| is_online(it, now)));
             (gone, offline.collect::<BTreeSet<NodeId>>())
         });
-        catalog.set_offline(offline);
+        if now.since(began) >= OFFLINE_AFTER {
+            catalog.set_offline(offline);
+        }
         if !gone.is_empty() {
             self.table.send_modify(|table| {
                 let table = Arc::make_mut(table);
@@ -245,6 +248,7 @@ impl Service {
             rest,
             rendering: Rendering::default(),
             resting,
+            began: now(),
         };
         Ok((service, handle))
     }
@@ -355,7 +359,7 @@ impl Service {
         if let Some(statuses) = reply {
             self.handle.merge(vitals.node, statuses, now());
         }
-        self.handle.review(catalog, now());
+        self.handle.review(catalog, self.began, now());
         let rest = vitals.rest;
         if *self.rest.borrow() != rest {
             info!(?rest, "the availability of this node changed");
@@ -402,9 +406,9 @@ mod tests {
         handle.take(vitals(1, 0), now);
         handle.take(vitals(worker.0, 0), now);
         assert!(handle.answer(&catalog, worker, now).reports.is_empty());
-        handle.review(&catalog, now);
+        handle.review(&catalog, now, now);
         assert!(handle.of(worker).is_some());
-        handle.review(&catalog, now + OFFLINE_AFTER);
+        handle.review(&catalog, now, now + OFFLINE_AFTER);
         assert!(handle.of(worker).is_none() && handle.of(NodeId(1)).is_some());
     }
 

@@ -19,6 +19,13 @@ use crate::app::start::render;
 
 const INSTALL_GSTREAMER: &str = "install GStreamer with its base, good, bad, ugly and libav plugins; in a source checkout, `scripts/setup.sh run` installs them";
 
+/// Variables that can hide GPUs from the trial.
+const VISIBLE_DEVICES: [&str; 3] = [
+    "CUDA_VISIBLE_DEVICES",
+    "NVIDIA_VISIBLE_DEVICES",
+    "ROCR_VISIBLE_DEVICES",
+];
+
 /// A completed trial of this machine's hardware, with a plug-in registry of its own.
 pub(super) struct Trial {
     pub(super) launcher: Launcher,
@@ -78,7 +85,10 @@ pub(super) async fn check(
     let mut gpus: Vec<_> = gpus
         .map(|gpu| check_gpu(&describe(config, gpu), node_warnings))
         .collect();
-    if uses_gpus && gpus.is_empty() && !node_render::device_files().is_empty() {
+    let is_restricted = VISIBLE_DEVICES
+        .iter()
+        .any(|name| std::env::var_os(name).is_some());
+    if uses_gpus && !is_restricted && gpus.is_empty() && !node_render::device_files().is_empty() {
         gpus.push(warning(
             "a GPU driver is loaded, but no GPU was found",
             "check that nvidia-smi lists the GPU and, in a container, that it is passed through; see docs/guides/gpu-nodes.md",

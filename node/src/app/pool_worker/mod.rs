@@ -8,12 +8,14 @@ use std::num::NonZeroU16;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::{Context as _, anyhow, ensure};
+use anyhow::{Context as _, ensure};
 use node_base::authority::{self, MemoryKey};
 use node_base::config::{self, Config, Slots, Work, YieldPolicy};
+use node_base::local_socket;
+use node_base::runtime::blocking;
 use node_core::cluster::pool_join::{self, Joined};
 use node_core::node_status::{self, sample::Share};
-use node_render::process::Launcher;
+use node_render::{Preflight, preflight};
 use protocol::cluster::join::Token;
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 use tokio::runtime::Runtime;
@@ -113,12 +115,17 @@ pub(crate) fn run(runtime: Runtime, options: &Options) -> anyhow::Result<()> {
 impl Worker<'_> {
     async fn run(&mut self) -> anyhow::Result<()> {
         let stop = self.stop.clone();
-        let checked = stop.run_until_cancelled(self.check_sandbox()).await;
-        // The signal may also have killed the process that tests the sandbox.
-        if stop.is_cancelled() {
+        // Test before joining: a worker that can't render never appears in the pool, and a slow
+        // plug-in scan can't make the cluster forget a new worker.
+        let Some(preflight) = stop.run_until_cancelled(self.preflight()).await else {
             return Ok(());
-        }
-        checked.transpose()?;
+        };
+        let preflight = match preflight {
+            // A signal to the whole job may also have killed a test process.
+            Err(_) if stop.is_cancelled() => return Ok(()),
+            result => result.context("this machine cannot render")?,
+        };
+        self.idle_since = Instant::now();
         loop {
             let joined = stop.run_until_cancelled(self.join()).await;
             let Some(joined) = joined.transpose()?.flatten() else {
@@ -128,7 +135,7 @@ impl Worker<'_> {
             // previous one may still be running.
             let folder =
                 tempfile::tempdir_in(self.scratch).context("cannot use the scratch folder")?;
-            let session = Session::start(self, &joined, folder.path())?;
+            let session = Session::start(self, &joined, folder.path(), preflight.clone())?;
             match session.run(self).await? {
                 End::Left => return Ok(()),
                 End::Forgotten => warn!("this worker is no longer in its pool; joining again"),
@@ -161,11 +168,9 @@ impl Worker<'_> {
         Ok(())
     }
 
-    async fn check_sandbox(&self) -> anyhow::Result<()> {
-        let launcher = Launcher::new(self.render_options(self.scratch, None).process)?;
-        launcher.level().await.map(drop).map_err(|error| {
-            anyhow!("the sandbox does not work on this machine: {error}. It needs Landlock and seccomp (Linux 5.13 or RHEL 9.6), also in a container. If you trust all uploaded files, pass --sandbox best-effort")
-        })
+    async fn preflight(&self) -> Result<Preflight, preflight::Error> {
+        let cache = blocking(registry_cache).await;
+        preflight(self.render_options(self.scratch, None).process, cache).await
     }
 
     /// When the worker exits unless it gets a job.
@@ -222,6 +227,18 @@ fn stop_on_signal() -> std::io::Result<CancellationToken> {
         });
     }
     Ok(stop)
+}
+
+/// Where this user's workers keep GStreamer's plug-in registry, to skip the scan at the next start.
+/// The registry names libraries to load, so its folder must be private.
+fn registry_cache() -> Option<PathBuf> {
+    let home = environment("HOME").map(|home| PathBuf::from(home).join(".cache"));
+    let cache = environment("XDG_CACHE_HOME").map(PathBuf::from).or(home);
+    let cache = cache.filter(|cache| std::fs::create_dir_all(cache).is_ok());
+    let [_, temporary] = local_socket::folders(rustix::process::geteuid().as_raw());
+    let mut folders = (cache.map(|cache| cache.join("reelmesh")).into_iter()).chain([temporary]);
+    let folder = folders.find(|folder| local_socket::own(folder).is_ok())?;
+    Some(folder.join(format!("gstreamer-{}.registry", host_name())))
 }
 
 /// The machine's name without its domain.

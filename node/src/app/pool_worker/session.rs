@@ -12,7 +12,7 @@ use coordinator::raft;
 use node_base::runtime::{Reading, now};
 use node_core::cluster::pool_join::Joined;
 use node_core::{blob, cluster, node_status};
-use node_render::handover;
+use node_render::{Preflight, handover};
 use protocol::cluster::alpn::{self, Protocol};
 use protocol::cluster::format_level::Only;
 use tokio::sync::watch;
@@ -57,6 +57,7 @@ impl Session {
         worker: &Worker<'_>,
         joined: &Joined,
         folder: &Path,
+        preflight: Preflight,
     ) -> anyhow::Result<Self> {
         let identity = &joined.identity;
         let cluster = identity.cluster();
@@ -132,7 +133,7 @@ impl Session {
             switch.run(catalog.clone(), statuses.rest(), runner.progress()),
         );
         let intake = [
-            spawn(&mut services, jobs.run(never())),
+            spawn(&mut services, jobs.with_preflight(preflight).run(never())),
             spawn(&mut services, announce.run(never())),
         ];
         info!(node = %identity.node(), cores = worker.share.cores, "joined the pool");
@@ -149,15 +150,6 @@ impl Session {
     /// Runs until the worker leaves or is forgotten.
     pub(super) async fn run(mut self, worker: &mut Worker<'_>) -> anyhow::Result<End> {
         let stop = worker.stop.clone();
-        let mut abilities = self.runner.abilities();
-        let cannot_render = async {
-            let found =
-                abilities.wait_for(|it| it.as_ref().is_some_and(|it| it.encoders.is_empty()));
-            let sandbox = found.await.ok()?.as_ref()?.sandbox.clone();
-            // A signal to the whole job also kills the encoder test, and may arrive here later.
-            sleep(POLL_INTERVAL).await;
-            Some(sandbox)
-        };
         let result = tokio::select! {
             biased;
             () = stop.cancelled() => {
@@ -165,9 +157,6 @@ impl Session {
                 Ok(End::Left)
             }
             () = removal(&self.catalog, self.refusal.clone()) => Ok(End::Forgotten),
-            Some(status) = cannot_render => Err(anyhow!(
-                "this machine cannot render, because no encoder passed its test (status: {status}); run `reelmesh doctor` on it"
-            )),
             Some(ended) = self.services.join_next() => Err(match ended {
                 Ok(Ok(())) => anyhow!("a service of the worker exited unexpectedly"),
                 Ok(Err(error)) => error,
@@ -218,18 +207,19 @@ async fn idle_timeout(
     runner: &node_render::Handle,
 ) {
     let mut is_idle = runner.is_idle();
+    let mut has_joined = false;
     loop {
-        if !*is_idle.borrow_and_update() {
-            // The encoder test also counts as work, so that a slow one can't use up the time.
+        let is_busy = !*is_idle.borrow_and_update();
+        if is_busy {
             drop(is_idle.wait_for(|is_idle| *is_idle).await);
-            if is_member(catalog) {
-                worker.idle_since = Instant::now();
-            }
         }
-        if worker
-            .idle_deadline()
-            .is_some_and(|at| Instant::now() >= at)
-        {
+        // The time spent waiting to join doesn't count once the worker is in its pool.
+        if (is_busy || !has_joined) && is_member(catalog) {
+            has_joined = true;
+            worker.idle_since = Instant::now();
+        }
+        let deadline = worker.idle_deadline().filter(|_| has_joined);
+        if deadline.is_some_and(|at| Instant::now() >= at) {
             return;
         }
         tokio::select! {

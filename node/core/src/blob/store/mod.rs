@@ -28,6 +28,7 @@ use super::damage::Damage;
 use super::file_hash::{FileHasher, hash_file};
 use super::hash_lists::ChunkHashStore;
 use super::in_place::InPlace;
+use crate::mount::Mount;
 
 /// Bytes read at once when a file is verified: enough for BLAKE3 to use wide instructions.
 const READ_BYTES: usize = 256 << 10;
@@ -78,7 +79,7 @@ pub struct Store {
     lists: ChunkHashStore,
     damage: Damage,
     /// Locates in-place media on external storage. Unset until the catalogue is open.
-    in_place: Arc<OnceLock<InPlace>>,
+    in_place: Arc<OnceLock<(InPlace, Vec<Mount>)>>,
 }
 
 impl Store {
@@ -110,7 +111,8 @@ impl Store {
     /// them.
     pub fn read_in_place(&self, in_place: InPlace) {
         // Set once, when the node starts.
-        drop(self.in_place.set(in_place));
+        let mounts = in_place.folders.values().map(Mount::new).collect();
+        drop(self.in_place.set((in_place, mounts)));
     }
 
     /// Moves the file at `from`, whose verified hash is `hash`, into the store: makes it read-only,
@@ -271,7 +273,7 @@ impl Store {
     /// Path of an in-place original under this machine's mount point.
     pub fn place(&self, video: &Video) -> Option<PathBuf> {
         let place = video.in_place.as_deref()?;
-        let folder = self.in_place.get()?.folders.get(&place.folder)?;
+        let folder = self.in_place.get()?.0.folders.get(&place.folder)?;
         Some(folder.join(&place.path))
     }
 
@@ -281,12 +283,13 @@ impl Store {
         if path.is_file() {
             return Some(path);
         }
-        self.in_place.get()?.find(hash)
+        let (in_place, mounts) = self.in_place.get()?;
+        in_place.find(hash, mounts)
     }
 
     /// The bucket object from which the original can be fetched, if there is one.
     pub fn object(&self, hash: &BlobHash) -> Option<Object> {
-        self.in_place.get()?.object(hash)
+        self.in_place.get()?.0.object(hash)
     }
 
     /// Size of the blob in bytes.
