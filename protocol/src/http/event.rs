@@ -1,12 +1,14 @@
 //! Pure: server-sent events of `GET /events` (WHATWG HTML, 9.2).
 //!
 //! The `event` field is `video`, `video_deleted`, `clip`, `clip_deleted`, `marker`,
-//! `marker_deleted`, `bins`, `shares`, `told`, `proxy`, `proxy_deleted`, `job`, `node` or `reset`; the data is the
-//! JSON below. `reset` means that events may have been missed: reload everything that is displayed.
+//! `marker_deleted`, `bins`, `shares`, `told`, `proxy`, `proxy_deleted`, `job`, `node`, `pools` or
+//! `reset`; the data is the JSON below. `reset` means that events may have been missed: reload
+//! everything that is displayed.
 
 use serde::{Deserialize, Serialize};
 
 use super::cluster::node::Node;
+use super::cluster::pool::Pool;
 use super::editing::proxy::Proxy;
 use super::editing::subclip::Clip;
 use super::job::Job;
@@ -62,7 +64,13 @@ pub enum Event {
     /// A notification for the subscribed user.
     Told(Box<Told>),
     Job(Box<Job>),
+    /// A node other than a pool worker.
     Node(Box<Node>),
+    /// All worker pools. Sent every two seconds while there are any, and when a pool is changed or
+    /// removed.
+    Pools {
+        items: Vec<Pool>,
+    },
     /// Events may have been missed: fetch everything that is displayed again.
     Reset {},
 }

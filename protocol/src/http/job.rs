@@ -32,8 +32,13 @@ pub struct Job {
     /// audio are numbered.
     pub kind: String,
     pub state: JobState,
-    /// Name of the node that runs it or ran it last; `null` if none has started it.
+    /// Name of the node that runs it or ran it last; `null` if none has started it. A pool
+    /// worker that has left is shown as `a pool worker`.
     pub node: Option<String>,
+    /// Name of a second node that runs the job because the first is slow; `null` if there is none.
+    /// The first result is used.
+    #[serde(default)]
+    pub duplicate_node: Option<String>,
     /// Number of attempts, including the current one.
     pub attempts: u32,
     pub max_attempts: u32,

@@ -261,6 +261,9 @@ pub struct Project {
     /// The default preset for edit proxies.
     #[serde(default)]
     pub preset: Option<String>,
+    /// Names of the worker pools that can render the project while it is restricted (`is_sealed`).
+    #[serde(default)]
+    pub pools: Vec<String>,
 }
 
 /// A member of a project: a user or a group.
@@ -314,6 +317,9 @@ pub struct ProjectChange {
     /// An empty string clears the default preset.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub preset: Option<String>,
+    /// Replaces the list of worker pools that can render the project while it is restricted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pools: Option<Vec<String>>,
 }
 
 /// The role of a project member.

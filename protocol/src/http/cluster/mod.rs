@@ -41,6 +41,17 @@ impl fmt::Debug for JoinToken {
     }
 }
 
+/// A join token that is neither used nor expired.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct UnusedJoinToken {
+    /// Identifies the token, and is not a secret.
+    pub id: String,
+    /// Role of the node that joins: `voter`, `learner` or `worker`.
+    pub role: String,
+    pub expires_at: Timestamp,
+}
+
 /// The content of a `cluster.toml`: the nodes and the cluster-wide settings.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

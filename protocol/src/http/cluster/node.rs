@@ -35,6 +35,10 @@ pub struct Node {
     /// The installed version that will run after a restart; `null` if it is already running.
     #[serde(default)]
     pub installed_version: Option<String>,
+    /// Why the restart into `installed_version` is delayed, as a clause such as
+    /// `north-1 is offline`; `null` if no other node delays it.
+    #[serde(default)]
+    pub restart_waits_for: Option<String>,
     /// The format levels that the node supports.
     #[serde(default)]
     pub levels: FormatLevels,

@@ -61,7 +61,8 @@ pub struct ChangePool {
     /// The site of its workers. A new pool defaults to the site of the responding node.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub site: Option<String>,
-    /// The projects that it can render. An empty list removes the restriction.
+    /// The projects that it can render. An empty list removes the restriction. Any other list keeps
+    /// the listed projects that the caller can't see.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub projects: Option<Vec<ProjectId>>,
     /// Maximum number of workers. Zero removes the limit.
@@ -77,7 +78,8 @@ pub struct CreatePoolToken {
     /// How long the token admits workers, in seconds. If left out, it doesn't expire.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_for_s: Option<u64>,
-    /// Settings of the pool, which apply to all its tokens.
+    /// Settings of a new pool, which apply to all its tokens. If the pool exists, each setting must
+    /// be left out or match its current value.
     pub pool: ChangePool,
 }
 

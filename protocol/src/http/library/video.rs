@@ -129,6 +129,10 @@ pub struct Video {
     /// alphabetical order.
     #[serde(default)]
     pub at_work: Vec<String>,
+    /// Why analysis or rendering is not progressing, with one full sentence per reason. Empty while
+    /// it progresses, and when there is nothing to render.
+    #[serde(default)]
+    pub waiting_because: Vec<String>,
     /// Unusual properties of the source that were corrected for, in full sentences.
     pub remarks: Vec<String>,
     /// Why the video failed; `null` if it did not fail.
