@@ -142,6 +142,15 @@ impl Endpoint {
         response.is_ok_and(|response| response.status().is_success())
     }
 
+    /// Fails if a health check times out. Any other outcome is left for the request to report.
+    pub(super) async fn check_frozen(&self, timeout: Duration) -> Result<(), Error> {
+        let request = self.http.get(format!("{}/healthz", self.base));
+        match request.timeout(timeout).send().await {
+            Err(error) if error.is_timeout() => Err(self.unreachable(&error).into()),
+            _ => Ok(()),
+        }
+    }
+
     /// The body of `/readyz`, whatever its status; `None` if no node answers.
     pub(super) async fn readiness(&self) -> Option<Vec<u8>> {
         let request = self.http.get(format!("{}/readyz", self.base));

@@ -30,6 +30,13 @@ const CONNECT_MAX: Duration = Duration::from_secs(5);
 /// Connect timeout if there are other nodes to try.
 const CONNECT_MAX_OF_SEVERAL: Duration = Duration::from_secs(2);
 
+/// If there are other nodes to try, a node that doesn't answer a health check within this time is
+/// considered frozen.
+const HEALTH_CHECK_MAX: Duration = Duration::from_secs(2);
+
+/// Path suffixes that do not support `Idempotency-Key`.
+const ONCE_ONLY_SUFFIXES: [&str; 2] = ["/restart", "/tokens"];
+
 /// Path prefixes that do not support `Idempotency-Key`, so changes to them are never sent twice.
 const ONCE_ONLY: [&str; 9] = [
     "/api-tokens",
@@ -63,6 +70,8 @@ pub struct Client {
     nodes: Vec<Endpoint>,
     /// Index of the node that served the last request.
     current: AtomicUsize,
+    /// [`HEALTH_CHECK_MAX`], except in tests.
+    health_check_max: Duration,
     token: Option<Secret>,
     /// Whether `--json` suppresses notices.
     is_json: bool,
@@ -104,6 +113,7 @@ impl Client {
         Ok(Self {
             nodes: nodes.collect::<Result<_, _>>()?,
             current: AtomicUsize::new(0),
+            health_check_max: HEALTH_CHECK_MAX,
             token: login::token(shared),
             is_json: shared.json,
         })
@@ -393,7 +403,10 @@ impl Client {
         path: &'a str,
         body: Option<Vec<u8>>,
     ) -> Request<'a> {
-        let is_once_only = ONCE_ONLY.iter().any(|prefix| path.starts_with(prefix));
+        let is_once_only = ONCE_ONLY.iter().any(|prefix| path.starts_with(prefix))
+            || ONCE_ONLY_SUFFIXES
+                .iter()
+                .any(|suffix| path.ends_with(suffix));
         let has_key = self.nodes.len() > 1 && !is_once_only;
         Request {
             method,
@@ -444,11 +457,19 @@ impl Client {
     ) -> Result<T, Error> {
         let first = self.current.load(Ordering::Relaxed);
         let is_change = request.method != Method::GET;
+        let is_repeatable = !is_change || request.key.is_some();
         let mut is_in_doubt = false;
         let mut errors = Vec::new();
         for step in 0..self.nodes.len() {
             let at = (first + step) % self.nodes.len();
-            match attempt(&self.nodes[at]).await {
+            let node = &self.nodes[at];
+            let sent = Box::pin(attempt(node));
+            let outcome = if step + 1 == self.nodes.len() {
+                sent.await
+            } else {
+                Box::pin(self.unless_frozen(node, is_repeatable, sent)).await
+            };
+            match outcome {
                 Ok(done) => {
                     self.current.store(at, Ordering::Relaxed);
                     return Ok(done);
@@ -458,7 +479,7 @@ impl Client {
                 Err(Failure::Unanswered(error)) => {
                     errors.push(error);
                     is_in_doubt = is_change;
-                    if is_change && request.key.is_none() {
+                    if !is_repeatable {
                         break;
                     }
                 }
@@ -470,6 +491,37 @@ impl Client {
         } else {
             error
         })
+    }
+
+    /// Runs `request`, but gives up early if `node` is frozen. A frozen node still accepts
+    /// connections, and only a health check distinguishes it from one that is busy with a slow
+    /// request.
+    async fn unless_frozen<T>(
+        &self,
+        node: &Endpoint,
+        is_repeatable: bool,
+        request: impl Future<Output = Result<T, Failure>>,
+    ) -> Result<T, Failure> {
+        let timeout = self.health_check_max;
+        if !is_repeatable {
+            // Check before sending, because afterwards the request can't go to another node.
+            node.check_frozen(timeout)
+                .await
+                .map_err(Failure::Unserved)?;
+            return request.await;
+        }
+        let frozen = async {
+            loop {
+                tokio::time::sleep(timeout / 2).await;
+                if let Err(error) = node.check_frozen(timeout).await {
+                    return error;
+                }
+            }
+        };
+        tokio::select! {
+            outcome = request => outcome,
+            error = frozen => Err(Failure::Unanswered(error)),
+        }
     }
 
     fn parse<T: DeserializeOwned>(&self, body: &[u8]) -> Result<T, Error> {
@@ -510,9 +562,11 @@ mod tests {
     const FINE: &str = "HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}";
     const BUSY: &str = "HTTP/1.1 503 Service Unavailable\r\ncontent-length: 88\r\n\r\n\
         {\"type\":\"about:blank\",\"title\":\"\",\"status\":503,\"detail\":\"No leader.\",\"code\":\"not_leader\"}";
+    const HEALTHY: &str = "HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: 0\r\n\r\n";
     const OF_A_PROXY: &str = "HTTP/1.1 503 Service Unavailable\r\ncontent-length: 0\r\n\r\n";
 
-    /// A server that gives the same answer to every request and then closes the connection.
+    /// A server that passes health checks. It gives the same answer to every other request and then
+    /// closes the connection.
     struct Node {
         url: String,
         requests: Arc<Mutex<Vec<String>>>,
@@ -527,6 +581,10 @@ mod tests {
             tokio::spawn(async move {
                 while let Ok((mut stream, _)) = listener.accept().await {
                     let request = read(&mut stream).await;
+                    if request.starts_with("GET /healthz") {
+                        stream.write_all(HEALTHY.as_bytes()).await.unwrap();
+                        continue;
+                    }
                     seen.lock().unwrap().push(request);
                     stream.write_all(answer.as_bytes()).await.unwrap();
                 }
@@ -608,6 +666,35 @@ mod tests {
             let keys = [&first.requests()[1], &second.requests()[0]].map(|sent| key(sent));
             assert!(keys[0].is_some() && keys[0] == keys[1], "{keys:?}");
         }
+    }
+
+    #[tokio::test]
+    async fn a_frozen_node_is_skipped_and_gets_no_change_that_cannot_be_repeated() {
+        // The kernel accepts connections to this socket, but nothing reads them.
+        let socket = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let frozen = Node {
+            url: format!("http://{}", socket.local_addr().unwrap()),
+            requests: Arc::default(),
+        };
+        let fine = Node::new(FINE).await;
+        let fresh = || Client {
+            health_check_max: Duration::from_millis(20),
+            ..client(&[&frozen, &fine])
+        };
+        let requests = async {
+            fresh().bytes("/videos", &[]).await.unwrap();
+            // A change without a key succeeds only if it was never sent to the frozen node.
+            for path in ["/pools/night/tokens", "/nodes/a/restart", "/clips"] {
+                post(&fresh(), path).await.unwrap();
+            }
+        };
+        // Well below the request timeout, which would also end the first attempt.
+        let in_time = tokio::time::timeout(Duration::from_secs(20), Box::pin(requests));
+        in_time.await.unwrap();
+        let keys: Vec<bool> = (fine.requests().iter())
+            .map(|sent| key(sent).is_some())
+            .collect();
+        assert_eq!(keys, [false, false, false, true]);
     }
 
     /// Regression: `login` waited ten minutes for a browser, regardless of the node's response.
