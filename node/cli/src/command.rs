@@ -81,8 +81,8 @@ pub(crate) enum Command {
     /// Manage projects and their members.
     #[command(alias = "project", after_help = examples!("projects create Documentary"))]
     Projects(access::projects::Args),
-    /// Manage API tokens, and create join tokens for new nodes.
-    #[command(alias = "token", after_help = examples!("tokens create --api --name ingest"))]
+    /// Manage API tokens, pool tokens and join tokens for new nodes.
+    #[command(alias = "token", after_help = examples!("tokens create --api --name ingest", "tokens create --pool night"))]
     Tokens(access::token::Args),
     /// Show the audit log (Activity in the web UI).
     #[command(alias = "trail", after_help = examples!("audit", "audit interview.mov --limit 10"))]
@@ -100,6 +100,9 @@ pub(crate) enum Command {
     /// List, drain, restart and remove nodes.
     #[command(alias = "node", after_help = examples!("nodes ls", "nodes drain node-2"))]
     Nodes(cluster::nodes::Args),
+    /// Manage worker pools, and show how many workers they need.
+    #[command(alias = "pool", after_help = examples!("pools ls", "pools demand night"))]
+    Pools(cluster::pools::Args),
     /// List or rotate the keys that sign playback URLs.
     #[command(subcommand, aliases = ["signing-key", "delivery"], after_help = examples!("signing-keys ls"))]
     SigningKeys(playback::signing_keys::Action),
@@ -209,6 +212,7 @@ impl Command {
             Self::Status(args) => block_on(cluster::status::run(shared, args)),
             Self::Jobs(args) => block_on(render::jobs::run(shared, args)),
             Self::Nodes(args) => block_on(cluster::nodes::run(shared, args)),
+            Self::Pools(args) => block_on(cluster::pools::run(shared, args)),
             Self::SigningKeys(action) => block_on(playback::signing_keys::run(shared, action)),
             Self::Address(args) => cluster::address::run(shared, &args).map(|()| ExitCode::SUCCESS),
         }

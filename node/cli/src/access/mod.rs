@@ -4,5 +4,6 @@ pub(crate) mod audit_log;
 pub(crate) mod login;
 pub(crate) mod projects;
 pub(crate) mod token;
+mod token_lookup;
 pub(crate) mod users;
 pub(crate) mod whoami;

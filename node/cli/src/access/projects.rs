@@ -40,7 +40,7 @@ enum Projects {
         name: String,
     },
     /// Change a project's quota, number of copies, scheduling weight or other settings.
-    #[command(after_help = examples!("projects set Documentary --quota 2TB --preset dnxhr-lb"))]
+    #[command(after_help = examples!("projects set Documentary --quota 2TB --preset dnxhr-lb", "projects set Documentary --allow-pool night"))]
     Set {
         /// Name or ID of the project.
         project: String,
@@ -125,6 +125,13 @@ pub(crate) struct Settings {
     /// be extended.
     #[arg(long, value_name = "DURATION")]
     lock: Option<Span>,
+    /// Let this worker pool render the project while it is restricted. Repeat the option for
+    /// several pools.
+    #[arg(long = "allow-pool", value_name = "POOL")]
+    allowed_pools: Vec<String>,
+    /// Undo `--allow-pool`.
+    #[arg(long = "deny-pool", value_name = "POOL")]
+    denied_pools: Vec<String>,
 }
 
 pub(crate) async fn find_project(client: &Client, name: &str) -> Result<Project, Error> {
@@ -163,10 +170,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             name,
             level,
         } => set_member(shared, &client, &project, &name, &level).await,
-        Projects::Set { project, settings } => {
-            let change = change(settings)?;
-            set(shared, &client, &project, &change, "Updated project {}.").await
-        }
+        Projects::Set { project, settings } => update(shared, &client, &project, settings).await,
         Projects::Move {
             project,
             videos,
@@ -265,6 +269,7 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
         ),
         ("weight", project.share.to_string()),
         ("preset", project.preset.clone().unwrap_or_default()),
+        ("pools", project.pools.join(", ")),
         ("locked until", lock.map_or_else(String::new, table::time)),
         ("created", table::time(project.created_at)),
     ];
@@ -317,6 +322,52 @@ async fn set_member(
     Ok(())
 }
 
+async fn update(
+    shared: &Shared,
+    client: &Client,
+    name: &str,
+    settings: Settings,
+) -> Result<(), Error> {
+    let (allowed, denied) = (&settings.allowed_pools, &settings.denied_pools);
+    let pools = if allowed.is_empty() && denied.is_empty() {
+        None
+    } else {
+        let project = find_project(client, name).await?;
+        if !project.is_sealed && !denied.is_empty() {
+            let message = format!(
+                "project {} is not restricted, so it can't deny a pool",
+                project.name
+            );
+            return Err(Error::new(Kind::Refused, message).hint(
+                "restrict it with `reelmesh projects restrict`, or limit the pool with `reelmesh pools set`",
+            ));
+        }
+        Some(changed_pools(project.pools, allowed, denied)?)
+    };
+    let change = ProjectChange {
+        pools,
+        ..change(settings)?
+    };
+    set(shared, client, name, &change, "Updated project {}.").await
+}
+
+/// Adds `allowed` to `pools` and removes `denied`.
+fn changed_pools(
+    mut pools: Vec<String>,
+    allowed: &[String],
+    denied: &[String],
+) -> Result<Vec<String>, Error> {
+    // A typo must not appear to have withdrawn a pool's access.
+    if let Some(name) = denied.iter().find(|name| !pools.contains(name)) {
+        let message = format!("the project doesn't allow a pool named {name:?}");
+        return Err(Error::new(Kind::NotFound, message)
+            .hint("run `reelmesh projects show PROJECT` to list its pools"));
+    }
+    pools.extend_from_slice(allowed);
+    pools.retain(|name| !denied.contains(name));
+    Ok(pools)
+}
+
 fn change(settings: Settings) -> Result<ProjectChange, Error> {
     let Settings {
         quota,
@@ -324,6 +375,7 @@ fn change(settings: Settings) -> Result<ProjectChange, Error> {
         share,
         preset,
         lock,
+        ..
     } = settings;
     // Zero is ambiguous: in this API it means no quota, but for a token it means no uploads.
     if quota == Some(Quota(Some(0))) {
@@ -448,6 +500,15 @@ mod tests {
     use super::*;
 
     #[test]
+    fn allowing_or_denying_a_pool_keeps_the_others() {
+        let names = |text: &str| -> Vec<String> { text.split(' ').map(str::to_owned).collect() };
+        let pools = changed_pools(names("day night"), &names("cloud"), &names("day"));
+        assert_eq!(pools.unwrap(), ["night", "cloud"]);
+        let typo = changed_pools(names("night"), &[], &names("nihgt"));
+        assert_eq!(typo.unwrap_err().kind(), Kind::NotFound);
+    }
+
+    #[test]
     fn a_quota_of_nothing_does_not_remove_the_quota() {
         let with = |quota: &str| {
             let settings = Settings {
@@ -456,6 +517,8 @@ mod tests {
                 share: None,
                 preset: None,
                 lock: None,
+                allowed_pools: Vec::new(),
+                denied_pools: Vec::new(),
             };
             change(settings).map(|change| change.quota_bytes)
         };

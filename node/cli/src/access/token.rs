@@ -1,4 +1,4 @@
-//! `reelmesh tokens`: creates and manages join tokens and API tokens.
+//! `reelmesh tokens`: creates and manages join tokens, pool tokens and API tokens.
 
 use std::collections::BTreeMap;
 
@@ -9,14 +9,21 @@ use protocol::http::Page;
 use protocol::http::access::api_token::{
     ApiToken, ChangeApiToken, CreateApiToken, NewApiToken, ReplaceSecret, TokenAccess,
 };
-use protocol::http::cluster::{CreateToken, JoinToken};
+use protocol::http::cluster::pool::{ChangePool, CreatePoolToken, NewPoolToken, Pool};
+use protocol::http::cluster::{CreateToken, JoinToken, UnusedJoinToken};
 use protocol::role::AccessLevel;
 use reqwest::Method;
 
 use super::projects::find_project;
+use super::token_lookup::{Target, TokenName, join_tokens, only_token};
+use super::users::print;
 use crate::client::Client;
+use crate::cluster::pools;
 use crate::progress::confirm;
 use crate::{Error, Kind, Shared, examples, table};
+
+/// Default lifetime of a join token in seconds.
+const JOIN_TOKEN_VALID_S: u64 = 3600;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -26,13 +33,19 @@ pub(crate) struct Args {
 
 #[derive(Debug, Subcommand)]
 enum TokenAction {
-    /// List API tokens and their storage usage.
-    #[command(after_help = examples!("tokens ls"))]
-    Ls,
-    /// Create a join token for one new node, or an API token with `--api`.
+    /// List API tokens with their storage usage, pool tokens and unused join tokens.
+    #[command(after_help = examples!("tokens ls", "tokens ls --all --json"))]
+    Ls {
+        /// Also list pool tokens and join tokens in piped output and with `--json`, which otherwise
+        /// have only API tokens.
+        #[arg(long)]
+        all: bool,
+    },
+    /// Create a join token for one new node, a pool token with `--pool`, or an API token with
+    /// `--api`.
     ///
     /// Run this command on a node.
-    #[command(after_help = examples!("tokens create --role worker", "tokens create --api --name ingest --project Documentary --expires 90d"))]
+    #[command(after_help = examples!("tokens create --role worker", "tokens create --pool night --max-workers 50", "tokens create --api --name ingest --project Documentary --expires 90d"))]
     Create(CreateArgs),
     /// Change an API token's storage quota.
     #[command(after_help = examples!("tokens quota ingest 500GB"))]
@@ -42,13 +55,17 @@ enum TokenAction {
         /// New quota, such as 500GB, or "none".
         quota: Quota,
     },
-    /// Restrict an API token to certain projects, or set its expiry.
+    /// Restrict an API token or a pool to certain projects, or set other limits.
     ///
-    /// This replaces the token's current restrictions and expiry.
-    #[command(after_help = examples!("tokens limit ingest --project Documentary --project-role viewer"))]
+    /// For an API token, this replaces its current restrictions and expiry. A pool's limits apply to
+    /// all its tokens, and only those that you specify change.
+    #[command(after_help = examples!("tokens limit ingest --project Documentary --project-role viewer", "tokens limit night --max-workers 20"))]
     Limit {
-        /// API token name.
-        name: String,
+        #[command(flatten)]
+        token: TokenName,
+        /// Maximum number of workers in the pool; 0 removes the limit.
+        #[arg(long, value_name = "N", conflicts_with_all = ["api", "expires", "level"])]
+        max_workers: Option<u32>,
         #[command(flatten)]
         access: AccessArgs,
     },
@@ -66,12 +83,9 @@ enum TokenAction {
         )]
         previous: Span,
     },
-    /// Revoke an API token.
-    #[command(alias = "revoke", after_help = examples!("tokens rm ingest"))]
-    Rm {
-        /// API token name.
-        name: String,
-    },
+    /// Revoke a token. Revoking a pool token also removes the workers that joined with it.
+    #[command(alias = "revoke", after_help = examples!("tokens rm ingest", "tokens rm 3fa85f6457174562"))]
+    Rm(TokenName),
 }
 
 #[derive(Debug, clap::Args)]
@@ -80,15 +94,25 @@ pub(crate) struct CreateArgs {
     /// a learner stores it but does not vote, and a worker only renders.
     #[arg(long, default_value = "voter", value_parser = ["voter", "learner", "worker"])]
     role: String,
-    /// Time until the join token expires. You can also use `--expires`.
+    /// Time until the token expires; the same as `--expires`. A join token is valid for 1 hour by
+    /// default and for at most 7 days. A pool token doesn't expire by default.
     #[arg(
         long = "valid-for",
         alias = "valid",
-        default_value = "1h",
         conflicts_with = "expires",
         value_name = "DURATION"
     )]
-    valid: Span,
+    valid: Option<Span>,
+    /// Create a reusable token for `reelmesh work`, which adds render-only workers to this pool. The
+    /// pool is created if it doesn't exist.
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["role", "api", "level"])]
+    pool: Option<String>,
+    /// Maximum number of workers in the new pool.
+    #[arg(long, value_name = "N", requires = "pool")]
+    max_workers: Option<u32>,
+    /// Site of the new pool's workers [default: this node's site].
+    #[arg(long, requires = "pool")]
+    site: Option<String>,
     /// Create an API token instead of a join token.
     #[arg(long, requires = "name", conflicts_with_all = ["role", "valid"])]
     api: bool,
@@ -105,7 +129,7 @@ pub(crate) struct CreateArgs {
 /// Permissions of an API token. By default it has full access to all projects.
 #[derive(Debug, clap::Args)]
 pub(crate) struct AccessArgs {
-    /// Restrict the API token to this project. Repeat the option for several projects.
+    /// Restrict the API token or pool to this project. Repeat the option for several projects.
     #[arg(long = "project", value_name = "PROJECT")]
     projects: Vec<String>,
     /// The API token's role in these projects: viewer, reviewer, editor or manager.
@@ -171,10 +195,20 @@ impl std::str::FromStr for Quota {
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
-    match args.action.unwrap_or(TokenAction::Ls) {
+    match args.action.unwrap_or(TokenAction::Ls { all: false }) {
         TokenAction::Create(args) if args.api => create_api(shared, &client, args).await,
-        TokenAction::Create(args) => create(shared, &client, args).await,
-        TokenAction::Ls => list(shared, &client).await,
+        TokenAction::Create(mut args) => match args.pool.take() {
+            Some(pool) => create_for_pool(shared, &client, &pool, args).await,
+            None => create(shared, &client, args).await,
+        },
+        TokenAction::Ls { all } => {
+            list(shared, &client).await?;
+            if all || (table::is_terminal() && !shared.json) {
+                let pools = pools::all(&client).await?;
+                list_others(shared, &pools, &join_tokens(&client).await?);
+            }
+            Ok(())
+        }
         TokenAction::Quota { name, quota } => {
             let change = ChangeApiToken {
                 quota_bytes: quota.0,
@@ -183,19 +217,13 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             confirm(shared, &format!("Updated API token {name}."));
             Ok(())
         }
-        TokenAction::Limit { name, access } => {
-            let access = access.find(&client).await?;
-            let path = format!("{}/access", path(&name));
-            client.change(Method::PUT, &path, &access).await?;
-            confirm(shared, &format!("Updated API token {name}."));
-            Ok(())
-        }
+        TokenAction::Limit {
+            token,
+            max_workers,
+            access,
+        } => limit(shared, &client, &token, max_workers, access).await,
         TokenAction::Rotate { name, previous } => rotate(shared, &client, &name, previous).await,
-        TokenAction::Rm { name } => {
-            client.delete(&path(&name)).await?;
-            confirm(shared, &format!("Revoked API token {name}."));
-            Ok(())
-        }
+        TokenAction::Rm(token) => revoke(shared, &client, &token).await,
     }
 }
 
@@ -209,13 +237,13 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
     if !args.access.projects.is_empty() {
         return Err(
             Error::new(Kind::Usage, "a join token can't be restricted to a project")
-                .hint("to create an API token, add --api and --name"),
+                .hint("to create an API token, add --api and --name; for a pool token, add --pool"),
         );
     }
-    let valid = args.access.expires.unwrap_or(args.valid);
+    let valid = args.access.expires.or(args.valid);
     let wanted = CreateToken {
         role: args.role,
-        valid_for_s: valid.as_millis() / 1000,
+        valid_for_s: valid.map_or(JOIN_TOKEN_VALID_S, |span| span.as_millis() / 1000),
     };
     let made: JoinToken = client.post_json("/tokens", &wanted).await?;
     if shared.json {
@@ -224,6 +252,100 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
         // Print the token alone on its line for scripts.
         println!("{}", made.token);
     }
+    Ok(())
+}
+
+async fn create_for_pool(
+    shared: &Shared,
+    client: &Client,
+    pool: &str,
+    args: CreateArgs,
+) -> Result<(), Error> {
+    let valid = args.access.expires.or(args.valid);
+    let wanted = CreatePoolToken {
+        valid_for_s: valid.map(|span| span.as_millis() / 1000),
+        pool: ChangePool {
+            site: args.site,
+            projects: pools::project_ids(client, &args.access.projects).await?,
+            max_workers: args.max_workers,
+        },
+    };
+    let path = format!("{}/tokens", pools::path(pool));
+    let made: NewPoolToken = client.post_json(&path, &wanted).await?;
+    print(shared, &made, || made.token.clone());
+    let done = format!(
+        "Created token {} for pool {}. It is shown only once. To start a worker, run `reelmesh work --join TOKEN`.",
+        made.id, made.pool
+    );
+    confirm(shared, &done);
+    Ok(())
+}
+
+async fn limit(
+    shared: &Shared,
+    client: &Client,
+    token: &TokenName,
+    max_workers: Option<u32>,
+    access: AccessArgs,
+) -> Result<(), Error> {
+    let name = &token.name;
+    let usage = |message: &str, hint: &str| Err(Error::new(Kind::Usage, message).hint(hint));
+    match token.find(client).await? {
+        Target::ApiToken if max_workers.is_some() => {
+            let message = format!("there is no pool or pool token {name:?}");
+            Err(Error::new(Kind::NotFound, message).hint("run `reelmesh pools ls` to list pools"))
+        }
+        Target::ApiToken => {
+            let access = access.find(client).await?;
+            let path = format!("{}/access", path(name));
+            client.change(Method::PUT, &path, &access).await?;
+            confirm(shared, &format!("Updated API token {name}."));
+            Ok(())
+        }
+        Target::JoinToken => usage(
+            "a join token can't be limited",
+            "to revoke it, run `reelmesh tokens rm ID`",
+        ),
+        Target::Pool { .. } if access.expires.is_some() => usage(
+            "the expiry of a pool token can't be changed",
+            "create a new token with --expires, then revoke this one",
+        ),
+        Target::Pool { .. } if access.projects.is_empty() && max_workers.is_none() => usage(
+            "no limit was given for the pool",
+            "add --project or --max-workers, or see `reelmesh pools set --help`",
+        ),
+        Target::Pool { pool, .. } => {
+            let change = ChangePool {
+                site: None,
+                projects: pools::project_ids(client, &access.projects).await?,
+                max_workers,
+            };
+            pools::set(client, &pool, &change).await?;
+            let done = format!("Updated pool {pool}. The limits apply to all its tokens.");
+            confirm(shared, &done);
+            Ok(())
+        }
+    }
+}
+
+async fn revoke(shared: &Shared, client: &Client, token: &TokenName) -> Result<(), Error> {
+    let name = &token.name;
+    let (path, done) = match token.find(client).await? {
+        Target::ApiToken => (path(name), format!("Revoked API token {name}.")),
+        Target::JoinToken => (
+            format!("/tokens/{name}"),
+            format!("Revoked join token {name}."),
+        ),
+        Target::Pool { pool, token_ids } => {
+            let id = only_token(&pool, &token_ids)?;
+            (
+                format!("{}/tokens/{id}", pools::path(&pool)),
+                format!("Revoked token {id} of pool {pool}, and removed its workers."),
+            )
+        }
+    };
+    client.delete(&path).await?;
+    confirm(shared, &done);
     Ok(())
 }
 
@@ -291,9 +413,83 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     Ok(())
 }
 
+/// Lists pool tokens and join tokens. Their JSON has a `kind`, which API tokens lack.
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+fn list_others(shared: &Shared, pools: &[Pool], join_tokens: &[UnusedJoinToken]) {
+    let of_pools = pools.iter();
+    let of_pools = of_pools.flat_map(|pool| pool.tokens.iter().map(move |token| (pool, token)));
+    if shared.json {
+        for (pool, token) in of_pools {
+            let mut line = serde_json::json!(token);
+            line["kind"] = "pool".into();
+            line["pool"] = pool.name.as_str().into();
+            println!("{line}");
+        }
+        for token in join_tokens {
+            let mut line = serde_json::json!(token);
+            line["kind"] = "join".into();
+            println!("{line}");
+        }
+        return;
+    }
+    let rows: Vec<[String; 5]> = of_pools
+        .map(|(pool, token)| {
+            [
+                pool.name.clone(),
+                token.workers.to_string(),
+                pools::projects(pool),
+                (token.expires_at).map_or_else(|| "never".to_owned(), table::time),
+                token.id.clone(),
+            ]
+        })
+        .collect();
+    if !rows.is_empty() {
+        println!("\nPool tokens:");
+        table::print(["POOL", "WORKERS", "ACCESS", "EXPIRES", "ID"], &rows);
+    }
+    let rows: Vec<[String; 3]> = (join_tokens.iter())
+        .map(|token| {
+            let expires = table::time(token.expires_at);
+            [token.role.clone(), expires, token.id.clone()]
+        })
+        .collect();
+    if !rows.is_empty() {
+        println!("\nUnused join tokens:");
+        table::print(["ROLE", "EXPIRES", "ID"], &rows);
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{ClientOnly, definition};
+
+    #[test]
+    fn pool_options_combine_only_with_each_other() {
+        let parses = |line: &str| {
+            let words = std::iter::once("reelmesh").chain(line.split(' '));
+            definition::<ClientOnly>()
+                .try_get_matches_from(words)
+                .is_ok()
+        };
+        for line in [
+            "token create --pool night",
+            "tokens create --pool night --project a --max-workers 5 --site b --expires 30d",
+            "tokens limit night --max-workers 0",
+            "tokens rm night --api",
+        ] {
+            assert!(parses(line), "{line}");
+        }
+        for line in [
+            "tokens create --pool night --role voter",
+            "tokens create --pool night --api --name night",
+            "tokens create --pool night --project a --project-role viewer",
+            "tokens create --max-workers 5",
+            "pools set night",
+        ] {
+            assert!(!parses(line), "{line}");
+        }
+    }
 
     #[test]
     fn quotas_accept_decimal_and_binary_units() {

@@ -2,4 +2,5 @@
 
 pub(crate) mod address;
 pub mod nodes;
+pub(crate) mod pools;
 pub(crate) mod status;

@@ -6,12 +6,14 @@ use clap::Subcommand;
 use node_base::runtime::now;
 use protocol::http::Page;
 use protocol::http::cluster::node::{Gpu, Node};
+use protocol::http::cluster::pool::Pool;
 use protocol::http::cluster::{ClusterLevel, Drain};
 use protocol::time::Timestamp;
 use reqwest::Method;
 
+use super::pools;
 use crate::client::Client;
-use crate::{Error, Shared, examples, table};
+use crate::{Error, Kind, Shared, examples, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -22,6 +24,8 @@ pub(crate) struct Args {
 #[derive(Debug, Subcommand)]
 enum Action {
     /// List the nodes in the cluster.
+    ///
+    /// On a terminal, each worker pool is one row. `reelmesh pools show` lists its workers.
     #[command(after_help = examples!("nodes ls"))]
     Ls,
     /// Show the details of a node.
@@ -45,18 +49,19 @@ enum Action {
     },
     /// Restart a node, for example to pick up a newly installed version.
     ///
-    /// This command requires all other nodes to be online. By default, nodes restart automatically
-    /// after an upgrade.
+    /// This command requires all voters and learners to be online. By default, nodes restart
+    /// automatically after an upgrade.
     #[command(after_help = examples!("nodes restart node-2"))]
     Restart {
         /// Node name.
         name: String,
     },
-    /// Remove a node from the cluster permanently.
-    #[command(after_help = examples!("nodes rm node-2"))]
+    /// Remove nodes from the cluster permanently.
+    #[command(after_help = examples!("nodes rm node-2", "nodes rm render-1 render-2"))]
     Rm {
-        /// Node name.
-        name: String,
+        /// Node names.
+        #[arg(required = true, value_name = "NAME")]
+        names: Vec<String>,
     },
 }
 
@@ -74,7 +79,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             no_wait,
         }) => drain(shared, &client, &name, !undo, no_wait).await,
         Some(Action::Restart { name }) => restart(shared, &client, &name).await,
-        Some(Action::Rm { name }) => remove(shared, &client, &name).await,
+        Some(Action::Rm { names }) => remove(shared, &client, &names).await,
     }
 }
 
@@ -122,7 +127,14 @@ async fn drain(
             return Ok(());
         }
         tokio::time::sleep(POLL_EVERY).await;
-        node = client.fetch(&format!("/nodes/{name}"), &[]).await?;
+        node = match client.fetch(&format!("/nodes/{name}"), &[]).await {
+            // A pool worker that has left runs no jobs.
+            Err(error) if error.kind() == Kind::NotFound && node.pool.is_some() => Node {
+                slots_busy: 0,
+                ..node
+            },
+            fetched => fetched?,
+        };
     }
 }
 
@@ -140,14 +152,29 @@ async fn restart(shared: &Shared, client: &Client, name: &str) -> Result<(), Err
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-async fn remove(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
-    client.delete(&format!("/nodes/{name}")).await?;
-    if shared.json {
-        println!("{}", serde_json::json!({ "removed": name }));
-    } else {
-        println!(
-            "Removed node {name}. You can now stop it and delete its data folder. Remove it from cluster.toml, or join a new machine under the same name with a token from `reelmesh tokens create`."
-        );
+async fn remove(shared: &Shared, client: &Client, names: &[String]) -> Result<(), Error> {
+    // Look up all names first, so that a typo removes nothing.
+    let mut nodes: Vec<Node> = Vec::new();
+    for name in names {
+        if nodes.iter().all(|node| node.name != *name) {
+            nodes.push(client.fetch(&format!("/nodes/{name}"), &[]).await?);
+        }
+    }
+    for Node { name, pool, .. } in &nodes {
+        client.delete(&format!("/nodes/{name}")).await?;
+        if shared.json {
+            println!("{}", serde_json::json!({ "removed": name }));
+        } else if let Some(pool) = pool {
+            println!(
+                "Removed worker {name} from pool {pool}. If it is still running, it joins again as a new worker. To prevent that, stop it or revoke its token."
+            );
+        } else {
+            println!(
+                "Removed node {name}. You can now stop it and delete its data folder. Remove it from cluster.toml, or join a new machine under the same name with a token from `reelmesh tokens create`."
+            );
+        }
+    }
+    if !shared.json && nodes.iter().any(|node| node.pool.is_none()) {
         let page: Page<Node> = client.fetch("/nodes", &[]).await?;
         let voters = page.items.iter().filter(|node| node.role == "voter");
         let voters = voters.count();
@@ -169,8 +196,16 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
         }
         return Ok(());
     }
-    let rows: Vec<_> = page.items.iter().map(row).collect();
+    let mut rows: Vec<_> = page.items.iter().map(row).collect();
+    if table::is_terminal() {
+        rows.extend(pools::all(client).await?.iter().map(pool_row));
+    }
     table::print_released(HEAD, &rows);
+    let mut notes: Vec<String> = page.items.iter().flat_map(problems).collect();
+    notes.extend(page.items.iter().find_map(pending_restart));
+    if !notes.is_empty() {
+        println!("\n{}", table::printable_lines(&notes));
+    }
     if table::is_terminal() && page.items.iter().any(|node| !node.gpus.is_empty()) {
         println!("\nGPUs:");
         for node in &page.items {
@@ -197,6 +232,7 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
     let node: Node = client.fetch(&format!("/nodes/{name}"), &[]).await?;
     let mut fields: Vec<_> = HEAD.into_iter().zip(row(&node)).collect();
     fields.extend([
+        ("pool", node.pool.clone().unwrap_or_default()),
         ("address", node.address.clone()),
         (
             "last seen",
@@ -204,8 +240,31 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
         ),
     ]);
     fields.extend(node.gpus.iter().map(|gpu| ("gpu", describe_gpu(gpu))));
+    let notes = problems(&node).into_iter().chain(pending_restart(&node));
+    fields.extend(notes.map(|note| ("problem", table::printable(&note))));
     table::details(shared, &node, &fields);
     Ok(())
+}
+
+/// Sentences for the problems whose reasons don't fit into a table cell.
+fn problems(node: &Node) -> Vec<String> {
+    let name = &node.name;
+    let publish =
+        (node.publish_problem.iter()).map(|why| format!("Node {name} can't publish: {why}."));
+    let bars = node.barred.iter().map(|bar| {
+        let (work, until) = (&bar.work, table::time(bar.until));
+        let why = bar.why.trim_end_matches('.');
+        format!("Node {name} has low priority for {work} until {until}: {why}.")
+    });
+    publish.chain(bars).collect()
+}
+
+fn pending_restart(node: &Node) -> Option<String> {
+    let version = node.installed_version.as_ref()?;
+    let why = node.restart_waits_for.as_ref()?;
+    Some(format!(
+        "The restart into version {version} is delayed because {why}."
+    ))
 }
 
 fn describe_gpu(gpu: &Gpu) -> String {
@@ -242,28 +301,6 @@ fn row(node: &Node) -> [String; 11] {
     if node.leader {
         role.push_str(", leader");
     }
-    let mut state = match node.state.as_str() {
-        "up" => table::term("online", "up"),
-        "away" => table::term("offline", "away"),
-        other => other,
-    }
-    .to_owned();
-    if node.draining {
-        state.push_str(", draining");
-    }
-    match node.resting.as_deref() {
-        Some("off_hours") => state.push_str(", paused until its working hours"),
-        Some(_) => state.push_str(", paused while its user is active"),
-        None => {}
-    }
-    for bar in &node.barred {
-        let (work, until, why) = (&bar.work, table::time(bar.until), &bar.why);
-        state = format!("{state}, low priority for {work} until {until} ({why})");
-    }
-    if !node.damaged_originals.is_empty() {
-        let names = node.damaged_originals.join(", ");
-        state = format!("{state}, damaged originals: {names}");
-    }
     [
         node.name.clone(),
         node.site.clone(),
@@ -275,19 +312,67 @@ fn row(node: &Node) -> [String; 11] {
             Some(next) => format!("{}, then {next}", node.version),
             None => node.version.clone(),
         },
-        state,
+        state(node),
         node.lag.to_string(),
-        describe_slots(
-            node.slots_busy,
-            node.slots,
-            node.total_slots(),
-            table::is_terminal(),
-        ),
+        slots(node),
         node.cpu_permille.map_or_else(String::new, table::percent),
         node.disk_free_bytes.map_or_else(String::new, table::bytes),
         node.encoders.join(" "),
         node.sandbox.clone(),
     ]
+}
+
+fn pool_row(pool: &Pool) -> [String; 11] {
+    HEAD.map(|column| match column {
+        "NAME" => pool.name.clone(),
+        "SITE" => pool.site.clone(),
+        "ROLE" => "pool".to_owned(),
+        "STATE" => pools::summary(pool),
+        "SLOTS" => pools::slots(pool),
+        _ => String::new(),
+    })
+}
+
+pub(super) fn state(node: &Node) -> String {
+    let mut state = match node.state.as_str() {
+        "up" => table::term("online", "up"),
+        "away" => table::term("offline", "away"),
+        other => other,
+    }
+    .to_owned();
+    if node.draining {
+        state.push_str(", draining");
+    }
+    state.push_str(match (node.hold.as_deref(), node.resting.as_deref()) {
+        // The last report of a node that has stopped says that it is shutting down.
+        (Some("shutting_down"), _) if node.state != "up" => "",
+        (Some("shutting_down"), _) => ", shutting down",
+        (Some(_), _) => ", paused with `reelmesh pause`",
+        (None, Some("off_hours")) => ", paused until its working hours",
+        (None, Some(_)) => ", paused while its user is active",
+        (None, None) => "",
+    });
+    if node.publish_problem.is_some() {
+        state.push_str(", can't publish");
+    }
+    for bar in &node.barred {
+        let (work, until, why) = (&bar.work, table::time(bar.until), &bar.why);
+        state = if table::is_terminal() {
+            format!("{state}, low priority for {work}")
+        } else {
+            format!("{state}, low priority for {work} until {until} ({why})")
+        };
+    }
+    if !node.damaged_originals.is_empty() {
+        let names = node.damaged_originals.join(", ");
+        state = format!("{state}, damaged originals: {names}");
+    }
+    state
+}
+
+pub(super) fn slots(node: &Node) -> String {
+    let total = node.total_slots();
+    describe_slots(node.slots_busy, node.slots, total, table::is_terminal())
 }
 
 /// Light jobs run beside the slots, so a node can have more `jobs` than slots. Piped output keeps its
@@ -338,7 +423,65 @@ pub fn describe_level(level: &ClusterLevel, now: Timestamp) -> String {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::{Value, json};
+
     use super::*;
+
+    fn worker(fields: &Value) -> Node {
+        let mut node = json!({
+            "id": 2, "name": "w", "site": "", "role": "worker", "member": "none", "leader": false,
+            "address": "", "draining": false, "version": "", "state": "up", "lag": 0, "slots": 0,
+            "slots_busy": 0, "cpu_cores": 1, "encoders": [], "sandbox": "", "barred": [],
+            "links": [],
+        });
+        let fields = fields.as_object().unwrap().clone();
+        node.as_object_mut().unwrap().extend(fields);
+        serde_json::from_value(node).unwrap()
+    }
+
+    #[test]
+    fn a_hold_is_not_shown_as_user_activity() {
+        let shown = |online: &str, hold: Option<&str>| {
+            let fields = json!({ "state": online, "resting": "in_use", "hold": hold });
+            state(&worker(&fields))
+        };
+        assert_eq!(shown("up", None), "up, paused while its user is active");
+        assert_eq!(
+            shown("up", Some("paused")),
+            "up, paused with `reelmesh pause`"
+        );
+        assert_eq!(shown("up", Some("shutting_down")), "up, shutting down");
+        assert_eq!(shown("away", Some("shutting_down")), "away");
+    }
+
+    #[test]
+    fn problems_are_given_in_full() {
+        let node = worker(&json!({
+            "publish_problem": "the origin is not mounted",
+            "barred": [{ "work": "pieces", "until": "2027-01-01T00:00:00Z", "why": "Out of memory." }],
+            "installed_version": "0.2.0",
+            "restart_waits_for": "b is offline",
+        }));
+        assert_eq!(
+            problems(&node),
+            [
+                "Node w can't publish: the origin is not mounted.",
+                "Node w has low priority for pieces until 2027-01-01T00:00:00.000Z: Out of memory.",
+            ]
+        );
+        assert_eq!(
+            pending_restart(&node).unwrap(),
+            "The restart into version 0.2.0 is delayed because b is offline."
+        );
+    }
+
+    #[test]
+    fn a_pool_is_one_row() {
+        let row = pool_row(&pools::sample("night", &[]));
+        assert_eq!(row[..3], ["night", "studio", "pool"]);
+        assert_eq!(row[4], "12 workers (2 paused), 20 wanted");
+        assert_eq!(row[6], "24 (19 jobs running)");
+    }
 
     #[test]
     fn more_jobs_than_slots_are_not_shown_as_busy_slots() {

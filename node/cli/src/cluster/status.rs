@@ -3,9 +3,11 @@
 use protocol::http::Page;
 use protocol::http::access::users::Me;
 use protocol::http::cluster::node::Node;
+use protocol::http::cluster::pool::Pool;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 
+use super::pools;
 use crate::access::users::print;
 use crate::access::whoami::account;
 use crate::client::Client;
@@ -31,6 +33,7 @@ struct Status {
     version: Option<String>,
     me: Me,
     nodes: Vec<Node>,
+    pools: Vec<Pool>,
     alerts: Vec<String>,
     jobs: JobCounts,
     videos: VideoCounts,
@@ -69,11 +72,13 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
     let mut all_alerts = alerts(&client).await;
     all_alerts.extend(offline_alerts(&nodes));
     all_alerts.extend(gpu_alerts(&nodes));
+    all_alerts.extend(publish_alerts(&nodes));
     let status = Status {
         server: client.shown().to_owned(),
         version: responding.map(|node| node.version.clone()),
         me,
         nodes,
+        pools: pools::all(&client).await?,
         alerts: all_alerts,
         jobs: JobCounts {
             waiting: count(&client, "/jobs", Some(("state", "waiting"))).await?,
@@ -97,9 +102,10 @@ async fn alerts(client: &Client) -> Vec<String> {
     [reasons, warnings].concat()
 }
 
-/// `/readyz` reports only on the responding node, so it doesn't mention these.
+/// `/readyz` reports only on the responding node, so it doesn't mention these. Workers are often
+/// switched off, which is not a problem.
 fn offline_alerts(nodes: &[Node]) -> Vec<String> {
-    let is_offline = |node: &&Node| node.state != "up";
+    let is_offline = |node: &&Node| node.state != "up" && node.role != "worker";
     let mut alerts: Vec<String> = (nodes.iter().filter(is_offline))
         .map(|node| format!("Node {} is offline.", node.name))
         .collect();
@@ -123,6 +129,16 @@ fn gpu_alerts(nodes: &[Node]) -> Vec<String> {
         }
     }
     alerts
+}
+
+/// The other nodes that can't publish. `/readyz` reports this for the responding node.
+fn publish_alerts(nodes: &[Node]) -> Vec<String> {
+    let others = nodes.iter().filter(|node| node.watches.is_none());
+    let alert = |node: &Node| {
+        let why = node.publish_problem.as_ref()?;
+        Some(format!("Node {} can't publish: {why}.", node.name))
+    };
+    others.filter_map(alert).collect()
 }
 
 /// Lists the GPUs that have problems, if there are any. Reports of offline nodes are outdated.
@@ -179,6 +195,10 @@ fn describe(shared: &Shared, status: &Status) -> Vec<String> {
             videos.failed
         ),
     ];
+    for (index, pool) in status.pools.iter().enumerate() {
+        let label = if index == 0 { "Pools" } else { "" };
+        lines.push(format!("{label:<9}{}: {}", pool.name, pools::summary(pool)));
+    }
     lines.extend(describe_gpus(&status.nodes).map(|gpus| format!("GPUs     {gpus}")));
     if status.alerts.is_empty() {
         lines.push("Alerts   none".to_owned());
@@ -238,6 +258,18 @@ mod tests {
         assert!(alerts(&["up"]).is_empty());
         assert_eq!(alerts(&["away", "up", "up"]), [offline, at_risk]);
         assert_eq!(alerts(&["away", "up", "up", "up", "up"]), [offline]);
+    }
+
+    #[test]
+    fn a_worker_is_an_alert_if_it_cannot_publish_but_not_if_it_is_offline() {
+        let mut nodes = ["up", "away", "up"].map(|state| voter("a", state, &[]));
+        for worker in &mut nodes[1..] {
+            "worker".clone_into(&mut worker.role);
+        }
+        nodes[2].publish_problem = Some("the origin is full".to_owned());
+        assert!(offline_alerts(&nodes).is_empty());
+        let alert = "Node a can't publish: the origin is full.";
+        assert_eq!(publish_alerts(&nodes), [alert]);
     }
 
     #[test]

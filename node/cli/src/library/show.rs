@@ -129,6 +129,9 @@ fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
         ("added", table::time(video.created_at)),
     ];
     let mut add = |name, value: Option<String>| facts.extend(value.map(|value| (name, value)));
+    for reason in &video.waiting_because {
+        add("waiting", Some(table::printable(reason)));
+    }
     add("blake3", video.blake3.clone());
     for place in &video.cards {
         let text = format!("{} on card {} ({})", place.path, place.name, place.card);

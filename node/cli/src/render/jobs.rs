@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use clap::Subcommand;
 use protocol::http::Page;
 use protocol::http::job::{Job, JobLog, JobState, PriorityChange};
+use protocol::http::library::video::Video;
 use protocol::id::JobId;
 use protocol::job::Priority;
 
@@ -17,8 +18,17 @@ const PAGE_MAX: usize = 200;
 /// The number of jobs that are listed without `--limit`.
 const LIMIT: usize = 200;
 
-/// The states that are listed without `--all`.
-const NOT_DONE: [&str; 4] = ["waiting", "running", "failed", "cancelled"];
+/// The filters for the jobs that are listed without `--all`.
+const UNFINISHED: [(&str, &str); 5] = [
+    ("state", "waiting"),
+    ("state", "running"),
+    ("state", "failed"),
+    ("state", "cancelled"),
+    UNPUBLISHED,
+];
+
+/// Selects rendered jobs whose files are not in the origin yet. Older nodes reject it.
+const UNPUBLISHED: (&str, &str) = ("unpublished", "true");
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -41,6 +51,8 @@ struct ListArgs {
 #[derive(Debug, Subcommand)]
 enum Action {
     /// List unfinished jobs, with the reason each one is waiting or has failed.
+    ///
+    /// This includes rendered jobs whose files are waiting to be published to the origin.
     #[command(after_help = examples!("jobs ls", "jobs ls --all --limit 20"))]
     Ls(ListArgs),
     /// Show the details of a job.
@@ -190,6 +202,14 @@ async fn list(shared: &Shared, client: &Client, args: &ListArgs) -> Result<(), E
     }
     if jobs.is_empty() {
         println!("No jobs.");
+        // A video can still be waiting for its playlists, which no job writes.
+        let query = [("status", "rendering".to_owned())];
+        for video in client.fetch::<Page<Video>>("/videos", &query).await?.items {
+            for reason in &video.waiting_because {
+                let line = format!("{}: {reason}", video.filename);
+                println!("{}", table::printable(&line));
+            }
+        }
         return Ok(());
     }
     let rows: Vec<_> = jobs.iter().map(row).collect();
@@ -205,6 +225,10 @@ async fn list(shared: &Shared, client: &Client, args: &ListArgs) -> Result<(), E
         {
             println!("{} ({}): {reason}", job.filename, name(&job));
         }
+        if let Some(node) = job.duplicate_node.as_ref().filter(|_| table::is_terminal()) {
+            let reason = format!("Also running on {node}. The first result is used.");
+            println!("{} ({}): {reason}", job.filename, name(&job));
+        }
         if let Some(failure) = &job.failure {
             println!("{} ({}): {}", job.filename, name(&job), failure.message);
         }
@@ -216,19 +240,23 @@ async fn list(shared: &Shared, client: &Client, args: &ListArgs) -> Result<(), E
 async fn newest(client: &Client, args: &ListArgs) -> Result<Vec<Job>, Error> {
     let limit = args.limit.unwrap_or(LIMIT);
     // The node filters by state, so that a long history of finished jobs is never read.
-    let states: Vec<Option<&str>> = if args.all {
+    let filters: Vec<Option<(&str, &str)>> = if args.all {
         vec![None]
     } else {
-        NOT_DONE.map(Some).to_vec()
+        UNFINISHED.map(Some).to_vec()
     };
     // The map also merges a job that changed its state between two requests.
     let mut jobs = BTreeMap::new();
-    for state in states {
+    for filter in filters {
         let fetch = |mut query: Query| async move {
-            query.extend(state.map(|state| ("state", state.to_owned())));
+            query.extend(filter.map(|(name, value)| (name, value.to_owned())));
             client.fetch::<Page<Job>>("/jobs", &query).await
         };
-        for job in read_pages(limit, fetch).await? {
+        let found = match read_pages(limit, fetch).await {
+            Err(error) if filter == Some(UNPUBLISHED) && error.kind() == Kind::Usage => continue,
+            found => found?,
+        };
+        for job in found {
             jobs.insert((job.created_at, job.id), job);
         }
     }
@@ -269,6 +297,7 @@ async fn show(shared: &Shared, client: &Client, id: &str) -> Result<(), Error> {
         ("error", failure.unwrap_or_default()),
         ("priority", priority_name(job.priority)),
         ("node", job.node.clone().unwrap_or_default()),
+        ("duplicate", job.duplicate_node.clone().unwrap_or_default()),
         ("placement", job.placed_because.clone().unwrap_or_default()),
         (
             "attempts",
@@ -316,6 +345,9 @@ pub(crate) fn state(job: &Job) -> String {
     match job.state {
         JobState::Waiting => table::term("queued", "waiting").to_owned(),
         JobState::Running => format!("running {}", table::percent(job.progress_permille)),
+        JobState::Done if !job.waiting_because.is_empty() => {
+            table::term("publishing", "done").to_owned()
+        }
         JobState::Done => "done".to_owned(),
         JobState::Failed => "failed".to_owned(),
         JobState::Cancelled => "cancelled".to_owned(),
