@@ -83,6 +83,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot access the origin."
           description: "Run reelmesh doctor on its machine to find the cause. Finished renders are kept on the nodes and published when the origin is available again."
+      - alert: ReelmeshWorkerCannotPublish
+        expr: |-
+          max by (job, worker) (reelmesh_worker_publish_problem) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Worker {{ $labels.worker }} cannot write to the origin."
+          description: "It gets no jobs while another node can publish. Run reelmesh nodes ls to see the reason, and check the origin's mount or credentials on its machine."
       - alert: ReelmeshPublishingStalled
         expr: |-
           reelmesh_publish_waiting_units > 0 unless rate(reelmesh_published_bytes_total[15m]) > 0
@@ -94,7 +103,7 @@ groups:
           description: "Check this node's log and its write access to the origin. New videos stay incomplete until publishing resumes."
       - alert: ReelmeshJobsWaiting
         expr: |-
-          max by (job) (reelmesh_jobs{state="waiting"}) > 0 and sum by (job) (reelmesh_worker_slots_busy) == 0
+          max by (job) (reelmesh_jobs{state="waiting"}) > 0 and max by (job) (reelmesh_jobs{state="running"}) == 0
         for: 15m
         labels:
           severity: warning

@@ -60,10 +60,16 @@ const ROWS = [
   [
     ["Jobs", "short", ['max by (state) (reelmesh_jobs{job="$job", state!="done"})', "{{state}}"]],
     [
-      "Render slots in use",
+      "Render slots in use on scraped nodes",
       "short",
       ['reelmesh_worker_slots_busy{job="$job"}', "{{instance}}"],
       ['sum(reelmesh_worker_slots{job="$job"})', "total slots"],
+    ],
+    [
+      "Pool workers",
+      "short",
+      ['max by (pool) (reelmesh_pool_workers{job="$job"})', "{{pool}}"],
+      ['max by (pool) (reelmesh_pool_workers_wanted{job="$job"})', "{{pool}} wanted"],
     ],
     [
       "Failed job attempts per hour",

@@ -126,6 +126,16 @@ const CASES = {
     fires: { [`reelmesh_origin_up{${A}}`]: 0 },
     silent: { [`reelmesh_origin_up{${A}}`]: 1 },
   },
+  ReelmeshWorkerCannotPublish: {
+    minutes: 10,
+    // Every voter reports the worker, which causes one alert.
+    fires: {
+      [`reelmesh_worker_publish_problem{${A}, worker="w"}`]: 1,
+      [`reelmesh_worker_publish_problem{${B}, worker="w"}`]: 1,
+    },
+    // The worker is switched off after three minutes.
+    silent: { [`reelmesh_worker_publish_problem{${A}, worker="w"}`]: "1x3 0x7" },
+  },
   ReelmeshPublishingStalled: {
     minutes: 35,
     // A node that has published nothing since its start does not have the counter yet.
@@ -139,11 +149,13 @@ const CASES = {
     minutes: 20,
     fires: {
       [`reelmesh_jobs{${A}, state="waiting"}`]: 4,
-      [`reelmesh_worker_slots_busy{${A}}`]: 0,
+      [`reelmesh_jobs{${A}, state="running"}`]: 0,
     },
+    // The job runs on a worker, which is not scraped.
     silent: {
       [`reelmesh_jobs{${A}, state="waiting"}`]: 4,
-      [`reelmesh_worker_slots_busy{${A}}`]: 1,
+      [`reelmesh_jobs{${A}, state="running"}`]: 1,
+      [`reelmesh_worker_slots_busy{${A}}`]: 0,
     },
   },
   ReelmeshJobsFail: {
