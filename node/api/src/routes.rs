@@ -18,7 +18,7 @@ use crate::access::permissions::Object::{
     Bin, Card, Clip, Comment, Job, Marker, Proxy, Search, Share, Video,
 };
 use crate::access::{api_token, audit_log, device_login, project, session, sign_in, sso, users};
-use crate::cluster::{backup, format_level, health, membership, node, origin_sweep};
+use crate::cluster::{backup, format_level, health, membership, metrics, node, origin_sweep, pool};
 use crate::editing::timeline_import::one_step;
 use crate::editing::{
     audio_sync, colour_transform, export, marker_import, preset, proxy, proxy_rule, subclip,
@@ -93,6 +93,7 @@ fn api() -> Vec<Route> {
         accounts(),
         webhooks(),
         operations(),
+        pools(),
         api_pages(),
     ];
     groups.into_iter().flatten().collect()
@@ -300,6 +301,8 @@ fn operations() -> Vec<Route> {
         route!(membership::remove, Admin, Keyed),
         route!(membership::drain, Admin, Keyed),
         route!(membership::create_token, Machine, NEW_SECRET),
+        route!(membership::list_tokens, Admin, Safe),
+        route!(membership::revoke_token, Admin, Keyed),
         route!(membership::apply_file, Machine, REPEATABLE),
         route!(format_level::level, Account, Safe),
         route!(format_level::raise_level, Machine, REPEATABLE),
@@ -307,6 +310,20 @@ fn operations() -> Vec<Route> {
         route!(backup::backup, Machine, Safe),
         route!(origin_sweep::look, Machine, Safe),
         route!(origin_sweep::begin, Machine, Ignored("each request starts a sweep")),
+    ]
+}
+
+/// Worker pools.
+#[rustfmt::skip]
+fn pools() -> Vec<Route> {
+    vec![
+        route!(pool::list, CheckedByHandler, Safe),
+        route!(pool::one, CheckedByHandler, Safe),
+        route!(pool::workers, Account, Safe),
+        route!(pool::change, Admin, Keyed),
+        route!(pool::remove, Admin, Keyed),
+        route!(pool::create_token, Machine, NEW_SECRET),
+        route!(pool::revoke_token, Admin, Keyed),
     ]
 }
 
@@ -369,6 +386,6 @@ pub(super) fn health() -> Vec<Route> {
     vec![
         route!(GET "/healthz", health::healthz, PROBE, Safe),
         route!(GET "/readyz", health::readyz, PROBE, Safe),
-        route!(GET "/metrics", health::prometheus, Public("metrics name no videos"), Safe),
+        route!(GET "/metrics", metrics::prometheus, Public("metrics name no videos"), Safe),
     ]
 }

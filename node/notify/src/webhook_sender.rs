@@ -55,7 +55,7 @@ impl Sender {
     pub fn new(catalog: Handle, configured: Vec<String>, private: Vec<IpNet>) -> Self {
         let own: OwnAddresses = Arc::new(move || {
             let announced = catalog.read(|catalog| {
-                let nodes = catalog.nodes().filter(|node| node.removed_at.is_none());
+                let nodes = catalog.permanent_members();
                 nodes.map(|node| node.address.clone()).collect::<Vec<_>>()
             });
             announced.into_iter().chain(configured.clone()).collect()

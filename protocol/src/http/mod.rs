@@ -26,3 +26,14 @@ pub struct Page<T> {
     /// Number of matching items on all pages.
     pub total: u64,
 }
+
+impl<T> Page<T> {
+    /// A list that is not paginated.
+    pub fn of_all(items: Vec<T>) -> Self {
+        Self {
+            total: items.len() as u64,
+            items,
+            next_cursor: None,
+        }
+    }
+}

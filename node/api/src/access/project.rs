@@ -7,7 +7,7 @@ use catalog::access::users::{
     ChangeProject, CreateProject, Member, MoveVideos, Permission, SetMember, UserCommand,
 };
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::Only;
+use protocol::cluster::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::access::users::{
     LosingVideo, Member as MemberBody, MemberLevel, MovePreview, Moved, MovingVideo, NewProject,
@@ -19,6 +19,7 @@ use protocol::name::folded;
 use protocol::role::AccessLevel;
 
 use super::permissions::Access;
+use crate::cluster::format_level::require_third;
 use crate::error::Error;
 use crate::server::extract::{Id, Json};
 use crate::server::local_client::Local;
@@ -75,6 +76,7 @@ fn described(
         copies: project.copies,
         share: project.share,
         preset: project.preset.clone(),
+        pools: project.pools.iter().cloned().collect(),
     }
 }
 
@@ -165,6 +167,9 @@ pub(crate) async fn change(
     Json(change): Json<ProjectChange>,
 ) -> Result<axum::Json<Project>, Error> {
     found(&api, &access, project)?;
+    if change.pools.is_some() {
+        require_third(&api, "Allowing a worker pool")?;
+    }
     let change = UserCommand::ChangeProject(ChangeProject {
         project,
         name: change.name.map(|name| name.trim().to_owned()),
@@ -178,6 +183,7 @@ pub(crate) async fn change(
         copies: change.copies,
         share: change.share,
         preset: change.preset,
+        pools: Since(change.pools.map(|names| names.into_iter().collect())),
     });
     propose(&api, caller, change).await?;
     changed(&api, &access, project)

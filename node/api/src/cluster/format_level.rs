@@ -6,7 +6,6 @@ use protocol::cluster::format_level::FormatLevel;
 use protocol::http::cluster::{ClusterLevel, Obstacle};
 use protocol::http::problem::Problem;
 
-use super::node;
 use crate::error::Error;
 use crate::server::local_client::Local;
 use crate::state::Api;
@@ -38,6 +37,20 @@ pub(crate) async fn raise_level(
     Ok(axum::Json(describe(&api)))
 }
 
+/// Fails below format level 3, which `action` needs.
+pub(crate) fn require_third(api: &Api, action: &str) -> Result<(), Error> {
+    let level = api.catalog.level();
+    if level >= FormatLevel::THIRD {
+        return Ok(());
+    }
+    Err(Error::conflict(
+        "format_level_too_low",
+        format!(
+            "{action} requires format level 3, but the cluster is at format level {level}. Upgrade all nodes, then run `reelmesh cluster finalise`. `reelmesh nodes ls` shows what the upgrade is waiting for."
+        ),
+    ))
+}
+
 fn describe(api: &Api) -> ClusterLevel {
     let level = api.catalog.level();
     let next = Some(level.next()).filter(|next| *next <= FormatLevel::NEWEST);
@@ -49,14 +62,7 @@ fn describe(api: &Api) -> ClusterLevel {
         waits_for: Vec::new(),
     };
     let Some(next) = next else { return answer };
-    let mut waits_for = api.catalog.obstacles();
-    // Add the nodes that are down. Only the leader knows which Raft members respond, so use the
-    // status reports, which every node receives.
-    for node in node::all(api) {
-        if node.state != "up" && waits_for.iter().all(|(id, _)| *id != node.id) {
-            waits_for.push((node.id, format!("{} is not responding", node.name)));
-        }
-    }
+    let waits_for = api.catalog.obstacles();
     api.catalog.read(|catalog| {
         let name = |id| catalog.node(id).map(|node| node.name.clone());
         answer.possible_since = catalog.supports_since(next);

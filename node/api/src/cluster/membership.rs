@@ -9,17 +9,20 @@ use catalog::cluster::membership::{
     self, ClusterCommand, Difference, DrainNode, NodeSpec, PlaceNode, differences,
 };
 use catalog::cluster::node::Role;
-use catalog::{Command, Rejection};
+use catalog::{Catalog, Command, Rejection};
 use coordinator::raft::{self, Change, Handle};
 use node_base::authority;
 use node_core::cluster::settings;
+use protocol::cluster::format_level::Only;
 use protocol::cluster::join::Token;
+use protocol::http::Page;
 use protocol::http::cluster::node::Node;
-use protocol::http::cluster::{Applied, Apply, CreateToken, Drain, JoinToken};
+use protocol::http::cluster::{Applied, Apply, CreateToken, Drain, JoinToken, UnusedJoinToken};
 use protocol::http::problem::Problem;
 use protocol::id::{BlobHash, NodeId};
-use protocol::time::Span;
+use protocol::time::{Span, Timestamp};
 
+use super::format_level::require_third;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::server::extract::Json;
@@ -54,27 +57,15 @@ pub(crate) async fn create_token(
     if !(1..=TOKEN_MAX).contains(&wanted.valid_for_s) {
         return Err(Error::bad_request(
             "bad_span",
-            format!("A join token's lifetime must be between 1 and {TOKEN_MAX} seconds."),
+            format!(
+                "A join token's lifetime must be between 1 second and {} days. For a token that lasts longer and admits many workers, run `reelmesh tokens create --pool NAME`.",
+                TOKEN_MAX / 86_400
+            ),
         ));
     }
-    let membership = &api.membership;
-    let addresses = addresses(&api);
-    if addresses.is_empty() {
-        return Err(Error::conflict(
-            "no_address",
-            "No node has an address that a new node could connect to. Set `peer` for each [[node]] in cluster.toml and restart the nodes.",
-        ));
-    }
-    let secret =
-        authority::random_secret().map_err(|error| Error::internal("generate a token", &error))?;
     let valid_for = Span::from_secs(wanted.valid_for_s);
-    let token = Token {
-        authority: membership.authority,
-        secret,
-        // Use the wall clock, because the joining machine compares the expiry with its own clock.
-        expires_at: api.catalog.time_of_day() + valid_for,
-        addresses,
-    };
+    // Use the wall clock, because the joining machine compares the expiry with its own clock.
+    let token = new_token(&api, api.catalog.time_of_day() + valid_for)?;
     let create = ClusterCommand::CreateToken(membership::CreateToken {
         token: token.hash(),
         role,
@@ -90,7 +81,74 @@ pub(crate) async fn create_token(
     }))
 }
 
-/// Addresses of the voters, this node first. Only voters have the CA's key.
+/// Generates a token that lists this cluster's voters. The catalogue doesn't know it yet.
+pub(super) fn new_token(api: &Api, expires_at: Timestamp) -> Result<Token, Error> {
+    let addresses = addresses(api);
+    if addresses.is_empty() {
+        return Err(Error::conflict(
+            "no_address",
+            "No node has an address that a new node could connect to. Set `peer` for each [[node]] in cluster.toml and restart the nodes.",
+        ));
+    }
+    let secret =
+        authority::random_secret().map_err(|error| Error::internal("generate a token", &error))?;
+    Ok(Token {
+        authority: api.membership.authority,
+        secret,
+        expires_at,
+        addresses,
+    })
+}
+
+/// List unused join tokens
+#[utoipa::path(get, path = "/api/v1/tokens", tag = "nodes",
+    responses((status = 200, body = Page<UnusedJoinToken>), (status = 403, body = Problem)))]
+pub(crate) async fn list_tokens(
+    State(api): State<Api>,
+    _: Local,
+) -> axum::Json<Page<UnusedJoinToken>> {
+    let (now, time_of_day) = (api.catalog.now(), api.catalog.time_of_day());
+    let mut items: Vec<_> = api.catalog.read(|catalog| {
+        let shown = |token: &membership::Token| UnusedJoinToken {
+            id: token.hash.short(),
+            role: token.role.as_str().to_owned(),
+            // The catalogue's time may be ahead of the clock.
+            expires_at: time_of_day + token.expires_at.since(now),
+        };
+        unused_tokens(catalog, now).map(shown).collect()
+    });
+    items.sort_by_key(|token| token.expires_at);
+    axum::Json(Page::of_all(items))
+}
+
+/// Revoke an unused join token
+#[utoipa::path(delete, path = "/api/v1/tokens/{id}", tag = "nodes",
+    params(("id" = String, Path)),
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn revoke_token(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+    Path(id): Path<String>,
+) -> Result<StatusCode, Error> {
+    require_third(&api, "Revoking a join token")?;
+    let now = api.catalog.now();
+    let hash = api.catalog.read(|catalog| {
+        let mut hashes = unused_tokens(catalog, now).map(|token| token.hash);
+        hashes.find(|hash| hash.short() == id)
+    });
+    let hash = hash.ok_or_else(|| Error::token_not_found(&id))?;
+    let revoke = Command::Cluster(ClusterCommand::RevokeToken(Only(hash)));
+    api.catalog.propose(caller, revoke).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+fn unused_tokens(catalog: &Catalog, now: Timestamp) -> impl Iterator<Item = &membership::Token> {
+    let tokens = catalog.tokens();
+    tokens.filter(move |token| token.used_by.is_none() && token.expires_at > now)
+}
+
+/// Addresses of up to five voters, this node first. Only voters have the CA's key.
 fn addresses(api: &Api) -> Vec<String> {
     let me = api.catalog.node();
     let admits = api.membership.admits;
@@ -101,7 +159,7 @@ fn addresses(api: &Api) -> Vec<String> {
     let own = own.map(|member| member.address.clone());
     let found: Vec<String> = api.catalog.read(|catalog| {
         let mut voters: Vec<_> = catalog
-            .members()
+            .permanent_members()
             .filter(|node| !node.address.is_empty())
             .filter(|node| node.role == Role::Voter && (node.id != me || admits))
             .collect();
@@ -242,7 +300,7 @@ pub(crate) async fn drain(
 
 /// Restart a node with the installed binary
 ///
-/// All other nodes must be up. The cluster does this automatically after an upgrade.
+/// All voters must be up. The cluster does this automatically after an upgrade.
 #[utoipa::path(post, path = "/api/v1/nodes/{name}/restart", tag = "nodes",
     params(("name" = String, Path)),
     responses((status = 202), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
@@ -257,6 +315,8 @@ pub(crate) async fn restart(
 }
 
 /// Remove a node permanently
+///
+/// A pool worker that is still running joins again as a new worker.
 #[utoipa::path(delete, path = "/api/v1/nodes/{name}", tag = "nodes",
     params(("name" = String, Path)),
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
@@ -292,7 +352,9 @@ pub(crate) async fn remove(
     api.catalog
         .propose(caller, Command::Cluster(remove))
         .await?;
-    api.catalog.change(Change::Remove { node }).await?;
+    if !node.is_pool_worker() {
+        api.catalog.change(Change::Remove { node }).await?;
+    }
     Ok(StatusCode::NO_CONTENT)
 }
 

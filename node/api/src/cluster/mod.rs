@@ -4,6 +4,8 @@ pub(crate) mod backup;
 pub(crate) mod format_level;
 pub(crate) mod health;
 pub mod membership;
+pub(crate) mod metrics;
 pub(crate) mod node;
 pub(crate) mod node_urls;
 pub mod origin_sweep;
+pub(crate) mod pool;

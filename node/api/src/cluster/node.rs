@@ -1,7 +1,9 @@
 //! Serves `/api/v1/nodes`: the nodes of the cluster.
 
 use axum::extract::{Path, State};
+use catalog::Catalog;
 use catalog::access::users::Permissions;
+use catalog::cluster::node::Node as NodeRecord;
 use node_base::runtime::now;
 use protocol::http::Page;
 use protocol::http::cluster::node::Node;
@@ -14,6 +16,8 @@ use crate::state::Api;
 use crate::view::{self, Observer};
 
 /// List all nodes
+///
+/// Pool workers are listed by `GET /pools/{name}/workers` instead.
 #[utoipa::path(get, path = "/api/v1/nodes", tag = "nodes",
     responses((status = 200, body = Page<Node>)))]
 pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<Node>> {
@@ -22,14 +26,10 @@ pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<P
         .into_iter()
         .map(|node| names.shown(node, &access.0))
         .collect();
-    axum::Json(Page {
-        total: items.len() as u64,
-        items,
-        next_cursor: None,
-    })
+    axum::Json(Page::of_all(items))
 }
 
-/// Get a node
+/// Get a node or a pool worker
 #[utoipa::path(get, path = "/api/v1/nodes/{name}", tag = "nodes",
     params(("name" = String, Path)),
     responses((status = 200, body = Node), (status = 404, body = Problem)))]
@@ -85,16 +85,21 @@ impl FileNames {
 }
 
 pub(crate) fn shown(api: &Api, access: &Access, name: &str) -> Result<Node, Error> {
-    let found = all(api).into_iter().find(|node| node.name == name);
+    let found = matching(api, |_, node| node.name == name).pop();
     let mut node = found.ok_or_else(|| Error::node_not_found(name))?;
     let sole = api.catalog.read(|catalog| catalog.sole_copies(node.id));
     node.sole_originals = Some(sole as u64);
     Ok(FileNames::of(api).shown(node, &access.0))
 }
 
-/// All nodes, without the [`FileNames`] of damaged originals. Not paginated: a cluster has a
-/// thousand nodes at most.
+/// All nodes except pool workers, without the [`FileNames`] of damaged originals. Not paginated: a
+/// cluster has a thousand nodes at most.
 pub(crate) fn all(api: &Api) -> Vec<Node> {
+    matching(api, |_, node| !node.id.is_pool_worker())
+}
+
+/// The nodes and pool workers that pass `filter`.
+pub(super) fn matching(api: &Api, filter: impl Fn(&Catalog, &NodeRecord) -> bool) -> Vec<Node> {
     let figures = api.live.snapshot();
     let observer = Observer {
         me: api.catalog.node(),
@@ -102,11 +107,13 @@ pub(crate) fn all(api: &Api) -> Vec<Node> {
         now: now(),
         due_now: api.catalog.now(),
         members: &api.catalog.members(),
+        restart_obstacles: &api.catalog.restart_obstacles(),
         pages: &api.pages,
     };
     api.catalog.read(|catalog| {
         catalog
             .members()
+            .filter(|node| filter(catalog, node))
             .map(|node| view::node(catalog, &figures, observer, node))
             .collect()
     })

@@ -19,6 +19,11 @@ impl From<raft::Error> for Error {
                 let detail = "The cluster did not respond in time. The change may or may not have been saved, so check before trying again.";
                 Self::new(StatusCode::GATEWAY_TIMEOUT, "timeout", detail)
             }
+            raft::Error::Storage(_) if error.is_disk_full() => Self::new(
+                StatusCode::INSUFFICIENT_STORAGE,
+                "no_space",
+                sentence(&error),
+            ),
             raft::Error::Storage(source) => Self::internal("save the change", &source),
             raft::Error::Closed => {
                 Self::unavailable("shutting_down", "This node is shutting down.")

@@ -197,6 +197,16 @@ impl Error {
         )
     }
 
+    pub(super) fn pool_not_found(name: &str) -> Self {
+        let detail = format!("Pool {name:?} was not found.");
+        Self::new(StatusCode::NOT_FOUND, "pool_not_found", detail)
+    }
+
+    pub(super) fn token_not_found(id: &str) -> Self {
+        let detail = format!("Token {id:?} was not found.");
+        Self::new(StatusCode::NOT_FOUND, "token_not_found", detail)
+    }
+
     pub(super) fn original_not_found(id: VideoId) -> Self {
         let detail = format!(
             "The original of video {id} is not available, because it hasn't finished uploading."

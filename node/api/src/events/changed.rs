@@ -3,12 +3,15 @@
 use std::collections::BTreeSet;
 
 use catalog::notify::mail::Notice;
+use catalog::render::generation::Stage;
 use catalog::render::job::{Job, Kind, State as JobState};
 use catalog::{Catalog, Effect};
+use node_base::runtime::now;
 use node_render::preview::rendering;
-use protocol::id::{ClipId, JobId, MarkerId, ProjectId, ProxyId, VideoId};
+use protocol::id::{ClipId, JobId, MarkerId, NodeId, ProjectId, ProxyId, VideoId};
 
 use crate::state::{Api, LiveStats};
+use crate::view::DOWN_AFTER;
 
 /// Maximum number of uploads and jobs whose progress is sent in one round.
 const MOVED_MAX: usize = 150;
@@ -31,6 +34,10 @@ pub(super) struct Changed {
     pub(super) notices: Vec<Notice>,
     pub(super) jobs: BTreeSet<JobId>,
     pub(super) nodes: bool,
+    /// Whether the periodic report of the pools is due.
+    pub(super) pool_load: bool,
+    /// Whether a pool was created, changed or removed.
+    pub(super) pools: bool,
     pub(super) access: bool,
     pub(super) missed: bool,
 }
@@ -50,6 +57,8 @@ impl Changed {
             && self.notices.is_empty()
             && self.jobs.is_empty()
             && !self.nodes
+            && !self.pool_load
+            && !self.pools
             && !self.access
             && !self.missed
     }
@@ -101,7 +110,9 @@ impl Changed {
                         .read(|c| c.upload(id).map(|upload| upload.video)),
                 );
             }
-            Effect::NodeChanged(_) => self.nodes = true,
+            // Hundreds of pool workers can come and go at once, so they wait for the periodic report.
+            Effect::NodeChanged(id) => self.nodes |= !id.is_pool_worker(),
+            Effect::PoolsChanged => self.pools = true,
             Effect::AccessChanged => self.access = true,
             Effect::HistoryChanged
             | Effect::RulesChanged
@@ -124,6 +135,22 @@ impl Changed {
                 self.videos.insert(video);
             }
         }
+    }
+
+    /// Records the periodic report of nodes and pools. If a node's availability differs from `known`,
+    /// it also records the videos being rendered, because they may now wait for another reason.
+    pub(super) fn note_tick(&mut self, api: &Api, known: &mut Option<Vec<Availability>>) {
+        self.nodes = true;
+        self.pool_load = true;
+        let current = availability(api);
+        if known.as_ref().is_some_and(|known| *known != current) {
+            api.catalog.read(|catalog| {
+                let building = catalog.generations_in(Stage::Building).take(MOVED_MAX);
+                self.videos
+                    .extend(building.map(|generation| generation.video));
+            });
+        }
+        *known = Some(current);
     }
 
     /// Records the videos that became playable between the `old` and `new` tables.
@@ -172,6 +199,17 @@ impl Changed {
             }
         });
     }
+}
+
+/// An online node, whether it is paused, and whether it can't publish.
+pub(super) type Availability = (NodeId, bool, bool);
+
+fn availability(api: &Api) -> Vec<Availability> {
+    let (reports, now) = (api.live.vitals.borrow(), now());
+    (reports.iter())
+        .filter(|(id, report)| !id.is_pool_worker() && now.since(report.at) <= DOWN_AFTER)
+        .map(|(id, report)| (*id, report.rest.is_some(), report.publish_problem.is_some()))
+        .collect()
 }
 
 /// The subclip that `job` renders, if any.

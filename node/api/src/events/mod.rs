@@ -42,7 +42,7 @@ use crate::server::extract::Query;
 /// Minimum interval between two events about the same object.
 pub(super) const PACE: Duration = Duration::from_millis(100);
 
-/// Interval of node events when nothing changes, so that clients see the current load.
+/// Interval of node and pool events when nothing changes, so that clients see the current load.
 const NODES: Duration = Duration::from_secs(2);
 
 /// Interval of the comments that keep an idle connection open.
@@ -216,6 +216,7 @@ pub(super) async fn follow(
                         let node = names.shown((**node).clone(), &rights);
                         yield Ok(frame(&EncodedEvent::of(&Event::Node(Box::new(node)))));
                     }
+                    Audience::Pools(pools) => yield Ok(frame(&EncodedEvent::of_pools(pools, &rights))),
                     Audience::Project(project) if rights.sees(*project) => yield Ok(frame(text)),
                     Audience::Person(user) if rights.person == Some(*user) => {
                         yield Ok(frame(text));
@@ -286,6 +287,7 @@ async fn write(api: Api, mut effects: broadcast::Receiver<Effect>, shutdown: Can
     let mut changed = Changed::default();
     let mut nodes = tokio::time::interval(NODES);
     nodes.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut availability = None;
     let mut due = Instant::now();
     let mut progress_due = due;
     let mut moved = false;
@@ -311,7 +313,7 @@ async fn write(api: Api, mut effects: broadcast::Receiver<Effect>, shutdown: Can
                 changed.note_begun(&api, &figures.so_far, &begun);
                 figures.so_far = begun;
             }
-            _ = nodes.tick() => changed.nodes = true,
+            _ = nodes.tick() => changed.note_tick(&api, &mut availability),
             () = tokio::time::sleep_until(next), if waiting => {
                 if moved && progress_due <= Instant::now() {
                     moved = false;

@@ -3,15 +3,19 @@
 use std::sync::Arc;
 
 use catalog::Catalog;
+use catalog::access::users::Permissions;
 use catalog::notify::mail::{Notice, NoticeSubject};
 use node_base::runtime::now;
 use protocol::http::cluster::node::Node;
+use protocol::http::cluster::pool::Pool;
 use protocol::http::event::{Event, Told};
 use protocol::id::{PersonId, ProjectId, VideoId};
 
 use super::changed::Changed;
 use super::topic::{Subscribers, Topic};
 use crate::cluster::node::{self, FileNames};
+use crate::cluster::pool;
+use crate::render::stalled;
 use crate::state::{Api, LiveStats};
 use crate::view::{self, WaitReasons};
 
@@ -34,6 +38,8 @@ pub(super) enum Audience {
     All,
     /// All clients, with file names filtered by each client's permissions.
     Named(Box<Node>, Arc<FileNames>),
+    /// All clients, with projects and tokens filtered by each client's permissions.
+    Pools(Vec<Pool>),
     /// Clients with access to the project.
     Project(ProjectId),
     Person(PersonId),
@@ -52,6 +58,13 @@ impl EncodedEvent {
             topic: None,
             audience: Audience::All,
         }
+    }
+
+    /// The `pools` event for a client with `rights`.
+    pub(super) fn of_pools(pools: &[Pool], rights: &Permissions) -> Self {
+        let visible = |pool: &Pool| view::visible_pool(pool.clone(), rights);
+        let items = pools.iter().map(visible).collect();
+        Self::of(&Event::Pools { items })
     }
 
     fn to(event: &Event, topic: Option<Topic>, audience: Audience) -> Self {
@@ -96,13 +109,27 @@ pub(super) fn events(api: &Api, changed: &Changed, subscribers: &Subscribers) ->
         changed.markers.len(),
     ];
     add(Topic::Library, of_library.iter().sum(), &|| {
-        (api.catalog).read(|catalog| library(catalog, &figures, changed))
+        let mut events = (api.catalog).read(|catalog| library(catalog, &figures, changed));
+        let videos = events.iter_mut().filter_map(|(event, _)| match event {
+            Event::Video(video) => Some(&mut **video),
+            _ => None,
+        });
+        stalled::explain(api, &figures, videos);
+        events
     });
     add(Topic::Jobs, changed.jobs.len(), &|| {
         jobs(api, &figures, changed)
     });
     if changed.nodes {
         round.extend(nodes(api, subscribers.of(Topic::Nodes) > 0));
+    }
+    if (changed.pools || changed.pool_load) && subscribers.of(Topic::Nodes) > 0 {
+        let items = pool::all(api);
+        if changed.pools || !items.is_empty() {
+            let audience = Audience::Pools(items.clone());
+            let event = Event::Pools { items };
+            round.push(EncodedEvent::to(&event, Some(Topic::Nodes), audience));
+        }
     }
     round
 }

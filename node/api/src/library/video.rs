@@ -33,6 +33,7 @@ use serde::Deserialize;
 
 use crate::access::permissions::Access;
 use crate::error::Error;
+use crate::render::stalled;
 use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
 use crate::view;
@@ -184,7 +185,7 @@ fn duplicates(api: &Api, access: &Access, hash: &str) -> Result<Page<Video>, Err
         Error::bad_query("`blake3` must be a file's BLAKE3 hash: 64 hexadecimal digits.".to_owned())
     })?;
     let figures = api.live.snapshot();
-    Ok(api.catalog.read(|catalog| {
+    let mut page = api.catalog.read(|catalog| {
         let videos = catalog.videos_of_blob(&hash);
         let is_shown = |video: &&Arc<catalog::library::video::Video>| {
             !video.is_kept && access.0.sees(*video.project)
@@ -198,7 +199,9 @@ fn duplicates(api: &Api, access: &Access, hash: &str) -> Result<Page<Video>, Err
             next_cursor: None,
             total: videos.len() as u64,
         }
-    }))
+    });
+    stalled::explain(api, &figures, &mut page.items);
+    Ok(page)
 }
 
 /// The projects to list videos from: the requested one, or all that the account can see.
@@ -245,7 +248,7 @@ pub(crate) fn newest(api: &Api, access: &Access, limit: usize) -> Page<Video> {
 
 fn page(api: &Api, query: &VideoQuery) -> Page<Video> {
     let figures = api.live.snapshot();
-    api.catalog.read(|catalog| {
+    let mut page = api.catalog.read(|catalog| {
         let page = catalog.page_of_videos(query);
         Page {
             items: page
@@ -256,7 +259,9 @@ fn page(api: &Api, query: &VideoQuery) -> Page<Video> {
             next_cursor: page.next.map(|after| Cursor::write(after, query.order)),
             total: page.total,
         }
-    })
+    });
+    stalled::explain(api, &figures, &mut page.items);
+    page
 }
 
 /// Get a video
@@ -320,12 +325,13 @@ pub(crate) async fn remove(
 
 pub(crate) fn shown(api: &Api, id: VideoId) -> Result<Video, Error> {
     let figures = api.live.snapshot();
-    api.catalog.read(|catalog| {
-        let video = catalog
-            .video(id)
-            .ok_or_else(|| Error::video_not_found(id))?;
-        Ok(view::video(catalog, &figures, video))
-    })
+    let video = api.catalog.read(|catalog| {
+        let video = catalog.video(id)?;
+        Some(view::video(catalog, &figures, video))
+    });
+    let mut video = video.ok_or_else(|| Error::video_not_found(id))?;
+    stalled::explain(api, &figures, [&mut video]);
+    Ok(video)
 }
 
 /// Validates a file name: one line, not empty, not too long.

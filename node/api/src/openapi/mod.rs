@@ -30,6 +30,7 @@ use super::routes;
         (name = "guests", description = "Guest access through a review link"),
         (name = "jobs", description = "Jobs"),
         (name = "nodes", description = "Nodes and cluster administration"),
+        (name = "pools", description = "Worker pools and their tokens"),
         (name = "access", description = "Sign-in and API tokens"),
         (name = "people", description = "Users and groups"),
         (name = "projects", description = "Projects and their members"),

@@ -1,15 +1,17 @@
 //! Serves `/api/v1/jobs`: lists jobs, and retries, cancels or prioritises them.
 
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use axum::extract::State;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use catalog::access::caller::Caller;
-use catalog::library::query::{JobCursor, JobQuery};
-use catalog::render::job::{Phase, State as Running};
+use catalog::library::query::{self, JobCursor, JobQuery};
+use catalog::render::generation::{Stage, UnitState};
+use catalog::render::job::{Job as JobRecord, Phase, State as Running};
 use catalog::render::priority::{PriorityCommand, SetPriority};
-use catalog::{Command, Rejection};
+use catalog::{Catalog, Command, Rejection};
 use coordinator::raft;
 use node_base::runtime::now;
 use protocol::codec;
@@ -35,6 +37,8 @@ pub(crate) struct ListQuery {
     /// Only jobs of this video.
     #[param(value_type = Option<String>)]
     video: Option<VideoId>,
+    /// If `true`, only finished jobs whose files are waiting to be published to the origin.
+    unpublished: Option<bool>,
     /// Page size, 1 to 200; the default is 50.
     limit: Option<usize>,
     /// `next_cursor` of the previous page.
@@ -56,13 +60,54 @@ pub(crate) async fn list(
         after: list.cursor.as_deref().map(read_cursor).transpose()?,
         limit: video::limit(list.limit)?,
     };
-    Ok(axum::Json(page(&api, &query)))
+    Ok(axum::Json(if list.unpublished == Some(true) {
+        shown_page(&api, |catalog| unpublished(catalog, &query))
+    } else {
+        page(&api, &query)
+    }))
 }
 
 pub(crate) fn page(api: &Api, query: &JobQuery) -> Page<Job> {
+    shown_page(api, |catalog| catalog.page_of_jobs(query))
+}
+
+type Records = query::Page<Arc<JobRecord>, JobCursor>;
+
+/// One page of the finished jobs that match `query` and whose files are not in the origin yet.
+fn unpublished(catalog: &Catalog, query: &JobQuery) -> Records {
+    let matches = |job: &&Arc<JobRecord>| {
+        let project = catalog.video(job.video).map(|video| *video.project);
+        query.video.is_none_or(|video| video == job.video)
+            && query.phase.is_none_or(|phase| phase == job.state.phase())
+            && (query.projects.as_ref())
+                .is_none_or(|seen| project.is_some_and(|id| seen.contains(&id)))
+    };
+    let mut items: Vec<Arc<JobRecord>> = Vec::new();
+    for generation in catalog.generations_in(Stage::Building) {
+        let units = generation.units.iter();
+        let units = units.filter(|(_, state)| matches!(state, UnitState::Rendered { .. }));
+        let jobs = units.filter_map(|(unit, _)| catalog.job_of_unit(generation.id, *unit));
+        items.extend(jobs.filter(matches).cloned());
+    }
+    let total = items.len() as u64;
+    let position = |job: &JobRecord| (job.created_at, job.id);
+    items.retain(|job| {
+        (query.after).is_none_or(|after| position(job) < (after.created_at, after.id))
+    });
+    items.sort_by_key(|job| Reverse(position(job)));
+    let has_more = items.len() > query.limit;
+    items.truncate(query.limit);
+    let next = items.last().filter(|_| has_more).map(|job| JobCursor {
+        created_at: job.created_at,
+        id: job.id,
+    });
+    Records { items, next, total }
+}
+
+fn shown_page(api: &Api, select: impl FnOnce(&Catalog) -> Records) -> Page<Job> {
     let figures = api.live.snapshot();
     let (mut page, reasons) = api.catalog.read(|catalog| {
-        let page = catalog.page_of_jobs(query);
+        let page = select(catalog);
         let jobs = || page.items.iter().map(Arc::as_ref);
         let reasons = WaitReasons::of(catalog, &figures, now(), jobs());
         let shown = Page {
@@ -176,7 +221,8 @@ pub(crate) async fn prioritise(
 
 /// Get the log of a job's last attempt
 ///
-/// The log is stored only on the node that ran the attempt, and is lost if that node is lost.
+/// The log is stored only on the node that ran the attempt, and is lost if that node is lost. A
+/// pool worker sends its logs to a voter or learner.
 #[utoipa::path(get, path = "/api/v1/jobs/{id}/log", tag = "jobs",
     params(("id" = JobId, Path)),
     responses((status = 200, body = JobLog), (status = 404, body = Problem)))]
@@ -202,6 +248,10 @@ pub(crate) async fn log(
     };
     let shown = name.as_deref().unwrap_or("(removed)");
     let (lines, missing_because) = match api.logs.lines(id, node).await {
+        Ok(lines) if lines.is_empty() && node.is_pool_worker() => {
+            let why = "No node has this log. Either the pool worker has not sent it, or it was lost in a restart or replaced by newer logs.";
+            (lines, Some(why.to_owned()))
+        }
         Ok(lines) if lines.is_empty() => {
             let why = format!(
                 "Node {shown} no longer has this log. Either the node was restarted, or newer logs have replaced it."
@@ -209,6 +259,11 @@ pub(crate) async fn log(
             (lines, Some(why))
         }
         Ok(lines) => (lines, None),
+        Err(error) if node.is_pool_worker() => {
+            let why =
+                format!("A node that may have this pool worker's log cannot be reached: {error}.");
+            (Vec::new(), Some(why))
+        }
         Err(error) => {
             let why = format!("The log is on node {shown}, which cannot be reached: {error}.");
             (Vec::new(), Some(why))

@@ -2,3 +2,4 @@
 
 pub(crate) mod job;
 pub(crate) mod rerender;
+pub(crate) mod stalled;

@@ -27,7 +27,9 @@ pub fn router(api: Api) -> Router {
 /// names that node.
 async fn elsewhere(State(api): State<Api>, headers: HeaderMap) -> Response {
     let voters: Vec<String> = api.catalog.read(|catalog| {
-        let voters = catalog.members().filter(|node| node.role == Role::Voter);
+        let voters = catalog
+            .permanent_members()
+            .filter(|node| node.role == Role::Voter);
         voters.map(|node| node.name.clone()).collect()
     });
     let url = voters.iter().find_map(|name| api.pages.of(name));

@@ -2,6 +2,7 @@
 
 use protocol::http::Page;
 use protocol::http::job::{Job, JobState};
+use protocol::http::library::video::Video;
 
 use super::*;
 
@@ -65,6 +66,48 @@ async fn jobs_are_listed_retried_and_cancelled() {
         )
         .await;
     assert!(again.status.is_success() || again.status == StatusCode::CONFLICT);
+}
+
+#[tokio::test]
+async fn a_video_and_its_jobs_say_that_they_wait_for_the_origin() {
+    let node = Node::new().await;
+    let (id, _) = fixture::probed(&node.catalog, 1, "a.mov", ORIGINAL).await;
+    let units = fixture::waiting(&node.catalog, id).len();
+    fixture::render(&node.catalog, id, &node.outbox()).await;
+    let path = format!("/api/v1/videos/{id}");
+    let video: Video = node.get(&path).await.json();
+    assert!(
+        video.waiting_because.concat().contains("alpha"),
+        "{video:?}"
+    );
+    let videos: Page<Video> = node.get("/api/v1/videos").await.json();
+    assert_eq!(videos.items[0].waiting_because, video.waiting_because);
+
+    let unpublished = "/api/v1/jobs?unpublished=true&limit=1";
+    let mut page: Page<Job> = node.get(unpublished).await.json();
+    let mut jobs = page.items;
+    while let Some(cursor) = page.next_cursor {
+        page = node
+            .get(&format!("{unpublished}&cursor={cursor}"))
+            .await
+            .json();
+        jobs.extend(page.items);
+    }
+    assert_eq!(jobs.len(), units);
+    for job in &jobs {
+        assert!(job.waiting_because.concat().contains("alpha"), "{job:?}");
+    }
+
+    node.publish_until(|c| c.video(id).unwrap().published.is_some())
+        .await;
+    assert!(
+        node.get(&path)
+            .await
+            .json::<Video>()
+            .waiting_because
+            .is_empty()
+    );
+    assert_eq!(node.get(unpublished).await.json::<Page<Job>>().total, 0);
 }
 
 #[tokio::test]

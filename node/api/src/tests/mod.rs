@@ -11,6 +11,7 @@ mod library;
 mod mail;
 mod openapi;
 mod playback;
+mod pools;
 mod requests;
 mod review;
 mod tls;
@@ -141,6 +142,7 @@ impl Node {
             retired_grace: Duration::ZERO,
             growing: true,
             keep: node_publish::OnWritten::default(),
+            statuses: self.api.live.vitals.clone(),
         };
         let service = node_publish::Service::new(
             options,

@@ -1,5 +1,6 @@
-//! Converts jobs into response bodies, and explains why they are queued.
+//! Converts jobs into response bodies, and explains what they are waiting for.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 use catalog::Catalog;
@@ -10,12 +11,13 @@ use catalog::wording::reword;
 use coordinator::raft::scheduling::date;
 use protocol::failure::Failure;
 use protocol::http as body;
+use protocol::id::{JobId, NodeId};
 use protocol::time::Timestamp;
 
 use super::node::node_name;
 use crate::state::LiveStats;
 
-/// Converts a job. [`WaitReasons`] adds why it is still waiting for a node.
+/// Converts a job. [`WaitReasons`] adds what it is waiting for.
 pub(crate) fn job(catalog: &Catalog, figures: &LiveStats, job: &Job) -> body::job::Job {
     let node = match job.state {
         State::Running { node, .. } => Some(node),
@@ -35,13 +37,15 @@ pub(crate) fn job(catalog: &Catalog, figures: &LiveStats, job: &Job) -> body::jo
         },
         state: job_state(job.state.phase()),
         node: node.map(|node| node_name(catalog, node)),
+        duplicate_node: (job.duplicate.0.as_ref())
+            .map(|duplicate| node_name(catalog, duplicate.node)),
         attempts: job.failed_attempts + u32::from(tried),
         max_attempts: catalog.settings().max_attempts,
         progress_permille: job_permille(figures, job),
         created_at: job.created_at,
         started_at: job.started_at,
         finished_at: job.finished_at,
-        waiting_because: unpublished(catalog, job).into_iter().collect(),
+        waiting_because: Vec::new(),
         placed_because: scheduler::placed_because(job, |node| node_name(catalog, node)),
         failure: job.failure.as_ref().map(reworded),
         priority: job.priority,
@@ -57,29 +61,27 @@ pub(super) fn reworded(failure: &Failure) -> Failure {
     }
 }
 
-/// Explains that a finished job's files are still on the node that rendered them, waiting to be
-/// published to the origin.
-fn unpublished(catalog: &Catalog, job: &Job) -> Option<String> {
+/// The node that holds a finished job's files until they are published to the origin.
+fn unpublished_on(catalog: &Catalog, job: &Job) -> Option<NodeId> {
     let Kind::Unit { generation, unit } = job.kind else {
         return None;
     };
     let generation = catalog.generation(generation)?;
     match generation.units.get(&unit) {
-        Some(UnitState::Rendered { node, .. }) if job.state == State::Done => Some(format!(
-            "Rendered on {} and waiting to be published to the origin.",
-            node_name(catalog, *node)
-        )),
+        Some(UnitState::Rendered { node, .. }) if job.state == State::Done => Some(*node),
         _ => None,
     }
 }
 
-/// Explains why jobs are queued. The data is collected under the catalogue's lock. The explanation
-/// is computed later, because it takes a dry run of the scheduler.
+/// Explains why jobs are queued or unpublished. The data is collected under the catalogue's lock.
+/// The explanation is computed later, because it takes a dry run of the scheduler.
 #[derive(Debug)]
 pub(crate) struct WaitReasons {
     now: Timestamp,
-    /// `None` if no job is queued.
+    /// `None` if no job is queued or unpublished.
     view: Option<View>,
+    /// The holder of each unpublished result.
+    holders: BTreeMap<JobId, NodeId>,
     forecast: OnceLock<Forecast>,
 }
 
@@ -92,25 +94,31 @@ impl WaitReasons {
     ) -> Self {
         // Deadlines follow the catalogue's time, which may be ahead of the clock.
         let due_now = now.max(catalog.at());
-        let reports = || date(Arc::clone(&figures.vitals), now, due_now);
-        let view = jobs
-            .into_iter()
-            .filter(|job| job.state == State::Waiting)
-            .fold(None, |view: Option<View>, job| {
-                let view = view.unwrap_or_else(|| View::of(catalog, &reports(), due_now));
-                Some(view.with_job(catalog, job))
-            });
+        let new_view = || {
+            let reports = date(Arc::clone(&figures.vitals), now, due_now);
+            View::of(catalog, &reports, due_now)
+        };
+        let mut view: Option<View> = None;
+        let mut holders = BTreeMap::new();
+        for job in jobs {
+            if job.state == State::Waiting {
+                view = Some(view.unwrap_or_else(new_view).with_job(catalog, job));
+            }
+            holders.extend(unpublished_on(catalog, job).map(|holder| (job.id, holder)));
+        }
         Self {
             now: due_now,
-            view,
+            view: view.or_else(|| (!holders.is_empty()).then(new_view)),
+            holders,
             forecast: OnceLock::new(),
         }
     }
 
     pub(crate) fn fill(&self, job: &mut body::job::Job) {
-        if let Some(view) = &self.view
-            && job.state == body::job::JobState::Waiting
-        {
+        let Some(view) = &self.view else { return };
+        if let Some(holder) = self.holders.get(&job.id) {
+            job.waiting_because = vec![scheduler::unpublished_because(view, *holder, self.now)];
+        } else if job.state == body::job::JobState::Waiting {
             let forecast = (self.forecast).get_or_init(|| Forecast::of(view, self.now));
             job.waiting_because = scheduler::waiting_because(view, forecast, job.id, self.now);
         }

@@ -6,7 +6,7 @@ use catalog::render::scheduler::avoidance;
 use catalog::render::scheduler::view::is_hardware;
 use coordinator::raft::Member;
 use node_ingest::watch_folder;
-use protocol::cluster::node_status::{Link, PauseReason};
+use protocol::cluster::node_status::{Hold, Link, PauseReason};
 use protocol::cluster::throughput::Processor;
 use protocol::http as body;
 use protocol::id::NodeId;
@@ -16,7 +16,7 @@ use crate::cluster::node_urls::Pages;
 use crate::state::LiveStats;
 
 /// A node is considered down if it has not reported for this long; it reports every two seconds.
-const DOWN_AFTER: Span = Span::from_secs(6);
+pub(crate) const DOWN_AFTER: Span = Span::from_secs(6);
 
 /// The node that serves the request, and its view of the cluster.
 #[derive(Debug, Clone, Copy)]
@@ -27,6 +27,8 @@ pub(crate) struct Observer<'a> {
     /// The catalogue's time, which may be ahead of the clock.
     pub(crate) due_now: Timestamp,
     pub(crate) members: &'a [Member],
+    /// The nodes that delay a rolling restart, each with the reason as a clause.
+    pub(crate) restart_obstacles: &'a [(NodeId, String)],
     pub(crate) pages: &'a Pages,
 }
 
@@ -60,6 +62,10 @@ pub(crate) fn node(
         Some(_) => "learner",
     };
     let version = node.version();
+    let installed_version = vitals.and_then(|vitals| vitals.installed.0.clone());
+    let restart_obstacle = installed_version
+        .as_ref()
+        .and(observer.restart_obstacles.first());
     body::cluster::node::Node {
         id: node.id,
         name: node.name.clone(),
@@ -72,7 +78,8 @@ pub(crate) fn node(
         sole_originals: None,
         leader: observer.leader == Some(node.id),
         version: version.program,
-        installed_version: vitals.and_then(|vitals| vitals.installed.0.clone()),
+        installed_version,
+        restart_waits_for: restart_obstacle.map(|(_, why)| why.clone()),
         levels: version.levels,
         state: if up { "up" } else { "away" }.to_owned(),
         seen_at: vitals.map(|vitals| vitals.at),
@@ -88,18 +95,17 @@ pub(crate) fn node(
         watches: (node.id == observer.me).then(|| figures.watches.iter().map(watched).collect()),
         encoders: node.encoders.clone(),
         sandbox: node.sandbox.clone(),
-        resting: vitals.and_then(|vitals| vitals.rest).map(|rest| {
-            let word = match rest {
-                PauseReason::OffHours => "off_hours",
-                PauseReason::InUse => "in_use",
-            };
-            word.to_owned()
-        }),
+        resting: vitals.and_then(|vitals| vitals.rest).map(pause_name),
+        hold: vitals.and_then(|vitals| vitals.hold.0).map(hold_name),
+        // The last report of an offline node must not keep an alert alive.
+        publish_problem: (vitals.filter(|_| up))
+            .and_then(|vitals| vitals.publish_problem.0.clone()),
+        pool: (catalog.pool_worker(node.id)).map(|worker| worker.pool.clone()),
         barred: bars_of(catalog, node.id, observer.due_now),
         damaged_originals: Vec::new(),
         gpu_sessions: (node.encoders.iter().any(|name| is_hardware(name))).then(|| {
             let renders = catalog.jobs_running_on(node.id);
-            let gaining = renders.filter(|job| match job.processor() {
+            let gaining = renders.filter(|job| match job.processor_on(node.id) {
                 Some(processor) => processor == Processor::Gpu,
                 None => job.kind.work().gains_from_hardware(),
             });
@@ -116,6 +122,22 @@ pub(crate) fn node(
             .filter_map(|link| linked(catalog, link))
             .collect(),
     }
+}
+
+fn pause_name(reason: PauseReason) -> String {
+    let name = match reason {
+        PauseReason::OffHours => "off_hours",
+        PauseReason::InUse => "in_use",
+    };
+    name.to_owned()
+}
+
+fn hold_name(hold: Hold) -> String {
+    let name = match hold {
+        Hold::Paused => "paused",
+        Hold::ShuttingDown => "shutting_down",
+    };
+    name.to_owned()
 }
 
 fn watched(status: &watch_folder::Status) -> body::cluster::node::Watch {
@@ -148,7 +170,10 @@ fn linked(catalog: &Catalog, link: &Link) -> Option<body::cluster::node::Link> {
 }
 
 pub(super) fn node_name(catalog: &Catalog, node: NodeId) -> String {
-    catalog
-        .node(node)
-        .map_or_else(|| format!("node {node}"), |node| node.name.clone())
+    match catalog.node(node) {
+        Some(node) => node.name.clone(),
+        // A pool worker's record is deleted when it leaves.
+        None if node.is_pool_worker() => "a pool worker".to_owned(),
+        None => format!("node {node}"),
+    }
 }

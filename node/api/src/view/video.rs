@@ -39,6 +39,7 @@ pub(crate) fn plays(catalog: &Catalog, video: &Video) -> Option<GenerationId> {
     })
 }
 
+/// Converts a video. [`crate::render::stalled::explain`] adds why it is not progressing.
 pub(crate) fn video(
     catalog: &Catalog,
     figures: &LiveStats,
@@ -111,6 +112,7 @@ pub(crate) fn video(
         open_markers: catalog.count_of_open_markers(video.id),
         copies: copies(catalog, video),
         at_work: at_work(catalog, video),
+        waiting_because: Vec::new(),
         remarks: remarks(video),
         error: video.failure.as_deref().map(error),
         upload: video
@@ -234,10 +236,8 @@ fn at_work(catalog: &Catalog, video: &Video) -> Vec<String> {
         }
         Status::Probing | Status::Rendering => catalog
             .jobs_of_video(video.id)
-            .filter_map(|job| match job.state {
-                State::Running { node, .. } => Some(node_name(catalog, node)),
-                _ => None,
-            })
+            .flat_map(|job| job.attempt_nodes())
+            .map(|node| node_name(catalog, node))
             .collect(),
     };
     nodes.into_iter().collect()

@@ -105,13 +105,13 @@ pub(crate) struct CreateArgs {
     valid: Option<Span>,
     /// Create a reusable token for `reelmesh work`, which adds render-only workers to this pool. The
     /// pool is created if it doesn't exist.
-    #[arg(long, value_name = "NAME", conflicts_with_all = ["role", "api", "level"])]
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["role", "api", "name", "quota", "level"])]
     pool: Option<String>,
     /// Maximum number of workers in the new pool.
-    #[arg(long, value_name = "N", requires = "pool")]
+    #[arg(long, value_name = "N", requires = "pool", conflicts_with_all = ["role", "api"])]
     max_workers: Option<u32>,
     /// Site of the new pool's workers [default: this node's site].
-    #[arg(long, requires = "pool")]
+    #[arg(long, requires = "pool", conflicts_with_all = ["role", "api"])]
     site: Option<String>,
     /// Create an API token instead of a join token.
     #[arg(long, requires = "name", conflicts_with_all = ["role", "valid"])]
@@ -485,6 +485,8 @@ mod tests {
             "tokens create --pool night --api --name night",
             "tokens create --pool night --project a --project-role viewer",
             "tokens create --max-workers 5",
+            "tokens create --role worker --max-workers 5",
+            "tokens create --pool night --quota 1GB",
             "pools set night",
         ] {
             assert!(!parses(line), "{line}");

@@ -48,10 +48,10 @@ impl TokenName {
     }
 }
 
-/// Lists the unused join tokens. Older nodes can't list them.
+/// Lists the unused join tokens. Older nodes refuse the request.
 pub(super) async fn join_tokens(client: &Client) -> Result<Vec<UnusedJoinToken>, Error> {
     match client.fetch::<Page<UnusedJoinToken>>("/tokens", &[]).await {
-        Err(error) if error.code() == "method_not_allowed" => Ok(Vec::new()),
+        Err(error) if error.kind() == Kind::Refused => Ok(Vec::new()),
         page => Ok(page?.items),
     }
 }

@@ -49,7 +49,7 @@ enum Action {
     },
     /// Restart a node, for example to pick up a newly installed version.
     ///
-    /// This command requires all voters and learners to be online. By default, nodes restart
+    /// This command requires all voters to be online. By default, nodes restart
     /// automatically after an upgrade.
     #[command(after_help = examples!("nodes restart node-2"))]
     Restart {

@@ -2,6 +2,8 @@
 //!
 //! Labels must have low cardinality, so an id or a path is never a label.
 
+use std::collections::BTreeSet;
+use std::sync::Mutex;
 use std::time::Duration;
 
 use catalog::render::job::Work;
@@ -11,6 +13,8 @@ use metrics::{
 use metrics_exporter_prometheus::{BuildError, Matcher, PrometheusBuilder, PrometheusHandle};
 use protocol::cluster::format_level::FormatLevel;
 use protocol::cluster::node_status::StatusReport;
+use protocol::http::cluster::node::Node;
+use protocol::http::cluster::pool::Pool;
 use protocol::time::Timestamp;
 
 pub const BACKUP_TIME: &str = "reelmesh_backup_timestamp_seconds";
@@ -32,6 +36,9 @@ pub const ORIGIN_UP: &str = "reelmesh_origin_up";
 pub const ORIGINALS_DAMAGED: &str = "reelmesh_originals_damaged";
 pub const ORIGINALS_UNDER_REPLICATED: &str = "reelmesh_originals_under_replicated";
 pub const FETCHED_BYTES: &str = "reelmesh_originals_fetched_bytes_total";
+pub const POOL_JOBS_QUEUED: &str = "reelmesh_pool_jobs_queued";
+pub const POOL_WORKERS: &str = "reelmesh_pool_workers";
+pub const POOL_WORKERS_WANTED: &str = "reelmesh_pool_workers_wanted";
 pub const PUBLISHED_BYTES: &str = "reelmesh_published_bytes_total";
 pub const PUBLISH_DURATION: &str = "reelmesh_publish_unit_duration_seconds";
 pub const PUBLISH_FAILURES: &str = "reelmesh_publish_failures_total";
@@ -45,6 +52,7 @@ pub const READY: &str = "reelmesh_ready";
 pub const UPLOADED_BYTES: &str = "reelmesh_upload_bytes_total";
 pub const UPLOADS_OPEN: &str = "reelmesh_uploads_open";
 pub const VIDEOS: &str = "reelmesh_videos";
+pub const WORKER_PUBLISH_PROBLEM: &str = "reelmesh_worker_publish_problem";
 pub const WORKER_SLOTS: &str = "reelmesh_worker_slots";
 pub const WORKER_SLOTS_BUSY: &str = "reelmesh_worker_slots_busy";
 
@@ -213,6 +221,16 @@ fn describe() {
         ORIGINALS_UNDER_REPLICATED,
         "Originals that have fewer copies than cluster.copies requires."
     );
+    describe_gauge!(POOL_JOBS_QUEUED, "Queued jobs that the pool can render.");
+    describe_gauge!(POOL_WORKERS, "Running workers in the pool.");
+    describe_gauge!(
+        POOL_WORKERS_WANTED,
+        "Workers that the pool's queue could use, including busy ones. Scale the pool to this number."
+    );
+    describe_gauge!(
+        WORKER_PUBLISH_PROBLEM,
+        "1 if the named worker is online but cannot write to the origin; otherwise 0. Pool workers never publish and are not listed."
+    );
     describe_counter!(
         PUBLISHED_BYTES,
         Unit::Bytes,
@@ -363,6 +381,34 @@ pub fn counted(counts: &Counts) {
     gauge!(ORIGINALS_UNDER_REPLICATED).set(float(counts.originals_under_replicated));
 }
 
+/// A gauge's name, and the name and value of its label.
+type Series = (&'static str, &'static str, String);
+
+/// Records the demand of all pools, and which of the workers among `nodes` can't publish.
+pub fn farm(pools: &[Pool], nodes: &[Node]) {
+    static PREVIOUS: Mutex<BTreeSet<Series>> = Mutex::new(BTreeSet::new());
+    let mut previous = PREVIOUS.lock().expect("never poisoned");
+    let mut current = BTreeSet::new();
+    let mut set = |metric: &'static str, label: &'static str, name: &str, value: u32| {
+        gauge!(metric, label => name.to_owned()).set(value);
+        current.insert((metric, label, name.to_owned()));
+    };
+    for pool in pools {
+        set(POOL_JOBS_QUEUED, "pool", &pool.name, pool.jobs_queued);
+        set(POOL_WORKERS, "pool", &pool.name, pool.workers);
+        set(POOL_WORKERS_WANTED, "pool", &pool.name, pool.workers_wanted);
+    }
+    for node in nodes.iter().filter(|node| node.role == "worker") {
+        let has_problem = u32::from(node.publish_problem.is_some());
+        set(WORKER_PUBLISH_PROBLEM, "worker", &node.name, has_problem);
+    }
+    // The recorder can't delete a series, and a removed pool must not keep asking for workers.
+    for (metric, label, name) in previous.difference(&current).cloned() {
+        gauge!(metric, label => name).set(0);
+    }
+    *previous = current;
+}
+
 pub fn originals_damaged(count: usize) {
     gauge!(ORIGINALS_DAMAGED).set(float(count as u64));
 }
@@ -418,4 +464,26 @@ fn seconds(at: Timestamp) -> f64 {
 )]
 fn float(count: u64) -> f64 {
     count as f64
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_removed_pool_wants_no_workers() {
+        let pool = serde_json::json!({
+            "name": "night", "site": "", "created_at": Timestamp::default(), "workers": 2,
+            "workers_paused": 0, "workers_wanted": 7, "jobs_queued": 9, "slots": 4,
+            "slots_busy": 4, "cpu_cores": 8, "gpus": 0, "tokens": [],
+        });
+        let pool: Pool = serde_json::from_value(pool).unwrap();
+        let recorder = PrometheusBuilder::new().build_recorder();
+        let scrape = |pools: &[Pool]| {
+            metrics::with_local_recorder(&recorder, || farm(pools, &[]));
+            recorder.handle().render()
+        };
+        assert!(scrape(&[pool]).contains("reelmesh_pool_workers_wanted{pool=\"night\"} 7\n"));
+        assert!(scrape(&[]).contains("reelmesh_pool_workers_wanted{pool=\"night\"} 0\n"));
+    }
 }

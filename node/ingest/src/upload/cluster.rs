@@ -67,7 +67,7 @@ impl Handle {
         let outlook = inner.catalogue.read(|catalogue| {
             let node = catalogue.node(me);
             let peers = catalogue
-                .members()
+                .permanent_members()
                 .filter(|node| node.id != me && node.role != Role::Worker)
                 .filter(|node| !node.address.is_empty() && self.is_up(node.id))
                 .take(PEERS_MAX)

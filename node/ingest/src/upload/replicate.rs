@@ -242,7 +242,7 @@ fn choose(
     inner.catalogue.read(|catalogue| {
         let site = catalogue.node(me).map(|node| node.site.clone());
         catalogue
-            .members()
+            .permanent_members()
             .filter(|node| node.id != me && node.role != Role::Worker && !node.draining)
             .filter(|node| !node.address.is_empty() && !failed.contains_key(&node.id))
             .filter(|node| handle.is_up(node.id))

@@ -1,0 +1,16 @@
+//! Serves `/metrics`, adding the pools and workers, which Prometheus doesn't scrape.
+
+use axum::extract::State;
+use axum::response::Response;
+use node_core::telemetry::metrics;
+
+use super::{health, node, pool};
+use crate::state::Api;
+
+pub(crate) async fn prometheus(State(api): State<Api>) -> Response {
+    // A partial catalogue doesn't have the other workers or the queue.
+    if !api.catalog.has_no_replica() {
+        metrics::farm(&pool::all(&api), &node::all(&api));
+    }
+    health::prometheus(State(api)).await
+}
