@@ -1,5 +1,6 @@
 //! Pure: plans the generation that renders a video.
 
+mod audio;
 mod pieces;
 mod renditions;
 
@@ -8,7 +9,7 @@ use protocol::failure::{Failure, FailureClass};
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::media::probe::Probe;
-use protocol::media::{Ladder, SHORTEST_SEGMENT_MS};
+use protocol::media::{FrameRange, Ladder, SHORTEST_SEGMENT_MS};
 use protocol::time::Timestamp;
 use protocol::worker::Encoder;
 
@@ -17,9 +18,10 @@ use super::passthrough;
 use super::scheduler::view::is_hardware;
 use crate::Catalog;
 use crate::cluster::node::Node;
+pub use audio::{audio_encoded_frames, has_independent_audio};
 use pieces::{
     add_early_cut, gop_and_segment, merge_for_gpus, pieces, pieces_between, shared_piece,
-    shared_segment, sound, split_first_gop,
+    shared_segment, split_first_gop,
 };
 use renditions::{add_av1, add_reduced_frame_rate, below, renditions};
 
@@ -27,9 +29,19 @@ use renditions::{add_av1, add_reduced_frame_rate, below, renditions};
 /// fewer, CPUs render most pieces, and gain nothing from longer ones.
 const NODES_PER_GPU_MAX: usize = 4;
 
-/// Plans the generation that renders a source with `ladder`, with all units pending. `nodes` is the
-/// number of nodes that share the work, and `level` is the cluster's format level. `long_pieces_for`
-/// is the number of slots in the cluster, if pieces should be longer for its GPUs.
+/// The machines that a video is planned for.
+#[derive(Debug, Clone, Copy, Default)]
+struct Renderers {
+    /// Permanent nodes that render.
+    nodes: u64,
+    /// Pool workers that could join while the video is rendered.
+    pool_workers: u64,
+    /// The number of slots, if pieces should be longer for GPUs.
+    gpu_slots: Option<u64>,
+}
+
+/// Plans the generation that renders a source with `ladder`, with all units pending. `level` is the
+/// cluster's format level.
 ///
 /// # Errors
 /// The failure to report if there is nothing to render.
@@ -39,8 +51,8 @@ fn generation(
     at: Timestamp,
     ladder: &Ladder,
     probe: &Probe,
-    (nodes, level): (u64, FormatLevel),
-    long_pieces_for: Option<u64>,
+    renderers: Renderers,
+    level: FormatLevel,
 ) -> Result<Generation, Failure> {
     let track = &probe.video;
     if track.frames == 0 || track.display.width == 0 || track.display.height == 0 {
@@ -52,8 +64,11 @@ fn generation(
         ));
     }
     let (gop_frames, mut segment_frames) = gop_and_segment(ladder, track.frame_rate);
+    let nodes = renderers.nodes + renderers.pool_workers;
     let per_piece = if track.random_access {
-        segment_frames = shared_segment(track.frames, gop_frames, segment_frames, nodes);
+        // Pools don't shorten segments, because that would change the renditions for workers that
+        // may never start.
+        segment_frames = shared_segment(track.frames, gop_frames, segment_frames, renderers.nodes);
         shared_piece(track.frames.div_ceil(segment_frames.into()), nodes)
     } else {
         // Use a single piece. Without seekable keyframes, each piece would have to decode
@@ -78,27 +93,14 @@ fn generation(
         below(probe.web.kbps, &mut renditions);
         pieces_between(&cuts, track.frames, shared_piece(cuts.len() as u64, nodes))
     };
-    let pieces = match long_pieces_for {
+    let pieces = match renderers.gpu_slots {
         Some(slots) => merge_for_gpus(&pieces, segment_frames, slots),
         None => pieces,
     };
-    let sound = if probe.audio.is_empty() {
-        Vec::new()
-    } else if cuts.is_empty() {
-        let segments = if per_piece == u64::MAX && level < FormatLevel::new(2) {
-            // At format level 1, a single-piece video only plays once it is fully rendered, so its
-            // audio is not split either.
-            1
-        } else {
-            track.frames / u64::from(segment_frames.max(1))
-        };
-        let start = |segment: u64| segment.saturating_mul(segment_frames.into());
-        sound(segments, start, track.frames)
-    } else {
-        let start = |segment: u64| usize::try_from(segment).ok().and_then(|n| cuts.get(n));
-        let start = |segment: u64| start(segment).copied().unwrap_or(track.frames);
-        sound(cuts.len() as u64, start, track.frames)
-    };
+    // At format level 1, a single-piece video only plays once it is fully rendered, so its audio is
+    // not split either.
+    let has_one_audio_piece =
+        cuts.is_empty() && !track.random_access && level < FormatLevel::new(2);
     let mut generation = Generation {
         id,
         video,
@@ -109,11 +111,21 @@ fn generation(
         cuts,
         encoded_because,
         audio_kbps: ladder.audio_kbps,
-        sound,
+        sound: Vec::new(),
         has_subtitles: !probe.subtitles.is_empty(),
         pieces,
         units: [].into(),
         stage: Stage::Building,
+    };
+    generation.sound = if probe.audio.is_empty() {
+        Vec::new()
+    } else if has_one_audio_piece {
+        let end = track.frames;
+        vec![FrameRange { start: 0, end }]
+    } else if level < FormatLevel::THIRD {
+        audio::cumulative(&generation, probe)
+    } else {
+        audio::pieces(&generation, probe)
     };
     generation.units = units_in_order(&generation)
         .into_iter()
@@ -141,7 +153,12 @@ impl Catalog {
         let long = self
             .slots_with_gpus()
             .filter(|_| level >= FormatLevel::THIRD);
-        let mut planned = generation(id, video, at, ladder, probe, (sharers, level), long)?;
+        let renderers = Renderers {
+            nodes: sharers,
+            pool_workers: 0,
+            gpu_slots: long,
+        };
+        let mut planned = generation(id, video, at, ladder, probe, renderers, level)?;
         if level >= FormatLevel::new(2) {
             add_reduced_frame_rate(&mut planned.renditions, probe.video.frame_rate);
         }
@@ -199,19 +216,37 @@ pub(crate) mod tests {
         FrameRate::new(num, den).unwrap()
     }
 
+    pub(super) fn planned(probe: &Probe, renderers: Renderers, level: FormatLevel) -> Generation {
+        let at = Timestamp::from_millis(0);
+        let (id, video) = (GenerationId::derived(at, 1, 0), VideoId::derived(at, 1, 0));
+        generation(id, video, at, &Ladder::default(), probe, renderers, level).unwrap()
+    }
+
     #[test]
     fn only_seekable_sources_are_cut() {
         let pieces = |random_access| {
             let mut probe = probe();
             probe.video.random_access = random_access;
-            let id = GenerationId::derived(Timestamp::from_millis(0), 1, 0);
-            let video = VideoId::derived(Timestamp::from_millis(0), 1, 0);
-            let at = Timestamp::from_millis(0);
-            let shared = (1, FormatLevel::NEWEST);
-            let planned = generation(id, video, at, &Ladder::default(), &probe, shared, None);
-            planned.unwrap().pieces.len()
+            let planned = planned(&probe, Renderers::default(), FormatLevel::NEWEST);
+            planned.pieces.len()
         };
         assert_eq!((pieces(true), pieces(false)), (7, 1));
+    }
+
+    #[test]
+    fn a_pool_gets_shorter_pieces_of_the_same_segments() {
+        let mut hour = probe();
+        hour.video.frames = 108_000;
+        let plan = |pool_workers| {
+            let renderers = Renderers {
+                nodes: 1,
+                pool_workers,
+                gpu_slots: None,
+            };
+            let planned = planned(&hour, renderers, FormatLevel::THIRD);
+            (planned.segment_frames, planned.pieces.len())
+        };
+        assert_eq!((plan(0), plan(300)), ((180, 302), (180, 601)));
     }
 
     pub(crate) fn probe() -> Probe {

@@ -16,13 +16,6 @@ const PIECES_PER_NODE: u64 = 4;
 const PIECES_MAX: u64 = 1024;
 /// Maximum number of segments in a piece that is made longer for GPUs.
 const SEGMENTS_PER_GPU_PIECE: u64 = 8;
-/// Growth factor of audio pieces. The first piece ends with the first segment, and each later one
-/// ends this many times further into the video. Audio is therefore available early and stays ahead
-/// of the video.
-///
-/// Every piece is encoded from the first frame of the video to avoid audible seams. With this
-/// factor, little more than a tenth of the audio is encoded twice.
-const AUDIO_PIECE_GROWTH: u64 = 8;
 
 /// The lengths of a GOP and of a segment, in frames. A segment is a whole number of GOPs.
 pub(super) fn gop_and_segment(ladder: &Ladder, rate: FrameRate) -> (u32, u32) {
@@ -175,47 +168,10 @@ pub(super) fn pieces_between(
         .collect()
 }
 
-/// Plans the audio pieces of a video with `frames` frames and `segments` segments. `start` returns
-/// the first frame of a segment.
-pub(super) fn sound(segments: u64, start: impl Fn(u64) -> u64, frames: u64) -> Vec<FrameRange> {
-    let mut pieces = Vec::new();
-    let (mut from, mut to) = (0, 1);
-    // Avoid a short last piece, because it would need all the earlier audio to be encoded again for
-    // little gain.
-    while to * AUDIO_PIECE_GROWTH / 2 < segments {
-        pieces.push(FrameRange {
-            start: start(from),
-            end: start(to),
-        });
-        from = to;
-        to *= AUDIO_PIECE_GROWTH;
-    }
-    pieces.push(FrameRange {
-        start: start(from),
-        end: frames,
-    });
-    pieces
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::render::plan::tests::rate;
-
-    #[test]
-    fn the_first_audio_piece_is_short_in_a_long_video() {
-        let ends = |segments: u64| -> Vec<u64> {
-            let pieces = sound(segments, |segment| segment * 10, segments * 10 + 3);
-            assert_eq!(pieces[0].start, 0);
-            assert!(pieces.windows(2).all(|pair| pair[0].end == pair[1].start));
-            pieces.iter().map(|piece| piece.end).collect()
-        };
-        assert_eq!(ends(0), [3]);
-        assert_eq!(ends(1), [13]);
-        assert_eq!(ends(4), [43]);
-        assert_eq!(ends(10), [10, 103]);
-        assert_eq!(ends(1200), [10, 80, 640, 12_003]);
-    }
 
     #[test]
     fn segments_are_whole_gops_at_every_rate() {
