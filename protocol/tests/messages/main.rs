@@ -3,12 +3,14 @@
 use protocol::api_token::Secret;
 use protocol::blob::{RangeResponse, ReadRange};
 use protocol::cluster::format_level::{Only, Since};
-use protocol::cluster::node_status::{Link, PauseReason, StatusReport, VitalsReply};
+use protocol::cluster::node_status::{Hold, Link, PauseReason, StatusReport, VitalsReply};
 use protocol::cluster::throughput::{Processor, Product, SourceKind, Throughput};
-use protocol::cluster::{join, raft};
+use protocol::cluster::{join, raft, result};
 use protocol::error_code::ErrorCode;
+use protocol::failure::{Failure, FailureClass};
 use protocol::gpu::{GpuState, GpuStatus};
-use protocol::id::{BlobHash, CardId, NodeId, UploadId, VideoId};
+use protocol::http::job::LogLine;
+use protocol::id::{BlobHash, CardId, JobId, NodeId, UploadId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::{self, ChunkHash, ChunkMap, FileKey, Proof, Refused};
 use protocol::upload::{card, spool};
@@ -224,6 +226,10 @@ fn joining(golden: &mut Golden) {
     golden.check("join_answer_admitted", &admitted);
     let refused = join::Answer::Refused("the join token is used".to_owned());
     golden.check("join_answer_refused", &refused);
+    let unavailable = join::Answer::Unavailable(Only("no leader".to_owned()));
+    golden.check("join_answer_unavailable", &unavailable);
+    let full = join::Answer::PoolFull(Only("300 workers".to_owned()));
+    golden.check("join_answer_pool_full", &full);
 }
 
 fn reports(golden: &mut Golden) {
@@ -250,8 +256,16 @@ fn reports(golden: &mut Golden) {
         wrong_passwords: Since::default(),
         gpus: Since::default(),
         throughputs: Since::default(),
+        hold: Since::default(),
+        publish_problem: Since::default(),
     };
     golden.check("vitals", &vitals);
+    let held = StatusReport {
+        hold: Since(Some(Hold::ShuttingDown)),
+        publish_problem: Since(Some("the origin is full".to_owned())),
+        ..vitals.clone()
+    };
+    golden.check("vitals_held", &held);
     let gpu = GpuStatus {
         id: "nvidia0".to_owned(),
         name: "GPU".to_owned(),
@@ -280,6 +294,44 @@ fn reports(golden: &mut Golden) {
         reports: vec![vitals],
     };
     golden.check("vitals_reply", &reply);
+}
+
+fn results(golden: &mut Golden) {
+    use result::{LogQuery, Offer, Reply, Request};
+    let job = JobId::derived(at(0), 7, 8);
+    let offer = Request::Offer(Offer {
+        job,
+        epoch: 4,
+        manifest_bytes: 300,
+        files_bytes: 1 << 33,
+        is_last_resort: true,
+    });
+    golden.check("result_request_offer", &Only::<3, _>(offer));
+    let lines = vec![LogLine {
+        at: at(0),
+        text: "Started.".to_owned(),
+    }];
+    golden.check(
+        "result_request_log",
+        &Only::<3, _>(Request::Log { job, lines }),
+    );
+    let failure = Failure::new(
+        FailureClass::Verification,
+        "result_mismatch",
+        "Too short.",
+        "",
+    );
+    let replies = vec![
+        Reply::Ready,
+        Reply::Accepted,
+        Reply::NoLease,
+        Reply::Invalid(failure),
+        Reply::Busy,
+        Reply::Unavailable("the origin is full".to_owned()),
+    ];
+    golden.check("result_replies", &Only::<3, _>(replies));
+    let worker = Since(Some(NodeId::FIRST_POOL_WORKER));
+    golden.check("log_query_of_worker", &LogQuery { job, worker });
 }
 
 fn raft(golden: &mut Golden) {
@@ -314,6 +366,7 @@ fn the_bytes_of_messages_never_change() {
     chunks(&mut golden);
     joining(&mut golden);
     reports(&mut golden);
+    results(&mut golden);
     raft(&mut golden);
     golden.finish(&RELEASED);
 }

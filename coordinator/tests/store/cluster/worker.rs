@@ -1,16 +1,23 @@
-//! Tests which requests the leader accepts from a worker.
+//! Tests which requests the leader accepts from a worker, and workers without a replica.
+
+use std::sync::Arc;
+use std::time::Duration;
 
 use catalog::access::caller::Caller;
 use catalog::access::users::{CreateUser, UserCommand};
 use catalog::cluster::node::{Node, Role};
-use catalog::{Command, Rejection};
-use coordinator::raft::Error;
-use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only, Version};
+use catalog::cluster::pool::{AdmitWorker, ChangePool, Departure, PoolCommand};
+use catalog::{Command, Rejection, Reply};
+use coordinator::raft::{Error, Eviction, Handle, Peer, RemoteOptions, open_remote};
+use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only, Since, Version};
 use protocol::cluster::raft::{Answer, Kind, Request};
-use protocol::id::{NodeId, PersonId};
+use protocol::id::{BlobHash, NodeId, PersonId};
 use protocol::time::Timestamp;
+use testkit::cluster::voter;
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
 
-use super::{Cluster, PATIENT, announce, eventually};
+use super::{Cluster, PATIENCE, PATIENT, Wire, announce, eventually};
 
 fn announced(id: u64, role: Role) -> Command {
     let Command::AnnounceNode { node } = announce(id) else {
@@ -86,4 +93,155 @@ async fn a_worker_hands_in_results_and_nothing_else() {
         let is_refused = matches!(&answer, Answer::Failed(why) if why.contains("worker"));
         assert!(is_refused, "{kind:?}: {answer:?}");
     }
+}
+
+/// A cluster of one voter, at the newest format level and without users.
+async fn newest_cluster() -> Cluster {
+    let cluster = Cluster::new(10_000, PATIENT).await;
+    let leader = cluster.at(1);
+    let version = Version {
+        program: "0.2.0".to_owned(),
+        levels: FormatLevels::OWN,
+    };
+    let node = Node {
+        version: version.to_string(),
+        address: "node-1".to_owned(),
+        ..voter(NodeId(1))
+    };
+    leader.announce(node).await.expect("announced");
+    eventually("the newest level", || async {
+        let next = leader.level().next().min(FormatLevel::NEWEST);
+        leader.raise_level(next).await.is_ok() && leader.level() == FormatLevel::NEWEST
+    })
+    .await;
+    cluster
+}
+
+/// Starts a worker without a replica, whose clock shows `started_ms`.
+async fn start_remote(cluster: &Cluster, node: NodeId, started_ms: i64) -> Handle {
+    let options = RemoteOptions {
+        node,
+        cluster: None,
+        clock: Arc::new(move || Timestamp::from_millis(started_ms)),
+        contacts: vec![Peer {
+            node: NodeId(1),
+            address: "node-1".to_owned(),
+        }],
+        remember: Arc::new(|_: &[Peer]| {}),
+    };
+    let wire = Wire {
+        net: Arc::clone(&cluster.net),
+        from: node,
+    };
+    let (handle, service) = open_remote(options, wire);
+    tokio::spawn(service.run(CancellationToken::new()));
+    eventually("the first update", || {
+        std::future::ready(handle.has_caught_up())
+    })
+    .await;
+    handle
+}
+
+fn thin_worker(id: NodeId, name: &str) -> Node {
+    Node {
+        name: name.to_owned(),
+        role: Role::Worker,
+        no_replica: Since(true),
+        ..voter(id)
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_clone_of_a_running_worker_is_evicted_but_a_restart_is_not() {
+    let (cluster, id) = (newest_cluster().await, NodeId(2));
+    let first = start_remote(&cluster, id, 1).await;
+    first
+        .announce(thin_worker(id, "first"))
+        .await
+        .expect("announced");
+    let clone = start_remote(&cluster, id, 2).await;
+    clone
+        .announce(thin_worker(id, "clone"))
+        .await
+        .expect("announced");
+    let evicted = async {
+        tokio::select! {
+            why = first.evicted() => panic!("the first process was evicted: {why}"),
+            why = clone.evicted() => why,
+        }
+    };
+    let why = timeout(PATIENCE, evicted).await.expect("evicted");
+    let name = "first".to_owned();
+    assert_eq!(why, Eviction::Cloned { node: id, name });
+
+    // Neither process watches its record any more, as if both had exited.
+    let restarted = start_remote(&cluster, id, 3).await;
+    let stays = || timeout(Duration::from_millis(250), restarted.evicted());
+    stays().await.expect_err("it has not announced itself yet");
+    restarted
+        .announce(thin_worker(id, "renamed"))
+        .await
+        .expect("announced");
+    stays().await.expect_err("it is the only process");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_pool_worker_is_restricted_without_users_and_learns_of_its_removal() {
+    let cluster = newest_cluster().await;
+    let (leader, token) = (cluster.at(1), BlobHash::of(b"token"));
+    let pool = |command| Command::Pool(Only(command));
+    let create = PoolCommand::CreateToken {
+        pool: ChangePool {
+            name: "night".to_owned(),
+            site: None,
+            projects: None,
+            workers_max: None,
+        },
+        token,
+        expires_at: None,
+    };
+    leader
+        .propose(Caller::Node, pool(create))
+        .await
+        .expect("created");
+    let admit = PoolCommand::AdmitWorker(AdmitWorker {
+        token,
+        key: BlobHash::of(b"key"),
+        host: "blade".to_owned(),
+        levels: FormatLevels::OWN,
+    });
+    let Ok(Reply::NodeAdmitted { node, .. }) = leader.propose(Caller::Node, pool(admit)).await
+    else {
+        panic!("not admitted");
+    };
+    let worker = start_remote(&cluster, node, 1).await;
+    worker
+        .announce(thin_worker(node, "any"))
+        .await
+        .expect("announced");
+    let denied = worker.propose(Caller::Node, administrator(1)).await;
+    assert!(
+        matches!(denied, Err(Error::Rejected(Rejection::Denied(_)))),
+        "{denied:?}"
+    );
+    for kind in [
+        Kind::Vote,
+        Kind::Change,
+        Kind::RaiseLevel,
+        Kind::RestartNode,
+        Kind::Restart,
+    ] {
+        let body = Vec::new();
+        let answer = leader.answer(node, Request { kind, body }).await;
+        let is_refused = matches!(&answer, Answer::Failed(why) if why.contains("worker"));
+        assert!(is_refused, "{kind:?}: {answer:?}");
+    }
+    let restart = leader.restart(node).await.expect_err("never restarted");
+    assert!(restart.to_string().contains("pool worker"), "{restart}");
+
+    let why = Departure::Left;
+    let leave = pool(PoolCommand::RemoveWorker { node, why });
+    worker.propose(Caller::Node, leave).await.expect("left");
+    assert!(worker.read(|catalog| catalog.was_removed_from_pool(node)));
+    assert_eq!(worker.read(|catalog| catalog.nodes().count()), 0);
 }

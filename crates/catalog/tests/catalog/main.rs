@@ -10,6 +10,7 @@ mod limits;
 mod list;
 mod mail;
 mod model;
+mod pool;
 mod proxy_rule;
 mod quarantine;
 mod replay;

@@ -398,6 +398,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
             job: job(world, words[1]),
             epoch: epoch(2),
             reason: "test".to_owned(),
+            node: Since(None),
         }),
         "retry" => Command::RetryJob {
             job: job(world, words[1]),

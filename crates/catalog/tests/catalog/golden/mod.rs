@@ -75,6 +75,7 @@ mod audio_sync;
 mod colour_transforms;
 mod in_place;
 mod placement;
+mod pools;
 mod reviews;
 mod rules;
 mod safety;
@@ -171,6 +172,8 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::CompleteUpload(_) => "complete_upload",
         Command::AbortUpload { .. } => "abort_upload",
         Command::AssignJob(_) => "assign_job",
+        Command::DuplicateJob(_) => "duplicate_job",
+        Command::Pool(Only(command)) => pools::name_of(command),
         Command::RenewLease(_) => "renew_lease",
         Command::FinishJob(FinishJob {
             result: JobResult::Probe(_),
@@ -195,15 +198,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::ChangeClip(_) => "change_clip",
         Command::DeleteClip { .. } => "delete_clip",
         Command::RenderClip { .. } => "render_clip",
-        Command::Cluster(command) => match command {
-            ClusterCommand::CreateToken(_) => "cluster_create_token",
-            ClusterCommand::AdmitNode(_) => "cluster_admit_node",
-            ClusterCommand::PlaceNode(_) => "cluster_place_node",
-            ClusterCommand::DrainNode(_) => "cluster_drain_node",
-            ClusterCommand::RemoveNode { .. } => "cluster_remove_node",
-            ClusterCommand::AddCopy(_) => "cluster_add_copy",
-            ClusterCommand::DropCopy(_) => "cluster_drop_copy",
-        },
+        Command::Cluster(command) => name_of_cluster_command(command),
         Command::Ingest(command) => match command {
             IngestCommand::Open(_) => "ingest_open",
             IngestCommand::Move(_) => "ingest_move",
@@ -261,6 +256,19 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             AccessCommand::ReplaceSecret(_) => "access_replace_secret",
             AccessCommand::SetScope(_) => "access_set_scope",
         },
+    }
+}
+
+const fn name_of_cluster_command(command: &ClusterCommand) -> &'static str {
+    match command {
+        ClusterCommand::CreateToken(_) => "cluster_create_token",
+        ClusterCommand::AdmitNode(_) => "cluster_admit_node",
+        ClusterCommand::PlaceNode(_) => "cluster_place_node",
+        ClusterCommand::DrainNode(_) => "cluster_drain_node",
+        ClusterCommand::RemoveNode { .. } => "cluster_remove_node",
+        ClusterCommand::AddCopy(_) => "cluster_add_copy",
+        ClusterCommand::DropCopy(_) => "cluster_drop_copy",
+        ClusterCommand::RevokeToken(_) => "cluster_revoke_token",
     }
 }
 
@@ -335,7 +343,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 129;
+const COMMANDS: usize = 138;
 
 fn person_id() -> PersonId {
     PersonId::derived(at_ms(0), 1, 11)
@@ -425,6 +433,7 @@ fn people_commands() -> [UserCommand; 16] {
             copies: Some(3),
             share: Some(20),
             preset: Some("prores-lt".to_owned()),
+            pools: Since(None),
         }),
         UserCommand::RemoveProject { project },
         UserCommand::SetMember(SetMember {
@@ -576,6 +585,7 @@ fn commands() -> Vec<Command> {
             job,
             epoch,
             reason: "the lease lapsed".to_owned(),
+            node: Since(None),
         }),
         Command::RetryJob { job },
         Command::CancelJob { job },
@@ -1027,7 +1037,6 @@ fn rendition() -> Rendition {
 }
 
 fn records() -> Vec<(&'static str, Record)> {
-    let rendition = rendition();
     let rendered = UnitState::Rendered {
         node: NodeId(2),
         epoch: 3,
@@ -1037,7 +1046,7 @@ fn records() -> Vec<(&'static str, Record)> {
         id: generation_id(),
         video: video_id(3),
         created_at: at_ms(0),
-        renditions: vec![rendition],
+        renditions: vec![rendition()],
         gop_frames: 50,
         segment_frames: 150,
         cuts: vec![0, 180],
@@ -1079,6 +1088,7 @@ fn records() -> Vec<(&'static str, Record)> {
         last_node: Some(NodeId(2)),
         priority: Priority::Low,
         placement: Since::default(),
+        duplicate: Since::default(),
     };
     let running = State::Running {
         node: NodeId(2),
@@ -1254,6 +1264,7 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.extend(audio_sync::commands());
     commands.push(colour_transforms::command());
     commands.extend(safety::commands());
+    commands.extend(pools::commands());
     commands
 }
 
@@ -1273,6 +1284,9 @@ fn stored_bytes_never_change() {
         );
     }
     golden.check("command_assign_job_placed", &placement::command());
+    for (name, command) in pools::extended_commands() {
+        golden.check(name, &command);
+    }
     let request = Request {
         id: Some(request_id()),
         once: Some(once()),
@@ -1296,7 +1310,8 @@ fn stored_bytes_never_change() {
     let records = records.chain(audio_sync::records());
     let records = records
         .chain(colour_transforms::records())
-        .chain(safety::records());
+        .chain(safety::records())
+        .chain(pools::records());
     for (name, record) in records.chain(notes()) {
         golden.check(&format!("record_{name}"), &record);
     }

@@ -109,6 +109,7 @@ impl Step<'_> {
             !needs_entry || !entries.is_empty(),
             Broken::ChangeWithoutEntry,
         );
+        unless(self.grants_no_pool(), Broken::ChangedWithoutRole);
         unless(
             entries.iter().all(|entry| self.is_private(entry)),
             Broken::EntryShownToOthers,
@@ -255,6 +256,15 @@ impl Step<'_> {
         })
     }
 
+    /// Whether only a project's managers have allowed a pool on it.
+    fn grants_no_pool(&self) -> bool {
+        self.before.projects().all(|old| {
+            let new = self.after.project(old.id);
+            new.is_none_or(|new| new.pools.is_subset(&old.pools))
+                || self.role(old.id) == Some(AccessLevel::Manager)
+        })
+    }
+
     fn changes(&self, project: ProjectId) -> bool {
         content(self.before, project) != content(self.after, project)
     }
@@ -370,7 +380,7 @@ fn is_of_cluster(command: &Command) -> bool {
             command,
             catalog::access::api_token::AccessCommand::OpenUpload(_)
         ),
-        Command::SetSettings { .. } | Command::Cluster(_) => true,
+        Command::SetSettings { .. } | Command::Cluster(_) | Command::Pool(_) => true,
         _ => false,
     }
 }

@@ -14,6 +14,7 @@ use catalog::access::users::{
     SetPassword, UserCommand,
 };
 use catalog::cluster::membership::ClusterCommand;
+use catalog::cluster::pool::{ChangePool, PoolCommand};
 use catalog::command::{ChangeClip, CreateClip, RenameVideo};
 use catalog::editing::audio_sync::{AudioSyncCommand, DecideAudioMatch};
 use catalog::editing::bulk_add::Addition;
@@ -41,7 +42,7 @@ use catalog::upload::OpenUpload;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::upload::resume::{AdoptOriginal, IngestCommand, OpenWithKey};
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::id::{
     BinId, BlobHash, ClipId, CommentId, GroupId, JobId, MarkerId, NodeId, PersonId, ProjectId,
     RuleId, SearchId, ShareId, StackId, StrokeId, VideoId, WebhookId,
@@ -182,9 +183,7 @@ impl Generator<'_> {
                 filename: self.rng.name(),
             }),
             // Nodes propose this command only at format level 1.
-            Command::DeleteVideo { .. }
-                if self.catalog.level() < protocol::cluster::format_level::FormatLevel::THIRD =>
-            {
+            Command::DeleteVideo { .. } if self.catalog.level() < FormatLevel::THIRD => {
                 return None;
             }
             Command::DeleteVideo { .. } => Command::DeleteVideo {
@@ -216,6 +215,7 @@ impl Generator<'_> {
             Command::Trash(Only(sample)) => Command::Trash(Only(self.trash(*sample)?)),
             Command::Share(Only(sample)) => Command::Share(Only(self.share(sample, node)?)),
             Command::Notify(Only(sample)) => Command::Notify(Only(self.notify(sample)?)),
+            Command::Pool(Only(sample)) => Command::Pool(Only(self.pool(sample, node)?)),
             Command::Rule(Only(sample)) => Command::Rule(Only(self.rule(sample)?)),
             Command::AuditCommand(Only(AuditCommand::Original { .. })) => {
                 Command::AuditCommand(Only(AuditCommand::Original {
@@ -256,7 +256,8 @@ impl Generator<'_> {
                 ClusterCommand::CreateToken(_)
                 | ClusterCommand::PlaceNode(_)
                 | ClusterCommand::DrainNode(_)
-                | ClusterCommand::RemoveNode { .. },
+                | ClusterCommand::RemoveNode { .. }
+                | ClusterCommand::RevokeToken(_),
             ) => sample.clone(),
             Command::Cluster(
                 ClusterCommand::AdmitNode(_)
@@ -267,6 +268,7 @@ impl Generator<'_> {
             | Command::CompleteUpload(_)
             | Command::AbortUpload { .. }
             | Command::AssignJob(_)
+            | Command::DuplicateJob(_)
             | Command::RenewLease(_)
             | Command::FinishJob(_)
             | Command::FailJob(_)
@@ -537,6 +539,9 @@ impl Generator<'_> {
                 locked_until: self
                     .rng
                     .maybe(4, |rng| now + Span::from_secs(86_400 * (1 + rng.below(60)))),
+                pools: Since(
+                    (self.rng.pick(self.catalog.pools())).map(|pool| [pool.name.clone()].into()),
+                ),
                 ..ChangeProject::default()
             }),
             UserCommand::SetMember(_) => {
@@ -662,6 +667,36 @@ impl Generator<'_> {
             })),
             RuleCommand::Delete { .. } => RuleCommand::Delete { rule },
             RuleCommand::Apply(_) => return None,
+        })
+    }
+
+    fn pool(&mut self, sample: &PoolCommand, node: &mut bool) -> Option<PoolCommand> {
+        if self.catalog.level() < FormatLevel::THIRD {
+            return None;
+        }
+        let change = ChangePool {
+            name: self.rng.pick(["day", "night"])?.to_owned(),
+            site: None,
+            projects: self.rng.maybe(2, |rng| [rng.project()].into()),
+            workers_max: None,
+        };
+        Some(match sample {
+            PoolCommand::CreateToken { .. } => PoolCommand::CreateToken {
+                pool: change,
+                token: blob(self.rng.fresh()),
+                expires_at: None,
+            },
+            PoolCommand::RevokeToken { .. } => PoolCommand::RevokeToken {
+                token: *self
+                    .rng
+                    .pick(self.catalog.pool(&change.name)?.tokens.keys())?,
+                pool: change.name,
+            },
+            PoolCommand::ChangePool(_) => PoolCommand::ChangePool(change),
+            PoolCommand::RemovePool { .. } => PoolCommand::RemovePool { pool: change.name },
+            PoolCommand::AdmitWorker(_)
+            | PoolCommand::RemoveWorker { .. }
+            | PoolCommand::AcceptResult(_) => return of_node(node),
         })
     }
 

@@ -1,0 +1,173 @@
+//! Samples for worker pools, duplicate attempts and node instances.
+
+use catalog::Command;
+use catalog::access::users::{ChangeProject, UserCommand};
+use catalog::cluster::membership::ClusterCommand;
+use catalog::cluster::node::{Instance, Node};
+use catalog::cluster::pool::{
+    AcceptResult, AdmitWorker, ChangePool, Departure, Pool, PoolCommand, PoolRecord, PoolToken,
+    PoolWorker,
+};
+use catalog::command::{DuplicateJob, ReleaseJob};
+use catalog::render::job::{Duplicate, Job};
+use catalog::snapshot::Record;
+use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only, Since};
+use protocol::id::NodeId;
+use protocol::job::Progress;
+use testkit::world::{at_ms, blob, node};
+
+use super::{job_id, project_id, totals};
+
+const WORKER: NodeId = NodeId(1_700_000_000_000);
+
+pub(super) const fn name_of(command: &PoolCommand) -> &'static str {
+    match command {
+        PoolCommand::CreateToken { .. } => "pool_create_token",
+        PoolCommand::RevokeToken { .. } => "pool_revoke_token",
+        PoolCommand::ChangePool(_) => "pool_change",
+        PoolCommand::RemovePool { .. } => "pool_remove",
+        PoolCommand::AdmitWorker(_) => "pool_admit_worker",
+        PoolCommand::RemoveWorker { .. } => "pool_remove_worker",
+        PoolCommand::AcceptResult(_) => "pool_accept_result",
+    }
+}
+
+pub(super) fn commands() -> impl Iterator<Item = Command> {
+    let (pool, token) = ("night".to_owned(), blob(1));
+    let change = ChangePool {
+        name: pool.clone(),
+        site: Some("farm".to_owned()),
+        projects: Some([project_id()].into()),
+        workers_max: Some(300),
+    };
+    let of_pools = [
+        PoolCommand::CreateToken {
+            pool: change.clone(),
+            token,
+            expires_at: Some(at_ms(1)),
+        },
+        PoolCommand::RevokeToken {
+            pool: pool.clone(),
+            token,
+        },
+        PoolCommand::ChangePool(change),
+        PoolCommand::RemovePool { pool },
+        PoolCommand::AdmitWorker(AdmitWorker {
+            token,
+            key: blob(2),
+            host: "blade-17".to_owned(),
+            levels: FormatLevels {
+                oldest: FormatLevel::FIRST,
+                newest: FormatLevel::THIRD,
+            },
+        }),
+        PoolCommand::RemoveWorker {
+            node: WORKER,
+            why: Departure::Lost,
+        },
+        PoolCommand::AcceptResult(AcceptResult {
+            job: job_id(),
+            epoch: 4,
+            worker: WORKER,
+            holder: NodeId(2),
+            totals: totals(),
+        }),
+    ];
+    let duplicate = DuplicateJob {
+        job: job_id(),
+        epoch: 4,
+        node: WORKER,
+        lease_until: at_ms(15_000),
+        placement: None,
+    };
+    let of_pools = of_pools
+        .into_iter()
+        .map(|command| Command::Pool(Only(command)));
+    of_pools.chain([
+        Command::DuplicateJob(Only(duplicate)),
+        Command::Cluster(ClusterCommand::RevokeToken(Only(token))),
+    ])
+}
+
+/// Older commands with the fields that pools added to them.
+pub(super) fn extended_commands() -> [(&'static str, Command); 2] {
+    let release = ReleaseJob {
+        job: job_id(),
+        epoch: 4,
+        reason: "the node was shut down".to_owned(),
+        node: Since(Some(WORKER)),
+    };
+    let allow = UserCommand::ChangeProject(ChangeProject {
+        project: project_id(),
+        pools: Since(Some(["night".to_owned()].into())),
+        ..ChangeProject::default()
+    });
+    [
+        ("command_release_attempt", Command::ReleaseJob(release)),
+        ("command_allow_pool", Command::People(Only(allow))),
+    ]
+}
+
+pub(super) fn records() -> [(&'static str, Record); 5] {
+    let token = PoolToken {
+        created_at: at_ms(0),
+        expires_at: Some(at_ms(1)),
+    };
+    let pool = Pool {
+        name: "night".to_owned(),
+        site: "farm".to_owned(),
+        projects: Some([project_id()].into()),
+        workers_max: Some(300),
+        created_at: at_ms(0),
+        tokens: [(blob(1), token)].into(),
+    };
+    let worker = PoolWorker {
+        node: WORKER,
+        pool: pool.name.clone(),
+        token: blob(1),
+        key: blob(2),
+        joined_at: at_ms(0),
+    };
+    let Some((_, Record::Job(running))) = super::records()
+        .into_iter()
+        .find(|(name, _)| *name == "job_running")
+    else {
+        panic!("there is a sample of a running job");
+    };
+    let duplicate = Since(Some(Duplicate {
+        node: WORKER,
+        lease_until: at_ms(20_000),
+        started_at: at_ms(5000),
+        progress: Progress { done: 2, total: 3 },
+        placement: None,
+    }));
+    let instance = Since(Some(Instance {
+        started_at: at_ms(0),
+        nonce: 0x1234_5678_9abc_def0,
+    }));
+    [
+        ("pool", Record::Pool(Only(PoolRecord::Pool(pool)))),
+        (
+            "pool_worker",
+            Record::Pool(Only(PoolRecord::Worker(worker))),
+        ),
+        (
+            "last_pool_worker",
+            Record::Pool(Only(PoolRecord::LastWorker(WORKER))),
+        ),
+        (
+            "job_duplicated",
+            Record::Job(Job {
+                duplicate,
+                ..running
+            }),
+        ),
+        (
+            "node_instance",
+            Record::Node(Node {
+                instance,
+                ..node(1)
+            }),
+        ),
+    ]
+}

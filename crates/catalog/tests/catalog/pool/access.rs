@@ -1,0 +1,217 @@
+//! Tests what a pool worker can read and propose.
+
+use catalog::access::users::{MoveVideos, UserCommand};
+use catalog::cluster::node::Node;
+use catalog::cluster::pool::Departure;
+use catalog::command::CreateClip;
+use catalog::editing::audio_sync::{AudioSyncRecord, FoundBy, SyncState, SyncedSound};
+use catalog::library::tags::SetLabels;
+use catalog::library::video::Video;
+use catalog::render::job::Work;
+use catalog::review::ReviewCommand;
+use catalog::snapshot::Record;
+use catalog::{Catalog, Command};
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::id::NodeId;
+use protocol::media::FrameRange;
+use protocol::subclip::Mode;
+use testkit::world::{blob, clip_id, node, video_id};
+
+use super::{Farm, LEARNER, LEASE, POOL, VOTER, announce, limit, people, remove, request, seal};
+use crate::golden::samples;
+use crate::users::project;
+
+impl Farm {
+    /// The catalogue that `worker` builds from the records that it is sent.
+    fn view_of(&self, worker: NodeId) -> Catalog {
+        let told = self.catalog.own_work(worker);
+        let view = Catalog::from_records(told.records());
+        assert_eq!(view.own_work(worker), told);
+        view
+    }
+
+    /// The numbers of the videos whose originals `worker` can read.
+    fn readable(&self, worker: NodeId) -> Vec<u64> {
+        let can_read = |number: &u64| self.catalog.can_read_original(worker, &blob(*number));
+        (1..=3).filter(can_read).collect()
+    }
+
+    fn insert(&mut self, record: Record) {
+        self.catalog = Catalog::from_records(self.catalog.records().chain([record]));
+    }
+}
+
+#[test]
+fn a_worker_is_sent_only_its_own_jobs() {
+    let mut farm = Farm::new();
+    let (own, other) = (farm.piece(1, 1), farm.piece(2, 1));
+    let (worker, neighbour) = (farm.admit(1), farm.admit(2));
+    farm.must(Command::Review(ReviewCommand::Label(SetLabels {
+        videos: vec![video_id(1)],
+        add_tags: vec!["Unannounced sequel".to_owned()],
+        remove_tags: Vec::new(),
+        add_bins: Vec::new(),
+        remove_bins: Vec::new(),
+    })));
+    farm.must(limit(&[project(1), project(2)]));
+    assert!(farm.readable(worker).is_empty());
+    farm.must(farm.assign(own, worker));
+    farm.must(farm.assign(other, neighbour));
+    assert_eq!(farm.readable(worker), [1]);
+
+    let view = farm.view_of(worker);
+    assert_eq!(view.jobs().map(|job| job.id).collect::<Vec<_>>(), [own]);
+    assert_eq!(view.videos().count(), 1);
+    assert!(view.video(video_id(1)).unwrap().labels.tags.is_empty());
+    assert_eq!(
+        view.nodes().map(|node| node.id).collect::<Vec<_>>(),
+        [VOTER, LEARNER, worker]
+    );
+    assert_eq!(
+        view.result_receivers(worker),
+        farm.catalog.result_receivers(worker)
+    );
+    let pool = view.pool(POOL).unwrap();
+    assert!(pool.tokens.is_empty() && pool.projects.is_none());
+    assert_eq!(view.projects().count() + view.people().count(), 0);
+    assert!(!view.was_removed_from_pool(worker));
+
+    farm.must(remove(worker, Departure::Lost));
+    let view = farm.view_of(worker);
+    assert!(view.was_removed_from_pool(worker));
+    assert_eq!(view.nodes().count() + view.videos().count(), 0);
+    assert!(farm.readable(worker).is_empty());
+}
+
+#[test]
+fn access_ends_as_soon_as_the_pool_loses_the_project() {
+    let moved = people(UserCommand::MoveVideos(MoveVideos {
+        videos: vec![video_id(1)],
+        to: project(2),
+    }));
+    for change in [limit(&[project(2)]), seal(1, &[]), moved] {
+        let mut farm = Farm::new();
+        farm.must(seal(2, &[]));
+        let (job, worker, other) = (farm.piece(1, 1), farm.admit(1), farm.admit(2));
+        farm.must(farm.assign(job, worker));
+        farm.must(change);
+        assert!(farm.readable(worker).is_empty());
+        let view = farm.view_of(worker);
+        assert_eq!(view.jobs().count() + view.videos().count(), 0);
+        for command in [
+            farm.renew(job, worker, LEASE),
+            farm.accept(job, worker, VOTER),
+            farm.duplicate(job, other),
+        ] {
+            assert!(farm.refusal(command).contains("not allowed"));
+        }
+        farm.must(farm.release(job, None));
+        assert!(
+            farm.refusal(farm.assign(job, worker))
+                .contains("not allowed")
+        );
+    }
+}
+
+#[test]
+fn a_synced_recording_needs_its_own_project_to_allow_the_pool() {
+    let mut farm = Farm::new();
+    let (piece, worker, video) = (farm.piece(1, 1), farm.admit(1), video_id(1));
+    farm.piece(2, 2);
+    farm.must(seal(2, &[]));
+    farm.insert(Record::SyncedSound(Only(AudioSyncRecord::Pair(
+        SyncedSound {
+            video,
+            recording: video_id(2),
+            start_ns: 0,
+            found_by: FoundBy::Timecode,
+            state: SyncState::Right,
+            is_used: true,
+        },
+    ))));
+    // A piece doesn't read the recording.
+    farm.must(farm.assign(piece, worker));
+    assert_eq!(farm.readable(worker), [1]);
+    assert!(farm.view_of(worker).video(video_id(2)).is_none());
+
+    farm.must(Command::CreateClip(CreateClip {
+        clip: clip_id(1),
+        video,
+        name: "Take".to_owned(),
+        frames: FrameRange { start: 0, end: 10 },
+        mode: Mode::Encode,
+    }));
+    farm.must(Command::RenderClip { clip: clip_id(1) });
+    let clip = farm.queued(1, Work::Clip);
+    assert!(
+        farm.refusal(farm.assign(clip, worker))
+            .contains("not allowed")
+    );
+    farm.must(seal(2, &[POOL]));
+    farm.must(farm.assign(clip, worker));
+    assert_eq!(farm.readable(worker), [1, 2]);
+    assert!(farm.view_of(worker).active_recording(video).is_some());
+}
+
+#[test]
+fn a_worker_reads_the_camera_proxy_instead_of_the_raw_file() {
+    let mut farm = Farm::new();
+    let (job, worker) = (farm.upload(1, 1), farm.admit(1));
+    farm.upload(2, 2);
+    farm.insert(Record::Video(Video {
+        shown_from: Since(Some(video_id(2))),
+        ..Video::clone(farm.catalog.video(video_id(1)).unwrap())
+    }));
+    farm.must(farm.assign(job, worker));
+    assert_eq!(farm.readable(worker), [2]);
+    farm.must(seal(2, &[]));
+    assert!(farm.readable(worker).is_empty());
+}
+
+#[test]
+fn a_pool_worker_proposes_only_for_its_own_attempts() {
+    let mut farm = Farm::new();
+    let (probe, piece) = (farm.upload(1, 1), farm.piece(2, 1));
+    let (worker, other) = (farm.admit(1), farm.admit(2));
+    let reports = |id| {
+        [
+            announce(Node { id, ..node(1) }),
+            farm.renew(piece, id, LEASE),
+            farm.fail(piece, id),
+            farm.release(piece, Some(id)),
+            farm.finish(probe, id),
+            remove(id, Departure::Left),
+        ]
+    };
+    let mut forbidden = samples();
+    forbidden.extend(reports(other));
+    forbidden.extend([
+        farm.finish(piece, worker),
+        farm.accept(piece, worker, VOTER),
+        farm.release(piece, None),
+        farm.assign(piece, worker),
+    ]);
+    let without_users = Catalog::at_level(FormatLevel::NEWEST);
+    for catalog in [&farm.catalog, &without_users] {
+        for command in reports(worker) {
+            assert!(catalog.can_propose(worker, &request(worker, 0, command.clone())));
+            assert!(!catalog.can_propose(worker, &request(other, 0, command)));
+        }
+        for command in &forbidden {
+            let asked = request(worker, 0, command.clone());
+            assert!(!catalog.can_propose(worker, &asked), "{command:?}");
+        }
+    }
+}
+
+#[test]
+fn a_permanent_worker_cannot_manage_pools_even_without_users() {
+    let (catalog, worker) = (Catalog::at_level(FormatLevel::NEWEST), NodeId(3));
+    for command in samples() {
+        let is_pool = matches!(command, Command::Pool(_));
+        assert_eq!(
+            catalog.can_propose(worker, &request(worker, 0, command)),
+            !is_pool
+        );
+    }
+}
