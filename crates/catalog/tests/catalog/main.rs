@@ -17,6 +17,7 @@ mod replay;
 mod review;
 mod safety;
 mod scheduler;
+mod scheduler_farm;
 mod script;
 mod throughput;
 mod users;

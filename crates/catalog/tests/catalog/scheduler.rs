@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::Catalog;
 use catalog::cluster::format_level::RaiseLevel;
+use catalog::cluster::node::Role;
 use catalog::command::{Command, JobResult};
 use catalog::library::video::Status;
 use catalog::render::job::{Class, State, Work};
@@ -38,6 +39,11 @@ pub(crate) fn node_view(id: u64, slots: u16) -> NodeView {
     NodeView {
         id: NodeId(id),
         name: format!("n{id}"),
+        site: String::new(),
+        role: Role::Voter,
+        pool: None,
+        joined_at: None,
+        serves_pools: true,
         slots,
         draining: false,
         can_encode: true,
@@ -45,11 +51,14 @@ pub(crate) fn node_view(id: u64, slots: u16) -> NodeView {
         disk_free_bytes: None,
         disk_reserve_bytes: 1 << 30,
         link_bytes_per_s: 100 << 20,
+        links: BTreeMap::new(),
         software_megapixels_per_s: 100,
         megapixels_per_s: 100,
         gpus: Gpus::default(),
         throughputs: Vec::new(),
         rest: None,
+        hold: None,
+        publish_problem: None,
         barred: BTreeMap::new(),
         load: Load::default(),
     }
@@ -69,6 +78,7 @@ pub(crate) fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
         },
         result_bytes: 0,
         source_bytes: 0,
+        original_bytes: 0,
         megapixels: 1000,
         workload: None,
         due: at_ms(0),
@@ -77,6 +87,7 @@ pub(crate) fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
         copies: Vec::new(),
         folder: None,
         is_unread: false,
+        pools: Vec::new(),
         wanted: false,
         project: Project::Common,
         priority: Priority::Normal,
@@ -86,20 +97,16 @@ pub(crate) fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
 pub(crate) fn view(nodes: Vec<NodeView>, jobs: Vec<WaitingJob>) -> View {
     View {
         waiting: jobs.into_iter().map(|job| (job.id, job)).collect(),
-        running: BTreeMap::new(),
         nodes: nodes.into_iter().map(|node| (node.id, node)).collect(),
-        uploads: Vec::new(),
-        rendered: Vec::new(),
         leader_since: at_ms(0),
         lease: Span::from_secs(15),
         upload_expiry: Span::from_secs(3600),
-        shares: BTreeMap::new(),
-        families: BTreeMap::new(),
+        ..View::default()
     }
 }
 
 /// All assignments as `(job number, node)`.
-fn assigned(view: &View, now: Timestamp) -> Vec<(u64, u64)> {
+pub(crate) fn assigned(view: &View, now: Timestamp) -> Vec<(u64, u64)> {
     let numbers: BTreeMap<JobId, u64> = (0..100)
         .map(|number| (JobId::derived(at_ms(0), number, 0), number))
         .collect();
@@ -146,6 +153,8 @@ pub(crate) fn carried_out(mut view: View, decisions: &[Decision], now: Timestamp
                     started_at: now,
                     priority: job.priority,
                     placement: *placement,
+                    progress_permille: 0,
+                    is_forbidden: false,
                 };
                 view.running.insert(job.id, running);
             }
@@ -160,6 +169,9 @@ pub(crate) fn carried_out(mut view: View, decisions: &[Decision], now: Timestamp
                 again.video = job.video;
                 again.due = now;
                 view.waiting.insert(job.id, again);
+            }
+            Decision::Duplicate { .. } | Decision::RemoveWorker { .. } => {
+                panic!("these views have no pools and no eligible attempts: {decision:?}")
             }
             Decision::ExpireUpload { upload } => view.uploads.retain(|open| open.id != *upload),
         }
@@ -216,6 +228,8 @@ fn views() -> impl Strategy<Value = View> {
                 started_at: at_ms(0),
                 priority: Priority::Normal,
                 placement: None,
+                progress_permille: 0,
+                is_forbidden: false,
             };
             // Add a running job only if it fits into the node's slots, because the scheduler would
             // not have assigned it otherwise.
@@ -469,6 +483,8 @@ fn an_expired_lease_is_released_one_heartbeat_late_and_frees_its_slot() {
         started_at: at_ms(0),
         priority: Priority::Normal,
         placement: None,
+        progress_permille: 0,
+        is_forbidden: false,
     };
     view.running.insert(running.id, running.clone());
     assert_eq!(plan(&view, at_ms(3999)), []);

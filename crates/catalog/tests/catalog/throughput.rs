@@ -43,7 +43,7 @@ fn measured(codec: &str, processor: Processor, megapixels_per_s: u32) -> Through
 }
 
 /// A node with one slot.
-fn cpu_node(id: u64, speed: u32) -> NodeView {
+pub(crate) fn cpu_node(id: u64, speed: u32) -> NodeView {
     NodeView {
         throughputs: vec![measured("hevc", Cpu, speed)],
         ..node_view(id, 1)
@@ -64,7 +64,7 @@ fn gpu_node(id: u64, cpu_speed: u32, gpu_speed: u32) -> NodeView {
 }
 
 /// A piece of 1000 megapixels.
-fn piece(number: u64, video: u64) -> WaitingJob {
+pub(crate) fn piece(number: u64, video: u64) -> WaitingJob {
     WaitingJob {
         workload: Some(Workload {
             product: Product::Piece,
@@ -101,12 +101,12 @@ fn slots(view: &View) -> Vec<(u64, Processor)> {
         .collect()
 }
 
-fn started(view: View) -> View {
+pub(crate) fn started(view: View) -> View {
     let decisions = plan(&view, at_ms(0));
     carried_out(view, &decisions, at_ms(0))
 }
 
-fn report_at(view: &mut View, now: Timestamp) {
+pub(crate) fn report_at(view: &mut View, now: Timestamp) {
     for node in view.nodes.values_mut() {
         node.seen_at = Some(now);
     }

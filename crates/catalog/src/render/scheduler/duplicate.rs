@@ -8,12 +8,14 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use protocol::id::NodeId;
+use protocol::job::Unit;
 use protocol::time::{Span, Timestamp};
 
 use super::Decision;
 use super::choice::{Candidate, Chooser};
 use super::obstacle::{Rules, load_of};
 use super::view::{Load, RunningJob, View};
+use crate::render::job::Kind;
 
 /// The progress of a younger attempt mostly reflects the start of its worker.
 const JUDGED_AFTER: Span = Span::from_secs(5);
@@ -29,13 +31,22 @@ const SLOTS_PER_DUPLICATE: u64 = 10;
 const ALWAYS_ALLOWED: u64 = 4;
 
 /// Whether `job` has a single attempt that is suspended or old enough to be judged.
-pub(super) fn is_eligible(view: &View, job: &RunningJob, now: Timestamp) -> bool {
-    !view.duplicates.contains_key(&job.id)
-        && (is_suspended(view, job) || now.since(job.started_at) >= JUDGED_AFTER)
+pub(super) fn is_eligible(view: &View, job: &RunningJob, kind: Kind, now: Timestamp) -> bool {
+    // A permanent node streams the first piece to early viewers while it renders. They would have to
+    // reload if another attempt won.
+    let is_streamed = matches!(
+        kind,
+        Kind::Unit {
+            unit: Unit::Piece(0),
+            ..
+        }
+    ) && !job.node.is_pool_worker();
+    let is_judged = !is_streamed && now.since(job.started_at) >= JUDGED_AFTER;
+    !view.duplicates.contains_key(&job.id) && (is_judged || is_suspended(view, job))
 }
 
 /// Whether the attempt's node is paused and keeps its jobs. A node on hold hands them back.
-pub(super) fn is_suspended(view: &View, job: &RunningJob) -> bool {
+fn is_suspended(view: &View, job: &RunningJob) -> bool {
     let node = view.nodes.get(&job.node);
     node.is_some_and(|node| node.rest.is_some() && node.hold.is_none())
 }

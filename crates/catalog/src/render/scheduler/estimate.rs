@@ -3,7 +3,7 @@
 use crate::Catalog;
 use crate::render::generation::Generation;
 use crate::render::job::{Job, Kind};
-use crate::render::plan::audio_encoded_frames;
+use crate::render::plan::{audio_encoded_frames, has_independent_audio};
 use protocol::cluster::format_level::FormatLevel;
 use protocol::cluster::throughput::{Product, SourceKind};
 use protocol::job::Unit;
@@ -92,10 +92,10 @@ pub(super) fn source_bytes(catalog: &Catalog, job: &Job, size_bytes: u64) -> u64
     let Some(probe) = probe.filter(|probe| probe.has_sample_index()) else {
         return size_bytes;
     };
-    // Nodes fetch the whole file for each piece at format level 1, and for audio below level 3.
+    // Nodes fetch the whole file for each piece at format level 1, and for cumulative audio.
     let frames = match unit {
         Unit::Piece(_) if catalog.level() >= FormatLevel::SECOND => frames_of(generation, unit),
-        Unit::Audio(number) if catalog.level() >= FormatLevel::THIRD => {
+        Unit::Audio(number) if has_independent_audio(generation, probe) => {
             audio_encoded_frames(catalog, generation, probe, number).len()
         }
         _ => return size_bytes,

@@ -11,7 +11,7 @@ use super::view::{Load, NodeView, View, WaitingJob};
 use crate::render::job::Class;
 
 /// Default for the disk space that a node keeps free, if it does not report a value.
-pub const DISK_RESERVE_MIN_BYTES: u64 = 512 << 20;
+const DISK_RESERVE_MIN_BYTES: u64 = 512 << 20;
 /// A node that reported within this time may just be restarting, so jobs that failed elsewhere wait
 /// for it.
 const RETURNS_WITHIN: Span = Span::from_secs(120);

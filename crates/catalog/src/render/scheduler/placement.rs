@@ -21,7 +21,6 @@ use protocol::id::{JobId, NodeId, VideoId};
 use protocol::job::Priority;
 
 use super::choice::{Choice, Chooser, Wait};
-pub use super::obstacle::DISK_RESERVE_MIN_BYTES;
 use super::obstacle::{Rules, busy_obstacle, disk_obstacle, load_of, standing_obstacle};
 use super::view::{Load, NodeView, Project, View, WaitingJob};
 use crate::render::job::{Class, Placement, Work};

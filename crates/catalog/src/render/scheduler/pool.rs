@@ -59,7 +59,7 @@ pub(super) fn hidden_jobs<'a>(catalog: &'a Catalog, view: &View, now: Timestamp)
     }
     let with_free_slot: BTreeSet<usize> = (view.nodes.values())
         .filter(|node| standing_obstacle(node, now).is_none())
-        .filter(|node| node.load.bulk < node.slots.into() || node.load.gpu < node.gpus.slots)
+        .filter(|node| node.load.bulk < u32::from(node.slots) || node.load.gpu < node.gpus.slots)
         .filter_map(|node| node.pool)
         .collect();
     let mut samples = Samples::default();

@@ -427,8 +427,11 @@ impl View {
         view.families = families(catalog, &view.nodes, &view.waiting);
         if catalog.level() >= FormatLevel::THIRD {
             view.duplicable = (view.running.values())
-                .filter(|job| duplicate::is_eligible(&view, job, now))
-                .filter_map(|job| Some((job.id, describe(catalog.job(job.id)?))))
+                .filter_map(|attempt| {
+                    let job = catalog.job(attempt.id)?;
+                    duplicate::is_eligible(&view, attempt, job.kind, now)
+                        .then(|| (job.id, describe(job)))
+                })
                 .collect();
         }
         for node in catalog.nodes().map(|node| node.id) {
