@@ -35,7 +35,7 @@ use super::work::{self, Outbox};
 /// Approximate initial time of the nodes' clocks.
 const START_MS: i64 = 1_795_377_600_000;
 /// Interval of status reports, as on real nodes.
-const REPORT_EVERY: Duration = Duration::from_secs(2);
+pub const REPORT_EVERY: Duration = Duration::from_secs(2);
 
 type Statuses = watch::Sender<Arc<BTreeMap<NodeId, StatusReport>>>;
 
@@ -100,6 +100,8 @@ pub struct Cluster {
     lies: bool,
     /// Whether the catalogue is too large for frequent comparisons and snapshots.
     is_large: bool,
+    /// Whether the caller simulates the nodes' work, using the hardware in [`super::pool`].
+    has_pools: bool,
 }
 
 /// A client's connection to a node, with a token that is cancelled when the node fails.
@@ -126,6 +128,7 @@ impl Cluster {
             start: Instant::now(),
             lies,
             is_large: false,
+            has_pools: false,
         }
     }
 
@@ -134,6 +137,14 @@ impl Cluster {
         Self {
             is_large: true,
             ..Self::new(shared, false)
+        }
+    }
+
+    /// Creates a large cluster whose nodes neither render nor publish by themselves.
+    pub fn for_pools(shared: &Shared) -> Self {
+        Self {
+            has_pools: true,
+            ..Self::large(shared)
         }
     }
 
@@ -317,20 +328,21 @@ impl Cluster {
             origin: self.origin.clone(),
             shared: self.shared.clone(),
         };
-        let until = stop.clone();
-        tokio::spawn(async move { until.run_until_cancelled(work::run(here)).await });
+        let mut node = node_record(id, address, levels, Role::Voter);
+        if self.has_pools {
+            node = super::pool::equip_voter(node);
+        } else {
+            tokio::spawn(stop.clone().run_until_cancelled_owned(work::run(here)));
+        }
         let (watched, until) = (self.clone(), stop.clone());
         let copy = handle.clone();
         tokio::spawn(async move { until.run_until_cancelled(watched.watch(copy)).await });
         let (reporter, until) = (self.clone(), stop.clone());
         tokio::spawn(async move { until.run_until_cancelled(reporter.report(id)).await });
-        let announcer = handle.clone();
-        let until = stop.clone();
-        tokio::spawn(async move {
-            until
-                .run_until_cancelled(announce(announcer, id, address, levels, Role::Voter))
-                .await
-        });
+        tokio::spawn(
+            stop.clone()
+                .run_until_cancelled_owned(announce(handle.clone(), node)),
+        );
         let process = Process {
             handle,
             alive,
@@ -343,8 +355,8 @@ impl Cluster {
         machine.process = Some(process);
     }
 
-    /// Starts or restarts a worker without a replica.
-    pub fn start_worker(&self, id: NodeId) {
+    /// Connects a worker without a replica to the cluster. It does no work by itself.
+    pub fn connect_worker(&self, id: NodeId) -> Contact {
         self.log_event(&format!("start worker {id}"));
         let (alive, stop) = (Alive::new(), CancellationToken::new());
         let options = RemoteOptions {
@@ -360,36 +372,37 @@ impl Cluster {
             remember: Arc::new(|_| ()),
         };
         let (handle, service) = open_remote(options, self.net.wire(id, &alive));
-        let address = format!("node-{id}");
         self.net
-            .enter(id, handle.clone(), alive.clone(), address.clone());
-        let outbox = {
-            let mut state = self.state();
-            let before = state.workers.remove(&id);
-            let outbox = before.map(|before| before.outbox).unwrap_or_default();
-            let worker = Worker {
-                handle: handle.clone(),
-                alive,
-                stop: stop.clone(),
-                outbox: outbox.clone(),
-            };
-            state.workers.insert(id, worker);
-            outbox
+            .enter(id, handle.clone(), alive.clone(), format!("node-{id}"));
+        let mut state = self.state();
+        let before = state.workers.remove(&id);
+        let worker = Worker {
+            handle: handle.clone(),
+            alive,
+            stop: stop.clone(),
+            outbox: before.map(|before| before.outbox).unwrap_or_default(),
         };
+        state.workers.insert(id, worker);
+        tokio::spawn(service.run(stop.clone()));
+        Contact { handle, stop }
+    }
+
+    /// Starts or restarts a worker without a replica.
+    pub fn start_worker(&self, id: NodeId) {
+        let Contact { handle, stop } = self.connect_worker(id);
         let here = work::NodeContext {
             catalog: handle.clone(),
-            outbox,
+            outbox: self.state().workers[&id].outbox.clone(),
             origin: self.origin.clone(),
             shared: self.shared.clone(),
         };
-        let levels = FormatLevels::OWN;
+        let node = node_record(id, format!("node-{id}"), FormatLevels::OWN, Role::Worker);
         let reporter = self.clone();
-        tokio::spawn(service.run(stop.clone()));
         tokio::spawn(stop.run_until_cancelled_owned(async move {
             tokio::join!(
                 work::run(here),
                 reporter.report_worker(id),
-                announce(handle, id, address, levels, Role::Worker)
+                announce(handle, node)
             )
         }));
     }
@@ -432,25 +445,32 @@ impl Cluster {
     /// Periodically sends a worker's status reports to all machines.
     async fn report_worker(self, id: NodeId) {
         loop {
-            let peers: Vec<(NodeId, Statuses, Clock)> = {
-                let state = self.state();
-                let peers = state.machines.iter().filter_map(|(&peer, machine)| {
-                    let process = machine.process.as_ref()?;
-                    Some((peer, process.statuses.clone(), self.clock(&machine.off_ms)))
-                });
-                peers.collect()
-            };
-            for (peer, statuses, clock) in peers {
-                if let Some(delay) = self.net.passes(id, peer) {
-                    tokio::spawn(async move {
-                        sleep(delay).await;
-                        statuses.send_modify(|reports| {
-                            Arc::make_mut(reports).insert(id, status_report(id, clock()));
-                        });
-                    });
-                }
-            }
+            self.send_report(&status_report(id, self.now()));
             sleep(REPORT_EVERY).await;
+        }
+    }
+
+    /// Sends a worker's status report to all machines, which date it by their own clocks.
+    pub fn send_report(&self, report: &StatusReport) {
+        let peers: Vec<(NodeId, Statuses, Clock)> = {
+            let state = self.state();
+            let peers = state.machines.iter().filter_map(|(&peer, machine)| {
+                let process = machine.process.as_ref()?;
+                Some((peer, process.statuses.clone(), self.clock(&machine.off_ms)))
+            });
+            peers.collect()
+        };
+        for (peer, statuses, clock) in peers {
+            if let Some(delay) = self.net.passes(report.node, peer) {
+                let mut report = report.clone();
+                tokio::spawn(async move {
+                    sleep(delay).await;
+                    report.at = clock();
+                    statuses.send_modify(|reports| {
+                        Arc::make_mut(reports).insert(report.node, report);
+                    });
+                });
+            }
         }
     }
 
@@ -684,7 +704,7 @@ fn copy_files(from: &Path, to: &Path) {
     }
 }
 
-async fn announce(handle: Handle, id: NodeId, address: String, levels: FormatLevels, role: Role) {
+pub fn node_record(id: NodeId, address: String, levels: FormatLevels, role: Role) -> Node {
     let program = "0.1.0".to_owned();
     // The release that has only format level 1 doesn't list format levels in its version.
     let version = if levels.newest == FormatLevel::FIRST {
@@ -692,7 +712,7 @@ async fn announce(handle: Handle, id: NodeId, address: String, levels: FormatLev
     } else {
         Version { program, levels }.to_string()
     };
-    let node = Node {
+    Node {
         name: format!("node-{id}"),
         site: if id.0.is_multiple_of(2) {
             "even"
@@ -706,7 +726,10 @@ async fn announce(handle: Handle, id: NodeId, address: String, levels: FormatLev
         address,
         no_replica: Since(role == Role::Worker),
         ..render_node(id)
-    };
+    }
+}
+
+pub async fn announce(handle: Handle, node: Node) {
     let command = Command::AnnounceNode {
         node: Box::new(node),
     };

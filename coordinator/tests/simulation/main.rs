@@ -15,6 +15,7 @@ mod faults;
 mod history;
 mod net;
 mod permissions;
+mod pool;
 mod random;
 mod system;
 mod work;

@@ -1,0 +1,68 @@
+//! The cost model: assumed hardware, and the time of each step for 1080p30 H.264 at 14 Mbit/s.
+//!
+//! "Measured" figures are from a virtual machine with 2 cores, and name their row in
+//! `docs/internals/performance.md` if they have one. Scheduling, commits and the workers' updates
+//! have no figure here: the real code runs over the simulated network, whose delays of 0.2 to 4 ms
+//! make a commit several times slower than the measured 1.13 ms.
+
+/// Assumed: each machine has 8 cores. A job runs on one core, even if others are idle.
+pub const CORES: u16 = 8;
+/// The default for 8 cores.
+pub const WORKER_SLOTS: u16 = 5;
+/// Assumed: voters keep half of their cores for transfers and verification.
+pub const VOTER_SLOTS: u16 = 2;
+/// Assumed: 1 Gbit/s, of which the measured 478 of 500 Mbit/s are usable.
+pub const WORKER_BYTES_PER_S: u64 = 119_000_000;
+/// Measured: "1 GiB, datagrams of 1452 bytes". It needs a link of 10 Gbit/s. All of a voter's
+/// traffic shares this rate: originals, results and writes to the origin.
+pub const VOTER_BYTES_PER_S: u64 = 512_000_000;
+
+/// Measured: the median time until a new worker has joined.
+pub const JOIN_MS: u64 = 900;
+/// Assumed: testing the encoders takes the rest of the 2 s target for a worker's first job.
+pub const ENCODER_TRIAL_MS: u64 = 1100;
+/// Measured: a cold worker process that writes a poster, as an upper bound for its start.
+pub const PROCESS_START_MS: u64 = 230;
+/// Assumed: short files take up to 80 ms, but an hour has a much larger index.
+pub const PROBE_MS: u64 = 1000;
+/// Measured: "ladder with the source as top rendition", 34.5 s on 2 cores for 60 s.
+pub const PIECE_MS_PER_S: u64 = 1150;
+/// Assumed: 2 s for a minute of stereo AAC.
+pub const AUDIO_MS_PER_S: u64 = 34;
+/// Measured: "six posters".
+pub const POSTERS_MS: u64 = 350;
+/// Measured: "thumbnail sprite sheet, CPU time", and assumed to grow with the duration.
+pub const SPRITES_MS_PER_MINUTE: u64 = 260;
+
+pub const SOURCE_KBPS: u64 = 14_000;
+/// Measured: "bit rate of the same" for 720p and 360p. The top rendition is a copy of the source.
+pub const LOWER_RENDITIONS_KBPS: u64 = 2472 + 684;
+/// Assumed: each worker fetches the file's first chunk, and an index that spans its last two.
+pub const INDEX_CHUNKS: u64 = 3;
+/// The number of chunks that a job fetches at once, as in the job runner.
+pub const CHUNKS_AT_ONCE: usize = 4;
+
+/// Assumed: a receiver verifies results one after another on a single core.
+pub const VERIFY_BYTES_PER_S: u64 = 400_000_000;
+/// Assumed: a voter's disk is a SATA SSD, and the original is in the page cache.
+pub const DISK_BYTES_PER_S: u64 = 400_000_000;
+/// Assumed: for each file of a result.
+pub const FSYNC_MS: u64 = 5;
+/// Assumed: one request to an object store.
+pub const ORIGIN_REQUEST_MS: u64 = 20;
+
+/// The following are the publisher's own constants and request counts.
+pub const PUBLISHER_POLL_MS: u64 = 50;
+pub const UNITS_AT_ONCE: usize = 16;
+
+/// Sequential requests for a unit: a lookup, a write and a check for every four objects, and four
+/// for the manifest and the origin's marker.
+pub const fn unit_requests(objects: u64) -> u64 {
+    1 + 2 * objects.div_ceil(4) + 4
+}
+
+/// Sequential requests for the playlists, if no manifest was read in advance: 32 manifests at once,
+/// 12 playlists and the origin's marker.
+pub const fn playlist_requests(units: u64) -> u64 {
+    units.div_ceil(32) + 12 + 1
+}
