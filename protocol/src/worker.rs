@@ -24,7 +24,7 @@ use crate::failure::Failure;
 use crate::gpu::{Comparison, Gpu};
 use crate::job::Progress;
 use crate::media::probe::Probe;
-use crate::media::{FrameRange, Rendition, Resolution};
+use crate::media::{FrameRange, Rendition, Resolution, waveform};
 use crate::preset::{Lut, Preset};
 use crate::subclip::Mode;
 
@@ -248,16 +248,40 @@ pub struct AudioTask {
     pub segment_ns: u64,
     /// Start times of the video segments in nanoseconds; empty if they have a fixed length.
     pub cuts_ns: Vec<u64>,
-    /// AAC frames to output, out of [`AudioTask::frames_in_all`]. All earlier frames are encoded
-    /// too: the output of an encoder depends on its previous input, and a fresh encoder would cause
-    /// an audible seam between two pieces.
+    /// AAC frames to output, out of [`AudioTask::frames_in_all`].
     pub frames: Range<u64>,
     /// Number of AAC frames in the whole video.
     pub frames_in_all: u64,
+    /// Whether only `frames` and a short pre-roll are encoded. Otherwise all earlier frames are
+    /// encoded too, and discarded. It must be the same for all pieces of a video.
+    pub is_independent: bool,
 }
 
 impl AudioTask {
-    /// Whether this is the last piece. It decodes all audio, so it also computes the waveform.
+    /// Samples in an AAC frame (ISO/IEC 14496-3, 4.5.2.1.1).
+    pub const FRAME_SAMPLES: u64 = 1024;
+
+    /// Samples per bucket at the finest zoom level of the video's waveform.
+    pub fn samples_per_bucket(&self) -> u32 {
+        waveform::samples_per_bucket(self.frames_in_all.saturating_mul(Self::FRAME_SAMPLES))
+    }
+
+    /// The samples whose waveform this piece computes, if any. An independent piece computes the
+    /// buckets that start in it. Otherwise, the last piece computes all buckets.
+    pub fn waveform_samples(&self) -> Option<Range<u64>> {
+        let length = self.frames_in_all.saturating_mul(Self::FRAME_SAMPLES);
+        if !self.is_independent {
+            return self.is_last().then_some(0..length);
+        }
+        let bucket = u64::from(self.samples_per_bucket());
+        let boundary = |frame: u64| {
+            let sample = frame.saturating_mul(Self::FRAME_SAMPLES);
+            sample.div_ceil(bucket).saturating_mul(bucket).min(length)
+        };
+        Some(boundary(self.frames.start)..boundary(self.frames.end))
+    }
+
+    /// Whether this is the last piece.
     pub fn is_last(&self) -> bool {
         self.frames.end >= self.frames_in_all
     }

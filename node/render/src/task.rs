@@ -10,6 +10,7 @@ use catalog::Catalog;
 use catalog::library::video::Video;
 use catalog::render::generation::Generation;
 use catalog::render::job::{Job, Kind};
+use catalog::render::plan::has_independent_audio;
 use catalog::render::scheduler::estimate::{self, Workload};
 use protocol::cluster::throughput::Processor;
 use protocol::failure::{Failure, FailureClass};
@@ -107,10 +108,15 @@ impl AttemptTask {
 
     /// Whether the worker reads only part of the video, seeking by the container's index.
     pub fn reads_a_part(&self) -> bool {
-        matches!(&self.task, Task::Ladder(task)
-            if task.by_index
-                && task.probe.has_sample_index()
-                && task.frames.len() < task.probe.video.frames)
+        match &self.task {
+            Task::Ladder(task) => {
+                task.by_index
+                    && task.probe.has_sample_index()
+                    && task.frames.len() < task.probe.video.frames
+            }
+            Task::Audio(task) => task.is_independent,
+            _ => false,
+        }
     }
 
     /// Whether the worker encodes the first frames of the video, which are playable before it
@@ -295,6 +301,7 @@ pub(super) fn audio(
         segment_ns,
         frames: boundary(range.start)..end,
         frames_in_all,
+        is_independent: has_independent_audio(generation, probe),
     })
 }
 

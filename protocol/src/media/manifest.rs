@@ -230,9 +230,13 @@ pub struct Manifest {
     /// Thumbnails of the frames in the video tracks.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sheets: Vec<Sheet>,
-    /// One waveform per audio track.
+    /// One waveform per audio track, in the last audio piece. If earlier pieces have
+    /// [`Self::partial_peaks`], it covers only this piece.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub peaks: Vec<Peaks>,
+    /// The waveforms of an independent audio piece that is not the last.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub partial_peaks: Vec<Peaks>,
     /// The complete output of the demuxer as JSON; part of the stills.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub raw_probe: Option<Object>,
@@ -255,7 +259,7 @@ impl Manifest {
         let stills = self.stills.iter().map(|still| &still.object);
         let proxy = self.proxy.iter().map(|proxy| &proxy.object);
         let sheets = self.sheets.iter().map(|sheet| &sheet.object);
-        let peaks = self.peaks.iter().map(|peaks| &peaks.object);
+        let peaks = self.all_peaks().map(|peaks| &peaks.object);
         let texts = self.subtitles.iter().flat_map(|track| &track.segments);
         inits
             .chain(segments)
@@ -266,6 +270,11 @@ impl Manifest {
             .chain(proxy)
             .chain(&self.raw_probe)
             .chain(texts.map(|segment| &segment.object))
+    }
+
+    /// All waveform files, whole or partial.
+    pub fn all_peaks(&self) -> impl Iterator<Item = &Peaks> {
+        self.peaks.iter().chain(&self.partial_peaks)
     }
 
     pub fn size_bytes(&self) -> u64 {

@@ -4,6 +4,7 @@ pub mod isobmff;
 pub mod manifest;
 pub mod probe;
 pub mod timecode;
+pub mod waveform;
 
 use std::fmt;
 

@@ -7,7 +7,7 @@ pub mod finished_jobs;
 pub mod generation;
 pub mod job;
 pub(crate) mod passthrough;
-pub(crate) mod plan;
+pub mod plan;
 pub mod priority;
 pub mod quarantine;
 pub(crate) mod republish;

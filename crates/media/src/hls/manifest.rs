@@ -163,10 +163,10 @@ fn check(unit: Unit, manifest: &Manifest) -> Result<(), Error> {
 
 fn check_outlines(unit: Unit, manifest: &Manifest) -> Result<(), Error> {
     let content = |problem| Err(Error::Content { unit, problem });
-    if !manifest.peaks.is_empty() && !matches!(unit, Unit::Audio(_)) {
+    if manifest.all_peaks().next().is_some() && !matches!(unit, Unit::Audio(_)) {
         return content("waveforms");
     }
-    for peaks in &manifest.peaks {
+    for peaks in manifest.all_peaks() {
         check_object(&peaks.object, &[Kind::Peaks])?;
         // Require the name of a track that was already validated, because the name is written to
         // the waveform index.

@@ -17,3 +17,4 @@ pub mod shifted_waveform;
 pub mod steering;
 pub mod subclip;
 pub mod subtitles;
+pub mod waveform;

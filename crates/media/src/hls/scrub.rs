@@ -18,6 +18,7 @@ use protocol::job::Unit;
 use protocol::media::manifest::{Manifest, Sheet};
 
 use super::names;
+use super::waveform::{self, Waveform};
 
 /// Names and texts of all indexes. The rendered video ends at `end_ns`.
 pub fn indexes(manifests: &BTreeMap<Unit, Manifest>, end_ns: u64) -> Vec<(String, String)> {
@@ -105,9 +106,9 @@ fn clock(ms: u64) -> String {
 }
 
 fn outlines(manifests: &BTreeMap<Unit, Manifest>) -> Outlines {
-    let track = |peaks: &protocol::media::manifest::Peaks| Outline {
+    let track = |peaks: &Waveform| Outline {
         track: peaks.track.clone(),
-        url: peaks.object.name.clone(),
+        url: peaks.name.clone(),
         sample_rate: peaks.sample_rate,
         channels: peaks.channels,
         levels: (peaks.levels.iter())
@@ -119,11 +120,7 @@ fn outlines(manifests: &BTreeMap<Unit, Manifest>) -> Outlines {
             .collect(),
     };
     Outlines {
-        // Waveforms are part of the last audio piece.
-        tracks: (manifests.values())
-            .flat_map(|manifest| &manifest.peaks)
-            .map(track)
-            .collect(),
+        tracks: waveform::list(manifests).iter().map(track).collect(),
     }
 }
 

@@ -7,9 +7,10 @@
 )]
 
 use protocol::http::playback::scrub::{Outline, OutlineLevel};
-use protocol::media::manifest::{PeakLevel, Peaks};
+use protocol::media::manifest::PeakLevel;
 
 use super::audio_sync::{OUTLINE, RecordingOffset};
+use super::waveform::Waveform;
 
 /// Size of a zoom level's header: version, flags, sample rate, samples per bucket, bucket count and
 /// channel count, four bytes each (`audiowaveform` version 2).
@@ -40,12 +41,12 @@ impl LevelRange {
 }
 
 /// Size of a bucket in bytes: the minimum and maximum sample of each channel.
-fn bucket(peaks: &Peaks) -> usize {
+fn bucket(peaks: &Waveform) -> usize {
     2 * usize::from(peaks.channels.max(1))
 }
 
 /// The entry of a recording's waveform in the index of a video that lasts `length` samples.
-pub fn entry(peaks: &Peaks, placed: RecordingOffset, length: u64) -> Outline {
+pub fn entry(peaks: &Waveform, placed: RecordingOffset, length: u64) -> Outline {
     let mut offset = 0;
     let levels = peaks.levels.iter().map(|level| {
         let cut = LevelRange::new(level, placed, length);
@@ -67,7 +68,12 @@ pub fn entry(peaks: &Peaks, placed: RecordingOffset, length: u64) -> Outline {
 }
 
 /// Builds the shifted waveform from the recording's waveform `data`; `None` if `data` is truncated.
-pub fn moved(data: &[u8], peaks: &Peaks, placed: RecordingOffset, length: u64) -> Option<Vec<u8>> {
+pub fn moved(
+    data: &[u8],
+    peaks: &Waveform,
+    placed: RecordingOffset,
+    length: u64,
+) -> Option<Vec<u8>> {
     let mut moved = Vec::new();
     let bucket = bucket(peaks);
     for level in &peaks.levels {
@@ -92,20 +98,16 @@ pub fn moved(data: &[u8], peaks: &Peaks, placed: RecordingOffset, length: u64) -
 
 #[cfg(test)]
 mod tests {
-    use protocol::id::{BlobHash, GenerationId};
-    use protocol::media::manifest::Object;
+    use protocol::id::GenerationId;
     use protocol::time::Timestamp;
 
     use super::*;
 
     #[test]
     fn a_waveform_begins_where_the_recording_does() {
-        let peaks = Peaks {
-            object: Object {
-                name: "audio/peaks.dat".to_owned(),
-                size_bytes: 34,
-                blake3: BlobHash::from_bytes([7; 32]),
-            },
+        let peaks = Waveform {
+            name: "audio/peaks.dat".to_owned(),
+            parts: Vec::new(),
             track: "audio".to_owned(),
             sample_rate: 48_000,
             channels: 1,

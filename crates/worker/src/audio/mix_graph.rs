@@ -1,6 +1,7 @@
 //! Routes the decoded audio tracks to the encoders of the renditions that contain them.
 
 use std::f32::consts::FRAC_1_SQRT_2;
+use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
 use gst::prelude::*;
@@ -22,6 +23,8 @@ const BLOCK: usize = 48_000;
 
 /// The audio tracks of a source, and the mixes made from them.
 pub(super) struct MixGraph {
+    /// Position of the first encoded sample on the video's timeline.
+    start: u64,
     tracks: Vec<Track>,
     outputs: Vec<Mix>,
 }
@@ -47,19 +50,20 @@ struct Mix {
     mixer: Mixer,
     /// `None` if the mix cannot clip, because it is a single track of at most two channels.
     limiter: Option<Limiter>,
-    /// Builds the waveform of the whole track. Only the job for the last piece has one, because
-    /// only that job decodes all samples.
-    waveform: Option<PeakBuilder>,
+    /// Position of the next sample for the encoder on the video's timeline.
+    position: u64,
+    /// The waveform, if this piece computes one, and the samples that it covers.
+    waveform: Option<(PeakBuilder, Range<u64>)>,
     source: gst_app::AppSrc,
 }
 
 impl MixGraph {
-    /// Creates the graph. `encoders` has one entry per output of the task, and every track has
-    /// `length` samples.
+    /// Creates the graph. `encoders` has one entry per output of the task, and they get the
+    /// range `samples` of the video's timeline.
     pub(super) fn new<'a>(
         task: &AudioTask,
         encoders: impl Iterator<Item = &'a Running>,
-        length: u64,
+        samples: &Range<u64>,
     ) -> Result<Self, Failure> {
         let track = |position| {
             let facts = task.probe.audio.get(usize::from(position));
@@ -71,7 +75,7 @@ impl MixGraph {
                     .filter(|_| is_pcm)
                     .and_then(|facts| channels::speakers(&facts.layout, facts.channels.into())),
                 only_container: is_pcm && is_movie,
-                timeline: Timeline::new(length),
+                timeline: Timeline::new(samples.end - samples.start),
                 downmix: None,
             }
         };
@@ -86,14 +90,28 @@ impl MixGraph {
                 tracks: output.tracks.clone(),
                 mixer: Mixer::new(output.tracks.len()),
                 limiter: (has_surround || output.tracks.len() > 1).then(Limiter::default),
-                waveform: (task.is_last()).then(|| PeakBuilder::new(length, CHANNELS, SAMPLE_RATE)),
+                position: samples.start,
+                waveform: task.waveform_samples().map(|range| {
+                    (
+                        PeakBuilder::new(task.samples_per_bucket(), CHANNELS, SAMPLE_RATE),
+                        range,
+                    )
+                }),
                 source: source.map_err(|_| internal("the encoder has no appsrc"))?,
             })
         });
         Ok(Self {
+            start: samples.start,
             tracks: task.tracks().into_iter().map(track).collect(),
             outputs: outputs.collect::<Result<_, Failure>>()?,
         })
+    }
+
+    /// Prepares for a new decoder, which fills all tracks up to sample `end` of the video.
+    pub(super) fn restart(&mut self, end: u64) {
+        for track in &mut self.tracks {
+            track.timeline.restart(end - self.start);
+        }
     }
 
     /// Whether all tracks are complete.
@@ -118,6 +136,7 @@ impl MixGraph {
         let downmix = track.downmix(caps)?;
         let stereo = downmix.apply(samples);
         let is_mono = downmix.channels() == 1;
+        let at = at.map(|at| at.saturating_sub_unsigned(self.start));
         let placed = track.timeline.place(at, (stereo.len() / 2) as u64);
         let from = usize::try_from(placed.skip)
             .unwrap_or(usize::MAX)
@@ -145,7 +164,7 @@ impl MixGraph {
         Ok(())
     }
 
-    /// Pads all tracks with silence to the end of the video, flushes the encoders, and returns the
+    /// Pads all tracks with silence to their end, flushes the encoders, and returns the
     /// waveforms of all renditions.
     pub(super) fn finish(
         &mut self,
@@ -167,7 +186,7 @@ impl MixGraph {
             push(&output.source, &vec![0.0; flush_samples])?;
             let ended = output.source.end_of_stream();
             ended.map_err(|error| internal(&error.to_string()))?;
-            let Some(waveform) = output.waveform.take() else {
+            let Some((waveform, _)) = output.waveform.take() else {
                 continue;
             };
             let (file, levels) = waveform.finish();
@@ -222,8 +241,14 @@ impl Mix {
     }
 
     fn push(&mut self, samples: &[f32]) -> Result<(), Failure> {
-        if let Some(waveform) = &mut self.waveform {
-            waveform.add(samples);
+        let start = self.position;
+        self.position += (samples.len() / 2) as u64;
+        if let Some((waveform, range)) = &mut self.waveform {
+            let index = |at: u64| {
+                let before = at.clamp(start, self.position) - start;
+                usize::try_from(before * 2).unwrap_or(samples.len())
+            };
+            waveform.add(&samples[index(range.start)..index(range.end)]);
         }
         push(&self.source, samples)
     }

@@ -1,8 +1,14 @@
 //! Encodes audio to AAC that starts with the first frame of the video and ends with the last.
 //!
-//! To encode one piece of a track, the encoder also gets everything before the piece, and the
-//! output for that part is discarded. The AAC frames are then identical to those of a single pass,
-//! whatever state the encoder keeps and however the file is read.
+//! To encode one piece of a track, the encoder also gets audio before and after the piece, and the
+//! output for those parts is discarded. A cumulative piece gets everything before it, so its AAC
+//! frames are identical to those of a single pass.
+//!
+//! An independent piece gets only a pre-roll, on the same grid of AAC frames. Its first frame
+//! overlaps the last frame of the previous piece, and their aliasing only cancels if both encoders
+//! chose matching windows. The choice depends only on the nearby samples, so both pieces must
+//! decode identical samples around the seam. An AAC decoder's output depends on where it started
+//! (noise substitution), so a piece switches to a new decoder where the next pre-roll starts.
 //!
 //! One pipeline decodes all tracks in a single pass over the file; one pipeline for each rendition
 //! encodes. In between, [`Timeline`] puts every sample at the position of its timestamp, so that
@@ -20,6 +26,7 @@ mod timeline;
 mod track;
 pub mod waveform;
 
+use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -33,17 +40,21 @@ pub(super) use self::timeline::Timeline;
 use self::mix_graph::MixGraph;
 use self::track::AacTrack;
 use super::input::Input;
+use super::input::audio_reader::AudioReader;
 use super::output::Output;
 use super::pipeline::{Pipeline, Running, Selection, internal, stream_time, wake};
 
 const SAMPLE_RATE: u32 = 48_000;
 const CHANNELS: u16 = 2;
 /// Samples in an AAC frame (ISO/IEC 14496-3, 4.5.2.1.1).
-const FRAME: u64 = 1024;
+const FRAME: u64 = AudioTask::FRAME_SAMPLES;
 /// The encoder's first frame contains only its delay (priming) and is dropped.
 const PRIMING_FRAMES: u64 = 1;
 /// AAC frames that are encoded after a piece, because the last frames of the piece depend on them.
 const TRAILING_FRAMES: u64 = 8;
+/// AAC frames that are encoded before an independent piece. In these two seconds, the limiter and
+/// the encoder's rate control settle.
+const PRE_ROLL_FRAMES: u64 = 96;
 /// Coded frames that are searched for the earliest presentation time; more than any reorder depth.
 const ORIGIN_FRAMES: u32 = 40;
 
@@ -56,14 +67,20 @@ pub(super) fn run(
 ) -> Result<Manifest, Failure> {
     let video = &task.probe.video;
     let duration_ns = video.frame_rate.frame_to_ns(video.frames);
-    let frames = task.frames.end.saturating_add(TRAILING_FRAMES);
-    let frames = frames.min(task.frames_in_all);
+    let samples = encoded_samples(task);
+    let frames = (samples.end - samples.start) / FRAME;
 
     let mut encoders = Vec::new();
     let encode = pipeline::encode(task.kbps);
     for wanted in &task.outputs {
         let encode = Running::build(&encode)?;
-        let track = Arc::new(AacTrack::new(task, wanted, output, duration_ns));
+        let track = Arc::new(AacTrack::new(
+            task,
+            wanted,
+            output,
+            duration_ns,
+            samples.start / FRAME,
+        ));
         track.attach(&encode.sink(0)?, encode.failure_slot());
         encode.play()?;
         encoders.push((encode, track));
@@ -75,30 +92,20 @@ pub(super) fn run(
         done.min().unwrap_or(0)
     };
 
-    let mix_graph = MixGraph::new(
-        task,
-        encoders.iter().map(|(encode, _)| encode),
-        frames * FRAME,
-    )?;
+    let mix_graph = MixGraph::new(task, encoders.iter().map(|(encode, _)| encode), &samples)?;
     let mix_graph = Arc::new(Mutex::new(mix_graph));
-    let tracks = task.tracks();
-    let description = pipeline::decode(&task.probe, &task.outputs)?;
     let input = Input::new(input, &task.probe);
-    let (decode, clocks) = input.open_audio(&description, &tracks)?;
-    for (index, (track, clock)) in tracks.iter().zip(clocks).enumerate() {
-        mix_graph::connect(&decode, index, *track, clock, &mix_graph)?;
-    }
-    decode.run(|| {
-        progress(done(&encoders), frames);
-        !lock(&mix_graph).is_full()
+    decode_into(&mix_graph, task, input, &mut || {
+        progress(done(&encoders), frames)
     })?;
-    drop(decode);
     let peaks = lock(&mix_graph).finish(task, output)?;
 
-    let mut manifest = Manifest {
-        peaks,
-        ..Manifest::default()
-    };
+    let mut manifest = Manifest::default();
+    if task.is_last() {
+        manifest.peaks = peaks;
+    } else {
+        manifest.partial_peaks = peaks;
+    }
     for (encode, _) in &encoders {
         encode.run(|| {
             progress(done(&encoders), frames);
@@ -110,6 +117,67 @@ pub(super) fn run(
         manifest.tracks.push(track.finish()?);
     }
     Ok(manifest)
+}
+
+/// The samples that the encoders get: the piece with its pre-roll and post-roll.
+fn encoded_samples(task: &AudioTask) -> Range<u64> {
+    let start = if task.is_independent {
+        pre_roll_start(task.frames.start)
+    } else {
+        0
+    };
+    // The last bucket of the waveform can end after the piece.
+    let waveform_end = task.waveform_samples().map_or(0, |samples| samples.end);
+    let end = task.frames.end.max(waveform_end.div_ceil(FRAME));
+    start..end.saturating_add(TRAILING_FRAMES).min(task.frames_in_all) * FRAME
+}
+
+/// The first sample of the pre-roll of an independent piece that starts with the AAC frame `frame`.
+fn pre_roll_start(frame: u64) -> u64 {
+    frame.saturating_sub(PRE_ROLL_FRAMES) * FRAME
+}
+
+/// Decodes the samples that `task` needs into `mix_graph`.
+fn decode_into(
+    mix_graph: &Arc<Mutex<MixGraph>>,
+    task: &AudioTask,
+    input: Input<'_>,
+    tick: &mut dyn FnMut(),
+) -> Result<(), Failure> {
+    let tracks = task.tracks();
+    let description = pipeline::decode(&task.probe, &task.outputs)?;
+    let connect = |decode: &Running, clocks: Vec<_>| {
+        let mut sinks = tracks.iter().zip(clocks).enumerate();
+        sinks.try_for_each(|(index, (track, clock))| {
+            mix_graph::connect(decode, index, *track, clock, mix_graph)
+        })
+    };
+    let mut run = |decode: Running| {
+        decode.run(|| {
+            tick();
+            !lock(mix_graph).is_full()
+        })
+    };
+    let reader = task.is_independent.then(|| AudioReader::of(input, &tracks));
+    let Some(reader) = reader.transpose()?.flatten() else {
+        // Decode from the start. The mix graph discards the samples before the pre-roll.
+        let (decode, clocks) = input.open_audio(&description, &tracks)?;
+        connect(&decode, clocks)?;
+        return run(decode);
+    };
+    let samples = encoded_samples(task);
+    let switch = if task.is_last() {
+        samples.end
+    } else {
+        pre_roll_start(task.frames.end)
+    };
+    for span in [samples.start..switch, switch..samples.end] {
+        if !span.is_empty() {
+            lock(mix_graph).restart(span.end);
+            run(reader.play(&description, &span, connect)?)?;
+        }
+    }
+    Ok(())
 }
 
 /// Stream time of the first displayed video frame. Audio is placed relative to it.

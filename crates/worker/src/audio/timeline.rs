@@ -9,11 +9,14 @@
 /// Timestamp differences of up to 20 ms are not treated as gaps, because containers round
 /// timestamps.
 const JITTER: i64 = 960;
+/// The same limit, 5 ms, for timestamps whose jitter was already removed.
+const JITTER_OF_EXACT_TIMES: i64 = 240;
 
 /// An audio track that is filled in order; decides which samples of each buffer go where.
 #[derive(Debug)]
 pub(crate) struct Timeline {
     length: u64,
+    jitter: i64,
     /// Samples written so far.
     written: u64,
     /// Position of the next buffer if it continues the last one.
@@ -33,14 +36,22 @@ impl Timeline {
     pub(crate) fn new(length: u64) -> Self {
         Self {
             length,
+            jitter: JITTER,
             written: 0,
             expected: None,
         }
     }
 
+    /// Prepares for a new decoder, which has exact timestamps and fills the track up to `length`.
+    pub(crate) fn restart(&mut self, length: u64) {
+        self.length = length.max(self.written);
+        self.jitter = JITTER_OF_EXACT_TIMES;
+        self.expected = None;
+    }
+
     pub(crate) fn place(&mut self, at: Option<i64>, count: u64) -> Placement {
         let start = match (at, self.expected) {
-            (Some(at), Some(expected)) if (at - expected).abs() <= JITTER => expected,
+            (Some(at), Some(expected)) if (at - expected).abs() <= self.jitter => expected,
             (Some(at), _) => at,
             (None, expected) => expected.unwrap_or(0),
         };

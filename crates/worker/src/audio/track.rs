@@ -24,6 +24,10 @@ const SHORTEST_SEGMENT_NS: u64 = 500_000_000;
 pub(super) struct AacTrack {
     /// Range of AAC frames to write.
     frames: Range<u64>,
+    /// The first AAC frame that the encoder gets.
+    first_encoded: u64,
+    /// Whether to list the segments as they are written, for playback during an upload.
+    lists_progress: bool,
     kbps: u32,
     kind: TrackKind,
     language: String,
@@ -49,6 +53,7 @@ impl AacTrack {
         wanted: &AudioOutput,
         output: &Output,
         duration_ns: u64,
+        first_encoded: u64,
     ) -> Self {
         let language = wanted
             .language
@@ -56,6 +61,8 @@ impl AacTrack {
             .filter(|code| code.len() == 3 && code.bytes().all(|b| b.is_ascii_lowercase()));
         Self {
             frames: task.frames.clone(),
+            first_encoded,
+            lists_progress: is_arriving() && !task.is_independent,
             kbps: task.kbps,
             kind: TrackKind::Audio {
                 channels: CHANNELS,
@@ -115,6 +122,7 @@ impl AacTrack {
         state.encoded += 1;
         let Some(frame) = index
             .checked_sub(PRIMING_FRAMES)
+            .map(|frame| frame + self.first_encoded)
             .filter(|frame| *frame < self.frames.end)
         else {
             return Ok(());
@@ -131,7 +139,7 @@ impl AacTrack {
         if number != state.number {
             state.flush(frame * FRAME)?;
             state.number = number;
-            if is_arriving() {
+            if self.lists_progress {
                 state.writer.list(&self.kind, CODEC)?;
             }
         }
@@ -152,7 +160,7 @@ impl AacTrack {
     pub(super) fn finish(&self) -> Result<protocol::media::manifest::Track, Failure> {
         let state = lock(&self.state).take();
         let mut state = state.ok_or_else(|| internal("an audio track was finished twice"))?;
-        let done = self.done.load(Ordering::Relaxed);
+        let done = self.first_encoded + self.done.load(Ordering::Relaxed);
         if done != self.frames.end {
             return Err(internal(&format!(
                 "the audio encoder produced {done} of {} frames",
@@ -160,7 +168,7 @@ impl AacTrack {
             )));
         }
         state.flush(done * FRAME)?;
-        if is_arriving() {
+        if self.lists_progress {
             state.writer.list_all(&self.kind, CODEC)?;
         }
         state.writer.finish(self.kind.clone(), CODEC.to_owned())

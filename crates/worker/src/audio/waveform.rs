@@ -1,8 +1,7 @@
 //! Pure: builds the waveform of an audio track, in the format of BBC's `audiowaveform`.
 //!
 //! Samples are sorted into buckets as they arrive; a bucket keeps the lowest and the highest sample
-//! of each channel. The length of the track is known in advance, which limits the number of buckets
-//! and the memory.
+//! of each channel.
 
 #![deny(
     clippy::disallowed_methods,
@@ -11,27 +10,12 @@
 )]
 
 use protocol::media::manifest::PeakLevel;
-
-/// Samples per bucket at the finest zoom level, about five milliseconds. If that gives more than
-/// [`BUCKETS_MAX`] buckets, the bucket size is doubled until they fit.
-const FINEST_SAMPLES: u32 = 256;
-const BUCKETS_MAX: u64 = 1 << 17;
-/// Factor between two zoom levels.
-const ZOOM_FACTOR: u32 = 8;
-/// Minimum number of buckets in a zoom level: about the width of a narrow screen in pixels.
-const BUCKETS_MIN: usize = 256;
-
-/// Lowest and highest sample of one channel in one bucket.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Peaks {
-    low: i8,
-    high: i8,
-}
+use protocol::media::waveform;
 
 /// Collects peaks while samples arrive.
 #[derive(Debug)]
 pub struct PeakBuilder {
-    channels: usize,
+    channels: u16,
     sample_rate: u32,
     samples_per_bucket: u32,
     /// Lowest and highest sample of each channel in the open bucket.
@@ -39,24 +23,17 @@ pub struct PeakBuilder {
     /// Samples in the open bucket.
     filled: u32,
     /// Complete buckets, with interleaved channels.
-    finest: Vec<Peaks>,
+    finest: Vec<u8>,
 }
 
 impl PeakBuilder {
-    /// Creates a builder for a track of `length` samples per channel.
-    pub fn new(length: u64, channels: u16, sample_rate: u32) -> Self {
-        let mut samples_per_bucket = FINEST_SAMPLES;
-        while length.div_ceil(u64::from(samples_per_bucket)) > BUCKETS_MAX
-            && samples_per_bucket < 1 << 30
-        {
-            samples_per_bucket *= 2;
-        }
-        let channels = usize::from(channels.max(1));
+    pub fn new(samples_per_bucket: u32, channels: u16, sample_rate: u32) -> Self {
+        let channels = channels.max(1);
         Self {
             channels,
             sample_rate,
             samples_per_bucket,
-            open: vec![EMPTY; channels],
+            open: vec![EMPTY; channels.into()],
             filled: 0,
             finest: Vec::new(),
         }
@@ -64,7 +41,7 @@ impl PeakBuilder {
 
     /// Adds interleaved samples; full scale is 1.0.
     pub fn add(&mut self, samples: &[f32]) {
-        for frame in samples.chunks_exact(self.channels) {
+        for frame in samples.chunks_exact(self.channels.into()) {
             for (peaks, &sample) in self.open.iter_mut().zip(frame) {
                 *peaks = (peaks.0.min(sample), peaks.1.max(sample));
             }
@@ -95,10 +72,8 @@ impl PeakBuilder {
     fn close(&mut self) {
         for peaks in &mut self.open {
             let (low, high) = std::mem::replace(peaks, EMPTY);
-            self.finest.push(Peaks {
-                low: to_8_bits(low),
-                high: to_8_bits(high),
-            });
+            self.finest
+                .extend([low, high].map(|peak| to_8_bits(peak).cast_unsigned()));
         }
         self.filled = 0;
     }
@@ -108,42 +83,12 @@ impl PeakBuilder {
         if self.filled > 0 {
             self.close();
         }
-        let mut levels = vec![(self.samples_per_bucket, self.finest)];
-        while let Some((samples, finer)) = levels.last()
-            && finer.len() / self.channels > BUCKETS_MIN * ZOOM_FACTOR as usize
-            && let Some(samples) = samples.checked_mul(ZOOM_FACTOR)
-        {
-            let coarser = coarser_level(finer, self.channels);
-            levels.push((samples, coarser));
-        }
-        let mut file = Vec::new();
-        let mut listed = Vec::new();
-        for (samples_per_bucket, peaks) in levels.iter().rev() {
-            let buckets = u32::try_from(peaks.len() / self.channels).unwrap_or(u32::MAX);
-            listed.push(PeakLevel {
-                samples_per_bucket: *samples_per_bucket,
-                buckets,
-                offset: file.len() as u64,
-            });
-            // The header fields are version (2), flags (8-bit samples), sample rate, samples per
-            // bucket, bucket count and channel count.
-            let header = [
-                2,
-                1,
-                self.sample_rate,
-                *samples_per_bucket,
-                buckets,
-                u32::try_from(self.channels).unwrap_or(u32::MAX),
-            ];
-            for field in header {
-                file.extend_from_slice(&field.to_le_bytes());
-            }
-            for peaks in peaks {
-                file.extend_from_slice(&peaks.low.to_le_bytes());
-                file.extend_from_slice(&peaks.high.to_le_bytes());
-            }
-        }
-        (file, listed)
+        waveform::file(
+            &self.finest,
+            self.samples_per_bucket,
+            self.sample_rate,
+            self.channels,
+        )
     }
 }
 
@@ -158,31 +103,13 @@ fn to_8_bits(sample: f32) -> i8 {
     value
 }
 
-fn coarser_level(finer: &[Peaks], channels: usize) -> Vec<Peaks> {
-    let zoom = ZOOM_FACTOR as usize;
-    finer
-        .chunks(channels * zoom)
-        .flat_map(|group| {
-            (0..channels).map(move |channel| {
-                let own = group.iter().skip(channel).step_by(channels);
-                own.copied()
-                    .reduce(|a, b| Peaks {
-                        low: a.low.min(b.low),
-                        high: a.high.max(b.high),
-                    })
-                    .unwrap_or(Peaks { low: 0, high: 0 })
-            })
-        })
-        .collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn each_bucket_keeps_its_lowest_and_highest() {
-        let mut builder = PeakBuilder::new(600, 2, 48_000);
+        let mut builder = PeakBuilder::new(256, 2, 48_000);
         let mut samples = vec![0.0; 1200];
         samples[2 * 10] = 0.5;
         samples[2 * 255 + 1] = -1.0;
@@ -212,7 +139,7 @@ mod tests {
     #[test]
     fn a_coarser_level_covers_the_finer_one() {
         let length = 256 * 256 * 8 + 1;
-        let mut builder = PeakBuilder::new(length, 1, 48_000);
+        let mut builder = PeakBuilder::new(256, 1, 48_000);
         builder.add_silence(length - 1);
         builder.add(&[-0.25]);
         let (file, levels) = builder.finish();
@@ -230,7 +157,6 @@ mod tests {
 
     #[test]
     fn the_waveform_of_a_day_has_a_limited_size() {
-        let builder = PeakBuilder::new(48_000 * 86_400, 2, 48_000);
-        assert_eq!(builder.samples_per_bucket, 32_768);
+        assert_eq!(waveform::samples_per_bucket(48_000 * 86_400), 32_768);
     }
 }

@@ -85,6 +85,15 @@ impl AudioClock {
         self
     }
 
+    /// The media time that plays at the start of the video; `None` if the edit list plays several
+    /// ranges.
+    pub fn media_start_ns(&self) -> Option<i64> {
+        match self.parts[..] {
+            [only] => Some(only.from.saturating_sub(only.at)),
+            _ => None,
+        }
+    }
+
     /// Returns the audible parts of a buffer with `count` samples at `rate` per second and the
     /// timestamp `ns`.
     pub fn parts(&self, ns: Option<i64>, count: u64, rate: u32) -> Vec<Part> {

@@ -2,9 +2,11 @@
 //!
 //! The index of an MP4 or MOV file locates every sample, so its video is read through the index
 //! instead of a demuxer: see [`SampleFeed`]. Its audio goes through qtdemux, which outputs all
-//! samples of the selected tracks, and the edit list is applied after decoding. Other files go
-//! through the demuxer for their container.
+//! samples of the selected tracks, and the edit list is applied after decoding. Only an
+//! [`audio_reader`] reads audio through the index. Other files go through the demuxer for their
+//! container.
 
+pub(crate) mod audio_reader;
 pub(crate) mod camera_raw;
 pub(crate) mod check;
 pub(crate) mod coded_samples;
@@ -264,15 +266,19 @@ fn correct_byte_order(entry: &gst::Pad) {
             && let gst::EventView::Caps(caps) = event.view()
         {
             let mut caps = caps.caps_owned();
-            for structure in caps.make_mut().iter_mut() {
-                let format = structure.get::<&str>("format").unwrap_or_default();
-                let little = format.replace("BE", "LE");
-                structure.set("format", little);
-            }
+            set_little_endian(&mut caps);
             *event = gst::event::Caps::new(&caps);
         }
         gst::PadProbeReturn::Ok
     });
+}
+
+fn set_little_endian(caps: &mut gst::Caps) {
+    for structure in caps.make_mut().iter_mut() {
+        let format = structure.get::<&str>("format").unwrap_or_default();
+        let little = format.replace("BE", "LE");
+        structure.set("format", little);
+    }
 }
 
 /// Timestamps the PCM that arrives at `entry` from its sample count. For tracks above 65535 Hz,

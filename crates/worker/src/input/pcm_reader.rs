@@ -4,12 +4,14 @@
 //! rest of the worker sees one audio track per microphone.
 
 use std::fs::File;
-use std::os::unix::fs::FileExt as _;
+use std::io::{Read, Seek};
+use std::ops::Range;
 
 use protocol::failure::Failure;
 use protocol::media::probe::AudioTrack;
 
 use super::check::Refusal;
+use super::original::Original;
 use super::sample_reader::unreadable;
 use crate::container::pcm_file::{Error, PcmFile};
 use crate::pipeline::{FailureSlot, internal};
@@ -21,8 +23,13 @@ const QUEUE_BYTES: u64 = 8 << 20;
 pub(crate) fn open(path: &str) -> Result<(File, PcmFile), Failure> {
     let mut file = File::open(path).map_err(|error| unreadable(&error))?;
     let size_bytes = file.metadata().map_err(|error| unreadable(&error))?.len();
-    match PcmFile::read(&mut file, size_bytes) {
-        Ok(pcm) => Ok((file, pcm)),
+    let pcm = read_header(&mut file, size_bytes)?;
+    Ok((file, pcm))
+}
+
+fn read_header(file: &mut (impl Read + Seek), size_bytes: u64) -> Result<PcmFile, Failure> {
+    match PcmFile::read(file, size_bytes) {
+        Ok(pcm) => Ok(pcm),
         Err(Error::Io(error)) => Err(unreadable(&error)),
         Err(error @ Error::Malformed(_)) => Err(Refusal::Damaged.with_detail(error.to_string())),
     }
@@ -31,8 +38,10 @@ pub(crate) fn open(path: &str) -> Result<(File, PcmFile), Failure> {
 /// Reads the samples of selected tracks of a file, once started.
 #[derive(Debug)]
 pub(crate) struct PcmFeed {
-    file: File,
+    file: Original,
     pcm: PcmFile,
+    /// The samples to read.
+    samples: Range<u64>,
     outputs: Vec<Output>,
 }
 
@@ -51,7 +60,9 @@ impl PcmFeed {
         tracks: &[AudioTrack],
         positions: &[u16],
     ) -> Result<Self, Failure> {
-        let (file, pcm) = open(path)?;
+        let mut file = Original::open(path).map_err(|error| unreadable(&error))?;
+        let size_bytes = file.size_bytes();
+        let pcm = read_header(&mut file, size_bytes)?;
         let format = pcm.format();
         let format = format.ok_or_else(|| internal("the audio is not PCM"))?;
         let outputs = positions.iter().map(|position| {
@@ -85,9 +96,24 @@ impl PcmFeed {
         let outputs: Option<Vec<_>> = outputs.collect();
         Ok(Self {
             outputs: outputs.ok_or_else(|| internal("the file is missing a channel"))?,
+            samples: 0..pcm.samples(),
             file,
             pcm,
         })
+    }
+
+    /// Limits the feed to the range `ns` and a second on either side. It starts at a whole second,
+    /// where a resampler has the same phase as at the start of the file.
+    pub(crate) fn covering(mut self, ns: &Range<i64>) -> Result<Self, Failure> {
+        let second = |ns: i64| u64::try_from(ns / 1_000_000_000).unwrap_or(0);
+        let rate = u64::from(self.pcm.sample_rate);
+        let sample = |second: u64| second.saturating_mul(rate).min(self.pcm.samples());
+        self.samples = sample(second(ns.start).saturating_sub(1))..sample(second(ns.end) + 2);
+        let offset = |sample: u64| self.pcm.data.start + sample * self.pcm.frame_bytes();
+        let bytes = offset(self.samples.start)..offset(self.samples.end);
+        let announced = self.file.announce(std::iter::once(bytes));
+        announced.map_err(|error| unreadable(&error))?;
+        Ok(self)
     }
 
     /// The sources of the tracks, in the order of their positions.
@@ -112,10 +138,9 @@ impl PcmFeed {
             let ns = u128::from(sample) * 1_000_000_000 / u128::from(rate);
             gst::ClockTime::from_nseconds(u64::try_from(ns).unwrap_or(u64::MAX / 2))
         };
-        let samples = self.pcm.samples();
-        let mut at = 0;
-        while at < samples {
-            let count = block.min(samples - at);
+        let mut at = self.samples.start;
+        while at < self.samples.end {
+            let count = block.min(self.samples.end - at);
             let mut bytes = vec![0; usize::try_from(count * frame_bytes).unwrap_or(0)];
             let offset = self.pcm.data.start + at * frame_bytes;
             if let Err(error) = self.file.read_exact_at(&mut bytes, offset) {

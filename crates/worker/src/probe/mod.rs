@@ -465,6 +465,19 @@ pub(super) fn track_caps(
     Ok(video.map(|stream| stream.caps.clone()))
 }
 
+/// The ids and caps of the audio tracks of an MP4 or MOV file that is read with `patches`.
+pub(super) fn audio_caps(
+    path: &Path,
+    patches: Vec<Patch>,
+) -> Result<Vec<(u32, gst::Caps)>, Failure> {
+    let (name, demuxer) = ("mp4", "qtdemux");
+    let scan = scan::scan(path, Container { name, demuxer }, Depth::Headers, patches)?;
+    let streams = scan.of_kind(Kind::Audio);
+    Ok(streams
+        .filter_map(|stream| Some((stream.track?, stream.caps.clone())))
+        .collect())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

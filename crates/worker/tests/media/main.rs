@@ -2,6 +2,7 @@
 
 mod acceptance;
 mod audio_files;
+mod audio_pieces;
 mod audio_sync;
 mod av1;
 mod camera_raw;

@@ -86,6 +86,7 @@ pub(super) fn audio(probe: &Probe) -> Result<Task, String> {
         cuts_ns: Vec::new(),
         frames: 0..frames,
         frames_in_all: frames,
+        is_independent: false,
     }))
 }
 

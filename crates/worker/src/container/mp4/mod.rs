@@ -1,5 +1,6 @@
 //! Pure: reads and writes MP4 and MOV files.
 
+pub mod audio_packets;
 pub mod avcc;
 pub mod channels;
 pub mod cut;

@@ -212,6 +212,20 @@ impl<'a> Table<'a> {
         }
     }
 
+    /// The size of every sample, if the table has a single size for all.
+    pub const fn fixed_size(&self) -> Option<u32> {
+        match self.sizes {
+            Sizes::Fixed { size, .. } => Some(size),
+            Sizes::Each(_) => None,
+        }
+    }
+
+    /// Iterates over the offset of each chunk and the number of samples in it.
+    pub fn chunks(&self) -> impl Iterator<Item = (u64, u32)> + use<'a> {
+        let (table, mut runs) = (*self, ChunkRuns::new(self.chunk_runs));
+        (0..).map_while(move |chunk| Some((table.chunk_offset(chunk)?, runs.samples_of(chunk))))
+    }
+
     fn chunk_offset(&self, chunk: usize) -> Option<u64> {
         let at = chunk.checked_mul(self.chunk_width)?;
         let mut reader = Reader::new(self.chunks.get(at..)?);

@@ -226,6 +226,7 @@ impl<'a> Rendered<'a> {
             cuts_ns: Vec::new(),
             frames: 0..frames,
             frames_in_all: frames,
+            is_independent: false,
         });
         let (folder, manifest) = self.render(&task)?;
         let mut files = Vec::new();

@@ -1,0 +1,160 @@
+//! Pure: locates the part of an AAC or PCM track that decodes to a given range of time.
+
+use std::ops::Range;
+
+use super::movie::Track;
+use super::samples::MAX_FRAMES;
+
+/// Time that is decoded before a range. It lets the resampler settle, and an HE-AAC decoder find
+/// the next SBR header.
+const LEAD_IN_MS: i64 = 1000;
+/// Packets that are decoded before and after that. A track that starts after the range or ends
+/// before it therefore still gives its decoder some input.
+const SPARE_PACKETS: usize = 4;
+/// A packet that is at most this far from the end of the previous one follows it without a gap. It
+/// is slightly less than one AAC frame at 48 kHz.
+const JITTER_MS: i64 = 20;
+/// Maximum number of samples in a packet of PCM.
+const PCM_PACKET_SAMPLES: u32 = 8192;
+
+/// An AAC frame or a block of PCM.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Packet {
+    /// Media time of its first sample, in samples.
+    pub start: i64,
+    pub samples: u32,
+    pub offset: u64,
+    pub size: u32,
+    /// Whether it does not continue the previous packet.
+    pub follows_gap: bool,
+}
+
+/// All packets of an audio track, with exact times.
+#[derive(Debug)]
+pub struct Packets {
+    packets: Vec<Packet>,
+    rate: u32,
+    /// Bytes per sample of all channels, if the track is PCM.
+    pcm_bytes: Option<u32>,
+}
+
+impl Packets {
+    /// Lists the frames of an AAC track; `None` if they have an unusual length.
+    ///
+    /// Phones and screen recorders write timestamps with jitter, so times are counted in samples
+    /// from the last real gap. Every piece then places a frame at the same sample.
+    pub fn of_aac(track: &Track<'_>, rate: u32) -> Option<Self> {
+        if track.samples.count() > MAX_FRAMES || rate == 0 {
+            return None;
+        }
+        let in_samples = |ticks: i64| {
+            let scaled = i128::from(ticks) * i128::from(rate);
+            i64::try_from(scaled / i128::from(track.timescale.max(1))).unwrap_or(i64::MAX)
+        };
+        let mut durations: Vec<u32> = track.samples.iter().map(|it| it.duration).collect();
+        let middle = durations.len().checked_sub(1)? / 2;
+        let median = in_samples((*durations.select_nth_unstable(middle).1).into());
+        // An HE-AAC frame decodes to twice as many samples.
+        let is_near = |samples: &u32| median.abs_diff((*samples).into()) <= u64::from(samples / 20);
+        let samples = [1024, 2048].into_iter().find(is_near)?;
+        let jitter = (JITTER_MS * i64::from(rate) / 1000).unsigned_abs();
+        let mut next: Option<i64> = None;
+        let packets = track.samples.iter().map(|sample| {
+            let stamped = in_samples(sample.time);
+            let counted = next.filter(|next| next.abs_diff(stamped) <= jitter);
+            let start = counted.unwrap_or(stamped);
+            next = Some(start.saturating_add(samples.into()));
+            Packet {
+                start,
+                samples,
+                offset: sample.offset,
+                size: sample.size,
+                follows_gap: counted.is_none(),
+            }
+        });
+        Some(Self {
+            packets: packets.collect(),
+            rate,
+            pcm_bytes: None,
+        })
+    }
+
+    /// Lists the blocks of a PCM track with `pcm_bytes` bytes per sample of all channels; `None`
+    /// unless the sample table has one entry per sample.
+    pub fn of_pcm(track: &Track<'_>, rate: u32, pcm_bytes: u32) -> Option<Self> {
+        // Old QuickTime files give the size 1, whatever the format is.
+        let size = track.samples.fixed_size()?;
+        if size != 1 && size != pcm_bytes || rate == 0 {
+            return None;
+        }
+        let mut left = u32::try_from(track.samples.count()).ok()?;
+        let (mut packets, mut start) = (Vec::new(), 0);
+        for (mut offset, count) in track.samples.chunks() {
+            let mut in_chunk = count.min(left);
+            left -= in_chunk;
+            while in_chunk > 0 {
+                let samples = in_chunk.min(PCM_PACKET_SAMPLES);
+                let size = samples.checked_mul(pcm_bytes)?;
+                packets.push(Packet {
+                    start,
+                    samples,
+                    offset,
+                    size,
+                    follows_gap: start == 0,
+                });
+                start += i64::from(samples);
+                offset = offset.checked_add(size.into())?;
+                in_chunk -= samples;
+            }
+        }
+        (!packets.is_empty()).then_some(Self {
+            packets,
+            rate,
+            pcm_bytes: Some(pcm_bytes),
+        })
+    }
+
+    /// Converts a media time from samples to nanoseconds.
+    pub fn ns(&self, sample: i64) -> u64 {
+        let ns = i128::from(sample.max(0)) * 1_000_000_000 / i128::from(self.rate);
+        u64::try_from(ns).unwrap_or(u64::MAX / 2)
+    }
+
+    /// The packets that decode to the range `ns` of media time.
+    ///
+    /// The first one starts a multiple of `period` samples after the last gap, so that a resampler
+    /// has the same phase wherever it starts.
+    pub fn covering(&self, ns: &Range<i64>, period: u32) -> Vec<Packet> {
+        let rate = i128::from(self.rate);
+        let index = |ns: i64| {
+            let sample = i128::from(ns) * rate / 1_000_000_000;
+            let mut packets = self.packets.iter();
+            let found = packets.position(|packet| i128::from(packet.start) >= sample);
+            found.unwrap_or(self.packets.len())
+        };
+        let lead_in = index(ns.start.saturating_sub(LEAD_IN_MS * 1_000_000));
+        let mut first = lead_in.saturating_sub(SPARE_PACKETS);
+        let end = (index(ns.end) + SPARE_PACKETS).min(self.packets.len());
+        let gap = self.packets[..=first].iter().rfind(|it| it.follows_gap);
+        let origin = gap.map_or(0, |packet| packet.start);
+        let period = i64::from(period.max(1));
+        let skipped = loop {
+            let packet = self.packets[first];
+            let skipped = u32::try_from((origin - packet.start).rem_euclid(period)).unwrap_or(0);
+            // PCM can start in the middle of a packet.
+            if skipped == 0 || self.pcm_bytes.is_some() && skipped < packet.samples {
+                break skipped;
+            }
+            first -= 1;
+        };
+        let mut packets = self.packets[first..end].to_vec();
+        if let Some(packet) = packets.first_mut() {
+            let bytes = skipped * self.pcm_bytes.unwrap_or(0);
+            packet.start += i64::from(skipped);
+            packet.samples -= skipped;
+            packet.offset += u64::from(bytes);
+            packet.size -= bytes;
+        }
+        packets
+    }
+}
