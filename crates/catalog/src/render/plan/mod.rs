@@ -27,7 +27,9 @@ use renditions::{add_av1, add_reduced_frame_rate, below, renditions};
 
 /// Pieces are made longer for GPUs if at least one in this many rendering nodes has one. With
 /// fewer, CPUs render most pieces, and gain nothing from longer ones.
-const NODES_PER_GPU_MAX: usize = 4;
+const NODES_PER_GPU_MAX: u64 = 4;
+/// The number of workers that a pool without a limit is assumed to grow to.
+const UNLIMITED_POOL_WORKERS: u32 = 300;
 
 /// The machines that a video is planned for.
 #[derive(Debug, Clone, Copy, Default)]
@@ -147,16 +149,14 @@ impl Catalog {
         at: Timestamp,
         probe: &Probe,
     ) -> Result<Generation, Failure> {
-        let sharers = self.members().filter(|node| node.renders()).count() as u64;
         let ladder = &self.settings.ladder;
         let level = self.level();
-        let long = self
-            .slots_with_gpus()
-            .filter(|_| level >= FormatLevel::THIRD);
+        let pool_workers = self.possible_pool_workers(video);
+        let gpu_slots = self.slots_with_gpus(pool_workers);
         let renderers = Renderers {
-            nodes: sharers,
-            pool_workers: 0,
-            gpu_slots: long,
+            nodes: self.permanent_renderers().count() as u64,
+            pool_workers,
+            gpu_slots: gpu_slots.filter(|_| level >= FormatLevel::THIRD),
         };
         let mut planned = generation(id, video, at, ladder, probe, renderers, level)?;
         if level >= FormatLevel::new(2) {
@@ -170,23 +170,40 @@ impl Catalog {
 }
 
 impl Catalog {
-    /// The slots of all rendering nodes, if enough of them announce a hardware encoder. Reports are
-    /// not in the catalogue, so the GPUs of a node count as one slot.
-    fn slots_with_gpus(&self) -> Option<u64> {
-        let nodes = || self.members().filter(|node| node.renders());
-        let with_gpu = nodes().filter(|node| node.encoders.iter().any(|name| is_hardware(name)));
-        let gpus = with_gpu.count();
-        let slots: u64 = nodes().map(|node| u64::from(node.slots)).sum();
-        (gpus > 0 && gpus * NODES_PER_GPU_MAX >= nodes().count()).then_some(slots + gpus as u64)
+    fn permanent_renderers(&self) -> impl Iterator<Item = &Node> {
+        self.permanent_members().filter(|node| node.renders())
     }
 
-    /// Whether all rendering nodes can encode AV1, since any of them can be assigned a piece.
+    /// The number of workers that the pools that can render `video` can have. Their current workers
+    /// don't matter, because a farm usually starts workers only after jobs are queued.
+    fn possible_pool_workers(&self, video: VideoId) -> u64 {
+        let project = self.video(video).map(|video| *video.project);
+        self.pools()
+            .filter(|pool| project.is_some_and(|project| self.pool_can_render(pool, project)))
+            .map(|pool| u64::from(pool.workers_max.unwrap_or(UNLIMITED_POOL_WORKERS)))
+            .sum()
+    }
+
+    /// The slots of all rendering nodes, if enough of them announce a hardware encoder. Reports are
+    /// not in the catalogue, so the GPUs of a node count as one slot, and so does a pool worker.
+    fn slots_with_gpus(&self, pool_workers: u64) -> Option<u64> {
+        let nodes = || self.permanent_renderers();
+        let with_gpu = nodes().filter(|node| node.encoders.iter().any(|name| is_hardware(name)));
+        let gpus = with_gpu.count() as u64;
+        let slots: u64 = nodes().map(|node| u64::from(node.slots)).sum();
+        let machines = nodes().count() as u64 + pool_workers;
+        (gpus > 0 && gpus * NODES_PER_GPU_MAX >= machines).then_some(slots + gpus + pool_workers)
+    }
+
+    /// Whether all permanent rendering nodes can encode AV1, since any of them can be assigned a
+    /// piece. If only pools render, at least one permanent node must have the encoder.
     fn encodes_av1(&self) -> bool {
         let is_able = |node: &Node| {
             let mut encoders = node.encoders.iter();
             encoders.any(|name| Encoder::SvtAv1.is_element(name))
         };
-        self.members().filter(|node| node.renders()).all(is_able)
+        self.permanent_renderers().all(is_able)
+            && (self.level() < FormatLevel::THIRD || self.permanent_members().any(is_able))
     }
 }
 
