@@ -17,6 +17,7 @@ packages_bench=(chromium ffmpeg nghttp2-client nginx openssl varnish wrk)
 # ffmpeg brings the library by which Firefox decodes H.264.
 packages_browsers=(chromium ffmpeg firefox-esr gstreamer1.0-tools)
 packages_faults=(libfaketime)
+packages_fuse=(bindfs fuse3)
 # For the stand-in GPU drivers in tests/support/gpu.
 packages_gpu=(gcc libavcodec-dev libc6-dev libffmpeg-nvenc-dev libglib2.0-dev libva-dev libx264-dev mount pkg-config)
 packages_cdn=(ffmpeg nginx varnish)
@@ -35,6 +36,7 @@ for purpose in "$@"; do
     bench) wanted+=("${packages_bench[@]}") ;;
     browsers) wanted+=("${packages_browsers[@]}") ;;
     faults) wanted+=("${packages_faults[@]}") ;;
+    fuse) wanted+=("${packages_fuse[@]}") ;;
     gpu) wanted+=("${packages_gpu[@]}") ;;
     cdn) wanted+=("${packages_cdn[@]}") ;;
     proxy) wanted+=("${packages_proxy[@]}") ;;
@@ -42,7 +44,7 @@ for purpose in "$@"; do
     clients) wanted+=("${packages_clients[@]}") ;;
     moto) wanted+=("${packages_python[@]}") ;;
     footage | quality-clips | takes | clip) wanted+=(ffmpeg) ;;
-    web | nextest | linters | monitoring | s3s | azurite | older) ;;
+    web | nextest | linters | monitoring | slurm | s3s | azurite | older) ;;
     python) wanted+=("${packages_python[@]}") ;;
     references) wanted+=("${packages_references[@]}") ;;
     package) wanted+=("${packages_package[@]}") ;;
@@ -123,6 +125,25 @@ install_debian_packages() {
   "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
 }
 install_debian_packages
+
+# Installing Slurm would enable its services and munge's, so it is unpacked and only its libraries are installed.
+unpack_slurm() {
+  local folder=target/slurm sudo=() libraries
+  [ -e $folder/complete ] && return
+  need apt-get "the Slurm test uses Debian's packages"
+  [ "$(id -u)" -eq 0 ] || sudo=(sudo)
+  echo "Unpacking from Debian: slurmctld slurmd slurm-client slurm-wlm-basic-plugins"
+  rm -rf $folder
+  mkdir -p $folder
+  "${sudo[@]}" apt-get update -qq
+  (cd $folder && apt-get download -qq -o APT::Sandbox::User=root slurmctld slurmd slurm-client slurm-wlm-basic-plugins)
+  libraries=$(for deb in "$folder"/*.deb; do dpkg-deb --field "$deb" Depends; done | tr , '\n' | grep -E '^ ?lib' | paste -sd,)
+  "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get satisfy -y -qq --no-install-recommends "$libraries" >/dev/null
+  for deb in "$folder"/*.deb; do dpkg -x "$deb" $folder; done
+  rm $folder/*.deb
+  touch $folder/complete
+}
+case " $* " in *" slurm "*) unpack_slurm ;; esac
 
 install_python_tools() {
   local list=tests/support/python/requirements.txt folder=target/python

@@ -1,0 +1,69 @@
+// Starts and kills pool workers from one token while videos render. No record may be left, and no frame may be wrong.
+//
+//   node tests/system/long/cluster/pool-churn.mjs PROGRAM [--starts 200] [--at-once 3] [--seed 1]
+//
+// @root
+// @setup test
+
+import assert from "node:assert/strict";
+import { chmodSync, readdirSync } from "node:fs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { seeded } from "../../../support/chance.mjs";
+import { FarmCluster } from "../../../support/farm/cluster.mjs";
+import { enterNamespaces } from "../../../support/farm/namespaces.mjs";
+import { NOBODY, PoolWorker, processes } from "../../../support/farm/workers.mjs";
+import { isRunning, stop, temporaryFolder } from "../../../support/process.mjs";
+import { pause, until } from "../../../support/wait.mjs";
+
+const usage = "pool-churn.mjs PROGRAM [--starts N] [--at-once N] [--seed N]";
+const [options, binary] = readArguments(usage, { starts: 200, "at-once": 3, seed: 1 });
+const program = await enterNamespaces(binary);
+const { below, between } = seeded(options.seed);
+const cluster = await FarmCluster.startWithoutSlots(program, ["a", "b", "c"]);
+const token = await cluster.createPoolToken("churn");
+const scratch = temporaryFolder("scratch");
+chmodSync(scratch, 0o777);
+
+const videos = [];
+let started = 0;
+let interrupted = 0;
+
+async function keepQueueFilled() {
+  while (started < options.starts) {
+    if ((await cluster.api("pools/churn")).jobs_queued < 10) videos.push(await cluster.upload(20));
+    await pause(500);
+  }
+}
+
+async function churn() {
+  while (started < options.starts) {
+    started += 1;
+    const prefix = `w${started}`;
+    const worker = PoolWorker.launch(cluster, token, "--scratch", scratch, "--slots", "1", "--name", prefix);
+    const find = async () => {
+      assert.ok(isRunning(worker.child), `a worker exited:\n${worker.output}`);
+      return (await cluster.workers("churn")).find(({ name }) => name.startsWith(`${prefix}-`));
+    };
+    const { name } = await until(`${prefix} has joined`, find, 120);
+    await pause(between(0, 5000));
+    if ((await cluster.runningOn(name)).length > 0) interrupted += 1;
+    await stop(worker.child, below(4) === 0 ? "SIGTERM" : "SIGKILL");
+  }
+}
+
+await Promise.all([keepQueueFilled(), ...Array.from({ length: options["at-once"] }, churn)]);
+assert.ok(interrupted >= options.starts / 4, `only ${interrupted} workers were stopped while they had a job`);
+
+const last = PoolWorker.launch(cluster, token, "--scratch", scratch);
+for (const video of videos) await cluster.assertRendered(video, 900);
+assert.equal(await stop(last.child), 0);
+for (const node of cluster.nodes) {
+  cluster.entry = node;
+  await cluster.assertNoWorkers("churn");
+}
+await until("no process is left", () => !processes().some(({ user }) => user === NOBODY));
+assert.deepEqual(readdirSync(scratch), []);
+console.log(
+  `${started} workers, ${interrupted} of them stopped with a job; ${videos.length} videos, every frame correct`,
+);
+await cluster.remove();

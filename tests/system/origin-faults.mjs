@@ -1,0 +1,207 @@
+// Breaks the origin for one of three nodes, each of which has its own mount namespace: the folder is missing, full or
+// hung. The other nodes must finish the videos, and the problem must be reported. Also fills the data disk of a node.
+//
+//   node tests/system/origin-faults.mjs PROGRAM [--only missing,full,hung,disk]
+//
+// @root
+// @setup test fuse
+
+import assert from "node:assert/strict";
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { readArguments } from "../support/arguments.mjs";
+import { FarmCluster, isPiece } from "../support/farm/cluster.mjs";
+import { enterNamespaces, skip } from "../support/farm/namespaces.mjs";
+import { isRunning, run, start, temporaryFolder } from "../support/process.mjs";
+import { until } from "../support/wait.mjs";
+
+const [options, binary] = readArguments("origin-faults.mjs PROGRAM [--only NAME,NAME]", {
+  only: "missing,full,hung,disk",
+});
+const selected = options.only.split(",");
+if (selected.includes("hung") && !existsSync("/dev/fuse")) skip("this test needs /dev/fuse");
+const program = await enterNamespaces(binary);
+
+const get = (node, path) => fetch(`${node.url}${path}`, { signal: AbortSignal.timeout(20_000) });
+const mountTmpfs = (folder, size) => run("mount", ["-t", "tmpfs", "-o", `size=${size}`, "tmpfs", folder]);
+const fill = (file) => assert.rejects(run("dd", ["if=/dev/zero", `of=${file}`, "bs=4k"]), /No space left/);
+
+// The nodes inherit the mounts that exist when they start.
+const faults = temporaryFolder("faults");
+const [empty, small, fuse] = ["empty", "small", "fuse"].map((name) => join(faults, name));
+for (const folder of [empty, small, fuse]) mkdirSync(folder);
+await mountTmpfs(small, "32m");
+const cluster = await FarmCluster.create(program, ["a", "b", "c"]);
+const origin = join(cluster.folder, "origin");
+mkdirSync(origin);
+const fileServer = selected.includes("hung") && start("bindfs", ["-f", origin, fuse]);
+if (fileServer) await until("the FUSE mount exists", () => readFileSync("/proc/mounts", "utf8").includes(fuse));
+for (const node of cluster.nodes) node.through = ["unshare", "--mount"];
+await cluster.form();
+for (const node of cluster.nodes) await node.encoders();
+const published = await cluster.upload(4);
+await cluster.assertRendered(published);
+
+const inside = (node, ...words) => run("nsenter", ["--target", String(node.child.pid), "--mount", ...words]);
+const replaceOrigin = (node, folder) => inside(node, "mount", "--bind", folder, origin);
+const problemOf = async (node) => (await cluster.api(`nodes/${node.name}`)).publish_problem;
+const othersThan = (node) => cluster.nodes.filter((other) => other !== node);
+
+async function leader() {
+  const { name } = await until("there is a leader", async () =>
+    (await cluster.api("nodes")).items.find((n) => n.leader),
+  );
+  return cluster.node(name);
+}
+
+async function restoreOrigin(node) {
+  await inside(node, "umount", "--lazy", origin);
+  await until(`${node.name} can publish again`, async () => (await problemOf(node)) === null, 60);
+  assert.equal(await cluster.metric("reelmesh_origin_up", node), 1);
+}
+
+/** Checks that the API, the health checks and the metrics report the problem of `node`. */
+async function assertReported(node, pattern, readyStatus) {
+  await until(`${node.name} reports ${pattern}`, async () => pattern.test(await problemOf(node)), 60);
+  assert.equal(await cluster.metric("reelmesh_origin_up", node), 0);
+  assert.equal((await get(node, "/healthz")).status, 200);
+  const readiness = await get(node, "/readyz");
+  assert.match((await readiness.json()).warnings.join(), /The origin is unavailable/);
+  assert.equal(readiness.status, readyStatus);
+}
+
+async function assertGetsNoJobs(node) {
+  const video = await cluster.upload(8);
+  await cluster.assertRendered(video);
+  const itsJobs = (await cluster.jobs(video)).filter((job) => job.node === node.name);
+  assert.deepEqual(itsJobs, []);
+}
+
+async function missing() {
+  const [victim, healthy] = othersThan(await leader());
+  cluster.entry = healthy;
+  await replaceOrigin(victim, empty);
+  // This video starts before the node has noticed the problem.
+  await cluster.assertRendered(await cluster.upload(8));
+  await assertReported(victim, /is empty or does not belong to this cluster/, 503);
+  await assertGetsNoJobs(victim);
+  const written = readdirSync(empty, { recursive: true }).filter((path) => /\.(m4s|m3u8)$/.test(path));
+  assert.deepEqual(written, []);
+  await restoreOrigin(victim);
+}
+
+async function full() {
+  cpSync(origin, small, { recursive: true });
+  await fill(join(small, "filler"));
+  for (const node of cluster.nodes) await replaceOrigin(node, small);
+  for (const node of cluster.nodes) await assertReported(node, /cannot be written/, 200);
+
+  // While no node can publish, rendering continues and the video says what it is waiting for.
+  const video = await cluster.upload(8);
+  const allRendered = async () => {
+    const jobs = await cluster.jobs(video);
+    return jobs.every(({ state }) => state === "done") && jobs.find(isPiece);
+  };
+  const piece = await until("all jobs are done", allRendered, 120);
+  const explains = async () => /cannot be written/.test((await cluster.api(`videos/${video}`)).waiting_because);
+  await until("the video says why it waits", explains);
+  for (const words of [["show", video], ["jobs"]]) assert.match(await cluster.cli(...words), /cannot be written/);
+
+  // Once other nodes can publish, they render the results of the remaining node again.
+  const victim = cluster.node(piece.node);
+  [cluster.entry] = othersThan(victim);
+  for (const node of othersThan(victim)) await restoreOrigin(node);
+  await cluster.assertRendered(video);
+  await assertGetsNoJobs(victim);
+  await restoreOrigin(victim);
+}
+
+async function suspend(child) {
+  child.kill("SIGSTOP");
+  const isStopped = (thread) => /^State:\s+T/m.test(readFileSync(`/proc/${child.pid}/task/${thread}/status`, "utf8"));
+  await until("the process has stopped", () => readdirSync(`/proc/${child.pid}/task`).every(isStopped), 30, 1);
+}
+
+async function hung() {
+  const victim = await leader();
+  const [healthy] = othersThan(victim);
+  cluster.entry = healthy;
+  const { hls_url: playlist } = await cluster.api(`videos/${published}`);
+  // A request that a FUSE server has already read can't be interrupted even by SIGKILL, unlike one to an NFS server.
+  // The node therefore sends none until the server is suspended.
+  await suspend(victim.child);
+  await replaceOrigin(victim, fuse);
+  await suspend(fileServer);
+  victim.child.kill("SIGCONT");
+
+  // More requests than the node has threads for its disk.
+  const playback = Array.from({ length: 100 }, (_, number) =>
+    fetch(new URL(`180p/${number}-0123456789abcdef.m4s`, victim.url + playlist)).then(({ status }) => status),
+  );
+  await cluster.assertRendered(await cluster.upload(8));
+  await assertReported(victim, /is not responding/, 503);
+  for (const status of await Promise.all(playback)) assert.equal(status, 503);
+
+  // The node still accepts an upload, which goes to its own disk.
+  cluster.entry = victim;
+  const uploaded = await cluster.upload(2);
+  cluster.entry = healthy;
+  await cluster.assertRendered(uploaded);
+  await assertGetsNoJobs(victim);
+
+  victim.child.kill("SIGTERM");
+  await until("the node stops on SIGTERM", () => !isRunning(victim.child), 60);
+  assert.equal(victim.child.exitCode, 0);
+  fileServer.kill("SIGCONT");
+}
+
+async function disk() {
+  const single = await FarmCluster.create(program, ["single"]);
+  const [node] = single.nodes;
+  const folder = join(faults, "disk");
+  mkdirSync(folder);
+  await mountTmpfs(folder, "1g");
+  node.data = join(folder, "data");
+  await single.form();
+  const video = await single.upload(4);
+  await single.waitUntilReady(video);
+
+  await run("mount", ["-o", "remount,size=128m", folder]);
+  await fill(join(folder, "filler"));
+  const created = [];
+  const createBin = async () => {
+    const name = `bin ${created.length}`;
+    const request = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify({ name }) };
+    const response = await fetch(`${node.url}/api/v1/bins`, request);
+    if (response.ok) created.push(name);
+    return { status: response.status, ...(await response.json()) };
+  };
+  // The Raft journal is preallocated, so some writes still succeed.
+  await until("writes are refused", async () => (await createBin()).code === "no_space", 120, 5);
+  const refusal = await createBin();
+  assert.equal(refusal.status, 507);
+  assert.match(refusal.detail, /disk of this node is full/);
+  assert.equal((await get(node, "/healthz")).status, 200);
+  assert.equal((await get(node, "/readyz")).status, 503);
+  await single.assertRendered(video);
+
+  await run("mount", ["-o", "remount,size=1g", folder]);
+  rmSync(join(folder, "filler"));
+  await node.ready();
+  await single.assertRendered(await single.upload(2));
+  const bins = (await single.cli("bins", "ls", "--json")).match(/bin \d+/g) ?? [];
+  for (const name of created) assert.ok(bins.includes(name), `${name} was lost`);
+}
+
+for (const scenario of [missing, full, hung]) {
+  if (!selected.includes(scenario.name)) continue;
+  console.log(`The origin is ${scenario.name}.`);
+  await scenario();
+}
+await cluster.remove();
+if (selected.includes("disk")) {
+  console.log("The data disk is full.");
+  await disk();
+}
+await run("umount", ["--lazy", ...readFileSync("/proc/mounts", "utf8").match(new RegExp(`${faults}/\\S+`, "g"))]);
+process.exit(0);
