@@ -91,7 +91,8 @@ async function missing() {
 }
 
 async function full() {
-  cpSync(origin, small, { recursive: true });
+  // The nodes keep writing and deleting their probe files.
+  cpSync(origin, small, { recursive: true, filter: (path) => !path.includes("/nodes/probe-") });
   await fill(join(small, "filler"));
   for (const node of cluster.nodes) await replaceOrigin(node, small);
   for (const node of cluster.nodes) await assertReported(node, /cannot be written/, 200);
