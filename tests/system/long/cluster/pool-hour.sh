@@ -1,0 +1,8 @@
+#!/usr/bin/env bash
+# Simulates an hour of 1080p on 300 pool workers, which must be complete within a minute.
+#
+# @setup nextest
+# @build none
+set -euo pipefail
+
+tests/support/rust-test.sh --package coordinator --test simulation --run-ignored only an_hour_is_complete
