@@ -3,8 +3,9 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { choosePassword } from "../../tests/support/people.mjs";
-import { run } from "../../tests/support/process.mjs";
+import { killNow, run } from "../../tests/support/process.mjs";
 import { until } from "../../tests/support/wait.mjs";
+import { startPoolWorker } from "./support/pools.mjs";
 import { Client } from "./support/client.mjs";
 import { loadPlayer } from "./support/guest.mjs";
 import { playable } from "./support/page.mjs";
@@ -106,6 +107,13 @@ export async function stageManual(cluster, trailer) {
       .click();
   }
 
+  async function showPool(page) {
+    const token = node.command(["tokens", "create", "--pool", "farm", "--max-workers", "300"]);
+    const workers = ["blade-1", "blade-2"].map((name) => startPoolWorker(node, token, name));
+    page.once("close", () => Promise.all(workers.map(killNow)));
+    await page.locator(".pool").getByText("2 workers").waitFor({ timeout: 120_000 });
+  }
+
   return {
     session,
     screens: [
@@ -115,7 +123,7 @@ export async function stageManual(cluster, trailer) {
       ["relink-check", `/videos/${shot.id}`, (page) => playable(page).then(() => openRelinkCheck(page))],
       ["review-link", atComment, fillReviewLink],
       ["guest", new URL(link.url).pathname, reviewAsGuest],
-      ["nodes", "/nodes"],
+      ["nodes", "/nodes", showPool],
     ],
   };
 }

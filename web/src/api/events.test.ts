@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { QueryClient } from "@tanstack/react-query";
 import { applyEvents, removed, replaced } from "./events";
-import type { Node, Video } from "./types";
+import type { Node, Pool, Video } from "./types";
 
 const item = (id: string, status = "ready") => ({ id, status }) as Video;
 const pages = (...lists: Video[][]) => ({
@@ -66,4 +66,12 @@ it("keeps an invalidated list invalidated when an event changes it", async () =>
   await client.invalidateQueries({ queryKey: all });
   applyEvents(client).video(item("a", "ready"));
   expect(client.getQueryState(all)?.isInvalidated).toBe(true);
+});
+
+it("replaces all pools, so that a removed pool disappears", () => {
+  const client = new QueryClient();
+  const apply = applyEvents(client);
+  apply.pools({ items: [{ name: "day" }, { name: "night" }] as Pool[] });
+  apply.pools({ items: [{ name: "night", workers: 3 }] as Pool[] });
+  expect(client.getQueryData(["pools"])).toMatchObject({ items: [{ name: "night", workers: 3 }], total: 1 });
 });

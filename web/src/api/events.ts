@@ -237,6 +237,9 @@ export function applyEvents(client: QueryClient) {
         return { ...page, items, total: items.length };
       });
     },
+    pools({ items }: EventData["pools"]) {
+      client.setQueryData(["pools"], { items, next_cursor: null, total: items.length });
+    },
     reset() {
       void client.invalidateQueries();
     },

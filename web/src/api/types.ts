@@ -120,6 +120,9 @@ export type Job = Body<"Job">;
 export type JobLog = Body<"JobLog">;
 export type Priority = Body<"Priority">;
 export type Node = Body<"Node">;
+export type Pool = Body<"Pool">;
+export type PoolToken = Body<"PoolToken">;
+export type PoolChange = Partial<Request<"ChangePool">>;
 export type Gpu = Body<"Gpu">;
 export type ClusterLevel = Body<"ClusterLevel">;
 export type JoinToken = Body<"JoinToken">;
@@ -167,6 +170,7 @@ export interface EventData {
   proxy_deleted: { id: string; video_id: string };
   job: Job;
   node: Node;
+  pools: { items: Pool[] };
   reset: Record<string, never>;
 }
 

@@ -1,4 +1,4 @@
-// The nodes of the cluster by site, alerts, connections, and how to add a node.
+// The nodes of the cluster by site, its worker pools, alerts, connections, and how to add a node.
 
 import { useMemo } from "react";
 import "../render/work.css";
@@ -12,7 +12,10 @@ import { Snippet } from "../ui/Snippet";
 import { unchangedSince } from "./unchanged";
 import { upgradeOf, upgradeState } from "./upgrade";
 import { Chip } from "../ui/StateChip";
-import { ProgressBar } from "../ui/ProgressBar";
+import { Meter, permilleOf } from "./Meter";
+import { NodeChip } from "./NodeChip";
+import { usePools } from "./pools/api";
+import { AddPool, Pools } from "./pools/Pools";
 import { ago, byteRate, bytes, percent } from "../lib/format";
 import { useNow, usePageTitle } from "../lib/hooks";
 import { ADD_NODE, NODES } from "./strings";
@@ -24,6 +27,7 @@ export default function Nodes() {
   useTopic("nodes");
   const query = useNodes();
   const level = useLevel();
+  const pools = usePools();
   const now = useNow(5000);
   const nodes = query.data?.items ?? [];
   return (
@@ -39,9 +43,9 @@ export default function Nodes() {
       {query.isError && nodes.length === 0 ? (
         <Failed what={NODES.loadFailed} error={query.error} onRetry={() => void query.refetch()} />
       ) : (
-        // Both at once, so that nothing moves when the level arrives.
+        // All at once, so that nothing moves when the level or the pools arrive.
         nodes.length > 0 &&
-        (!level.isPending || level.failureCount > 0) && (
+        [level, pools].every(({ isPending, failureCount }) => !isPending || failureCount > 0) && (
           <>
             <Alerts nodes={nodes} level={level.data ?? null} now={now} />
             <div className="sites">
@@ -70,9 +74,11 @@ export default function Nodes() {
                   </ul>
                 </section>
               ))}
+              <Pools pools={pools.data?.items ?? []} />
             </div>
             <Links links={siteLinks(nodes)} />
             <AddNode site={nodes.find(({ leader }) => leader)?.site ?? nodes[0]?.site ?? UNNAMED_SITE} />
+            <AddPool />
           </>
         )
       )}
@@ -184,9 +190,7 @@ function NodeCard({ node, now, allNodes }: NodeCardProps) {
     <li className={up ? "node" : "node node-away"}>
       <div className="node-head">
         <h3>{node.name}</h3>
-        <Chip tone={up ? "good" : "bad"} icon={up ? "check" : "alert"}>
-          {up ? NODES.up : NODES.offline}
-        </Chip>
+        <NodeChip node={node} />
       </div>
       <p className="node-sub hint">
         {node.leader && (
@@ -201,6 +205,10 @@ function NodeCard({ node, now, allNodes }: NodeCardProps) {
         {node.version && <span>{NODES.version(node.version)}</span>}
         {!up && node.seen_at && <span>{NODES.seen(ago(node.seen_at, now))}</span>}
       </p>
+      {up && node.publish_problem && (
+        <p className="node-note warn">{NODES.publishProblem(node.publish_problem)}</p>
+      )}
+      {up && node.hold === "paused" && <p className="node-note hint">{NODES.pausedNote}</p>}
       {up && (
         <div className="meters numeric">
           <Meter
@@ -323,25 +331,4 @@ function AddNode({ site }: { site: string }) {
       <p className="hint">{ADD_NODE.after}</p>
     </section>
   );
-}
-
-interface MeterProps {
-  name: string;
-  value: string;
-  permille: number;
-  warnAt?: number;
-}
-
-function Meter({ name, value, permille, warnAt = 1001 }: MeterProps) {
-  return (
-    <div>
-      <span>{name}</span>
-      <span className="meter-value">{value}</span>
-      <ProgressBar permille={permille} tone={permille >= warnAt ? "bad" : "busy"} label={name} />
-    </div>
-  );
-}
-
-function permilleOf(part: number | null, whole: number | null): number | null {
-  return part === null || whole === null || whole === 0 ? null : Math.floor((part * 1000) / whole);
 }

@@ -6,6 +6,8 @@ import {
 } from "../../../monitoring/alerts.json";
 import type { Node } from "../api/types";
 import { alertsFor, bySite } from "./alerts";
+import { siteLinks } from "./networkLinks";
+import { upgradeOf } from "./upgrade";
 
 const NOW = Date.parse("2026-11-24T12:00:00Z");
 const node = (name: string, part: Partial<Node> = {}): Node => ({
@@ -37,6 +39,10 @@ const node = (name: string, part: Partial<Node> = {}): Node => ({
   sandbox: "full",
   watches: null,
   resting: null,
+  hold: null,
+  publish_problem: null,
+  pool: null,
+  restart_waits_for: null,
   barred: [],
   damaged_originals: [],
   gpu_sessions: null,
@@ -62,7 +68,7 @@ it("reports offline nodes and the remaining majority", () => {
     "bad away-b",
     "bad away-c",
   ]);
-  expect(keys(node("a"), node("w", { ...offline, role: "worker" }))).toEqual(["bad away-w"]);
+  expect(keys(node("a"), node("w", { ...offline, role: "worker" }))).toEqual([]);
   expect(
     alertsFor([node("a"), node("b", offline)], null, NOW).find(({ key }) => key === "away-b")?.text,
   ).toBe("b is offline. Last seen 3 min ago.");
@@ -94,7 +100,9 @@ it("reports what keeps a node from working", () => {
   expect(keys(node("a", { draining: true }))).toEqual(["warn draining-a"]);
   expect(keys(node("a", { encoders: [], slots: 0 }))).toEqual([]);
   // The last report of an offline node is outdated.
-  expect(keys(node("a"), node("w", { role: "worker", state: "away", encoders: [] }))).toEqual(["bad away-w"]);
+  expect(keys(node("a"), node("w", { role: "learner", state: "away", encoders: [] }))).toEqual([
+    "bad away-w",
+  ]);
 });
 
 it("reports damaged originals", () => {
@@ -128,4 +136,20 @@ it("groups nodes by site, with the leader first", () => {
     ["home", ["c", "z"]],
     ["studio", ["a", "b"]],
   ]);
+});
+
+it("warns about a node that can't publish, but not about a paused one", () => {
+  const [alert] = alertsFor([node("a", { publish_problem: "the origin is full" })], null, NOW);
+  expect(alert).toMatchObject({ tone: "warn", text: "a can’t publish: the origin is full." });
+  expect(keys(node("a", { resting: "in_use", hold: "paused" }))).toEqual([]);
+});
+
+it("ignores the connections and the version of an offline worker", () => {
+  const link = { to: "w", site: "farm", rtt_us: null, bytes_per_s: null } as Node["links"][number];
+  const nodes = [
+    node("a", { version: "0.2.0", links: [link] }),
+    node("w", { role: "worker", state: "away", site: "farm" }),
+  ];
+  expect(siteLinks(nodes)).toEqual([]);
+  expect(upgradeOf(nodes, null, 0, NOW)).toBeNull();
 });

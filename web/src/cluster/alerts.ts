@@ -3,6 +3,7 @@
 import type { Node } from "../api/types";
 import { ago, bytes, percent, timeOfDay } from "../lib/format";
 import { ALERTS } from "./strings";
+import { isOfflineWorker } from "./nodeStatus";
 import { siteLinks } from "./networkLinks";
 import type { Upgrade } from "./upgrade";
 
@@ -39,6 +40,7 @@ export function alertsFor(nodes: readonly Node[], upgrade: Upgrade | null, nowMs
 
   for (const node of nodes) {
     const { name } = node;
+    if (isOfflineWorker(node)) continue;
     if (!isUp(node)) {
       const text = node.seen_at ? ALERTS.offline(name, ago(node.seen_at, nowMs)) : ALERTS.offlineUnseen(name);
       add("bad", `away-${name}`, text, ALERTS.offlineAdvice);
@@ -52,6 +54,9 @@ export function alertsFor(nodes: readonly Node[], upgrade: Upgrade | null, nowMs
         const tone = used >= DISK_FULL_PERMILLE ? "bad" : "warn";
         add(tone, `disk-${name}`, ALERTS.disk(name, bytes(free), percent(1000 - used)), ALERTS.diskAdvice);
       }
+    }
+    if (node.publish_problem) {
+      add("warn", `publish-${name}`, ALERTS.publish(name, node.publish_problem), ALERTS.publishAdvice);
     }
     if (node.encoders.length === 0 && node.slots > 0) {
       add("warn", `encoder-${name}`, ALERTS.noEncoder(name), ALERTS.noEncoderAdvice);

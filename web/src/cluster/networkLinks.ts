@@ -1,6 +1,7 @@
 // Pure: connections between sites, from the links that each node reports.
 
 import type { Node } from "../api/types";
+import { isOfflineWorker } from "./nodeStatus";
 
 /** All links between two sites, or between the nodes of one site. */
 export interface SiteLink {
@@ -22,10 +23,12 @@ const max = (a: number | null, b: number | null) => (a === null ? b : b === null
 /** Links between sites first, then those within a site; each by name. */
 export function siteLinks(nodes: readonly Node[]): SiteLink[] {
   const up = new Set(nodes.filter(({ state }) => state === "up").map(({ name }) => name));
+  const offlineWorkers = new Set(nodes.filter(isOfflineWorker).map(({ name }) => name));
   const links = new Map<string, SiteLink>();
   for (const node of nodes) {
     if (!up.has(node.name)) continue;
     for (const { to, site, rtt_us, bytes_per_s } of node.links) {
+      if (offlineWorkers.has(to)) continue;
       const sites: [string, string] = node.site < site ? [node.site, site] : [site, node.site];
       const key = sites.join("\n");
       const old = links.get(key) ?? { sites, rttUs: null, bytesPerSecond: null, nodeLinks: 0, broken: [] };

@@ -21,6 +21,15 @@ export const NODES = texts("NODES", {
   upOf: (up: number, all: number) => (up === all ? `${count(all, "node")} online` : `${up} of ${all} online`),
   up: "Online",
   offline: "Offline",
+  cannotPublish: "Can’t publish",
+  publishProblem: (problem: string) => `Can’t write to the origin: ${problem}.`,
+  pauses: {
+    paused: "Paused",
+    shutting_down: "Shutting down",
+    in_use: "In use",
+    off_hours: "Outside work hours",
+  } as Record<string, string>,
+  pausedNote: "This node accepts no jobs until you run “reelmesh resume” on its machine.",
   leader: "Leader",
   draining: "Draining",
   leaderNote: "Schedules jobs and commits changes. If it fails, the voting nodes elect a new leader.",
@@ -93,6 +102,9 @@ export const ALERTS = texts("ALERTS", {
   disk: (name: string, free: string, percent: string) =>
     `${name} has ${free} of disk space left (${percent}).`,
   diskAdvice: ReelmeshDiskNearlyFull.advice,
+  publish: (name: string, problem: string) => `${name} can’t publish: ${problem}.`,
+  publishAdvice:
+    "The node gets no jobs while another node can publish. Check the origin’s mount, free space and credentials on its machine.",
   gpuDisabled: (name: string, gpu: string) =>
     `${name} has disabled its GPU (${gpu}), because encoding failed repeatedly.`,
   gpuDisabledAdvice:

@@ -2,6 +2,7 @@
 
 import type { ClusterLevel, Node } from "../api/types";
 import { dayAndTime, timeOfDay } from "../lib/format";
+import { isOfflineWorker } from "./nodeStatus";
 import { UPGRADE } from "./strings";
 
 export interface Upgrade {
@@ -25,7 +26,9 @@ export function upgradeOf(
   unchangedSinceMs: number,
   nowMs: number,
 ): Upgrade | null {
-  const versions = versionsOf(nodes);
+  // If an offline worker delays the level, `level.waits_for` names it.
+  const relevant = nodes.filter((node) => !isOfflineWorker(node));
+  const versions = versionsOf(relevant);
   const sentences = [
     versions.length > 1 ? UPGRADE.versions(versions) : "",
     level ? describeLevel(level, nowMs) : "",
@@ -35,7 +38,7 @@ export function upgradeOf(
   const newest = versions[0]?.[0];
   const delays = ({ name, version }: Node) =>
     (version !== "" && version !== newest) || level?.waits_for.some(({ node }) => node === name);
-  const silent = nodes.filter((node) => node.state !== "up" && delays(node)).map(({ name }) => name);
+  const silent = relevant.filter((node) => node.state !== "up" && delays(node)).map(({ name }) => name);
   const since = level?.possible_since ? Date.parse(level.possible_since) : unchangedSinceMs;
   const isScheduled = level?.begins_at ? Date.parse(level.begins_at) > nowMs : false;
   const isStalled = !isScheduled && nowMs - since >= STALLED_MS;

@@ -1147,6 +1147,8 @@ export default {
     underASecond: "weniger als eine Sekunde",
     left: (time) => `noch etwa ${time}`,
     attempt: (number, most) => `Versuch ${number} von ${most}`,
+    duplicate: (node) =>
+      `Dieser Job ist langsam und läuft deshalb zusätzlich auf ${node}. Das erste Ergebnis wird verwendet.`,
     lastAttempt: (message) => `Letzter Versuch: ${message}`,
     technicalDetails: "Technische Details",
     progress: (job) => `Fortschritt: ${job}`,
@@ -1212,6 +1214,16 @@ export default {
     upOf: (up, all) => (up === all ? `${nodes(all)} online` : `${up} von ${all} online`),
     up: "Online",
     offline: "Offline",
+    cannotPublish: "Kann nicht veröffentlichen",
+    publishProblem: (problem) => `Schreiben in den Origin-Speicher nicht möglich: ${problem}.`,
+    pauses: {
+      paused: "Pausiert",
+      shutting_down: "Wird beendet",
+      in_use: "In Benutzung",
+      off_hours: "Außerhalb der Arbeitszeit",
+    },
+    pausedNote:
+      "Dieser Knoten nimmt erst wieder Jobs an, wenn Sie auf seinem Rechner „reelmesh resume“ ausführen.",
     leader: "Leader",
     draining: "Wird geleert",
     leaderNote:
@@ -1286,6 +1298,9 @@ export default {
     disk: (name, free, percent) => `Auf ${name} sind noch ${free} Speicherplatz frei (${percent}).`,
     diskAdvice:
       "Löschen Sie nicht mehr benötigte Videos oder erweitern Sie den Speicherplatz. Ein Knoten mit voller Festplatte kann weder Uploads annehmen noch rendern.",
+    publish: (name, problem) => `${name} kann nicht veröffentlichen: ${problem}.`,
+    publishAdvice:
+      "Der Knoten erhält keine Jobs, solange ein anderer veröffentlichen kann. Prüfen Sie auf seinem Rechner Mount, freien Platz und Zugangsdaten des Origin-Speichers.",
     gpuDisabled: (name, gpu) =>
       `${name} hat seine GPU (${gpu}) deaktiviert, weil die Codierung wiederholt fehlgeschlagen ist.`,
     gpuDisabledAdvice:
@@ -1331,6 +1346,59 @@ export default {
     silent: (names) =>
       `Das Upgrade wartet, weil ${names.join(", ")} nicht ${plural(names.length, "antwortet", "antworten")}.`,
     stalled: "Ein Cluster-Upgrade läuft seit mehr als einem Tag.",
+  },
+  POOLS: {
+    title: "Worker-Pools",
+    pool: "Pool",
+    workers: (workers) => n(workers, "Worker", "Worker"),
+    noWorkers: "Keine Worker",
+    noWorkersHint: "Worker werden hier angezeigt, solange sie laufen.",
+    paused: (workers) => `${grouped(workers)} pausiert`,
+    hardware: (cores, gpus) => `${n(cores, "Kern", "Kerne")}${gpus > 0 ? `, ${n(gpus, "GPU", "GPUs")}` : ""}`,
+    queued: "Wartende Jobs",
+    wanted: "Benötigte Worker",
+    maxWorkers: "Worker-Limit",
+    noLimit: "Kein Limit",
+    projects: "Projekte",
+    allProjects: "Alle Projekte",
+    noVisibleProjects: "Keine für Sie sichtbaren",
+    site: "Standort",
+    workerList: (workers) => `Worker (${grouped(workers)})`,
+    workersOf: (pool) => `Worker in ${pool}`,
+    tokenList: (tokens) => `Tokens (${grouped(tokens)})`,
+    created: (time) => `erstellt: ${time}`,
+    expires: (time) => `gültig bis ${time}`,
+    expired: (time) => `abgelaufen: ${time}`,
+    neverExpires: "unbefristet",
+    revoke: "Widerrufen",
+    revokeLabel: (id) => `Token ${id} widerrufen`,
+    revokeTitle: (id) => `Token ${id} widerrufen?`,
+    revokeNote:
+      "Mit diesem Token können dann keine Worker mehr beitreten. Das lässt sich nicht rückgängig machen.",
+    revoked: "Token widerrufen.",
+    workersStop: (workers) =>
+      `${n(workers, "laufender Worker wird", "laufende Worker werden")} sofort entfernt. ${plural(workers, "Seine", "Ihre")} Jobs kommen wieder in die Warteschlange.`,
+    noWorkersStop: "Es sind keine laufenden Worker betroffen.",
+    limits: "Limits bearbeiten",
+    limitsTitle: (pool) => `Limits bearbeiten: ${pool}`,
+    limitsNote: "Laufende Worker bleiben im Pool, auch wenn sie das neue Limit überschreiten.",
+    restrictedHint:
+      "Ein eingeschränktes Projekt muss diesen Pool zusätzlich in seinen Einstellungen zulassen.",
+    selectProject: "Wählen Sie mindestens ein Projekt aus.",
+    remove: "Pool entfernen",
+    removeLabel: (pool) => `Pool ${pool} entfernen`,
+    removeTitle: (pool) => `Pool ${pool} entfernen?`,
+    removeNote: "Alle seine Tokens werden widerrufen. Das lässt sich nicht rückgängig machen.",
+    removed: (pool) => `Pool ${pool} wurde entfernt.`,
+    add: "Worker-Pool hinzufügen",
+    addHint:
+      "Ein Pool eignet sich für wechselnde Rechner, etwa die einer Renderfarm. Seine Worker teilen sich ein Token und benötigen keine Konfigurationsdatei.",
+    createToken: "Führen Sie diesen Befehl auf einem Knoten aus, um ein Pool-Token zu erstellen:",
+    startWorkers: "Starten Sie beliebig viele Worker mit dem Token:",
+    allowed: "Zugelassene Worker-Pools",
+    allowedHint:
+      "Jeder Rechner mit einem Token eines ausgewählten Pools kann die Videos dieses Projekts rendern und lädt dafür deren Originale herunter.",
+    otherProjects: "(von einem Administrator auf andere Projekte beschränkt)",
   },
   NODE_ACTIONS: {
     drain: "Leeren",

@@ -1145,6 +1145,8 @@ export default {
     underASecond: "moins d’une seconde",
     left: (time) => `encore ${time} environ`,
     attempt: (number, most) => `tentative ${number} sur ${most}`,
+    duplicate: (node) =>
+      `Cette tâche est lente et s’exécute donc aussi sur ${node}. Le premier résultat sera utilisé.`,
     lastAttempt: (message) => `Dernière tentative : ${message}`,
     technicalDetails: "Détails techniques",
     progress: (job) => `Progression : ${job}`,
@@ -1210,6 +1212,16 @@ export default {
     upOf: (up, all) => (up === all ? `${nodes(all)} en ligne` : `${up} sur ${all} en ligne`),
     up: "En ligne",
     offline: "Hors ligne",
+    cannotPublish: "Publication impossible",
+    publishProblem: (problem) => `Impossible d’écrire sur le stockage d’origine : ${problem}.`,
+    pauses: {
+      paused: "En pause",
+      shutting_down: "Arrêt en cours",
+      in_use: "Machine utilisée",
+      off_hours: "Hors plage horaire",
+    },
+    pausedNote:
+      "Ce nœud n’accepte aucune tâche tant que vous n’exécutez pas « reelmesh resume » sur sa machine.",
     leader: "Leader",
     draining: "Drainage en cours",
     leaderNote:
@@ -1285,6 +1297,9 @@ export default {
     disk: (name, free, percent) => `${name} n’a plus que ${free} d’espace disque (${percent}).`,
     diskAdvice:
       "Supprimez les vidéos dont vous n’avez plus besoin ou ajoutez de l’espace disque. Un nœud dont le disque est plein ne peut ni accepter d’importations ni effectuer de rendus.",
+    publish: (name, problem) => `${name} ne peut pas publier : ${problem}.`,
+    publishAdvice:
+      "Le nœud ne reçoit aucune tâche tant qu’un autre peut publier. Vérifiez sur sa machine le montage, l’espace libre et les identifiants du stockage d’origine.",
     gpuDisabled: (name, gpu) =>
       `${name} a désactivé son GPU (${gpu}), car l’encodage a échoué plusieurs fois.`,
     gpuDisabledAdvice:
@@ -1329,6 +1344,57 @@ export default {
     silent: (names) =>
       `La mise à jour attend ${names.join(", ")}, qui ne ${plural(names.length, "répond", "répondent")} pas.`,
     stalled: "Une mise à jour du cluster est en cours depuis plus d’un jour.",
+  },
+  POOLS: {
+    title: "Pools de workers",
+    pool: "Pool",
+    workers: (workers) => n(workers, "worker", "workers"),
+    noWorkers: "Aucun worker",
+    noWorkersHint: "Les workers apparaissent ici tant qu’ils sont actifs.",
+    paused: (workers) => `${grouped(workers)} en pause`,
+    hardware: (cores, gpus) => `${n(cores, "cœur", "cœurs")}${gpus > 0 ? `, ${n(gpus, "GPU", "GPU")}` : ""}`,
+    queued: "Tâches en attente",
+    wanted: "Workers souhaités",
+    maxWorkers: "Limite de workers",
+    noLimit: "Aucune limite",
+    projects: "Projets",
+    allProjects: "Tous les projets",
+    noVisibleProjects: "Aucun qui vous soit visible",
+    site: "Site",
+    workerList: (workers) => `Workers (${grouped(workers)})`,
+    workersOf: (pool) => `Workers de ${pool}`,
+    tokenList: (tokens) => `Jetons (${grouped(tokens)})`,
+    created: (time) => `créé le ${time}`,
+    expires: (time) => `expire le ${time}`,
+    expired: (time) => `expiré le ${time}`,
+    neverExpires: "n’expire pas",
+    revoke: "Révoquer",
+    revokeLabel: (id) => `Révoquer le jeton ${id}`,
+    revokeTitle: (id) => `Révoquer le jeton ${id} ?`,
+    revokeNote: "Aucun worker ne pourra plus rejoindre le pool avec ce jeton. Cette action est irréversible.",
+    revoked: "Jeton révoqué.",
+    workersStop: (workers) =>
+      `${n(workers, "worker actif sera retiré", "workers actifs seront retirés")} immédiatement. ${plural(workers, "Ses", "Leurs")} tâches seront remises en file d’attente.`,
+    noWorkersStop: "Aucun worker actif n’est concerné.",
+    limits: "Modifier les limites",
+    limitsTitle: (pool) => `Modifier les limites de ${pool}`,
+    limitsNote: "Les workers actifs restent dans le pool, même s’ils dépassent la nouvelle limite.",
+    restrictedHint: "Un projet restreint doit aussi autoriser ce pool dans ses propres paramètres.",
+    selectProject: "Sélectionnez au moins un projet.",
+    remove: "Retirer le pool",
+    removeLabel: (pool) => `Retirer le pool ${pool}`,
+    removeTitle: (pool) => `Retirer le pool ${pool} ?`,
+    removeNote: "Tous ses jetons seront révoqués. Cette action est irréversible.",
+    removed: (pool) => `Le pool ${pool} a été retiré.`,
+    add: "Ajouter un pool de workers",
+    addHint:
+      "Un pool convient aux machines temporaires, comme celles d’une ferme de rendu. Ses workers partagent un jeton et n’ont pas besoin de fichier de configuration.",
+    createToken: "Pour créer un jeton de pool, exécutez cette commande sur un nœud :",
+    startWorkers: "Démarrez autant de workers que nécessaire avec ce jeton :",
+    allowed: "Pools de workers autorisés",
+    allowedHint:
+      "Toute machine disposant d’un jeton d’un pool sélectionné peut effectuer le rendu des vidéos de ce projet et télécharge pour cela leurs originaux.",
+    otherProjects: "(limité à d’autres projets par un administrateur)",
   },
   NODE_ACTIONS: {
     drain: "Drainer",

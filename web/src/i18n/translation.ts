@@ -22,6 +22,7 @@ import type { ADVICE, JOB_NAMES, JOBS } from "../render/strings";
 import type { LIBRARY } from "../library/strings";
 import type { MOVE } from "../library/move/strings";
 import type { ADD_NODE, ALERTS, NODE_ACTIONS, NODES, UPGRADE } from "../cluster/strings";
+import type { POOLS } from "../cluster/pools/strings";
 import type { PRINT } from "../review/print/strings";
 import type { PALETTE } from "../app/command-palette/strings";
 import type { SIDEBAR, SEARCHES } from "../library/sidebar/strings";
@@ -87,6 +88,7 @@ export interface Translation {
   MOVE: Text<typeof MOVE>;
   NODES: Text<typeof NODES>;
   NODE_ACTIONS: Text<typeof NODE_ACTIONS>;
+  POOLS: Text<typeof POOLS>;
   PRINT: Text<typeof PRINT>;
   PALETTE: Text<typeof PALETTE>;
   SIDEBAR: Text<typeof SIDEBAR>;

@@ -3,6 +3,8 @@
 import { lazy, Suspense, useCallback, useMemo, useRef, useState, type CSSProperties } from "react";
 import { deleteVideo } from "../api/client";
 import { useVideos } from "../api/queries";
+import { useRecheck } from "../api/useRecheck";
+import { canStall } from "../render/waiting";
 import type { Video } from "../api/types";
 import { CardSkeleton } from "./video-list/VideoCard";
 import { useDelay, useMedia, usePageTitle } from "../lib/hooks";
@@ -45,6 +47,7 @@ export function Library() {
     }, [search]),
     useDeletedIds(),
   );
+  useRecheck(videos, videos.items.some(canStall));
   const { items, total } = videos;
   const filterCount = countFilters(view);
   const isFiltered = view.q !== "" || filterCount > 0;

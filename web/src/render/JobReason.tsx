@@ -1,12 +1,12 @@
 // Why a job waits or failed, and what to do about it.
 
 import type { Job } from "../api/types";
-import { withLocalTimes } from "../lib/format";
 import { ADVICE, JOBS } from "./strings";
+import { waitingText } from "./waiting";
 
 export function JobReason({ job }: { job: Job }) {
   const { state, failure } = job;
-  const reasons = job.waiting_because.map((message) => withLocalTimes(message, Date.now())).join(" ");
+  const reasons = waitingText(job, Date.now());
   if ((state === "done" || (state === "waiting" && !failure)) && reasons) {
     return <p className="job-reason hint">{reasons}</p>;
   }

@@ -32,6 +32,7 @@ export function JobRow({ job }: { job: Job }) {
       {job.state === "running" && (
         <ProgressBar permille={job.progress_permille} label={JOBS.progress(what)} />
       )}
+      {job.duplicate_node && <p className="job-reason hint">{JOBS.duplicate(job.duplicate_node)}</p>}
       {job.placed_because && <p className="job-reason hint">{job.placed_because}</p>}
       <JobReason job={job} />
     </li>

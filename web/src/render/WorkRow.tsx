@@ -21,7 +21,7 @@ const PRIORITIES: readonly Priority[] = ["high", "normal", "low"];
 
 export function WorkRow({ group }: { group: Group }) {
   const [isOpen, setOpen] = useState(false);
-  const { video, filename, jobs, state, permille, done, nodes, secondsLeft } = group;
+  const { video, filename, jobs, state, permille, done, explained, nodes, secondsLeft } = group;
   const first = jobs.find((job) => job.state === state);
   const isActive = state === "running" || state === "waiting";
   const facts = [
@@ -52,7 +52,7 @@ export function WorkRow({ group }: { group: Group }) {
         </span>
       </div>
       {isActive && <ProgressBar permille={permille} label={JOBS.progress(filename)} />}
-      {!isOpen && first && state !== "done" && <JobReason job={first} />}
+      {!isOpen && explained && <JobReason job={explained} />}
       {isOpen && (
         <ul className="jobs">
           {jobs.map((job) => (

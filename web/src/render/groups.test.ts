@@ -10,6 +10,7 @@ const job = (video: string, part: Partial<Job>): Job => ({
   kind: "piece-0000",
   state: "done",
   node: null,
+  duplicate_node: null,
   attempts: 1,
   max_attempts: 3,
   progress_permille: 0,
@@ -68,4 +69,15 @@ it("estimates a re-render without the jobs of the first render", () => {
     START + 10_000,
   );
   expect(group?.secondsLeft).toBe(30);
+});
+
+it("lists the node of a duplicate attempt", () => {
+  const [group] = groupsOf([job("a", { state: "running", node: "slow", duplicate_node: "fast" })], START);
+  expect(group?.nodes).toEqual(["fast", "slow"]);
+});
+
+it("explains finished work until all its files are published", () => {
+  const unpublished = job("a", { waiting_because: ["The origin is full."] });
+  const groups = groupsOf([job("a", {}), unpublished, job("b", {})], START);
+  expect(groups.map(({ explained }) => explained)).toEqual([unpublished, null]);
 });

@@ -1,6 +1,7 @@
 // Pure: the jobs of each video as one piece of work.
 
 import type { Job, JobState } from "../api/types";
+import { isWaiting } from "./waiting";
 
 export interface Group {
   video: string;
@@ -11,7 +12,9 @@ export interface Group {
   /** Of all its jobs. */
   permille: number;
   done: number;
-  /** The nodes that run it now. */
+  /** The job whose failure or reason for waiting is shown for the whole group. */
+  explained: Job | null;
+  /** The nodes that run it now, including duplicate attempts. */
   nodes: readonly string[];
   /** Estimated seconds until the end; `null` if it is too early for an estimate, or nothing runs. */
   secondsLeft: number | null;
@@ -57,14 +60,16 @@ function groupOf(jobs: readonly Job[], nowMs: number): Group {
   const [{ video, filename }] = jobs as [Job];
   const permille = Math.floor(progressOf(jobs) / jobs.length);
   const running = jobs.filter(({ state }) => state === "running");
+  const state = STATES.find((each) => jobs.some((job) => job.state === each)) ?? "done";
   return {
     video,
     filename,
     jobs,
-    state: STATES.find((state) => jobs.some((job) => job.state === state)) ?? "done",
+    state,
+    explained: jobs.find((job) => (state === "done" ? isWaiting(job) : job.state === state)) ?? null,
     permille,
     done: jobs.filter(({ state }) => state === "done").length,
-    nodes: [...new Set(running.flatMap(({ node }) => node ?? []))].sort(),
+    nodes: [...new Set(running.flatMap((job) => [job.node ?? [], job.duplicate_node ?? []].flat()))].sort(),
     secondsLeft: running.length > 0 ? secondsLeftOf(jobs, running, nowMs) : null,
   };
 }

@@ -2,6 +2,8 @@
 
 import { useInfiniteQuery, useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { usePolling } from "../api/queries";
+import { useRecheck } from "../api/useRecheck";
+import { isWaiting } from "./waiting";
 import { cancelJob, fetchJobLog, listJobs, prioritiseJob, retryJob, type JobFilter } from "./api";
 import type { Priority } from "../api/types";
 import { renderVideo } from "../library/api";
@@ -11,7 +13,7 @@ const UNFINISHED_MS = 2000;
 
 export function useJobs(filter: JobFilter, enabled = true) {
   const polling = usePolling();
-  return useInfiniteQuery({
+  const query = useInfiniteQuery({
     enabled,
     queryKey: ["jobs", filter],
     queryFn: ({ pageParam, signal }) => listJobs(filter, 100, pageParam, signal),
@@ -23,6 +25,8 @@ export function useJobs(filter: JobFilter, enabled = true) {
       return jobs.some((job) => job.state === "waiting" || job.state === "running") ? UNFINISHED_MS : polling;
     },
   });
+  useRecheck(query, enabled && (query.data?.pages.some(({ items }) => items.some(isWaiting)) ?? false));
+  return query;
 }
 
 /** A mutation that refetches jobs and videos. */

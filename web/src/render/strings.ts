@@ -23,6 +23,8 @@ export const JOBS = texts("JOBS", {
   underASecond: "less than a second",
   left: (time: string) => `about ${time} left`,
   attempt: (number: number, most: number) => `attempt ${number} of ${most}`,
+  duplicate: (node: string) =>
+    `This job is slow, so it is also running on ${node}. The first result will be used.`,
   lastAttempt: (message: string) => `Last attempt: ${message}`,
   technicalDetails: "Technical details",
   progress: (job: string) => `Progress: ${job}`,

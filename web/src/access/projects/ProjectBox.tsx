@@ -7,6 +7,7 @@ import { bytes } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { PROJECTS as P, SEALING } from "../strings";
 import { ProjectMembers } from "./ProjectMembers";
+import { ProjectPools } from "./ProjectPools";
 import { ProjectSettings } from "./ProjectSettings";
 import { SealButton } from "./Sealing";
 import { useChange } from "../../api/useChange";
@@ -71,6 +72,7 @@ export function ProjectBox({ project, isManager }: ProjectBoxProps) {
           <SealButton project={project} />
         </div>
       )}
+      {isManager && project.is_sealed && <ProjectPools project={project} />}
       {isManager && <ProjectSettings project={project} />}
     </section>
   );

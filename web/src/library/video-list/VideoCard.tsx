@@ -5,6 +5,7 @@ import type { Video } from "../../api/types";
 import { ago, bytes, clock, codec, durationSeconds, frameRate, grouped } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { loadVideoPage } from "../../playback/video-page/load";
+import { waitingText } from "../../render/waiting";
 import { LIBRARY } from "../strings";
 import { STATUS_WORDS } from "../../ui/statusStrings";
 import { Poster } from "./Poster";
@@ -31,6 +32,7 @@ export function VideoCard({ video, nowMs, eager, tabIndex }: VideoCardProps) {
     setPosition(Math.max(0, Math.min(1, (event.clientX - left) / width)));
   };
   const hasProgress = video.status === "uploading" || video.status === "rendering";
+  const waiting = waitingText(video, nowMs);
   return (
     <Link
       className="card"
@@ -70,6 +72,8 @@ export function VideoCard({ video, nowMs, eager, tabIndex }: VideoCardProps) {
           <span className="card-error" title={LIBRARY.errorCode(video.error.code)}>
             {video.error.message}
           </span>
+        ) : waiting ? (
+          <span title={waiting}>{waiting}</span>
         ) : (
           <span>{video.at_work.length > 0 ? LIBRARY.activeNodes(video.at_work) : facts(video)}</span>
         )}

@@ -7,6 +7,7 @@ import { VideoChip } from "../../ui/StateChip";
 import { durationOf, facts, preload } from "./VideoCard";
 import { ago, bytes, grouped } from "../../lib/format";
 import { Link } from "../../lib/router";
+import { waitingText } from "../../render/waiting";
 import { LIBRARY } from "../strings";
 import { reviewText } from "../../review/approvals/reviewText";
 import type { Column } from "./columns";
@@ -32,7 +33,7 @@ export function VideoRow({ video, columns, nowMs, tabIndex }: VideoRowProps) {
       </span>
       <span className="row-name">
         <span className="row-title">{video.filename}</span>
-        <SecondLine video={video} />
+        <SecondLine video={video} nowMs={nowMs} />
       </span>
       {columns.map((column) =>
         column === "state" ? (
@@ -62,13 +63,21 @@ const TEXTS: Record<Exclude<Column, "state" | "added">, (video: Video) => string
   hdr: ({ hdr, bit_depth }) => (hdr === null ? "" : `${hdr ? "HDR" : "SDR"} ${bit_depth || ""}`),
 };
 
-/** What matters most below the name: an error, the nodes at work, or tags and open comments. */
-function SecondLine({ video }: { video: Video }) {
+/** What matters most below the name: an error, why it is waiting, the nodes at work, or tags and open comments. */
+function SecondLine({ video, nowMs }: { video: Video; nowMs: number }) {
   const { status, error, at_work, tags, open_markers } = video;
   if (status === "failed" && error) {
     return (
       <span className="card-error" title={LIBRARY.errorCode(error.code)}>
         {error.message}
+      </span>
+    );
+  }
+  const waiting = waitingText(video, nowMs);
+  if (waiting) {
+    return (
+      <span className="row-waiting" title={waiting}>
+        {waiting}
       </span>
     );
   }

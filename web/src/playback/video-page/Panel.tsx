@@ -6,6 +6,9 @@ import { useHasLevel } from "../../access/projectRole";
 import { EXPORT_FORMATS, type ExportFormat, type Video } from "../../api/types";
 import { exportVideo } from "../../editing/timeline-export/api";
 import { download } from "../../lib/download";
+import { useDelay } from "../../lib/hooks";
+import { waitingText } from "../../render/waiting";
+import { Icon } from "../../ui/Icon";
 import { hasPointerFocus } from "../../lib/pointerFocus";
 import { notify } from "../../ui/notify";
 import { Comments } from "../../review/comments/Comments";
@@ -50,6 +53,7 @@ export function Panel({ video, editor, player }: PanelProps) {
   };
   return (
     <aside className="panel" aria-label={TABS.label}>
+      {isPlayable(video) && video.waiting_because.length > 0 && <WaitingNote video={video} />}
       {mayEdit && <NextVersion video={video} />}
       <SoundQuestion video={video} onListen={() => player.current?.pause()} />
       {isPlayable(video) && <Verdicts video={video} />}
@@ -94,6 +98,21 @@ export function Panel({ video, editor, player }: PanelProps) {
         )}
       </div>
     </aside>
+  );
+}
+
+/** Appears after a delay, so that a short gap between two jobs doesn't move the panel. */
+function WaitingNote({ video }: { video: Video }) {
+  const isShown = useDelay(2000);
+  return (
+    <div role="status">
+      {isShown && (
+        <p className="panel-waiting">
+          <Icon name="clock" />
+          {waitingText(video, Date.now())}
+        </p>
+      )}
+    </div>
   );
 }
 

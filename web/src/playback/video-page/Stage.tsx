@@ -3,6 +3,7 @@
 import { useEffect, type RefObject } from "react";
 import type { Video } from "../../api/types";
 import { useJobs, useRetryJobs } from "../../render/queries";
+import { waitingText } from "../../render/waiting";
 import { Poster } from "../../library/video-list/Poster";
 import { ProgressBar } from "../../ui/ProgressBar";
 import { VideoChip } from "../../ui/StateChip";
@@ -75,7 +76,7 @@ function PendingNote({ video }: { video: Video }) {
   return (
     <div className="stage-note" role="status">
       <VideoChip video={video} />
-      <p>{text}</p>
+      <p>{waitingText(video, Date.now()) || text}</p>
       {video.status !== "probing" && (
         <ProgressBar permille={video.progress_permille} label={VIDEO.progress} />
       )}
