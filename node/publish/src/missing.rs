@@ -9,7 +9,7 @@ use catalog::playback::DeliveryCommand;
 use catalog::render::generation::{Generation, Stage};
 use coordinator::raft::{self, Handle};
 use futures::stream::{self, StreamExt as _};
-use media::hls::names;
+use media::hls::{names, waveform};
 use node_core::origin::{self, Origin};
 use node_core::playlists;
 use protocol::id::GenerationId;
@@ -96,6 +96,9 @@ pub async fn is_whole(origin: &Origin, generation: &Generation) -> Result<bool, 
             return Ok(false);
         }
         manifests.insert(unit, manifest);
+    }
+    if !waveform::list(&manifests).iter().all(|it| has(&it.name)) {
+        return Ok(false);
     }
     let playlists = playlists::whole(generation, &manifests);
     Ok(playlists.is_ok_and(|playlists| playlists.iter().all(|(name, _)| has(name))))

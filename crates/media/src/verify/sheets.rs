@@ -5,7 +5,6 @@ use std::path::Path;
 use protocol::media::manifest::{Manifest, Sheet};
 use protocol::worker::{AudioTask, Cells, LadderTask};
 
-use super::tracks::AAC_SAMPLES;
 use super::{Error, STILL_MAX, jpeg, read_bounded, waveform};
 
 /// Maximum size of a waveform: the finest level has at most 2^17 buckets of two channels.
@@ -52,25 +51,32 @@ fn check_sheet(folder: &Path, sheet: &Sheet, cells: Cells) -> Result<(), Error> 
     Error::unless_equal(format!("the size of {name}"), &sheet.resolution(), &found)
 }
 
-/// Checks that every audio track has one waveform of full length in the last audio piece.
+/// Checks that every audio track has a waveform of the samples that the task asks for.
 pub(super) fn outlines(folder: &Path, manifest: &Manifest, task: &AudioTask) -> Result<(), Error> {
-    let wanted = if task.is_last() {
-        manifest.tracks.len()
+    let samples = task.waveform_samples();
+    let wanted = samples.as_ref().map_or(0, |_| manifest.tracks.len());
+    let own = if task.is_last() {
+        &manifest.peaks
     } else {
-        0
+        &manifest.partial_peaks
     };
-    let found = manifest.peaks.len();
-    Error::unless_equal("the number of waveforms", &wanted, &found)?;
-    for (track, outline) in manifest.tracks.iter().zip(&manifest.peaks) {
+    for found in [own.len(), manifest.all_peaks().count()] {
+        Error::unless_equal("the number of waveforms", &wanted, &found)?;
+    }
+    let samples = samples.map_or(0, |range| range.end - range.start);
+    for (track, outline) in manifest.tracks.iter().zip(own) {
         let name = &outline.object.name;
         Error::unless_equal(format!("the track of {name}"), &track.name, &outline.track)?;
         let bytes = read_bounded(&folder.join(name), OUTLINE_MAX)?;
         let levels = waveform::parse(&bytes, outline.sample_rate, outline.channels)
             .filter(|levels| *levels == outline.levels)
             .ok_or_else(|| Error::Peaks(name.clone()))?;
+        // Partial waveforms can only be joined if their buckets have the same size.
+        let finest = levels.last().map_or(0, |level| level.samples_per_bucket);
+        let what = format!("the bucket size of {name}");
+        Error::unless_equal(what, &task.samples_per_bucket(), &finest)?;
         for level in levels {
             let bucket = u64::from(level.samples_per_bucket.max(1));
-            let samples = task.frames_in_all.saturating_mul(AAC_SAMPLES);
             let wanted = samples.div_ceil(bucket);
             let what = format!("the number of buckets of {bucket} samples in {name}");
             Error::unless_equal(what, &wanted, &u64::from(level.buckets))?;

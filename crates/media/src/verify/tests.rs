@@ -461,6 +461,7 @@ fn audio_task(frames: std::ops::Range<u64>) -> AudioTask {
         cuts_ns: Vec::new(),
         frames,
         // 267 ms are 12.5 AAC frames.
+        is_independent: false,
         frames_in_all: 13,
     }
 }

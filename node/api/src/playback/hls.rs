@@ -26,6 +26,7 @@ use protocol::media::manifest::Manifest;
 use super::early_playback::{self, EarlyPlaylist};
 use super::grants;
 use super::hls_audio_sync;
+use super::hls_waveform;
 use super::preview_rendering;
 use super::preview_uploading;
 use super::steering;
@@ -205,7 +206,8 @@ async fn find(
             )
             .await?
         }
-        // All published objects have a hash in their name.
+        (Kind::Peaks, None) => hls_waveform::joined(api, &generation, name, headers).await?,
+        // All other published objects have a hash in their name.
         (_, None) => return Err(Error::object_not_found()),
     };
     tag(response.headers_mut(), video_id, generation_id);

@@ -14,12 +14,12 @@ use media::hls::audio_sync::{self, File, FileRequest, Frames, RecordingOffset};
 use media::hls::manifest::OBJECT_MAX_BYTES;
 use media::hls::names::{self, Kind};
 use media::hls::playlist::{self as playlists, Rendition};
-use media::hls::shifted_waveform;
+use media::hls::{shifted_waveform, waveform};
 use node_core::playlists::has_waveform;
 use protocol::http::playback::scrub::{Outline, Outlines};
 use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::job::Unit;
-use protocol::media::manifest::{Manifest, Peaks, Track};
+use protocol::media::manifest::{Manifest, Track};
 use worker::audio::shift::{self, Part};
 
 use super::hls::{PLAYLIST_MAX_BYTES, immutable, manifests, playlist, whole};
@@ -122,10 +122,10 @@ pub(crate) async fn file(
             Ok(answer(&segment, AUDIO, headers))
         }
         File::Outlines => {
-            let recorded = outlines(&manifests);
+            let recorded = waveform::list(&manifests).into_iter();
             let length = length(api, video);
             let recorded =
-                recorded.map(|peaks| shifted_waveform::entry(peaks, asked.placed, length));
+                recorded.map(|peaks| shifted_waveform::entry(&peaks, asked.placed, length));
             let mut tracks: Vec<Outline> = recorded.collect();
             if has_waveform(video) {
                 let own: Outlines =
@@ -148,10 +148,12 @@ pub(crate) async fn file(
             ))
         }
         File::Outline(name) => {
-            let peaks = outlines(&manifests).find(|peaks| peaks.track == name);
+            let peaks = waveform::list(&manifests)
+                .into_iter()
+                .find(|peaks| peaks.track == name);
             let peaks = peaks.ok_or_else(Error::object_not_found)?;
-            let data = whole(api, &key(&peaks.object.name), OBJECT_MAX_BYTES).await?;
-            let moved = shifted_waveform::moved(&data, peaks, asked.placed, length(api, video));
+            let data = whole(api, &key(&peaks.name), OBJECT_MAX_BYTES).await?;
+            let moved = shifted_waveform::moved(&data, &peaks, asked.placed, length(api, video));
             let moved = Bytes::from(moved.ok_or_else(Error::object_not_found)?);
             Ok(answer(&moved, Kind::Peaks.content_type(), headers))
         }
@@ -183,11 +185,6 @@ async fn of_video(api: &Api, video: &Generation, name: &str) -> Result<String, E
 fn track<'a>(manifests: &'a BTreeMap<Unit, Manifest>, name: &str) -> Option<Vec<&'a Track>> {
     let mut tracks = playlists::sound(manifests).into_iter();
     tracks.find(|parts| parts.first().is_some_and(|part| part.name == name))
-}
-
-/// Returns the waveforms in `manifests`. They are stored with the last audio piece.
-fn outlines(manifests: &BTreeMap<Unit, Manifest>) -> impl Iterator<Item = &Peaks> {
-    manifests.values().flat_map(|manifest| &manifest.peaks)
 }
 
 /// Duration of a video in audio samples.
@@ -226,7 +223,7 @@ async fn segment(
     Ok(Bytes::from(moved))
 }
 
-fn answer(bytes: &Bytes, content_type: &'static str, headers: &HeaderMap) -> Response {
+pub(super) fn answer(bytes: &Bytes, content_type: &'static str, headers: &HeaderMap) -> Response {
     let etag = format!("\"{}\"", BlobHash::of(bytes).short());
     let meta = Meta {
         size_bytes: bytes.len() as u64,

@@ -68,12 +68,9 @@ pub fn is_published(generation: &Generation, unit: Unit) -> bool {
     matches!(state, Some(UnitState::Published { .. }))
 }
 
-/// Whether the waveform is available; it is published with the last audio piece.
+/// Whether the waveform is available; it needs all audio pieces.
 pub fn has_waveform(generation: &Generation) -> bool {
-    let last = generation.sound.len().checked_sub(1);
-    let last = last.and_then(|last| u32::try_from(last).ok());
-    let state = last.and_then(|last| generation.units.get(&Unit::Audio(last)));
-    matches!(state, Some(UnitState::Published { .. }))
+    !generation.sound.is_empty() && published_audio(generation).0.len() == generation.sound.len()
 }
 
 /// Names and texts of all playlists, the multivariant playlist last, from the manifests of all

@@ -10,7 +10,9 @@ use catalog::access::caller::Caller;
 use catalog::playback::DeliveryCommand;
 use catalog::render::generation::{Generation, Stage};
 use coordinator::raft;
-use media::hls::names;
+use futures::stream::{self, StreamExt as _, TryStreamExt as _};
+use media::hls::waveform::{self, Waveform};
+use media::hls::{names, playlist};
 use node_core::origin::{self, Origin};
 use node_core::playlists;
 use protocol::id::GenerationId;
@@ -31,6 +33,9 @@ const RESTORE_AFTER: Duration = Duration::from_mins(2);
 /// Delay of an additional check by a node that lost its turn. Its write may have been stuck until
 /// the mount recovered just now.
 const RESTORE_OWN_AFTER: Duration = Duration::from_secs(2);
+
+/// Number of partial waveforms that are read from the origin concurrently.
+const READS_AT_ONCE: usize = 16;
 
 #[derive(Debug, Default)]
 pub(super) struct Writer {
@@ -230,6 +235,11 @@ async fn write(
 ) -> Result<(), Error> {
     let units: Vec<Unit> = generation.units.keys().copied().collect();
     growing::read_missing(generation, units, &mut manifests, origin).await?;
+    for waveform in waveform::list(&manifests) {
+        if all && !waveform.parts.is_empty() {
+            write_waveform(origin, generation, waveform).await?;
+        }
+    }
     for (name, text) in playlists::whole(generation, &manifests)? {
         let key = names::key(generation.video, generation.id, &name);
         if !all {
@@ -241,5 +251,33 @@ async fn write(
         let headers = uploader::headers(&name);
         origin.put_with(&key, Bytes::from(text), headers).await?;
     }
+    Ok(())
+}
+
+/// Joins and writes a waveform that was rendered in pieces.
+async fn write_waveform(
+    origin: &Origin,
+    generation: &Generation,
+    waveform: Waveform,
+) -> Result<(), Error> {
+    let key = |name: &str| names::key(generation.video, generation.id, name);
+    let parts: Vec<(String, u64)> = waveform
+        .parts
+        .iter()
+        .map(|part| (key(&part.object.name), part.object.size_bytes))
+        .collect();
+    let reads = stream::iter(parts)
+        .map(|(key, size_bytes)| async move { origin.get(&key, size_bytes).await });
+    let files: Vec<Bytes> = reads.buffered(READS_AT_ONCE).try_collect().await?;
+    let joined = waveform
+        .join(&files)
+        .ok_or_else(|| playlist::Error::Differ {
+            track: waveform.track.clone(),
+            what: "their waveforms",
+        })?;
+    let headers = uploader::headers(&waveform.name);
+    origin
+        .put_with(&key(&waveform.name), Bytes::from(joined), headers)
+        .await?;
     Ok(())
 }
