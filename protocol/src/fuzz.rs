@@ -157,6 +157,8 @@ fn samples() -> Vec<Vec<u8>> {
             wrong_passwords: Since::default(),
             gpus: Since::default(),
             throughputs: Since::default(),
+            hold: Since::default(),
+            publish_problem: Since::default(),
         }),
     ]
 }

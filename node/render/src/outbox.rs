@@ -23,7 +23,7 @@ const EPOCH_FILE: &str = ".epoch";
 #[derive(Debug, Clone)]
 pub struct Outbox {
     scratch: PathBuf,
-    outbox: PathBuf,
+    finished: PathBuf,
     /// Held while a delivery decides whether to replace a folder, and moves its own.
     moving: Arc<Mutex<()>>,
 }
@@ -47,12 +47,12 @@ impl Outbox {
         let data_dir = data_dir.canonicalize()?;
         let outbox = Self {
             scratch: data_dir.join("scratch"),
-            outbox: data_dir.join("outbox"),
+            finished: data_dir.join("outbox"),
             moving: Arc::default(),
         };
         remove(&outbox.scratch)?;
         fs::create_dir_all(&outbox.scratch)?;
-        fs::create_dir_all(&outbox.outbox)?;
+        fs::create_dir_all(&outbox.finished)?;
         sync(&data_dir)?;
         Ok(outbox)
     }
@@ -108,7 +108,7 @@ impl Outbox {
         let moving = self.moving.lock().expect("no holder panics");
         if !shelf.exists() {
             fs::create_dir_all(&shelf)?;
-            sync(&self.outbox)?;
+            sync(&self.finished)?;
         }
         let kept = delivered_since(&to, epoch);
         if kept.is_none() {
@@ -137,7 +137,7 @@ impl Outbox {
     }
 
     fn generation(&self, id: GenerationId) -> PathBuf {
-        self.outbox.join(id.to_string())
+        self.finished.join(id.to_string())
     }
 }
 

@@ -47,6 +47,7 @@ pub(crate) fn node_view(id: u64, slots: u16) -> NodeView {
         slots,
         draining: false,
         can_encode: true,
+        encoders: vec!["x264enc".to_owned()],
         seen_at: Some(at_ms(0)),
         disk_free_bytes: None,
         disk_reserve_bytes: 1 << 30,
@@ -87,6 +88,7 @@ pub(crate) fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
         copies: Vec::new(),
         folder: None,
         is_unread: false,
+        extra_encoder: None,
         pools: Vec::new(),
         wanted: false,
         project: Project::Common,
@@ -777,6 +779,21 @@ fn a_huge_original_is_fetched_by_a_few_nodes_only() {
     };
     assert_eq!(fetchers(1 << 30), 9);
     assert_eq!(fetchers(2 << 40), 2);
+}
+
+#[test]
+fn an_av1_piece_waits_for_a_node_that_has_the_encoder() {
+    let mut job = waiting(1, 1, Class::Bulk);
+    job.extra_encoder = Some(protocol::worker::Encoder::SvtAv1);
+    let without = view(vec![node_view(1, 4)], vec![job.clone()]);
+    assert_eq!(
+        waiting_because(&without, job.id, at_ms(0)),
+        ["Node n1 has no AV1 encoder; install GStreamer's svtav1enc on it."]
+    );
+    let mut able = node_view(2, 1);
+    able.encoders.push("svtav1enc".to_owned());
+    let assigned = assigned(&view(vec![node_view(1, 4), able], vec![job]), at_ms(0));
+    assert!(matches!(assigned[..], [(_, 2)]), "{assigned:?}");
 }
 
 #[test]

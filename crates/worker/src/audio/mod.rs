@@ -96,7 +96,7 @@ pub(super) fn run(
     let mix_graph = Arc::new(Mutex::new(mix_graph));
     let input = Input::new(input, &task.probe);
     decode_into(&mix_graph, task, input, &mut || {
-        progress(done(&encoders), frames)
+        progress(done(&encoders), frames);
     })?;
     let peaks = lock(&mix_graph).finish(task, output)?;
 

@@ -65,7 +65,7 @@ pub(crate) fn node(
     let installed_version = vitals.and_then(|vitals| vitals.installed.0.clone());
     let restart_obstacle = installed_version
         .as_ref()
-        .and(observer.restart_obstacles.first());
+        .and_then(|_| observer.restart_obstacles.first());
     body::cluster::node::Node {
         id: node.id,
         name: node.name.clone(),

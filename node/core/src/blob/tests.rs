@@ -51,6 +51,7 @@ async fn world(bytes: &[u8], said: &[u8]) -> World {
     let address = endpoint.local_addr().unwrap().to_string();
     let server = Server {
         store: holder.clone(),
+        catalog: raft::Handle::in_memory(HOLDER),
         admit: Box::new(|_| Some(ME)),
     };
     let shutdown = CancellationToken::new();

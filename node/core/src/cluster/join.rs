@@ -270,7 +270,7 @@ pub async fn join(
             }
             Ok(Answer::Refused(why)) => return Err(Error::Refused(why)),
             Ok(Answer::Unavailable(Only(why)) | Answer::PoolFull(Only(why))) | Err(why) => {
-                silent.push(why)
+                silent.push(why);
             }
         }
     }

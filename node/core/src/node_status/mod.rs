@@ -292,7 +292,7 @@ impl Service {
                 let gpu_load = needs_gpu_load.then(|| sampler.gpu_load());
                 (sampler, sample, gpu_load.unwrap_or_default())
             });
-            let (back, sample, gpu_load) = sampled.await;
+            let (back, sample, gpu_load) = Box::pin(sampled).await;
             sampler = back;
             let measured_at = *baseline.get_or_insert_with(Instant::now) + FIRST_MEASUREMENT;
             let is_measuring = is_polite && began < measured_at;

@@ -27,6 +27,8 @@ pub(super) enum Obstacle {
         why: String,
     },
     CannotEncode,
+    /// It lacks the job's `extra_encoder`.
+    CannotEncodeAv1,
     /// It can't write to the origin for this reason, and another node can take the job.
     CannotPublish(String),
     DiskFull {
@@ -167,6 +169,11 @@ impl<'a> Rules<'a> {
         }
         if let Some(obstacle) = node.pool.and_then(|pool| self.pool_obstacle(pool, job)) {
             return Some(Obstacle::Pool(obstacle));
+        }
+        if let Some(encoder) = job.extra_encoder
+            && !node.encoders.iter().any(|name| encoder.is_element(name))
+        {
+            return Some(Obstacle::CannotEncodeAv1);
         }
         if job.is_unread && !job.copies.contains(&node.id) {
             return Some(Obstacle::NotAtStorage);

@@ -196,6 +196,7 @@ const fn worker_state(obstacle: &Obstacle) -> &'static str {
         Obstacle::Offline { seen_at: None } => "starting",
         Obstacle::Offline { .. } => "not responding",
         Obstacle::CannotEncode => "without a working encoder",
+        Obstacle::CannotEncodeAv1 => "without an AV1 encoder",
         Obstacle::DiskFull { .. } => "low on disk space",
         Obstacle::Barred { .. } | Obstacle::FailedThere => "with recent failures",
         Obstacle::CannotPublish(_)
@@ -296,6 +297,9 @@ pub(super) fn obstacle_sentence(name: &str, obstacle: &Obstacle) -> String {
             format!("Node {name} is offline; it was last seen at {time} UTC.")
         }
         Obstacle::CannotEncode => format!("Node {name} has no working encoder."),
+        Obstacle::CannotEncodeAv1 => {
+            format!("Node {name} has no AV1 encoder; install GStreamer's svtav1enc on it.")
+        }
         Obstacle::CannotPublish(problem) => {
             format!(
                 "Node {name} is not accepting jobs, because {}.",

@@ -90,7 +90,7 @@ fn queue_sentences(view: &View, forecast: &Forecast, jobs: &[&Job], now: Timesta
                 sentences.extend(waiting_because(view, forecast, job.id, now));
             }
             Some(_) if sentences.is_empty() => {
-                sentences.push("Queued behind other jobs.".to_owned())
+                sentences.push("Queued behind other jobs.".to_owned());
             }
             _ => {}
         }

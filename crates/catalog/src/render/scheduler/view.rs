@@ -9,7 +9,9 @@ use protocol::failure::{Failure, FailureClass};
 use protocol::gpu::{GpuState, GpuStatus};
 use protocol::id::{BinId, BlobHash, GenerationId, JobId, NodeId, ProjectId, UploadId, VideoId};
 use protocol::job::{Priority, Unit};
+use protocol::media::VideoCodec;
 use protocol::time::{Span, Timestamp};
+use protocol::worker::Encoder;
 
 use super::avoidance::{self, Bar};
 use super::estimate::{self, Workload};
@@ -93,6 +95,8 @@ pub struct WaitingJob {
     pub folder: Option<String>,
     /// Whether the original has not been hashed yet, so that other nodes cannot fetch it.
     pub is_unread: bool,
+    /// A software encoder that it needs in addition to the one that every rendering node has.
+    pub extra_encoder: Option<Encoder>,
     /// The pools that are allowed to run it.
     pub pools: Vec<usize>,
     /// Whether a viewer is waiting for the result.
@@ -174,6 +178,8 @@ pub struct NodeView {
     pub draining: bool,
     /// Whether it has a working encoder.
     pub can_encode: bool,
+    /// Names of its working encoders.
+    pub encoders: Vec<String>,
     /// Time of its last report; `None` if there was none since this leader took over.
     pub seen_at: Option<Timestamp>,
     /// Free space on the disk of the data folder; `None` if unknown.
@@ -336,6 +342,7 @@ impl NodeView {
             slots: node.slots,
             draining: node.draining,
             can_encode: !node.encoders.is_empty(),
+            encoders: node.encoders.clone(),
             // The node's clock may be ahead of the leader's.
             seen_at: report.map(|report| report.at.min(now)),
             disk_free_bytes: report
@@ -610,6 +617,7 @@ impl WaitingJob {
                 .filter(|video| video.copies.is_empty())
                 .and_then(|video| Some(video.in_place.as_deref()?.folder.clone())),
             is_unread: video.is_some_and(Video::is_unread),
+            extra_encoder: encodes_av1(catalog, job).then_some(Encoder::SvtAv1),
             pools: (catalog.pools().enumerate())
                 .filter(|(_, pool)| catalog.pool_can_run(pool, job))
                 .map(|(position, _)| position)
@@ -619,6 +627,21 @@ impl WaitingJob {
             priority: job.priority,
         }
     }
+}
+
+/// Whether `job` is a piece with AV1 renditions.
+fn encodes_av1(catalog: &Catalog, job: &Job) -> bool {
+    let Kind::Unit {
+        generation,
+        unit: Unit::Piece(_),
+    } = job.kind
+    else {
+        return false;
+    };
+    catalog.generation(generation).is_some_and(|generation| {
+        let mut renditions = generation.renditions.iter();
+        renditions.any(|rendition| *rendition.codec == VideoCodec::Av1)
+    })
 }
 
 /// Finds the encoder families that have rendered pieces of the same generations as `waiting`.

@@ -32,7 +32,7 @@ pub struct Packet {
 /// All packets of an audio track, with exact times.
 #[derive(Debug)]
 pub struct Packets {
-    packets: Vec<Packet>,
+    all: Vec<Packet>,
     rate: u32,
     /// Bytes per sample of all channels, if the track is PCM.
     pcm_bytes: Option<u32>,
@@ -73,7 +73,7 @@ impl Packets {
             }
         });
         Some(Self {
-            packets: packets.collect(),
+            all: packets.collect(),
             rate,
             pcm_bytes: None,
         })
@@ -108,7 +108,7 @@ impl Packets {
             }
         }
         (!packets.is_empty()).then_some(Self {
-            packets,
+            all: packets,
             rate,
             pcm_bytes: Some(pcm_bytes),
         })
@@ -128,18 +128,18 @@ impl Packets {
         let rate = i128::from(self.rate);
         let index = |ns: i64| {
             let sample = i128::from(ns) * rate / 1_000_000_000;
-            let mut packets = self.packets.iter();
+            let mut packets = self.all.iter();
             let found = packets.position(|packet| i128::from(packet.start) >= sample);
-            found.unwrap_or(self.packets.len())
+            found.unwrap_or(self.all.len())
         };
         let lead_in = index(ns.start.saturating_sub(LEAD_IN_MS * 1_000_000));
         let mut first = lead_in.saturating_sub(SPARE_PACKETS);
-        let end = (index(ns.end) + SPARE_PACKETS).min(self.packets.len());
-        let gap = self.packets[..=first].iter().rfind(|it| it.follows_gap);
+        let end = (index(ns.end) + SPARE_PACKETS).min(self.all.len());
+        let gap = self.all[..=first].iter().rfind(|it| it.follows_gap);
         let origin = gap.map_or(0, |packet| packet.start);
         let period = i64::from(period.max(1));
         let skipped = loop {
-            let packet = self.packets[first];
+            let packet = self.all[first];
             let skipped = u32::try_from((origin - packet.start).rem_euclid(period)).unwrap_or(0);
             // PCM can start in the middle of a packet.
             if skipped == 0 || self.pcm_bytes.is_some() && skipped < packet.samples {
@@ -147,7 +147,7 @@ impl Packets {
             }
             first -= 1;
         };
-        let mut packets = self.packets[first..end].to_vec();
+        let mut packets = self.all[first..end].to_vec();
         if let Some(packet) = packets.first_mut() {
             let bytes = skipped * self.pcm_bytes.unwrap_or(0);
             packet.start += i64::from(skipped);
