@@ -347,9 +347,17 @@ fn can_lose_data(sample: &Command) -> bool {
 /// Returns the first example of each broken rule, and the kinds of command that were accepted.
 fn run(level: FormatLevel, proposer: Proposer) -> (Examples, BTreeSet<&'static str>) {
     let seeds = std::env::var("MODEL_SEEDS").map_or(40, |text| text.parse().expect("a number"));
+    run_seeds(level, proposer, 0..seeds)
+}
+
+fn run_seeds(
+    level: FormatLevel,
+    proposer: Proposer,
+    seeds: std::ops::Range<u64>,
+) -> (Examples, BTreeSet<&'static str>) {
     let samples = crate::golden::samples();
     let (mut found, mut accepted) = (BTreeMap::new(), BTreeSet::new());
-    for seed in 0..seeds {
+    for seed in seeds {
         let mut studio = Studio::new(level, proposer, seed);
         studio.fill();
         for number in 0..STEPS {
@@ -398,8 +406,7 @@ fn level_2_lacks_only_what_needs_new_records() {
 /// release's rules for replaying old logs.
 #[test]
 fn the_model_finds_the_bugs_of_the_released_rules() {
-    let (found, _) = run(FormatLevel::SECOND, Proposer::Released);
-    for rule in [
+    let mut missing = vec![
         Broken::OriginalLostWithoutPurge,
         Broken::LockedOriginalPurged,
         Broken::ReplyOfAnotherDeleted,
@@ -408,7 +415,14 @@ fn the_model_finds_the_bugs_of_the_released_rules() {
         Broken::ChangedWithoutRole,
         Broken::OriginalsOfferedWithoutPermission,
         Broken::ChangeWithoutEntry,
-    ] {
-        assert!(found.contains_key(&rule), "{rule:?} was not found");
+    ];
+    // Every new command changes what each seed generates, so search until all are found.
+    for seed in 0..400 {
+        let (found, _) = run_seeds(FormatLevel::SECOND, Proposer::Released, seed..seed + 1);
+        missing.retain(|rule| !found.contains_key(rule));
+        if missing.is_empty() {
+            break;
+        }
     }
+    assert!(missing.is_empty(), "{missing:?} were not found");
 }
