@@ -84,9 +84,12 @@ async function missing() {
   // This video starts before the node has noticed the problem.
   await cluster.assertRendered(await cluster.upload(8));
   await assertReported(victim, /is empty or does not belong to this cluster/, 503);
+  // It may have written segments until then, but no playlist.
+  const written = () => readdirSync(empty, { recursive: true }).filter((path) => /\.(m4s|m3u8)$/.test(path));
+  const before = written();
+  assert.doesNotMatch(before.join(), /\.m3u8/);
   await assertGetsNoJobs(victim);
-  const written = readdirSync(empty, { recursive: true }).filter((path) => /\.(m4s|m3u8)$/.test(path));
-  assert.deepEqual(written, []);
+  assert.deepEqual(written(), before);
   await restoreOrigin(victim);
 }
 

@@ -11,7 +11,7 @@ import { chmodSync, readdirSync } from "node:fs";
 import { readArguments } from "../support/arguments.mjs";
 import { FarmCluster, isPiece } from "../support/farm/cluster.mjs";
 import { enterNamespaces, HOST_NAME } from "../support/farm/namespaces.mjs";
-import { NOBODY, PoolWorker, processes, runAsNobody } from "../support/farm/workers.mjs";
+import { NOBODY, PoolWorker, processes, runAsNobody, signalAll } from "../support/farm/workers.mjs";
 import { stop, temporaryFolder } from "../support/process.mjs";
 import { until } from "../support/wait.mjs";
 
@@ -60,6 +60,11 @@ await killed.freezeMidPiece();
 await stop(killed.child, "SIGKILL");
 await isForgotten(killed);
 assert.deepEqual((await cluster.api("jobs?state=running")).items, []);
+// A process that was frozen just as it started isn't tied to its parent yet. It ends when it reads its input.
+signalAll(
+  processes().filter(({ user }) => user === NOBODY),
+  "SIGCONT",
+);
 await until("no render process is left", () => !processes().some(({ user }) => user === NOBODY));
 
 console.log("A suspended worker is forgotten, and joins again when it continues.");

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 
 use node_cli::Error;
 use node_render::sandbox;
+use rustix::process::Signal;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct ReelArgs {
@@ -30,6 +31,8 @@ pub(crate) struct Args {
 pub(crate) fn run(args: &Args) -> Result<ExitCode, Error> {
     // The process is started through `/proc`, so it would otherwise be named `exe`.
     let _named = rustix::thread::set_name(c"reelmesh");
+    // The sandbox sets this too, but a spare worker enters it only when it gets a job.
+    let _tied = rustix::process::set_parent_process_death_signal(Some(Signal::KILL));
     if args.prepare {
         ::worker::prepare().map_err(|error| super::failure(error.into()))?;
         return Ok(ExitCode::SUCCESS);

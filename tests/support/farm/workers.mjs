@@ -28,14 +28,19 @@ export const processes = () =>
       }
     });
 
-const signalChildren = (pids, signal) => {
-  for (const { pid } of processes().filter(({ parent }) => pids.includes(parent))) {
+export const signalAll = (found, signal) => {
+  for (const { pid } of found) {
     try {
       process.kill(pid, signal);
     } catch (error) {
       if (error.code !== "ESRCH") throw error;
     }
   }
+};
+
+const signalChildren = (pids, signal) => {
+  const children = processes().filter(({ parent }) => pids.includes(parent));
+  signalAll(children, signal);
 };
 
 /**
