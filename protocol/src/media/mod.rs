@@ -3,6 +3,7 @@
 pub mod isobmff;
 pub mod manifest;
 pub mod probe;
+pub mod probe_check;
 pub mod timecode;
 pub mod waveform;
 

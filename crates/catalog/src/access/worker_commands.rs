@@ -6,6 +6,7 @@
 use protocol::cluster::format_level::Only;
 use protocol::id::{GenerationId, NodeId};
 use protocol::job::Unit;
+use protocol::media::probe_check;
 
 use crate::Catalog;
 use crate::Command;
@@ -38,9 +39,10 @@ impl Catalog {
             Command::Pool(Only(PoolCommand::RemoveWorker { node, .. })) => return *node == worker,
             Command::AnnounceNode { node } => Some(node.id),
             Command::RenewLease(renew) => Some(renew.node),
-            Command::FinishJob(finish) if matches!(finish.result, JobResult::Probe(_)) => {
-                Some(finish.node)
-            }
+            Command::FinishJob(finish) => match &finish.result {
+                JobResult::Probe(probe) => probe_check::check(probe).is_ok().then_some(finish.node),
+                JobResult::Unit(_) => None,
+            },
             Command::FailJob(fail) => Some(fail.node),
             Command::ReleaseJob(release) => *release.node,
             _ => None,

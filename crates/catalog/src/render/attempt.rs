@@ -159,12 +159,13 @@ impl Catalog {
         }
         job.check_lease(lease.epoch, lease.node)?;
         self.count_strike(lease.node, job.kind.work(), job.video, &failure);
-        job.failed_attempts = job.failed_attempts.saturating_add(1);
-        job.failure = Some(failure.clone());
+        // A duplicate is optional, so it must not use up the job's retries.
         if job.continue_without(node) {
             self.put_job(context, job);
             return Ok(Reply::Done);
         }
+        job.failed_attempts = job.failed_attempts.saturating_add(1);
+        job.failure = Some(failure.clone());
         let verdict = retry::after_failure(
             failure.class,
             job.failed_attempts,

@@ -5,7 +5,6 @@
 //! every rendition, with the source's timestamps and the same cuts.
 
 pub mod jpeg;
-pub mod probe;
 mod sheets;
 mod subtitles;
 mod tracks;
@@ -24,6 +23,7 @@ use protocol::job::Unit;
 use protocol::media::isobmff::{Header, fragment};
 use protocol::media::manifest::{Manifest, Object, Still};
 use protocol::media::probe::Probe;
+use protocol::media::probe_check;
 use protocol::media::{FrameRange, Resolution};
 use protocol::worker::{ClipTask, ProxyTask, StillsTask, Task};
 
@@ -179,7 +179,7 @@ pub fn listing(folder: &Path, unit: Unit) -> Result<Manifest, Error> {
 /// # Errors
 /// [`Error::Probe`] with the implausible fact.
 pub fn facts(probe: &Probe) -> Result<(), Error> {
-    probe::check(probe).map_err(Error::Probe)
+    probe_check::check(probe).map_err(Error::Probe)
 }
 
 /// Reads the manifest in `folder` without checking it.

@@ -11,7 +11,7 @@ use protocol::media::manifest::{
     TrackKind,
 };
 use protocol::media::probe::Probe;
-use protocol::media::{FrameRange, Rendition, Resolution};
+use protocol::media::{FrameRange, Rendition, Resolution, probe_check};
 use protocol::worker::{AudioOutput, AudioTask, Cells, LadderTask, StillsTask, Task};
 use testkit::probe::{ProbeBuilder, stereo_track};
 
@@ -588,4 +588,39 @@ fn posters_have_the_size_that_is_listed() {
     assert!(check(640, 320, &jpeg, "webp").contains("poster widths"));
     assert!(check(320, 320, &jpeg, "png").contains(".webp poster widths"));
     assert!(check(320, 320, &jpeg[..jpeg.len() - 1], "webp").contains("not a complete image"));
+}
+
+type SpoilProbe = fn(&mut Probe);
+
+#[test]
+fn true_facts_pass_and_impossible_ones_are_named() {
+    assert_eq!(probe_check::check(&probe()), Ok(()));
+    let spoils: [(SpoilProbe, &str); 8] = [
+        (|p| p.video.display.width = 0, "display size"),
+        (|p| p.video.coded.height = 100_000, "coded size"),
+        (|p| p.video.rotation = 45, "rotation"),
+        (|p| p.video.frames = 0, "frame count"),
+        (|p| p.video.frames = 1 << 60, "frame count"),
+        (|p| p.video.duration_ns = u64::MAX, "duration"),
+        (|p| p.container = "../mp4 \u{1b}".to_owned(), "format"),
+        (|p| p.remarks = vec!["x".repeat(600)], "warning"),
+    ];
+    for (spoil, what) in spoils {
+        let mut probe = probe();
+        spoil(&mut probe);
+        let error = probe_check::check(&probe).expect_err(what);
+        assert!(error.contains(what), "{error}");
+    }
+}
+
+#[test]
+fn a_frame_rate_of_zero_off_the_wire_is_caught() {
+    // A compromised worker could send the raw fields of a fraction, which bypass its
+    // constructor when decoded.
+    let rate = protocol::codec::encode(&(0_u32, 1_u32)).expect("small");
+    if let Ok(rate) = protocol::codec::decode(&rate) {
+        let mut probe = probe();
+        probe.video.frame_rate = rate;
+        assert!(probe_check::check(&probe).is_err());
+    }
 }

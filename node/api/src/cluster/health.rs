@@ -125,13 +125,15 @@ fn can_another_node_serve(api: &Api) -> bool {
     let reports = api.live.vitals.borrow().clone();
     let online = online_nodes(api);
     api.catalog.read(|catalog| {
-        catalog.permanent_members().any(|node| {
-            let report = reports.get(&node.id);
-            node.id != me
-                && node.role != Role::Worker
-                && online.contains(&node.id)
-                && report.is_some_and(|report| report.publish_problem.0.is_none())
-        })
+        // Older versions report no problems, so they would always seem able to.
+        catalog.level() >= FormatLevel::THIRD
+            && catalog.permanent_members().any(|node| {
+                let report = reports.get(&node.id);
+                node.id != me
+                    && node.role != Role::Worker
+                    && online.contains(&node.id)
+                    && report.is_some_and(|report| report.publish_problem.0.is_none())
+            })
     })
 }
 

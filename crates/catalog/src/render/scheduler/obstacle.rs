@@ -56,6 +56,8 @@ pub(super) enum PoolObstacle {
     NotAllowed,
     /// No online node can accept and publish the result.
     NoReceiver,
+    /// None of those nodes has enough disk space for the result.
+    NoRoom,
     /// No online node can send the original to a pool worker.
     NoSource,
 }
@@ -69,16 +71,24 @@ pub(super) struct Rules<'a> {
     pub has_publisher: bool,
     /// Whether pool workers can reach such a node.
     pub has_receiver: bool,
+    /// The largest result for which one of these has disk space.
+    receiver_room_bytes: u64,
 }
 
 impl<'a> Rules<'a> {
     pub(super) fn new(view: &'a View, now: Timestamp) -> Self {
         let publishers = || view.nodes.values().filter(|node| node.is_publisher(now));
+        let receivers = || publishers().filter(|node| node.serves_pools);
+        let room_bytes = |node: &NodeView| {
+            let free_bytes = node.disk_free_bytes.unwrap_or(u64::MAX);
+            free_bytes.saturating_sub(node.disk_reserve_bytes)
+        };
         Self {
             view,
             now,
             has_publisher: publishers().next().is_some(),
-            has_receiver: publishers().any(|node| node.serves_pools),
+            has_receiver: receivers().next().is_some(),
+            receiver_room_bytes: receivers().map(room_bytes).max().unwrap_or(0),
         }
     }
 
@@ -159,7 +169,10 @@ impl<'a> Rules<'a> {
         if job.is_unread || !self.holders(job).any(|node| node.serves_pools) {
             return Some(PoolObstacle::NoSource);
         }
-        (!self.has_receiver).then_some(PoolObstacle::NoReceiver)
+        if !self.has_receiver {
+            return Some(PoolObstacle::NoReceiver);
+        }
+        (job.result_bytes > self.receiver_room_bytes).then_some(PoolObstacle::NoRoom)
     }
 
     /// Returns a reason why `node` could not render `job`, whether or not it can publish.

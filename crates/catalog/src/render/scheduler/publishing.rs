@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use protocol::cluster::format_level::FormatLevel;
 use protocol::cluster::node_status::StatusReport;
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
@@ -19,7 +20,10 @@ pub fn playlist_writer(
     now: Timestamp,
 ) -> Option<NodeId> {
     let leader = leader?;
-    if (reports.get(&leader)).is_none_or(|report| report.publish_problem.is_none()) {
+    // Older versions report no problems, and write playlists only while they are the leader.
+    if catalog.level() < FormatLevel::THIRD
+        || (reports.get(&leader)).is_none_or(|report| report.publish_problem.is_none())
+    {
         return Some(leader);
     }
     let substitute = catalog.permanent_members().find(|node| {

@@ -182,6 +182,7 @@ fn pool_obstacle_sentence(name: &str, obstacle: PoolObstacle) -> String {
     let why = match obstacle {
         PoolObstacle::NotAllowed => "the pool is not allowed to render this video",
         PoolObstacle::NoReceiver => "no online node can write results to the origin",
+        PoolObstacle::NoRoom => "no online node has enough disk space for the result",
         PoolObstacle::NoSource => "no online node can send the original to pool workers",
     };
     format!("This job can't run in {name}, because {why}.")

@@ -323,7 +323,8 @@ const HARDWARE_GAIN: u64 = 4;
 
 impl NodeView {
     fn of(node: &Node, report: Option<&StatusReport>, level: FormatLevel, now: Timestamp) -> Self {
-        // Below format level 3, an assignment can't name a processor.
+        // Below format level 3, an assignment can't name a processor, and older nodes would always
+        // seem able to publish.
         let measured = report.filter(|_| level >= FormatLevel::THIRD);
         let gpus = measured.map_or(&[][..], |report| report.gpus.as_slice());
         let known = |number: u64, otherwise: u64| if number > 0 { number } else { otherwise };
@@ -338,7 +339,7 @@ impl NodeView {
             role: node.role,
             pool: None,
             joined_at: None,
-            serves_pools: !*node.no_replica && !node.address.is_empty(),
+            serves_pools: serves_pools(node),
             slots: node.slots,
             draining: node.draining,
             can_encode: !node.encoders.is_empty(),
@@ -364,7 +365,7 @@ impl NodeView {
             throughputs: measured.map_or_else(Vec::new, |report| report.throughputs.0.clone()),
             rest: report.and_then(|report| report.rest),
             hold: report.and_then(|report| *report.hold),
-            publish_problem: report.and_then(|report| report.publish_problem.0.clone()),
+            publish_problem: measured.and_then(|report| report.publish_problem.0.clone()),
             barred: BTreeMap::new(),
             load: Load::default(),
         }
@@ -620,6 +621,7 @@ impl WaitingJob {
             extra_encoder: encodes_av1(catalog, job).then_some(Encoder::SvtAv1),
             pools: (catalog.pools().enumerate())
                 .filter(|(_, pool)| catalog.pool_can_run(pool, job))
+                .filter(|_| pools_can_fetch_recording(catalog, job))
                 .map(|(position, _)| position)
                 .collect(),
             wanted: catalog.is_wanted(job, now),
@@ -627,6 +629,20 @@ impl WaitingJob {
             priority: job.priority,
         }
     }
+}
+
+/// Whether pool workers can connect to `node`, and it can check their permissions.
+fn serves_pools(node: &Node) -> bool {
+    !*node.no_replica && !node.address.is_empty()
+}
+
+/// False if `job` needs a synced recording that only nodes without a replica can read.
+fn pools_can_fetch_recording(catalog: &Catalog, job: &Job) -> bool {
+    let recording = catalog.recording_of_job(job);
+    let recording = recording.and_then(|pair| catalog.video(pair.recording));
+    let holders = recording.map_or_else(Vec::new, |video| catalog.holders(video));
+    let mut nodes = holders.iter().filter_map(|id| catalog.node(*id));
+    holders.is_empty() || nodes.any(|node| serves_pools(node))
 }
 
 /// Whether `job` is a piece with AV1 renditions.

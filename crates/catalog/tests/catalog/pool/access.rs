@@ -191,6 +191,16 @@ fn a_pool_worker_proposes_only_for_its_own_attempts() {
         farm.release(piece, None),
         farm.assign(piece, worker),
     ]);
+    forbidden.push(Command::FinishJob(catalog::command::FinishJob {
+        job: piece,
+        epoch: 1,
+        node: worker,
+        result: catalog::command::JobResult::Probe(Box::new({
+            let mut endless = testkit::world::probe(640, 360, 25, true);
+            endless.video.frames = 1 << 60;
+            endless
+        })),
+    }));
     let without_users = Catalog::at_level(FormatLevel::NEWEST);
     for catalog in [&farm.catalog, &without_users] {
         for command in reports(worker) {

@@ -87,6 +87,7 @@ fn the_duplicate_carries_on_with_its_own_lease_and_progress() {
         progress: duplicate.progress,
     };
     assert_eq!((&after.state, after.epoch), (&running, 1));
+    assert_eq!(after.failed_attempts, 0);
     assert_eq!(after.started_at, Some(at_ms(5000)));
     assert_eq!(after.processor(), Some(Processor::Gpu));
     farm.must(farm.accept(job, worker, VOTER));

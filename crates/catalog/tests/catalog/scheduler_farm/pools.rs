@@ -62,6 +62,13 @@ fn a_pool_needs_permission_a_source_and_a_receiver() {
     let mut view = able();
     node_mut(&mut view, 1).publish_problem = Some(PROBLEM.to_owned());
     refuses(&view, "no online node can write results to the origin");
+    let mut view = able();
+    view.waiting
+        .values_mut()
+        .for_each(|job| job.result_bytes = 1);
+    let voter = node_mut(&mut view, 1);
+    voter.disk_free_bytes = Some(voter.disk_reserve_bytes);
+    refuses(&view, "no online node has enough disk space for the result");
 }
 
 #[test]
