@@ -375,10 +375,17 @@ fn playlists_are_written_by_the_leader_unless_only_another_node_can() {
     for id in 1..=2 {
         announce(&mut world, voter(id, 1));
     }
+    let broken = with_problem(reports(&world), 2);
+    let below_level_3 = playlist_writer(&world.catalog, &broken, Some(NodeId(2)), at_ms(0));
+    assert_eq!(below_level_3, Some(NodeId(2)));
+    for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
+        let nodes = [NodeId(1), NodeId(2)].into();
+        let raise = Command::RaiseLevel(Only(RaiseLevel { to, nodes }));
+        apply(&mut world, raise);
+    }
     let writer =
         |reports: &Reports| playlist_writer(&world.catalog, reports, Some(NodeId(2)), at_ms(0));
     assert_eq!(writer(&reports(&world)), Some(NodeId(2)));
-    let broken = with_problem(reports(&world), 2);
     assert_eq!(writer(&broken), Some(NodeId(1)));
     assert_eq!(writer(&with_problem(broken, 1)), Some(NodeId(2)));
 }
