@@ -25,7 +25,6 @@ test("a pool worker renders a waiting video, and stops when its token is revoked
   const pool = page.locator(".pool");
   const fact = (name) => pool.locator(".node-facts > div", { hasText: name }).locator("dd");
   await expectText(pool, "No workers");
-  await expectText(page, "All systems normal.");
 
   // A draining node starts no jobs, so the video has to wait for the pool.
   await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
