@@ -1,10 +1,9 @@
 import { join } from "node:path";
-import { isRunning, killNow } from "../../../tests/support/process.mjs";
+import { isRunning, killNow, run } from "../../../tests/support/process.mjs";
 import { expectAccessible } from "../support/accessibility.mjs";
 import { expect, test } from "../support/fixtures.mjs";
 import { makeVideo } from "../support/media.mjs";
 import { startPoolWorker } from "../support/pools.mjs";
-import { NODE_NAME } from "../support/seeds.mjs";
 import { button, expectText } from "../support/ui.mjs";
 
 /** A new worker tests its encoders before it takes a job. */
@@ -19,6 +18,11 @@ test("a pool worker renders a waiting video, and stops when its token is revoked
   api,
 }) => {
   test.setTimeout(240_000);
+  // A paused node starts no jobs, so the video has to wait for the pool.
+  const env = { REELMESH_PAUSE_DIR: join(node.folder, "node-pause") };
+  await run(node.program, ["pause"], { env });
+  await node.kill();
+  await node.start(env);
   await page.goto("/nodes");
   await expectText(page, "Add a worker pool");
   const { token, id: tokenId } = await api.post("/pools/night/tokens", {});
@@ -26,8 +30,7 @@ test("a pool worker renders a waiting video, and stops when its token is revoked
   const fact = (name) => pool.locator(".node-facts > div", { hasText: name }).locator("dd");
   await expectText(pool, "No workers");
 
-  // A draining node starts no jobs, so the video has to wait for the pool.
-  await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
+  await expectText(page.locator(".node").first(), "Paused");
   const id = await api.upload(await makeVideo(join(node.folder, "Night shoot.mov"), { seconds: 2 }));
   await expect(fact("Queued jobs")).toHaveText("1");
   await expect(fact("Workers wanted")).toHaveText("1");
