@@ -70,6 +70,14 @@ impl Handle {
         })
     }
 
+    /// Whether this node started so recently that it may not have found a running leader yet.
+    pub fn has_just_started(&self) -> bool {
+        self.consensus().is_some_and(|consensus| {
+            let began = consensus.contact.state().began;
+            began.is_none_or(|at| at.elapsed() < Duration::from_secs(30))
+        })
+    }
+
     /// The time since a majority last confirmed this node's state.
     ///
     /// If there has been no contact since start-up, this is the age of the newest log entry.

@@ -98,7 +98,7 @@ fn without_debug(mut text: &str) -> String {
 fn not_leader(leader: Option<NodeId>) -> String {
     match leader {
         Some(leader) => format!("this node is not the leader; the leader is node {leader}"),
-        None => "changes are not possible because the cluster has no leader: a majority of its voters must be running and able to reach each other. If they are permanently lost, run `reelmesh cluster recover` on a remaining node for instructions".to_owned(),
+        None => "changes are not possible because the cluster has no leader: a majority of its voters must be running and able to reach each other. If this lasts, the node's /readyz has more advice".to_owned(),
     }
 }
 

@@ -3,6 +3,7 @@
 use std::num::NonZeroU16;
 use std::path::PathBuf;
 use std::process::ExitCode;
+use std::str::FromStr;
 use std::time::Duration;
 
 use node_base::config::{self, ByteSize, Config, Span, Work};
@@ -24,9 +25,9 @@ pub(crate) struct Args {
         hide_env_values = true,
         default_value = "",
         hide_default_value = true,
-        value_parser = secret::Parser::<Token>::new()
+        value_parser = secret::Parser::<PoolToken>::new()
     )]
-    join: secret::OptionalArg<Token>,
+    join: secret::OptionalArg<PoolToken>,
     /// File that contains the pool token. Takes precedence over --join.
     #[arg(long, value_name = "FILE", env = "REELMESH_JOIN_TOKEN_FILE")]
     join_file: Option<PathBuf>,
@@ -42,7 +43,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "SIZE", default_value = "256MiB")]
     disk_reserve: ByteSize,
     /// Number of jobs to render at once [default: from the available CPU cores and memory].
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", value_parser = slots)]
     slots: Option<NonZeroU16>,
     /// Name of the worker, to which the cluster adds a unique suffix [default: the host name].
     #[arg(long, value_name = "NAME")]
@@ -65,6 +66,25 @@ pub(crate) struct Args {
     /// the cluster has `render.keep_location`.
     #[arg(long)]
     keep_location: bool,
+}
+
+/// A token whose parse error says how to create one for a pool.
+#[derive(Debug, Clone)]
+struct PoolToken(Token);
+
+impl FromStr for PoolToken {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        text.parse().map(Self).or(Err(
+            "this is not a pool token; copy the whole line that `reelmesh tokens create --pool NAME` printed",
+        ))
+    }
+}
+
+fn slots(text: &str) -> Result<NonZeroU16, String> {
+    text.parse()
+        .map_err(|_| format!("expected a number from 1 to {}", u16::MAX))
 }
 
 /// Parses a duration as in `cluster.toml`, and also accepts `m` for minutes.
@@ -92,7 +112,7 @@ pub(crate) fn run(args: Args) -> Result<ExitCode, Error> {
     }
     (config.check()).map_err(|error| Error::new(Kind::Usage, error.to_string()))?;
     let options = pool_worker::Options {
-        token: token(&args)?,
+        token: token(&args)?.0,
         name: args.name,
         exit_when_idle: args.exit_when_idle,
         scratch: args.scratch,
@@ -105,7 +125,7 @@ pub(crate) fn run(args: Args) -> Result<ExitCode, Error> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn token(args: &Args) -> Result<Token, Error> {
+fn token(args: &Args) -> Result<PoolToken, Error> {
     let Some(path) = &args.join_file else {
         return args.join.clone().ok_or_else(|| {
             Error::new(Kind::Usage, "a pool token is required")
@@ -120,7 +140,7 @@ fn token(args: &Args) -> Result<Token, Error> {
         )
     };
     let text = std::fs::read_to_string(path).map_err(|error| invalid(&error))?;
-    text.parse::<Token>().map_err(|error| invalid(&error))
+    text.parse::<PoolToken>().map_err(|error| invalid(&error))
 }
 
 fn failure(error: &anyhow::Error) -> Error {
@@ -142,5 +162,12 @@ mod tests {
         assert_eq!(duration("2min"), Ok(Duration::from_mins(2)));
         assert_eq!(duration("500ms"), Ok(Duration::from_millis(500)));
         assert!(duration("1.5m").unwrap_err().contains("\"1.5m\""));
+    }
+
+    #[test]
+    fn invalid_values_say_what_is_expected() {
+        assert_eq!(slots("0").unwrap_err(), "expected a number from 1 to 65535");
+        let error = "garbage".parse::<PoolToken>().unwrap_err();
+        assert!(error.contains("tokens create --pool"), "{error}");
     }
 }

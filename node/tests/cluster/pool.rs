@@ -143,3 +143,12 @@ fn each_token_works_only_with_its_own_command() {
     let mut worker = Worker::start(&cluster, &token, &["--exit-when-idle", "1s"]);
     assert_eq!(worker.exit_code(), Some(0));
 }
+
+#[test]
+fn a_token_with_another_ca_is_rejected() {
+    let (cluster, token) = cluster_with_pool();
+    let mut token: protocol::cluster::join::Token = token.parse().expect("a token");
+    token.authority = protocol::id::BlobHash::of(b"another CA");
+    let mut worker = Worker::start(&cluster, &token.to_string(), &[]);
+    assert_eq!(worker.exit_code(), Some(5));
+}

@@ -128,6 +128,8 @@ actions! {
     SealedInvite "sealed.invite" 3 Managers "created an invitation or password reset link for {}, who has access to this restricted project",
     SealedPerson "sealed.person" 3 Managers "changed the account of {}, who has access to this restricted project",
     SealedPool "sealed.pool" 3 Managers "changed the pool {}, which can render this restricted project",
+    SealedPoolRemove "sealed.pool_remove" 3 Managers "removed the pool {}, which could render this restricted project",
+    SealedPoolRevoke "sealed.pool_revoke" 3 Managers "revoked a token of the pool {}, which can render this restricted project",
     SealedPoolToken "sealed.pool_token" 3 Managers "created a token for the pool {}, which can render this restricted project",
     SealedToken "sealed.token" 3 Managers "changed the API token {}, which has access to this restricted project",
     SearchDelete "search.delete" 1 Managers "deleted the saved search {}",

@@ -294,6 +294,11 @@ pub(super) const LIMITS: &[(&str, &str)] = &[
 
 /// `Rejection::WrongState`: `what`, `state` and the sentence.
 pub(super) const WRONG_STATE: &[(&str, &str, &str)] = &[
+    (
+        "the pool token",
+        "expired; create a new one with `reelmesh tokens create --pool {name}`",
+        "the pool token has expired; create a new one with `reelmesh tokens create --pool {name}`",
+    ),
     // Names and other text fields.
     (
         "the subclip",

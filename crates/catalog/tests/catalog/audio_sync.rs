@@ -179,6 +179,27 @@ fn a_recording_is_compared_once_with_each_video_of_its_day() {
 }
 
 #[test]
+fn a_move_repeats_the_comparisons_that_the_cursor_has_passed() {
+    let mut library = Library::new();
+    library.shoot(1);
+    library.record(2);
+    library.shoot(3);
+    library.find(2, 3, true);
+    assert!(library.searches().is_empty());
+    let catalog = &library.world.catalog;
+    assert_eq!(catalog.audio_search_projects().len(), 3);
+    let after_move = |number| catalog.audio_searches_after_move(&[video_id(number)].into());
+    let expected = [Search {
+        recording: video_id(2),
+        videos: vec![video_id(1)],
+        until: VideoId::LEAST,
+    }];
+    assert_eq!(after_move(1), expected);
+    assert_eq!(after_move(2), expected);
+    assert!(after_move(3).is_empty(), "its match is kept");
+}
+
+#[test]
 fn what_was_shot_on_other_days_or_in_other_projects_is_left_out() {
     let on = |day: &str, mut found: Probe| {
         found.found.recording.at = Some(format!("2026-12-{day}T10:00:00"));

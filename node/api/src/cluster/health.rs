@@ -179,8 +179,13 @@ fn no_leader(api: &Api) -> String {
         return sentence.to_owned();
     }
     let names = names.join(", ");
+    let advice = if api.catalog.has_just_started() {
+        "This node has just started, so it may not have found the leader yet."
+    } else {
+        "If a majority is permanently lost, stop this node and run `reelmesh cluster recover` for instructions."
+    };
     format!(
-        "{sentence} A majority of its voters ({names}) must be running and able to reach each other. If a majority is permanently lost, stop this node and run `reelmesh cluster recover` for instructions."
+        "{sentence} A majority of its voters ({names}) must be running and able to reach each other. {advice}"
     )
 }
 

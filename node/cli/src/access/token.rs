@@ -34,6 +34,8 @@ pub(crate) struct Args {
 #[derive(Debug, Subcommand)]
 enum TokenAction {
     /// List API tokens with their storage usage, pool tokens and unused join tokens.
+    ///
+    /// Piped output and `--json` have only API tokens, unless you use `reelmesh tokens ls --all`.
     #[command(after_help = examples!("tokens ls", "tokens ls --all --json"))]
     Ls {
         /// Also list pool tokens and join tokens in piped output and with `--json`, which otherwise

@@ -25,7 +25,8 @@ pub(crate) struct Args {
 enum Action {
     /// List the nodes in the cluster.
     ///
-    /// On a terminal, each worker pool is one row. `reelmesh pools show` lists its workers.
+    /// On a terminal, each worker pool is one row. Piped output and `--json` leave pools out; use
+    /// `reelmesh pools ls` there. `reelmesh pools show` lists a pool's workers.
     #[command(after_help = examples!("nodes ls"))]
     Ls,
     /// Show the details of a node.
@@ -216,7 +217,7 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     }
     if !page.items.iter().any(|node| node.leader) {
         println!(
-            "\nThe cluster has no leader, so it is read-only. A majority of the voters must be running and able to reach each other. If they are permanently lost, run `reelmesh cluster recover` on a remaining node."
+            "\nThis node sees no leader, so it is read-only. That is normal for a few seconds after it starts, and during an election. If it lasts, check that a majority of the voters are running and can reach each other; the node's /readyz has more advice."
         );
     }
     // Older nodes do not have this route.
@@ -349,7 +350,7 @@ pub(super) fn state(node: &Node) -> String {
         (Some("shutting_down"), _) => ", shutting down",
         (Some(_), _) => ", paused with `reelmesh pause`",
         (None, Some("off_hours")) => ", paused until its working hours",
-        (None, Some(_)) => ", paused while its user is active",
+        (None, Some(_)) => ", paused while its machine is in use",
         (None, None) => "",
     });
     if node.publish_problem.is_some() {
@@ -445,7 +446,7 @@ mod tests {
             let fields = json!({ "state": online, "resting": "in_use", "hold": hold });
             state(&worker(&fields))
         };
-        assert_eq!(shown("up", None), "up, paused while its user is active");
+        assert_eq!(shown("up", None), "up, paused while its machine is in use");
         assert_eq!(
             shown("up", Some("paused")),
             "up, paused with `reelmesh pause`"

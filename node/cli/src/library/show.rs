@@ -79,8 +79,14 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     for remark in &video.remarks {
         println!("{:<12} {remark}", table::term("notice", "remark"));
     }
+    let mut shown = video.waiting_because.clone();
     for job in page.items.iter().filter(|job| job.state != JobState::Done) {
-        println!("{:<12} {}", table::term("job", "work"), line(job));
+        let mut reasons = job.waiting_because.clone();
+        if table::is_terminal() {
+            reasons.retain(|reason| !shown.contains(reason));
+            shown.extend_from_slice(&reasons);
+        }
+        println!("{:<12} {}", table::term("job", "work"), line(job, &reasons));
     }
     Ok(())
 }
@@ -233,9 +239,9 @@ fn comment(marker: &Marker) -> String {
     format!("{place} ({author}{resolved}) {}", text.join(" "))
 }
 
-fn line(job: &Job) -> String {
+fn line(job: &Job, reasons: &[String]) -> String {
     let because = match job.state {
-        JobState::Waiting => job.waiting_because.join("; "),
+        JobState::Waiting => reasons.join(" "),
         JobState::Running => table::percent(job.progress_permille),
         _ => job
             .failure

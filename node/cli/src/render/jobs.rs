@@ -214,9 +214,16 @@ async fn list(shared: &Shared, client: &Client, args: &ListArgs) -> Result<(), E
     }
     let rows: Vec<_> = jobs.iter().map(row).collect();
     table::print_released(["ID", "WORK", "STATE", "NODE", "TRIES", "VIDEO"], &rows);
+    let reasons = jobs.iter().flat_map(|job| &job.waiting_because);
+    let repeated = repeated(reasons.filter(|_| table::is_terminal()));
+    for (reason, count) in &repeated {
+        println!("{count} jobs: {reason}");
+    }
     for job in jobs {
         for reason in &job.waiting_because {
-            println!("{} ({}): {reason}", job.filename, name(&job));
+            if !repeated.contains_key(reason) {
+                println!("{} ({}): {reason}", job.filename, name(&job));
+            }
         }
         // Only for running jobs, to keep the list short.
         if let Some(reason) = &job.placed_because
@@ -293,7 +300,7 @@ async fn show(shared: &Shared, client: &Client, id: &str) -> Result<(), Error> {
         ("id", id.to_string()),
         ("video", job.filename.clone()),
         ("state", state(&job)),
-        ("reason", job.waiting_because.join("; ")),
+        ("reason", job.waiting_because.join(" ")),
         ("error", failure.unwrap_or_default()),
         ("priority", priority_name(job.priority)),
         ("node", job.node.clone().unwrap_or_default()),
@@ -339,6 +346,16 @@ pub(crate) fn title(kind: &str) -> String {
 
 fn name(job: &Job) -> String {
     table::term(&title(&job.kind), &job.kind).to_owned()
+}
+
+/// Counts the reasons that occur more than once.
+fn repeated<'a>(reasons: impl Iterator<Item = &'a String>) -> BTreeMap<String, usize> {
+    let mut counts = BTreeMap::new();
+    for reason in reasons {
+        *counts.entry(reason.clone()).or_insert(0) += 1;
+    }
+    counts.retain(|_, count| *count > 1);
+    counts
 }
 
 pub(crate) fn state(job: &Job) -> String {
@@ -394,5 +411,12 @@ mod tests {
             let items = read_pages(limit, fetch).await.unwrap();
             assert!(items.into_iter().eq(0..count));
         }
+    }
+
+    #[test]
+    fn identical_reasons_are_counted() {
+        let reasons = ["Busy.", "Offline.", "Busy."].map(str::to_owned);
+        let expected = BTreeMap::from([("Busy.".to_owned(), 2)]);
+        assert_eq!(repeated(reasons.iter()), expected);
     }
 }

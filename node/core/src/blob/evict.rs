@@ -12,7 +12,7 @@ use tracing::warn;
 use super::Fetcher;
 
 const PERIOD: Duration = Duration::from_secs(1);
-/// How long a whole original stays after its last job, in case another job needs it.
+/// How long an original or its parts stay after its last job, in case another job needs it.
 const KEPT_FOR: Duration = Duration::from_secs(20);
 /// Number of partial copies that stay while no job reads them.
 const IDLE_PARTIALS: usize = 2;
@@ -31,7 +31,7 @@ pub async fn run(catalog: Handle, originals: Fetcher) {
         } else {
             (IDLE_PARTIALS, KEPT_FOR)
         };
-        originals.evict_partials(partials).await;
+        originals.evict_partials(partials, kept_for).await;
         let now = Instant::now();
         let fetcher = originals.clone();
         for hash in blocking(move || fetched(&fetcher)).await {
@@ -77,6 +77,20 @@ fn take_unused(
     unused.map(|(hash, _)| hash).collect()
 }
 
+/// Selects the idle partial copies to delete, given the time at which each was last read.
+pub(super) fn surplus(
+    mut idle: Vec<(Instant, BlobHash)>,
+    keep: usize,
+    now: Instant,
+    kept_for: Duration,
+) -> Vec<BlobHash> {
+    idle.sort_unstable();
+    (idle.into_iter().rev().enumerate())
+        .filter(|(rank, (at, _))| *rank >= keep || now.duration_since(*at) > kept_for)
+        .map(|(_, (_, hash))| hash)
+        .collect()
+}
+
 fn remove(originals: &Fetcher, hash: &BlobHash) {
     // This file exists only if a transfer was interrupted.
     drop(std::fs::remove_file(originals.incoming(*hash)));
@@ -100,5 +114,16 @@ mod tests {
         assert!(take_unused(&mut needed_at, now, KEPT_FOR).is_empty());
         assert_eq!(take_unused(&mut needed_at, now, Duration::ZERO), [old]);
         assert_eq!(needed_at.len(), 1);
+    }
+
+    #[test]
+    fn idle_parts_are_limited_by_number_and_by_age() {
+        let (old, new) = (BlobHash::of(b"old"), BlobHash::of(b"new"));
+        let began = Instant::now();
+        let now = began + KEPT_FOR;
+        let idle = || vec![(now, new), (began, old)];
+        assert!(surplus(idle(), 2, now, KEPT_FOR).is_empty());
+        assert_eq!(surplus(idle(), 1, now, KEPT_FOR), [old]);
+        assert_eq!(surplus(idle(), 2, now + PERIOD, KEPT_FOR), [old]);
     }
 }

@@ -182,15 +182,15 @@ impl Fetcher {
     }
 
     /// Deletes the partial copies that no render reads, except the `keep` most recently used.
-    pub(super) async fn evict_partials(&self, keep: usize) {
+    /// Also deletes those that have been idle for longer than `kept_for`.
+    pub(super) async fn evict_partials(&self, keep: usize, kept_for: Duration) {
         let mut partials = self.partials().lock().await;
-        let mut idle: Vec<(Instant, BlobHash)> = (partials.values())
+        let idle: Vec<(Instant, BlobHash)> = (partials.values())
             .filter(|partial| Arc::strong_count(partial) == 1)
             .map(|partial| (partial.chunks().left_at, partial.hash))
             .collect();
-        idle.sort_unstable();
-        for (_, hash) in idle.iter().rev().skip(keep) {
-            partials.remove(hash);
+        for hash in super::evict::surplus(idle, keep, Instant::now(), kept_for) {
+            partials.remove(&hash);
         }
     }
 

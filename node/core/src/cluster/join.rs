@@ -256,11 +256,14 @@ pub async fn join(
         at: now,
         levels: Since(FormatLevels::OWN),
     };
-    let mut silent = Vec::new();
+    let mut failures = Failures::default();
     for address in &token.addresses {
         let answer = match connect(address, token.authority).await {
             Ok(connection) => exchange(&connection, &request).await,
-            Err(why) => Err(why),
+            Err(error) => {
+                failures.add_dial(&error);
+                continue;
+            }
         };
         match answer {
             Ok(Answer::Admitted(admission)) => {
@@ -270,28 +273,75 @@ pub async fn join(
             }
             Ok(Answer::Refused(why)) => return Err(Error::Refused(why)),
             Ok(Answer::Unavailable(Only(why)) | Answer::PoolFull(Only(why))) | Err(why) => {
-                silent.push(why);
+                failures.add_response(why);
             }
         }
     }
-    Err(Error::Unreachable(silent.join("; ")))
+    if failures.is_other_cluster() {
+        return Err(Error::Refused(format!(
+            "{OTHER_CLUSTER}; create a new one with `reelmesh tokens create`"
+        )));
+    }
+    Err(Error::Unreachable(failures.reasons.join("; ")))
+}
+
+pub(super) const OTHER_CLUSTER: &str =
+    "the token belongs to another cluster, or predates a restore";
+
+/// Why the nodes in a token did not admit a machine.
+#[derive(Debug, Default)]
+pub(super) struct Failures {
+    pub(super) reasons: Vec<String>,
+    /// Whether a node has a different CA than the token.
+    has_other_ca: bool,
+    /// Whether a node responded in any other way.
+    has_response: bool,
+}
+
+impl Failures {
+    pub(super) fn add_dial(&mut self, error: &DialError) {
+        match error {
+            DialError::Foreign { address, why } if why.contains("UnknownIssuer") => {
+                self.has_other_ca = true;
+                self.reasons.push(format!("{address}: {OTHER_CLUSTER}"));
+            }
+            DialError::Foreign { .. } | DialError::Unwanted { .. } | DialError::Full => {
+                self.add_response(error.to_string());
+            }
+            DialError::NoHost { .. } | DialError::Silent { .. } | DialError::Other { .. } => {
+                self.reasons.push(error.to_string());
+            }
+        }
+    }
+
+    pub(super) fn add_response(&mut self, why: String) {
+        self.has_response = true;
+        self.reasons.push(why);
+    }
+
+    /// Whether every node that responded has a different CA than the token.
+    pub(super) const fn is_other_cluster(&self) -> bool {
+        self.has_other_ca && !self.has_response
+    }
 }
 
 /// Connects to a node whose CA certificate has the hash `authority`.
-pub(super) async fn connect(address: &str, authority: BlobHash) -> Result<Connection, String> {
-    let text = |error: &dyn fmt::Display| error.to_string();
+pub(super) async fn connect(address: &str, authority: BlobHash) -> Result<Connection, DialError> {
+    let other = |error: &dyn fmt::Display| DialError::Other {
+        address: address.to_owned(),
+        why: error.to_string(),
+    };
     let no_host = || DialError::NoHost {
         address: address.to_owned(),
     };
     let mut found = tokio::net::lookup_host(address)
         .await
-        .map_err(|_| no_host().to_string())?;
-    let target = found.next().ok_or_else(|| no_host().to_string())?;
-    let tls = authority::pinned_config(authority, JOIN.names()).map_err(|e| text(&e))?;
-    let endpoint = bind_client(target, tls.clone()).map_err(|e| text(&e))?;
-    let pool = Pool::new(endpoint, tls).map_err(|e| text(&e))?;
-    let connection = pool.connection(address, SERVER_NAME).await;
-    connection.map_err(|e| text(&e))
+        .map_err(|_| no_host())?;
+    let target = found.next().ok_or_else(no_host)?;
+    let tls = authority::pinned_config(authority, JOIN.names()).map_err(|e| other(&e))?;
+    let endpoint = bind_client(target, tls.clone()).map_err(|e| other(&e))?;
+    let pool = Pool::new(endpoint, tls).map_err(|e| other(&e))?;
+    pool.connection(address, SERVER_NAME).await
 }
 
 /// Sends a join request, and closes the connection after the response.
@@ -325,5 +375,20 @@ mod tests {
         assert!(ahead.contains("3600 s ahead"), "{ahead}");
         let behind = check_clocks(at(3_600_000), at(0)).unwrap_err();
         assert!(behind.contains("3600 s behind"), "{behind}");
+    }
+
+    #[test]
+    fn a_token_is_of_another_cluster_if_every_responding_node_has_another_ca() {
+        let address = "a:7443".to_owned();
+        let mut failures = Failures::default();
+        failures.add_dial(&DialError::Silent {
+            address: address.clone(),
+        });
+        assert!(!failures.is_other_cluster());
+        let why = "invalid peer certificate: UnknownIssuer".to_owned();
+        failures.add_dial(&DialError::Foreign { address, why });
+        assert!(failures.is_other_cluster());
+        failures.add_response("no leader".to_owned());
+        assert!(!failures.is_other_cluster());
     }
 }

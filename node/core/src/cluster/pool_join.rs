@@ -9,7 +9,7 @@ use node_base::runtime::now;
 use protocol::cluster::format_level::{FormatLevels, Only, Since};
 use protocol::cluster::join::{Answer, Request, Token};
 
-use super::join::{connect, exchange};
+use super::join::{Failures, OTHER_CLUSTER, connect, exchange};
 
 /// Why a worker could not join its pool.
 #[derive(Debug, thiserror::Error)]
@@ -44,12 +44,12 @@ pub async fn join(token: &Token, host: &str, key: &MemoryKey) -> Result<Joined, 
     for address in &token.addresses {
         dials.push(async move { (address, connect(address, token.authority).await) });
     }
-    let mut problems = Vec::new();
+    let mut failures = Failures::default();
     while let Some((address, dialled)) = dials.next().await {
         let connection = match dialled {
             Ok(connection) => connection,
-            Err(why) => {
-                problems.push(why);
+            Err(error) => {
+                failures.add_dial(&error);
                 continue;
             }
         };
@@ -73,9 +73,14 @@ pub async fn join(token: &Token, host: &str, key: &MemoryKey) -> Result<Joined, 
             Ok(Answer::Refused(why)) => return Err(Error::Refused(why)),
             Ok(Answer::PoolFull(Only(why))) => return Err(Error::Full(why)),
             Ok(Answer::Unavailable(Only(why))) | Err(why) => {
-                problems.push(format!("{address}: {why}"));
+                failures.add_response(format!("{address}: {why}"));
             }
         }
     }
-    Err(Error::Unreachable(problems.join("; ")))
+    if failures.is_other_cluster() {
+        return Err(Error::Refused(format!(
+            "{OTHER_CLUSTER}; create a new one with `reelmesh tokens create --pool NAME`"
+        )));
+    }
+    Err(Error::Unreachable(failures.reasons.join("; ")))
 }

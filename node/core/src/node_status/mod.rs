@@ -362,7 +362,13 @@ impl Service {
         self.handle.review(catalog, self.began, now());
         let rest = vitals.rest;
         if *self.rest.borrow() != rest {
-            info!(?rest, "the availability of this node changed");
+            let state = match rest {
+                None => "accepting jobs",
+                Some(_) if vitals.hold.0.is_some() => "paused or shutting down",
+                Some(PauseReason::InUse) => "paused while the machine is in use",
+                Some(PauseReason::OffHours) => "paused until its working hours",
+            };
+            info!(state, "the availability of this node changed");
             self.rest.send_replace(rest);
         }
         is_delivered

@@ -36,6 +36,8 @@ const SLICE_BYTES: usize = 8 << 20;
 const REPORT_INTERVAL: Duration = Duration::from_secs(5);
 /// Pause when there is nothing to read.
 const IDLE: Duration = Duration::from_secs(20);
+/// Interval between checks of the job queue during that pause.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Videos to inspect per read of the catalogue. Limited because a read blocks changes to the
 /// catalogue.
 const VIDEOS_PER_READ: usize = 2_000;
@@ -108,7 +110,19 @@ impl Hasher {
                 reported_at = Instant::now();
             }
             if is_last {
-                tokio::time::sleep(IDLE).await;
+                self.wait_for_work().await;
+            }
+        }
+    }
+
+    /// Pauses for [`IDLE`], or until there are new jobs that can't start without a hash.
+    async fn wait_for_work(&self) {
+        let queued = || self.catalog.read(|all| all.count_of_jobs(Phase::Waiting));
+        let (before, until) = (queued(), Instant::now() + IDLE);
+        while Instant::now() < until {
+            tokio::time::sleep(POLL_INTERVAL).await;
+            if queued() > before && !self.turn.has_renderer(now()) {
+                return;
             }
         }
     }
@@ -117,6 +131,7 @@ impl Hasher {
     /// at the end.
     pub(super) fn next(&self, after: &mut Option<String>) -> Option<(VideoId, String, FileState)> {
         let share = self.turn.share(now())?;
+        let has_renderer = self.turn.has_renderer(now());
         self.catalog.read(|catalog| {
             let videos = catalog.videos_in_folder(&self.folder, after.as_deref());
             let mut last = None;
@@ -125,10 +140,13 @@ impl Hasher {
                 last = Some(path.clone());
                 let is_busy = |video: &Video| {
                     let mut jobs = catalog.jobs_of_video(video.id);
-                    jobs.any(|job| matches!(job.state.phase(), Phase::Waiting | Phase::Running))
+                    jobs.any(|job| match job.state.phase() {
+                        Phase::Waiting => has_renderer,
+                        phase => phase == Phase::Running,
+                    })
                 };
-                // A queued or running job refers to the original by its placeholder hash, which
-                // hashing would replace.
+                // A job that starts now refers to the original by its placeholder hash, which hashing
+                // would replace. But nodes without the folder need the real hash to take the job.
                 if !video.is_unread() || !share.has(video.id) || is_busy(video) {
                     return None;
                 }

@@ -224,6 +224,25 @@ async fn originals_are_read_in_place_and_hashed_later() {
 }
 
 #[tokio::test]
+async fn a_file_is_hashed_before_its_probe_if_no_node_with_the_folder_renders() {
+    let mut studio = Studio::new().await;
+    studio.write("a.mov", "one");
+    studio.settle().await;
+    assert_eq!(studio.hasher().next(&mut None), None);
+    let mut announce = node_core::blob::fixture::announce(NodeId(1), "");
+    if let Command::AnnounceNode { node } = &mut announce {
+        node.slots = 0;
+    }
+    studio
+        .catalog
+        .propose(Caller::Node, announce)
+        .await
+        .unwrap();
+    let (video, ..) = studio.hasher().next(&mut None).unwrap();
+    assert_eq!(video, studio.video("a.mov").id);
+}
+
+#[tokio::test]
 async fn a_copy_with_another_time_is_recognised_by_its_content() {
     let mut studio = Studio::new().await;
     studio.write("a.mov", "one");

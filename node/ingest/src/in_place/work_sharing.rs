@@ -36,6 +36,25 @@ impl Shard {
 }
 
 impl Sharding {
+    /// Whether a node that can read the folder is accepting jobs.
+    pub(super) fn has_renderer(&self, now: Timestamp) -> bool {
+        let me = self.catalog.node();
+        let table = self.statuses.borrow().clone();
+        let is_available = |id: &NodeId| {
+            table.get(id).map_or(*id == me, |report| {
+                now.since(report.at) < FRESH_FOR && report.rest.is_none()
+            })
+        };
+        self.catalog.read(|catalog| {
+            let nodes = catalog.folder(&self.folder).map(|folder| &folder.nodes);
+            let mut nodes = nodes.into_iter().flatten();
+            nodes.any(|id| {
+                let node = catalog.node(*id);
+                node.is_some_and(|node| node.slots > 0 && !node.draining) && is_available(id)
+            })
+        })
+    }
+
     /// This node's shard. `None` if it cannot read the folder or is a worker node.
     pub(super) fn share(&self, now: Timestamp) -> Option<Shard> {
         let me = self.catalog.node();

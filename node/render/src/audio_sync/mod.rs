@@ -22,7 +22,7 @@ use node_base::runtime::blocking;
 use node_core::origin::Origin;
 use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::cluster::node_status::PauseReason;
-use protocol::id::VideoId;
+use protocol::id::{ProjectId, VideoId};
 use protocol::media::probe::Probe;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -54,6 +54,10 @@ pub struct Service {
     compared: BTreeSet<(VideoId, VideoId)>,
     /// Recordings whose search failed, and when to retry.
     failed: BTreeMap<VideoId, Instant>,
+    /// The project of each recent video and recording at the last poll.
+    projects: BTreeMap<VideoId, ProjectId>,
+    /// Videos and recordings that still have to be compared in their new project.
+    moved: BTreeSet<VideoId>,
 }
 
 /// The data about a recording or a video that the comparison needs.
@@ -98,6 +102,8 @@ impl Service {
             seen: BTreeMap::new(),
             compared: BTreeSet::new(),
             failed: BTreeMap::new(),
+            projects: BTreeMap::new(),
+            moved: BTreeSet::new(),
         })
     }
 
@@ -111,13 +117,27 @@ impl Service {
         is_stored && self.catalog.is_leader() && self.rest.borrow().is_none()
     }
 
+    fn detect_moves(&mut self) {
+        let projects = self.catalog.read(Catalog::audio_search_projects);
+        for (video, project) in &projects {
+            if self.projects.get(video).is_some_and(|old| old != project) {
+                self.moved.insert(*video);
+            }
+        }
+        self.projects = projects;
+    }
+
     async fn search_all(&mut self) {
+        self.detect_moves();
         if !self.is_on() {
             return;
         }
-        let searches: Vec<Search> = self
-            .catalog
-            .read(|catalog| catalog.audio_searches(&self.seen).collect());
+        let searches = self.catalog.read(|catalog| {
+            let mut searches = catalog.audio_searches_after_move(&self.moved);
+            searches.extend(catalog.audio_searches(&self.seen));
+            searches
+        });
+        let mut is_complete = true;
         for search in searches {
             let recording = search.recording;
             if self
@@ -125,6 +145,7 @@ impl Service {
                 .get(&recording)
                 .is_some_and(|at| *at > Instant::now())
             {
+                is_complete = false;
                 continue;
             }
             self.failed.remove(&recording);
@@ -134,7 +155,11 @@ impl Service {
             if let Err(error) = self.search(search).await {
                 warn!(%recording, error = %format!("{error:#}"), "cannot match an audio recording to videos yet");
                 self.failed.insert(recording, Instant::now() + RETRY);
+                is_complete = false;
             }
+        }
+        if is_complete {
+            self.moved.clear();
         }
     }
 
@@ -168,7 +193,8 @@ impl Service {
             .extend(videos.iter().map(|video| (recording, *video)));
         self.compared
             .retain(|(one, video)| *one != recording || *video > until);
-        self.seen.insert(recording, until);
+        let seen = self.seen.entry(recording).or_insert(until);
+        *seen = until.max(*seen);
         Ok(())
     }
 

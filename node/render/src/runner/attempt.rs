@@ -310,7 +310,10 @@ impl AttemptContext {
         let Some((generation, unit)) = attempt.unit else {
             return Err(Failure::from(verify::Error::WrongOutput).into());
         };
-        self.log_line(attempt.job, "Worker finished. Verifying the output.");
+        self.log_line(
+            attempt.job,
+            "Render process finished. Verifying the output.",
+        );
         let (task, read) = (attempt.task.clone(), folder.to_owned());
         let manifest = blocking(move || Ok(verify::unit(&read, &task))).await?;
         let manifest = manifest.map_err(Failure::from)?;
@@ -390,7 +393,7 @@ impl AttemptContext {
         let stop_worker = stop.child_token();
         let (logs, job) = (self.logs.clone(), attempt.job);
         let on_stderr = move |text: &str| logs.log_line(job, text);
-        self.logs.log_line(job, "Starting a worker.");
+        self.logs.log_line(job, "Starting a render process.");
         let supply = parts.map(|parts| parts as &dyn process::Parts);
         let run = self.launcher.run_with_parts(
             &request,

@@ -525,7 +525,11 @@ impl Service {
     fn stop(&mut self, job: JobId, why: StopCause) {
         if let Some(entry) = self.running.get_mut(&job) {
             if !entry.has_ended.load(Ordering::Relaxed) {
-                info!(%job, epoch = entry.attempt.epoch, ?why, "stopping the attempt");
+                let why = match why {
+                    StopCause::Revoked => "the job has finished, or was cancelled or reassigned",
+                    StopCause::LeaseLost => "its lease could not be renewed",
+                };
+                info!(%job, epoch = entry.attempt.epoch, why, "stopping the attempt");
             }
             entry.attempt.stopping = true;
             entry.stop.cancel();

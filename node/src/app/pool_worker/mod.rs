@@ -139,6 +139,7 @@ impl Worker<'_> {
             match session.run(self).await? {
                 End::Left => return Ok(()),
                 End::Forgotten => warn!("this worker is no longer in its pool; joining again"),
+                End::Disconnected => warn!("lost contact with the cluster; joining again"),
             }
         }
     }

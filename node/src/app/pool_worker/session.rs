@@ -31,6 +31,8 @@ const LEAVE_WITHIN: Duration = Duration::from_millis(600);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// A new worker that has not received its own record after this long has been forgotten.
 const FIRST_CONTACT_WITHIN: Duration = Duration::from_secs(10);
+/// A worker that has not heard from any node for this long joins again.
+const CONTACT_WITHIN: Duration = Duration::from_secs(15);
 
 /// Why a session ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,6 +40,8 @@ pub(super) enum End {
     Left,
     /// The cluster removed the worker, because it was silent or its token was revoked.
     Forgotten,
+    /// No node responds, for example because the cluster was restored with new keys.
+    Disconnected,
 }
 
 /// The running services. They store nothing that has to survive, so they are aborted on drop.
@@ -157,6 +161,7 @@ impl Session {
                 Ok(End::Left)
             }
             () = removal(&self.catalog, self.refusal.clone()) => Ok(End::Forgotten),
+            () = disconnection(&self.catalog) => Ok(End::Disconnected),
             Some(ended) = self.services.join_next() => Err(match ended {
                 Ok(Ok(())) => anyhow!("a service of the worker exited unexpectedly"),
                 Ok(Err(error)) => error,
@@ -169,7 +174,7 @@ impl Session {
         };
         // Aborting the runner kills the renders without reporting them as failed.
         self.intake.iter().for_each(AbortHandle::abort);
-        if !matches!(result, Ok(End::Forgotten)) {
+        if !matches!(result, Ok(End::Forgotten | End::Disconnected)) {
             leave(&self.catalog, self.refusal.clone()).await;
         }
         self.endpoint.close(0_u32.into(), b"done");
@@ -196,6 +201,12 @@ async fn removal(catalog: &raft::Handle, refusal: cluster::RefusalReason) {
         && !catalog.read(|catalog| catalog.was_removed_from_pool(me))
         && (is_member(catalog) || began.elapsed() < FIRST_CONTACT_WITHIN)
     {
+        sleep(POLL_INTERVAL).await;
+    }
+}
+
+async fn disconnection(catalog: &raft::Handle) {
+    while catalog.out_of_contact_for() < CONTACT_WITHIN {
         sleep(POLL_INTERVAL).await;
     }
 }

@@ -185,13 +185,13 @@ impl Catalog {
                 of_pool(&pool.name, Action::PoolToken, Action::SealedPoolToken)
             }
             PoolCommand::RevokeToken { pool, .. } => {
-                of_pool(pool, Action::PoolRevoke, Action::SealedPool)
+                of_pool(pool, Action::PoolRevoke, Action::SealedPoolRevoke)
             }
             PoolCommand::ChangePool(pool) => {
                 of_pool(&pool.name, Action::PoolChange, Action::SealedPool)
             }
             PoolCommand::RemovePool { pool } => {
-                of_pool(pool, Action::PoolRemove, Action::SealedPool)
+                of_pool(pool, Action::PoolRemove, Action::SealedPoolRemove)
             }
             PoolCommand::AdmitWorker(_)
             | PoolCommand::RemoveWorker { .. }

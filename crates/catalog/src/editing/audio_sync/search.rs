@@ -1,8 +1,9 @@
 //! Pure: selects the videos to compare with an audio recording.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use protocol::id::VideoId;
+use protocol::id::{ProjectId, VideoId};
 use protocol::time::{Span, Timestamp};
 
 use crate::Catalog;
@@ -32,13 +33,57 @@ impl Catalog {
         &self,
         seen: &BTreeMap<VideoId, VideoId>,
     ) -> impl Iterator<Item = Search> {
+        self.recent_recordings()
+            .filter_map(|recording| self.audio_search(recording, seen.get(&recording.id)))
+    }
+
+    /// The project of every video and recording that a search can cover.
+    pub fn audio_search_projects(&self) -> BTreeMap<VideoId, ProjectId> {
+        let oldest = self.recent_recordings().last();
+        let videos = oldest
+            .into_iter()
+            .flat_map(|recording| self.videos_near(recording));
+        videos.map(|video| (video.id, video.project.0)).collect()
+    }
+
+    /// Returns the extra comparisons for videos and recordings that have `moved` to another project.
+    /// The cursors may have passed them while they weren't candidates. These searches don't advance
+    /// a cursor.
+    pub fn audio_searches_after_move(&self, moved: &BTreeSet<VideoId>) -> Vec<Search> {
+        let searches = self.recent_recordings().filter_map(|recording| {
+            let videos: Vec<&Arc<Video>> = if moved.contains(&recording.id) {
+                self.videos_near(recording).collect()
+            } else {
+                moved.iter().filter_map(|id| self.video(*id)).collect()
+            };
+            let videos: Vec<VideoId> = (videos.into_iter())
+                .filter(|video| is_candidate(recording, video))
+                .map(|video| video.id)
+                .filter(|video| self.synced_sound(*video, recording.id).is_none())
+                .collect();
+            (!videos.is_empty()).then_some(Search {
+                recording: recording.id,
+                videos,
+                until: VideoId::LEAST,
+            })
+        });
+        searches.collect()
+    }
+
+    /// The videos that are new enough to match `recording`.
+    fn videos_near(&self, recording: &Video) -> impl Iterator<Item = &Arc<Video>> + use<'_> {
+        let earliest = recording.created_at - ARRIVED_APART_MAX;
+        self.videos_after(Some(VideoId::derived(earliest, 0, 0)))
+    }
+
+    /// The rendered recordings, newest first.
+    fn recent_recordings(&self) -> impl Iterator<Item = &Arc<Video>> {
         let recordings = self.index.videos.recordings.iter().rev();
         let recordings = recordings.filter_map(|id| self.video(*id));
         // Stop at recordings that are too old to match any newly added video.
         let recordings = recordings
             .take_while(|recording| self.at.since(recording.created_at) <= ARRIVED_APART_MAX);
-        let recordings = recordings.filter(|recording| recording.published.is_some());
-        recordings.filter_map(|recording| self.audio_search(recording, seen.get(&recording.id)))
+        recordings.filter(|recording| recording.published.is_some())
     }
 
     fn audio_search(&self, recording: &Video, seen: Option<&VideoId>) -> Option<Search> {

@@ -119,7 +119,11 @@ fn workers_for(rules: Rules<'_>, pool: usize, jobs: u64) -> u64 {
         .sum();
     let slots_each = slots.checked_div(announced().count() as u64);
     let more = (jobs.saturating_sub(free)).div_ceil(slots_each.unwrap_or(ASSUMED_SLOTS));
-    busy().count() as u64 + more
+    let wanted = busy().count() as u64 + more;
+    if rules.view.pools_without_token.contains(&pool) {
+        return wanted.min(workers().count() as u64);
+    }
+    wanted
 }
 
 /// The number of renders that `node` could start now.

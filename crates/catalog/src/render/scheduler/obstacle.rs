@@ -54,6 +54,8 @@ pub(super) enum Obstacle {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum PoolObstacle {
     NotAllowed,
+    /// The original is in-place media without a hash, so it can't be transferred yet.
+    NotHashed,
     /// No online node can accept and publish the result.
     NoReceiver,
     /// None of those nodes has enough disk space for the result.
@@ -166,8 +168,11 @@ impl<'a> Rules<'a> {
         if !job.pools.contains(&pool) {
             return Some(PoolObstacle::NotAllowed);
         }
-        if job.is_unread || !self.holders(job).any(|node| node.serves_pools) {
+        if !self.holders(job).any(|node| node.serves_pools) {
             return Some(PoolObstacle::NoSource);
+        }
+        if job.is_unread {
+            return Some(PoolObstacle::NotHashed);
         }
         if !self.has_receiver {
             return Some(PoolObstacle::NoReceiver);

@@ -89,7 +89,9 @@ pub fn waiting_because(
         (0..view.pools.len()).filter_map(|pool| pool_sentence(rules, &forecast.loads, pool, job));
     sentences.extend(pools.take(NODES_NAMED_MAX));
     if sentences.is_empty() {
-        let turn = if job.suspect {
+        let turn = if view.nodes.values().all(|node| node.slots == 0) {
+            "No node has render slots (the `slots` setting in cluster.toml)."
+        } else if job.suspect {
             "Queued behind other videos, because a job for this video failed recently."
         } else {
             "Queued behind other jobs."
@@ -105,7 +107,10 @@ fn node_sentences(
     loads: &BTreeMap<NodeId, Load>,
     job: &WaitingJob,
 ) -> Vec<String> {
-    let permanent = || rules.view.nodes.values().filter(|node| node.pool.is_none());
+    // Nodes with `slots = 0` aren't meant to render.
+    let is_relevant =
+        |node: &&NodeView| node.pool.is_none() && (node.slots > 0 || !node.can_encode);
+    let permanent = || rules.view.nodes.values().filter(is_relevant);
     let is_offline_worker =
         |node: &&NodeView| node.role == Role::Worker && !node.is_fresh(rules.now);
     let offline = permanent().filter(is_offline_worker).count();
@@ -158,6 +163,12 @@ fn pool_sentence(
         .collect::<Option<_>>()?;
     match rules.pool_obstacle(pool, job) {
         Some(PoolObstacle::NotAllowed) if obstacles.is_empty() => return None,
+        _ if obstacles.is_empty() && rules.view.pools_without_token.contains(&pool) => {
+            let pool = &rules.view.pools[pool];
+            return Some(format!(
+                "Pool {pool} has no workers and no valid token; create one with `reelmesh tokens create --pool {pool}`."
+            ));
+        }
         Some(obstacle) => return Some(pool_obstacle_sentence(&name, obstacle)),
         None if obstacles.is_empty() => {
             return Some(format!("Waiting for a worker to join {name}."));
@@ -180,7 +191,10 @@ fn pool_sentence(
 
 fn pool_obstacle_sentence(name: &str, obstacle: PoolObstacle) -> String {
     let why = match obstacle {
-        PoolObstacle::NotAllowed => "the pool is not allowed to render this video",
+        PoolObstacle::NotAllowed => {
+            "the pool is not allowed to render this video. To allow it, add the video's project with `reelmesh pools set`; a restricted project also needs `reelmesh projects set PROJECT --allow-pool POOL`"
+        }
+        PoolObstacle::NotHashed => "the original on external storage has not been hashed yet",
         PoolObstacle::NoReceiver => "no online node can write results to the origin",
         PoolObstacle::NoRoom => "no online node has enough disk space for the result",
         PoolObstacle::NoSource => "no online node can send the original to pool workers",

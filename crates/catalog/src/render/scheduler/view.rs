@@ -46,6 +46,8 @@ pub struct View {
     pub nodes: BTreeMap<NodeId, NodeView>,
     /// The names of the pools. Nodes and jobs refer to a pool by its position.
     pub pools: Vec<String>,
+    /// The pools that no worker can join, because all their tokens are revoked or expired.
+    pub pools_without_token: BTreeSet<usize>,
     pub uploads: Vec<UploadView>,
     /// Finished units that exist only on the node that rendered them.
     pub rendered: Vec<RenderedUnit>,
@@ -483,6 +485,10 @@ impl View {
         let mut view = Self {
             nodes: (catalog.members().map(|node| (node.id, node_view(node)))).collect(),
             pools: catalog.pools().map(|pool| pool.name.clone()).collect(),
+            pools_without_token: (catalog.pools().enumerate())
+                .filter(|(_, pool)| pool.tokens.values().all(|token| token.is_expired(now)))
+                .map(|(position, _)| position)
+                .collect(),
             lease: catalog.settings().lease,
             upload_expiry: catalog.settings().upload_expiry,
             shares: (catalog.projects())

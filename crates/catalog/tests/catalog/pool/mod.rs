@@ -357,7 +357,10 @@ fn pools_and_their_valid_tokens_are_limited() {
             .contains("limit is 100")
     );
     farm.now = at_ms(1000);
-    assert!(farm.refusal(admit(1, 2)).contains("expired"));
+    assert!(
+        farm.refusal(admit(1, 2))
+            .contains("the pool token has expired; create")
+    );
     farm.must(create_token(POOL, 500, None));
     let tokens = farm.catalog.pool(POOL).unwrap().tokens.keys().copied();
     assert_eq!(
@@ -422,6 +425,24 @@ fn administrators_manage_pools_and_a_sealed_project_sees_their_changes() {
     farm.apply_by(admin, create_token("day", 3, None)).unwrap();
     let worker = farm.admit(1);
     farm.must(remove(worker, Departure::Left));
+    let token = *farm
+        .catalog
+        .pool(POOL)
+        .unwrap()
+        .tokens
+        .keys()
+        .next()
+        .unwrap();
+    let pool = || POOL.to_owned();
+    for command in [
+        PoolCommand::RevokeToken {
+            pool: pool(),
+            token,
+        },
+        PoolCommand::RemovePool { pool: pool() },
+    ] {
+        farm.apply_by(admin, Command::Pool(Only(command))).unwrap();
+    }
     let entries = farm.catalog.audit_entries_after(before);
     let entries: Vec<_> = entries
         .map(|entry| (entry.action.as_str(), entry.project))
@@ -434,6 +455,10 @@ fn administrators_manage_pools_and_a_sealed_project_sees_their_changes() {
             ("pool.change", ProjectId::LIBRARY),
             ("sealed.pool", project(1)),
             ("pool.token", ProjectId::LIBRARY),
+            ("pool.revoke", ProjectId::LIBRARY),
+            ("sealed.pool_revoke", project(1)),
+            ("pool.remove", ProjectId::LIBRARY),
+            ("sealed.pool_remove", project(1)),
         ]
     );
 }

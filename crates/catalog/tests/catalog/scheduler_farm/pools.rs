@@ -51,7 +51,15 @@ fn a_pool_needs_permission_a_source_and_a_receiver() {
     };
     refuses(
         &pool_view(2, vec![forbidden]),
-        "the pool is not allowed to render this video",
+        "the pool is not allowed to render this video. To allow it, add the video's project with `reelmesh pools set`; a restricted project also needs `reelmesh projects set PROJECT --allow-pool POOL`",
+    );
+    let in_place = WaitingJob {
+        is_unread: true,
+        ..pool_job(1)
+    };
+    refuses(
+        &pool_view(2, vec![in_place]),
+        "the original on external storage has not been hashed yet",
     );
     let mut view = able();
     node_mut(&mut view, 1).serves_pools = false;
@@ -138,7 +146,6 @@ fn a_pool_and_offline_workers_are_one_sentence_each() {
     assert_eq!(
         waiting_because(&view, pool_job(1).id, at_ms(0)),
         [
-            "Node n1 has no render slots.",
             "135 workers are offline.",
             "Waiting for a free worker in pool night (299 busy, 1 paused).",
         ]
@@ -289,6 +296,35 @@ fn demand_follows_the_queue_the_slots_and_the_limit() {
 
     let small = cluster(2, 50);
     assert_eq!(wanted(&small), 0);
+}
+
+#[test]
+fn nodes_without_slots_are_one_sentence_if_nothing_else_can_render() {
+    let nodes = (1..=3).map(|id| node_view(id, 0)).collect();
+    let job = waiting(1, 1, Class::Bulk);
+    assert_eq!(
+        waiting_because(&view(nodes, vec![job.clone()]), job.id, at_ms(0)),
+        ["No node has render slots (the `slots` setting in cluster.toml)."]
+    );
+}
+
+#[test]
+fn a_pool_without_a_token_says_so_and_wants_no_workers() {
+    let mut world = cluster(0, 20_001);
+    let wanted = |world: &World| {
+        demand::of_pools(&world.catalog, &reports(world), at_ms(0))["night"].workers_wanted
+    };
+    assert!(wanted(&world) > 0);
+    let revoke = PoolCommand::RevokeToken {
+        pool: "night".to_owned(),
+        token: BlobHash::of(b"token"),
+    };
+    apply(&mut world, Command::Pool(Only(revoke)));
+    assert_eq!(wanted(&world), 0);
+    assert_eq!(
+        last_sentence(&View::of(&world.catalog, &reports(&world), at_ms(0))),
+        "Pool night has no workers and no valid token; create one with `reelmesh tokens create --pool night`."
+    );
 }
 
 #[test]
