@@ -34,8 +34,7 @@ test("a pool worker renders a waiting video, and stops when its token is revoked
   const id = await api.upload(await makeVideo(join(node.folder, "Night shoot.mov"), { seconds: 2 }));
   await expect(fact("Queued jobs")).toHaveText("1");
   await expect(fact("Workers wanted")).toHaveText("1");
-  const [reason] = (await api.get(`/videos/${id}`)).waiting_because;
-  expect(reason).toBeTruthy();
+  const reason = "Waiting for a worker to join pool night.";
   const other = await newPage();
   for (const path of ["/jobs", "/", `/videos/${id}`]) {
     await other.goto(path);

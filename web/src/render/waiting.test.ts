@@ -9,6 +9,7 @@ it("joins the reasons into one text", () => {
   expect(waitingText(job("waiting", "Node a is paused.", "Pool b has no workers."), 0)).toBe(
     "Node a is paused. Pool b has no workers.",
   );
+  expect(waitingText(job("waiting", "Run `reelmesh resume`."), 0)).toBe("Run “reelmesh resume”.");
   expect(waitingText(video({}), 0)).toBe("");
 });
 

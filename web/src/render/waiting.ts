@@ -6,7 +6,9 @@ import { isListed } from "../library/inPlace";
 
 /** All reasons as one text, with times in the local time zone. Empty if there are none. */
 export function waitingText({ waiting_because }: Video | Job, nowMs: number): string {
-  return waiting_because.map((reason) => withLocalTimes(reason, nowMs)).join(" ");
+  const text = waiting_because.map((reason) => withLocalTimes(reason, nowMs)).join(" ");
+  // The API marks commands with backticks, for terminals.
+  return text.replace(/`([^`]+)`/g, "“$1”");
 }
 
 /** Whether a video is stalled or can stall. A ready video can be stalled while it is rendered again. */

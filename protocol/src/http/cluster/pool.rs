@@ -72,7 +72,7 @@ pub struct ChangePool {
 
 /// The pool token to create. The pool is created too if it doesn't exist.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+#[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct CreatePoolToken {
     /// How long the token admits workers, in seconds. If left out, it doesn't expire.
@@ -80,6 +80,7 @@ pub struct CreatePoolToken {
     pub valid_for_s: Option<u64>,
     /// Settings of a new pool, which apply to all its tokens. If the pool exists, each setting must
     /// be left out or match its current value.
+    #[serde(default)]
     pub pool: ChangePool,
 }
 
