@@ -312,12 +312,31 @@ impl Handle {
             // Allow one commit timeout for the commands ahead in the queue, and one for this
             // command.
             let mut committed = match timeout(2 * COMMIT_WITHIN, outcome).await {
-                Ok(Ok(outcome)) => outcome?,
                 // The process or the batcher stopped before there was a reply.
-                Ok(Err(_)) | Err(_) => return Err(Error::Timeout),
+                Ok(Ok(Err(Error::Timeout)) | Err(_)) | Err(_) => return Err(self.no_reply()),
+                Ok(Ok(outcome)) => outcome?,
             };
             Ok(committed.replies.pop().expect("one command, one reply")?)
         })
+    }
+
+    /// The error for a proposal that got no reply. With several voters it is a timeout even if this
+    /// node's disk is full, because the others may have committed the command.
+    fn no_reply(&self) -> Error {
+        let Backend::Raft(consensus) = &self.inner.backend else {
+            return Error::Timeout;
+        };
+        let metrics = consensus.raft.metrics();
+        let voters = metrics
+            .borrow_watched()
+            .membership_config
+            .membership()
+            .voter_ids()
+            .count();
+        match batcher::check_running(&consensus.raft) {
+            Err(error) if voters == 1 && error.is_disk_full() => error,
+            _ => Error::Timeout,
+        }
     }
 
     fn apply_in_memory(&self, memory: &Memory, request: Request) -> Result<Reply, Error> {

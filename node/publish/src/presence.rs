@@ -24,6 +24,10 @@ const SECOND_AFTER: Duration = Duration::from_secs(30);
 /// Time between later checks.
 const EVERY: Duration = Duration::from_mins(5);
 
+/// Time between checks of a folder while a marker is missing, so that the warning ends soon after
+/// the mount is fixed. A bucket charges for requests, and uses [`SECOND_AFTER`].
+const FOLDER_RECHECK_AFTER: Duration = Duration::from_secs(5);
+
 /// HTTP headers of the markers, which only nodes read.
 const HEADERS: Headers = Headers {
     content_type: "text/plain",
@@ -52,13 +56,25 @@ impl Presence {
         self.strangers.subscribe()
     }
 
+    /// Minimum time between the last check and the next one.
+    fn interval(&self, is_folder: bool) -> Duration {
+        let is_missing = !self.strangers.borrow().is_empty();
+        if is_missing && is_folder {
+            FOLDER_RECHECK_AFTER
+        } else if is_missing || self.checks < 2 {
+            SECOND_AFTER
+        } else {
+            EVERY
+        }
+    }
+
     /// Writes this node's marker and lists the other markers, if a check is due.
     pub(super) async fn check(
         &mut self,
         catalog: &Handle,
         origin: &Origin,
     ) -> Result<(), origin::Error> {
-        let wait = if self.checks < 2 { SECOND_AFTER } else { EVERY };
+        let wait = self.interval(origin.is_folder());
         if self.at.is_some_and(|at| at.elapsed() < wait) {
             return Ok(());
         }
@@ -98,4 +114,19 @@ impl Presence {
 /// Key of a node's marker.
 pub(super) fn mark(cluster: ClusterId, node: NodeId) -> String {
     format!("{FOLDER}/{cluster}/{node}.txt")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_missing_marker_is_checked_again_soon() {
+        let mut presence = Presence::new();
+        presence.checks = 2;
+        assert_eq!(presence.interval(true), EVERY);
+        presence.strangers.send_replace(vec![NodeId(2)]);
+        assert_eq!(presence.interval(true), FOLDER_RECHECK_AFTER);
+        assert_eq!(presence.interval(false), SECOND_AFTER);
+    }
 }

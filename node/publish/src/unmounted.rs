@@ -200,3 +200,20 @@ async fn a_leader_without_the_mount_does_not_start_a_second_origin() {
     let problem = origin.publish_problem().unwrap();
     assert!(problem.contains("is empty"), "{problem}");
 }
+
+#[tokio::test]
+async fn nothing_is_written_to_the_mount_point_before_the_next_periodic_check() {
+    let node = Node::new().await;
+    node.video(1).await;
+    let (mut service, _) = node.start();
+    rounds(&mut service).await;
+
+    node.mount("none", "storage");
+    let meanwhile = node.video(2).await;
+    rounds(&mut service).await;
+    assert!(is_empty(&node.path("shared")));
+
+    node.mount("storage", "bare");
+    rounds(&mut service).await;
+    assert_eq!(node.status(meanwhile.0), Status::Ready);
+}

@@ -125,7 +125,7 @@ mod tests {
         let obstacle = dir.path().join("space.tmp");
         fs::create_dir(&obstacle).unwrap();
         is_full.store(true, Ordering::Relaxed);
-        assert!(announce(2).await.is_err());
+        assert_eq!(announce(2).await.unwrap_err().to_string(), DISK_FULL);
         tokio::time::sleep(Duration::from_mins(1)).await;
         let mut restarts = catalog.restarts().unwrap();
         assert!(catalog.is_disk_full() && !catalog.is_leader());

@@ -12,6 +12,7 @@ use protocol::time::Timestamp;
 use reqwest::Method;
 
 use super::pools;
+use super::status::Readiness;
 use crate::client::Client;
 use crate::{Error, Kind, Shared, examples, table};
 
@@ -216,9 +217,8 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
         }
     }
     if !page.items.iter().any(|node| node.leader) {
-        println!(
-            "\nThis node sees no leader, so it is read-only. That is normal for a few seconds after it starts, and during an election. If it lasts, check that a majority of the voters are running and can reach each other; the node's /readyz has more advice."
-        );
+        let readiness: Readiness = client.readiness().await.unwrap_or_default();
+        println!("\n{}", table::printable(why_read_only(&readiness.reasons)));
     }
     // Older nodes do not have this route.
     let level: Result<ClusterLevel, Error> = client.fetch("/cluster/level", &[]).await;
@@ -227,6 +227,25 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
         println!("\n{sentence}");
     }
     Ok(())
+}
+
+/// Why a node sees no leader, given the `reasons` from its `/readyz`.
+fn why_read_only(reasons: &[String]) -> &str {
+    const NO_LEADER: &str = "This node sees no leader, so it is read-only. That is normal for a few seconds after it starts, and during an election. If it lasts, check that a majority of the voters are running and can reach each other; the node's /readyz has more advice.";
+    let full_disk = reasons
+        .iter()
+        .find(|reason| reason.contains("data disk of this node is full"));
+    full_disk.map_or(NO_LEADER, String::as_str)
+}
+
+/// The manual's term for a kind of work in the API.
+fn work_name(work: &str) -> &str {
+    match work {
+        "sound" => "audio",
+        "stills" => "thumbnails",
+        "edit proxies" => "proxies",
+        other => other,
+    }
 }
 
 async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
@@ -253,7 +272,7 @@ fn problems(node: &Node) -> Vec<String> {
     let publish =
         (node.publish_problem.iter()).map(|why| format!("Node {name} can't publish: {why}."));
     let bars = node.barred.iter().map(|bar| {
-        let (work, until) = (&bar.work, table::time(bar.until));
+        let (work, until) = (work_name(&bar.work), table::time(bar.until));
         let why = bar.why.trim_end_matches('.');
         format!("Node {name} has low priority for {work} until {until}: {why}.")
     });
@@ -357,7 +376,7 @@ pub(super) fn state(node: &Node) -> String {
         state.push_str(", can't publish");
     }
     for bar in &node.barred {
-        let (work, until, why) = (&bar.work, table::time(bar.until), &bar.why);
+        let (work, until, why) = (work_name(&bar.work), table::time(bar.until), &bar.why);
         state = if table::is_terminal() {
             format!("{state}, low priority for {work}")
         } else {
@@ -492,5 +511,22 @@ mod tests {
             "1 CPU + 2 GPU (6 jobs running)"
         );
         assert_eq!(describe_slots(1, 2, 2, true), "2 (1 job running)");
+    }
+
+    #[test]
+    fn a_full_disk_is_not_shown_as_a_missing_leader() {
+        let full =
+            ["No changes can be made because the data disk of this node is full.".to_owned()];
+        assert_eq!(why_read_only(&full), full[0]);
+        assert!(why_read_only(&[]).contains("no leader"));
+    }
+
+    #[test]
+    fn work_is_named_as_in_the_manual() {
+        let node = worker(&json!({
+            "barred": [{ "work": "sound", "until": "2027-01-01T00:00:00Z", "why": "" }],
+        }));
+        assert!(state(&node).contains("low priority for audio"));
+        assert!(problems(&node)[0].contains("low priority for audio"));
     }
 }

@@ -21,8 +21,8 @@ pub(crate) struct Args {}
 /// The body of `/readyz`.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-struct Readiness {
-    reasons: Vec<String>,
+pub(super) struct Readiness {
+    pub(super) reasons: Vec<String>,
     warnings: Vec<String>,
 }
 

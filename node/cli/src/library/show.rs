@@ -255,5 +255,21 @@ fn line(job: &Job, reasons: &[String]) -> String {
         }
         return format!("{text}: {because}");
     }
-    format!("{} {:?}: {because}", job.kind, job.state).to_lowercase()
+    piped_line(&job.kind, job.state, &because)
+}
+
+fn piped_line(kind: &str, state: JobState, because: &str) -> String {
+    let state = format!("{state:?}").to_lowercase();
+    format!("{kind} {state}: {because}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reason_keeps_its_case() {
+        let line = piped_line("probe", JobState::Waiting, "It needs 528 MiB.");
+        assert_eq!(line, "probe waiting: It needs 528 MiB.");
+    }
 }

@@ -349,6 +349,10 @@ impl Inner {
                 self.large.insert(key.to_owned(), size_bytes);
                 Err(Error::TooLarge { size_bytes })
             }
+            Err(origin::Error::NotFound { .. }) => {
+                let doubt = self.origin.reason_to_doubt_missing().await;
+                Err(doubt.map_or(Error::NotFound, |why| Error::Unavailable(why.into())))
+            }
             Err(error) => Err(error.into()),
         }
     }

@@ -203,6 +203,20 @@ impl Origin {
         });
     }
 
+    /// Why an object that was not found may exist in the cluster's real origin, as a clause. Reads
+    /// the mark of a folder, which may have been unmounted since the last periodic check.
+    pub(crate) async fn reason_to_doubt_missing(&self) -> Option<String> {
+        let problem = self.read_problem();
+        if problem.is_some() || !self.is_folder() {
+            return problem;
+        }
+        match self.has_its_mark().await {
+            Ok(Some(false)) => Some(format!("the origin at {} is not mounted", self.url())),
+            Ok(_) => None,
+            Err(error) => Some(error.reason()),
+        }
+    }
+
     /// Whether the origin still has the last mark that this node has seen, or a newer one; `None`
     /// if it has seen none.
     ///

@@ -196,3 +196,23 @@ async fn a_hung_folder_fails_at_once_and_recovers() {
     assert_eq!(origin.publish_problem(), None);
     assert_eq!(&origin.get("a/k", 9).await.unwrap()[..], b"one");
 }
+
+#[tokio::test]
+async fn an_unmounted_folder_is_unavailable_to_viewers() {
+    use crate::edge::{self, Edge};
+
+    let data = tempfile::tempdir().unwrap();
+    let origin = Origin::open("file://./origin", data.path()).unwrap();
+    let cluster = protocol::id::ClusterId::from_uuid(uuid::Uuid::now_v7());
+    origin.write_mark(cluster).await.unwrap();
+    let cache = Edge::in_memory(origin, 1 << 20);
+    let missing = cache.get("hls/a/master.m3u8").await;
+    assert!(matches!(missing, Err(edge::Error::NotFound)), "{missing:?}");
+
+    std::fs::remove_dir_all(data.path().join("origin/nodes")).unwrap();
+    let unmounted = cache.get("hls/b/master.m3u8").await;
+    assert!(
+        matches!(unmounted, Err(edge::Error::Unavailable(_))),
+        "{unmounted:?}"
+    );
+}

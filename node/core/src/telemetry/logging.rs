@@ -18,9 +18,9 @@ pub const FILTER_VAR: &str = "REELMESH_LOG";
 ///
 /// `raft_inner` is silenced because it logs an error for each request made after Raft has stopped,
 /// which happens in every graceful shutdown. Its callers get the same error, and `openraft::core`
-/// logs why Raft stopped.
-const DEFAULT_FILTER: &str =
-    "warn,openraft=error,openraft::raft::raft_inner=off,node=info,coordinator=info,reelmesh=info";
+/// logs why Raft stopped. The two `sled` modules log failed writes as Rust debug output, and
+/// also return the error, which the node reports.
+const DEFAULT_FILTER: &str = "warn,openraft=error,openraft::raft::raft_inner=off,sled::tree=off,sled::pagecache::iobuf=off,node=info,coordinator=info,reelmesh=info";
 
 /// Table of renamed modules. Each line has a module's path in a released version, and its current
 /// path.

@@ -356,6 +356,13 @@ async fn commit_loop(state: Arc<State>, mut waiting: mpsc::Receiver<Commit>, cha
                     drop(commit.done.send(Ok(())));
                 }
             }
+            // Nothing was recorded, so the client can send these chunks again.
+            Err(error) if error.is_disk_full() => {
+                error!(%error, "upload cannot be written");
+                for commit in batch.drain(..) {
+                    drop(commit.done.send(Err(Error::DiskFull)));
+                }
+            }
             Err(error) => {
                 state.poison(&error);
                 for commit in batch.drain(..) {

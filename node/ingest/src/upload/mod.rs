@@ -143,6 +143,8 @@ pub enum Error {
     Gone(String),
     #[error("an earlier disk error stopped this upload; restart the node")]
     Poisoned,
+    #[error("the node's data disk is full; the upload can be resumed once there is space")]
+    DiskFull,
     #[error(transparent)]
     Spool(#[from] spool::Error),
     #[error(transparent)]
@@ -154,13 +156,32 @@ pub enum Error {
 }
 
 impl Error {
+    /// Whether a write failed because the data disk is full.
+    fn is_disk_full(&self) -> bool {
+        use std::io::ErrorKind::{QuotaExceeded, StorageFull};
+        match self {
+            Self::DiskFull => true,
+            Self::Spool(spool::Error::Io { source, .. })
+            | Self::Blob(node_core::blob::Error::Io { source, .. }) => {
+                matches!(source.kind(), StorageFull | QuotaExceeded)
+            }
+            Self::Catalogue(error) => error.is_disk_full(),
+            _ => false,
+        }
+    }
+
     /// Error code that the client receives.
     pub fn code(&self) -> ErrorCode {
+        if self.is_disk_full() {
+            return ErrorCode::NoSpace;
+        }
         match self {
             Self::NotFound(_) => ErrorCode::UploadNotFound,
             Self::Empty => ErrorCode::EmptyFile,
             Self::TooLarge { .. } | Self::TooMuch { .. } => ErrorCode::TooLarge,
-            Self::NoSpace { .. } | Self::Spool(spool::Error::NoSpace { .. }) => ErrorCode::NoSpace,
+            Self::NoSpace { .. } | Self::DiskFull | Self::Spool(spool::Error::NoSpace { .. }) => {
+                ErrorCode::NoSpace
+            }
             Self::Name(_) | Self::Path(_) => ErrorCode::InvalidName,
             Self::Superseded => ErrorCode::Superseded,
             Self::ChunkMismatch { .. } => ErrorCode::ChunkMismatch,
@@ -197,6 +218,7 @@ impl Error {
     pub fn sentence(&self) -> String {
         let text = match self.code() {
             ErrorCode::Storage => "the node has a disk error".to_owned(),
+            _ if self.is_disk_full() => Self::DiskFull.to_string(),
             _ => self.to_string(),
         };
         let mut chars = text.chars();

@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::{Stream, TryStreamExt};
+use protocol::error_code::ErrorCode;
 use protocol::id::UploadId;
 use protocol::upload::{
     Answer, CHUNK_SIZE, Finish, Known, Open, Opened, PROOF_LABEL, Put, REQUEST_MAX, Refused,
@@ -16,7 +17,7 @@ use protocol::upload::{
 use quinn::{Connection, RecvStream, SendStream, VarInt};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
-use tracing::debug;
+use tracing::{debug, warn};
 
 use super::active_upload::{ActiveUpload, WriterToken};
 use super::begin::Begin;
@@ -128,7 +129,11 @@ impl Peer {
         let answer = answer.unwrap_or_else(|error| match error {
             Error::Elsewhere { node, address } => Answer::Elsewhere { node, address },
             error => {
-                debug!(%error, "client request rejected");
+                if matches!(error.code(), ErrorCode::NoSpace | ErrorCode::Storage) {
+                    warn!(%error, "upload failed");
+                } else {
+                    debug!(%error, "client request rejected");
+                }
                 Answer::Refused(Refused::from(&error))
             }
         });

@@ -164,6 +164,15 @@ impl Context {
         let is_mounted = mounted::is_mounted(&self.catalog, &self.origin).await?;
         is_mounted.then_some(()).ok_or(Error::Unmounted)
     }
+
+    /// Checks the marker of a folder origin before a write. Files in a bare mount point are hidden
+    /// by the next mount, and can make a FUSE mount fail.
+    async fn confirm_before_write(&self) -> Result<(), Error> {
+        if self.origin.is_folder() {
+            self.confirm_mounted().await?;
+        }
+        Ok(())
+    }
 }
 
 /// Waits for a change of the catalogue, until at least [`PAUSE`] and at most `longest` after

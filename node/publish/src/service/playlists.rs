@@ -141,6 +141,7 @@ impl Writer {
 
     /// Writes the playlists of a generation whose units are all in the origin, and publishes it.
     async fn publish(&mut self, context: &Context, generation: &Generation) -> Result<(), Error> {
+        context.confirm_before_write().await?;
         let cached = self.growing.take_manifests(generation.id);
         let written = write(&context.origin, generation, cached, true).await;
         context.confirm_mounted().await?;
@@ -182,6 +183,7 @@ impl Writer {
         while let Some(&(due, id)) = self.restores.first()
             && due <= Instant::now()
         {
+            context.confirm_before_write().await?;
             let generation = context.catalog.read(|catalog| {
                 let generation = catalog.generation(id).map(Arc::clone);
                 generation.filter(|generation| generation.stage == Stage::Published)

@@ -151,6 +151,7 @@ async fn upload(
         ..
     } = context;
     let base = names::folder(finished.video, finished.generation);
+    context.confirm_before_write().await?;
     let (manifest, bytes) =
         uploader::upload_files(origin, &base, finished.unit, folder, &options.keep).await?;
     // The order matters. A successor writes its manifest only after this result is superseded, and
@@ -171,6 +172,7 @@ async fn upload(
     if !is_current {
         return Ok(None);
     }
+    context.confirm_before_write().await?;
     uploader::write_manifest(origin, &key, bytes, standing).await?;
     context.confirm_mounted().await?;
     Ok(Some(manifest.size_bytes()))

@@ -262,6 +262,15 @@ fn udp(address: SocketAddr, runs: bool) -> CheckResult {
     )
 }
 
+/// The hint for a failed write: `otherwise`, unless the disk is full.
+fn write_hint(error: &std::io::Error, otherwise: &'static str) -> &'static str {
+    use std::io::ErrorKind::{QuotaExceeded, StorageFull};
+    match error.kind() {
+        StorageFull | QuotaExceeded => "free up disk space",
+        _ => otherwise,
+    }
+}
+
 fn folder(data_dir: &Path) -> CheckResult {
     let tried = std::fs::create_dir_all(data_dir).and_then(|()| {
         let file = tempfile::NamedTempFile::new_in(data_dir)?;
@@ -271,7 +280,10 @@ fn folder(data_dir: &Path) -> CheckResult {
         Ok(()) => ok(format!("{} is writable", data_dir.display())),
         Err(error) => failed(
             format!("cannot write to {}: {error}", data_dir.display()),
-            "run `reelmesh doctor` as root or as the user that runs the node; make that user the folder's owner, or change node.data_dir",
+            write_hint(
+                &error,
+                "run `reelmesh doctor` as root or as the user that runs the node; make that user the folder's owner, or change node.data_dir",
+            ),
         ),
     }
 }
@@ -383,7 +395,10 @@ fn sync(data_dir: &Path) -> CheckResult {
         Ok(took) => ok(format!("fsync takes {:.1} ms", took.as_secs_f64() * 1000.0)),
         Err(error) => failed(
             format!("fsync failed: {error}"),
-            "move node.data_dir to a file system that supports fsync",
+            write_hint(
+                &error,
+                "move node.data_dir to a file system that supports fsync",
+            ),
         ),
     }
 }
@@ -467,5 +482,12 @@ mod tests {
         let expected = vec![inner.clone(), dir.path().join("data")];
         assert_eq!(missing(&inner), expected);
         assert_eq!(missing(dir.path()), Vec::<PathBuf>::new());
+    }
+
+    #[test]
+    fn a_full_disk_is_not_blamed_on_the_owner_or_the_file_system() {
+        let hint = |kind: std::io::ErrorKind| write_hint(&kind.into(), "other");
+        assert_eq!(hint(std::io::ErrorKind::StorageFull), "free up disk space");
+        assert_eq!(hint(std::io::ErrorKind::PermissionDenied), "other");
     }
 }

@@ -11,7 +11,7 @@ use super::view::{Load, NodeView, View, WaitingJob};
 use crate::render::job::Class;
 
 /// Default for the disk space that a node keeps free, if it does not report a value.
-const DISK_RESERVE_MIN_BYTES: u64 = 512 << 20;
+const DISK_RESERVE_DEFAULT_BYTES: u64 = 512 << 20;
 /// A node that reported within this time may just be restarting, so jobs that failed elsewhere wait
 /// for it.
 const RETURNS_WITHIN: Span = Span::from_secs(120);
@@ -243,9 +243,11 @@ pub(super) fn disk_obstacle(
     } else {
         job.source_bytes
     };
-    let needed_bytes = node
-        .disk_reserve_bytes
-        .max(DISK_RESERVE_MIN_BYTES)
+    let reserve_bytes = match node.disk_reserve_bytes {
+        0 => DISK_RESERVE_DEFAULT_BYTES,
+        reported => reported,
+    };
+    let needed_bytes = reserve_bytes
         .saturating_add(promised_bytes)
         .saturating_add(job.result_bytes)
         .saturating_add(original_bytes);

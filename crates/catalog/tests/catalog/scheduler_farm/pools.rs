@@ -425,3 +425,19 @@ fn playlists_are_written_by_the_leader_unless_only_another_node_can() {
     assert_eq!(writer(&broken), Some(NodeId(1)));
     assert_eq!(writer(&with_problem(broken, 1)), Some(NodeId(2)));
 }
+
+#[test]
+fn a_small_reported_disk_reserve_is_used() {
+    let with_reserve = |reserve_bytes: u64| {
+        let mut view = pool_view(1, vec![pool_job(1)]);
+        let worker = node_mut(&mut view, 10);
+        worker.disk_free_bytes = Some(500 << 20);
+        worker.disk_reserve_bytes = reserve_bytes;
+        for job in view.waiting.values_mut() {
+            (job.source_bytes, job.result_bytes) = (1, 1);
+        }
+        assigned(&view, at_ms(0))
+    };
+    assert_eq!(with_reserve(4 << 20), [(1, 10)]);
+    assert_eq!(with_reserve(0), []);
+}

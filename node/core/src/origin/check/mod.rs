@@ -10,7 +10,9 @@ mod report;
 use std::path::Path;
 use std::time::Instant;
 
+use node_base::authority::Identity;
 use node_base::config;
+use protocol::id::ClusterId;
 use uuid::Uuid;
 
 use self::report::Finding;
@@ -52,6 +54,7 @@ pub async fn run(
     let check = Check {
         folder: format!("{FOLDER}/{}", Uuid::now_v7()),
         origin,
+        cluster: existing_cluster(data_dir),
         web_origin: web_origin.to_owned(),
     };
     let began = Instant::now();
@@ -98,6 +101,13 @@ pub async fn run(
     report
 }
 
+/// The cluster of the node in `data_dir`, unless it has never been started and so has no marker.
+fn existing_cluster(data_dir: &Path) -> Option<ClusterId> {
+    let identity = Identity::load(&data_dir.join("tls")).ok()??;
+    let has_started = !identity.is_founder() || data_dir.join("raft").exists();
+    has_started.then(|| identity.cluster())
+}
+
 /// Summary of the configuration.
 fn settings(section: &config::Origin, origin: &Origin) -> String {
     match section.store() {
@@ -126,6 +136,8 @@ struct Check {
     /// Prefix of the test objects.
     folder: String,
     origin: Origin,
+    /// The cluster whose marker the origin should have.
+    cluster: Option<ClusterId>,
     /// The web UI's origin, for the CORS checks.
     web_origin: String,
 }

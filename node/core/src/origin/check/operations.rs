@@ -64,7 +64,19 @@ impl Check {
 
     /// Checks that this is the origin that the node has published to before.
     pub(super) async fn mark(&self) -> CheckResult {
-        Ok(match self.origin.has_its_mark().await? {
+        let mut found = self.origin.has_its_mark().await?;
+        if found.is_none()
+            && let Some(cluster) = self.cluster
+        {
+            if self.origin.mark(cluster).await?.is_none() {
+                return Ok(Finding::warning(
+                    "this cluster's marker is missing from the origin",
+                    "check that the origin is mounted, and that all nodes use the same one",
+                ));
+            }
+            found = Some(true);
+        }
+        Ok(match found {
             None => Finding::skipped("this node has not published to this origin yet"),
             Some(true) => Finding::ok("the origin contains this cluster's marker object"),
             Some(false) => Finding::failed(

@@ -55,3 +55,18 @@ async fn an_unreachable_store_is_reported_once() {
     let report = checked("s3://", "auto", data.path()).await;
     assert_eq!((report.steps[0].name, report.failures()), ("settings", 1));
 }
+
+#[tokio::test]
+async fn a_node_of_an_existing_cluster_is_warned_about_a_missing_marker() {
+    let data = tempfile::tempdir().unwrap();
+    let url = "file://./origin";
+    let identity = node_base::authority::Identity::open(&data.path().join("tls")).unwrap();
+    assert_eq!(checked(url, "auto", data.path()).await.warnings(), 0);
+
+    std::fs::create_dir(data.path().join("raft")).unwrap();
+    assert_eq!(checked(url, "auto", data.path()).await.warnings(), 1);
+
+    let origin = crate::origin::Origin::open(url, data.path()).unwrap();
+    origin.accept(identity.cluster()).await.unwrap();
+    assert_eq!(checked(url, "auto", data.path()).await.warnings(), 0);
+}

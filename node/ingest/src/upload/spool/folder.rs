@@ -185,6 +185,8 @@ impl Folder {
     pub fn commit(&self, records: &[Record]) -> Result<(), Error> {
         self.data()?
             .sync_data()
+            // A failed sync may have lost data, so it must not count as a full disk and be retried.
+            .map_err(io::Error::other)
             .map_err(Error::io("cannot sync", &self.dir))?;
         // Only the commit task appends to the log, so the records stay in order.
         self.log()

@@ -35,12 +35,19 @@ impl Log {
         Ok(Self { file, upload })
     }
 
-    /// Appends `records`; they are durable when this returns.
+    /// Appends `records`; they are durable when this returns. If the error's kind says that the disk
+    /// is full, the log is unchanged and can still be used.
     pub(super) fn append(&self, records: &[Record]) -> io::Result<()> {
         let records = records.iter().map(|record| encode(self.upload, record));
         let bytes: Vec<u8> = records.flatten().collect();
-        (&self.file).write_all(&bytes)?;
-        self.file.sync_data()
+        let length = self.file.metadata()?.len();
+        if let Err(error) = (&self.file).write_all(&bytes) {
+            // A partial record would hide all later ones from the next replay.
+            self.file.set_len(length).map_err(io::Error::other)?;
+            return Err(error);
+        }
+        // After a failed sync the state on disk is unknown, whatever the cause.
+        self.file.sync_data().map_err(io::Error::other)
     }
 
     /// Reads the records up to the first damaged one and truncates the log there, so that new

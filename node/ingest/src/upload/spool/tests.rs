@@ -221,3 +221,18 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_full_disk_is_reported_as_no_space_without_the_path() {
+    let failed = |source: io::Error| {
+        crate::upload::Error::from(Error::io("cannot write", Path::new("/private"))(source))
+    };
+    let full = failed(io::ErrorKind::StorageFull.into());
+    assert_eq!(full.code().name(), "no_space");
+    let sentence = full.sentence();
+    assert!(sentence.contains("can be resumed") && !sentence.contains("/private"));
+    let unsynced = failed(io::Error::other(io::Error::from(
+        io::ErrorKind::StorageFull,
+    )));
+    assert_ne!(unsynced.code().name(), "no_space");
+}
