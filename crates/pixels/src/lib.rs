@@ -1,4 +1,4 @@
-//! Pure: frame processing: scaling, and matching frames between versions of a video.
+//! Pure: frame processing: scaling, format conversion, and matching frames between versions.
 //!
 //! This is a separate crate so that it is always compiled with optimisation. Otherwise a test that
 //! renders one second of video would take a minute.
@@ -13,6 +13,7 @@
     reason = "inlined code is compiled for the target features of its caller"
 )]
 
+mod convert;
 mod horizontal;
 mod polyphase;
 pub mod shot_match;
@@ -21,12 +22,8 @@ mod taps;
 mod vertical;
 mod weighted_sum;
 
-use fast_image_resize::images::{
-    TypedCroppedImage, TypedCroppedImageMut, TypedImage, TypedImageRef,
-};
-use fast_image_resize::pixels::U8;
-use fast_image_resize::{Filter, FilterType, ResizeAlg, ResizeOptions, Resizer};
-
+use convert::Converter;
+pub use convert::{Axis, Format, Siting};
 use polyphase::PolyphaseScaler;
 
 /// Layout of a plane: `height` lines of `width` one-byte samples, which start `stride` bytes apart.
@@ -37,12 +34,29 @@ pub struct Shape {
     pub stride: u32,
 }
 
-/// Scaler for planes of any size; reuses its buffers.
+impl Shape {
+    const fn format(self) -> Format {
+        let siting = Siting::Full;
+        Format {
+            width: Axis {
+                pixels: self.width,
+                siting,
+            },
+            height: Axis {
+                pixels: self.height,
+                siting,
+            },
+            depth: 8,
+        }
+    }
+}
+
+/// Scaler for planes of any size and format; reuses its buffers.
 #[derive(Debug, Default)]
 pub struct Scaler {
-    resizer: Resizer,
     /// Fast scalers for the sizes used so far; luma and chroma planes differ in size.
     polyphase: Vec<PolyphaseScaler>,
+    converters: Vec<Converter>,
 }
 
 impl Scaler {
@@ -55,8 +69,26 @@ impl Scaler {
     ) -> Option<()> {
         match polyphase_scaler(&mut self.polyphase, from_shape, to_shape) {
             Some(scaler) => scaler.scale((from, from_shape), (to, to_shape)),
-            None => resize(&mut self.resizer, (from, from_shape), (to, to_shape)),
+            None => self.convert(
+                (from, from_shape.stride as usize, from_shape.format()),
+                (to, to_shape.stride as usize, to_shape.format()),
+            ),
         }
+    }
+
+    /// Like [`Self::scale`], but also changes the bit depth and chroma subsampling. Each plane
+    /// comes with its stride in bytes. `None` if the buffers do not match the formats.
+    pub fn convert(
+        &mut self,
+        (from, from_stride, old): (&[u8], usize, Format),
+        (to, to_stride, new): (&mut [u8], usize, Format),
+    ) -> Option<()> {
+        let known = &mut self.converters;
+        if !known.iter().any(|it| it.is_for(old, new)) {
+            known.push(Converter::new(old, new)?);
+        }
+        let converter = known.iter_mut().find(|it| it.is_for(old, new))?;
+        converter.convert((from, from_stride), (to, to_stride))
     }
 }
 
@@ -69,24 +101,6 @@ fn polyphase_scaler(
         known.push(PolyphaseScaler::new(from, to)?);
     }
     known.iter_mut().find(|scaler| scaler.is_for(from, to))
-}
-
-/// Slower fallback for every pair of sizes.
-fn resize(
-    resizer: &mut Resizer,
-    (from, from_shape): (&[u8], Shape),
-    (to, to_shape): (&mut [u8], Shape),
-) -> Option<()> {
-    let whole = TypedImageRef::<U8>::from_buffer(from_shape.stride, from_shape.height, from);
-    let (width, height) = (from_shape.width, from_shape.height);
-    let source = TypedCroppedImage::new(whole.ok()?, 0, 0, width, height).ok()?;
-    let whole = TypedImage::<U8>::from_buffer(to_shape.stride, to_shape.height, to);
-    let (width, height) = (to_shape.width, to_shape.height);
-    let mut target = TypedCroppedImageMut::new(whole.ok()?, 0, 0, width, height).ok()?;
-    let cubic = Filter::new("cubic", taps::cubic, taps::REACH).ok()?;
-    let cubic = ResizeAlg::Convolution(FilterType::Custom(cubic));
-    let options = ResizeOptions::new().resize_alg(cubic);
-    resizer.resize_typed(&source, &mut target, &options).ok()
 }
 
 #[cfg(test)]
@@ -121,7 +135,14 @@ mod tests {
         assert_eq!(short, None);
     }
 
-    /// Gradient with pseudo-random noise.
+    fn convert(scaler: &mut Scaler, from: (&[u8], Shape), to: (&mut [u8], Shape)) {
+        let from = (from.0, from.1.stride as usize, from.1.format());
+        let to = (to.0, to.1.stride as usize, to.1.format());
+        scaler.convert(from, to).unwrap();
+    }
+
+    /// Gradient with pseudo-random noise. It avoids black and white, where only the fast scaler clips
+    /// between its two passes.
     fn test_image(width: u32, height: u32) -> (Vec<u8>, Shape) {
         let mut state = 7_u32;
         let mut bytes = Vec::new();
@@ -129,7 +150,7 @@ mod tests {
             for x in 0..width {
                 state = state.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
                 let noise = state >> 28;
-                bytes.push(u8::try_from((x * 5 + y * 3 + noise * 4) % 256).unwrap());
+                bytes.push(u8::try_from(48 + (x * 5 + y * 3 + noise * 4) % 160).unwrap());
             }
         }
         let shape = Shape {
@@ -159,14 +180,7 @@ mod tests {
             let mut scaler = Scaler::default();
             scaler.scale((&bytes, shape), (&mut quick, new)).unwrap();
             assert_eq!(scaler.polyphase.len(), 1, "the fast scaler is used");
-            resize(&mut scaler.resizer, (&bytes, shape), (&mut slow, new)).unwrap();
-            // At the edges one method repeats the last sample, the other ignores missing ones.
-            let (width, height) = (to.0 as usize, to.1 as usize);
-            let inner = |image: &[u8]| -> Vec<u8> {
-                let lines = image.chunks(width).take(height - 2).skip(2);
-                lines.flat_map(|line| line[2..width - 2].to_vec()).collect()
-            };
-            let (quick, slow) = (inner(&quick), inner(&slow));
+            convert(&mut scaler, (&bytes, shape), (&mut slow, new));
             let difference = quick.iter().zip(&slow).map(|(a, b)| a.abs_diff(*b)).max();
             assert!(difference <= Some(2), "{from:?} to {to:?}: {difference:?}");
         }
@@ -204,7 +218,7 @@ mod tests {
         let mut expected = scaled.clone();
         let mut scaler = Scaler::default();
         scaler.scale((&bytes, shape), (&mut scaled, new)).unwrap();
-        resize(&mut scaler.resizer, (&bytes, shape), (&mut expected, new)).unwrap();
+        convert(&mut scaler, (&bytes, shape), (&mut expected, new));
         assert!(scaled == expected);
     }
 }

@@ -1,4 +1,4 @@
-//! Pure: taps of the cubic filter that downscales a row of samples.
+//! Pure: taps of the cubic filter that scales a row of samples.
 
 /// Maximum input samples per output sample, as needed for a ratio of 2:1.
 pub(super) const TAPS: usize = 8;
@@ -13,14 +13,31 @@ pub(super) struct Tap {
 }
 
 /// The taps of output sample `at` for scaling `old` samples to `new`; `None` if there are too many.
+#[expect(clippy::cast_possible_truncation, reason = "small numbers")]
+pub(super) fn taps(at: u32, old: u32, new: u32) -> Option<[Tap; TAPS]> {
+    let ratio = f64::from(old) / f64::from(new);
+    let centre = (f64::from(at) + 0.5) * ratio - 0.5;
+    let (first, weights) = weights(centre, ratio);
+    let middle = Tap {
+        sample: centre as i64,
+        weight: 0,
+    };
+    let mut taps = [middle; TAPS];
+    let mut free = taps.iter_mut();
+    for (sample, weight) in (first..).zip(weights).filter(|(_, weight)| *weight != 0) {
+        *free.next()? = Tap { sample, weight };
+    }
+    Some(taps)
+}
+
+/// The first input sample, and the weights from there on, of a filter at `centre` that is stretched
+/// by `ratio`.
 #[expect(
     clippy::cast_precision_loss,
     clippy::cast_possible_truncation,
     reason = "small numbers"
 )]
-pub(super) fn taps(at: u32, old: u32, new: u32) -> Option<[Tap; TAPS]> {
-    let ratio = f64::from(old) / f64::from(new);
-    let centre = (f64::from(at) + 0.5) * ratio - 0.5;
+pub(super) fn weights(centre: f64, ratio: f64) -> (i64, Vec<i16>) {
     let reach = REACH * ratio;
     let first = (centre - reach).ceil() as i64;
     let last = (centre + reach).floor() as i64;
@@ -38,24 +55,15 @@ pub(super) fn taps(at: u32, old: u32, new: u32) -> Option<[Tap; TAPS]> {
     if let Some(largest) = weights.iter_mut().max() {
         *largest += missing as i16;
     }
-    let middle = Tap {
-        sample: centre as i64,
-        weight: 0,
-    };
-    let mut taps = [middle; TAPS];
-    let mut free = taps.iter_mut();
-    for (sample, weight) in (first..).zip(weights).filter(|(_, weight)| *weight != 0) {
-        *free.next()? = Tap { sample, weight };
-    }
-    Some(taps)
+    (first, weights)
 }
 
 /// Radius of [`cubic`] in samples.
-pub(super) const REACH: f64 = 2.0;
+const REACH: f64 = 2.0;
 
 /// The Keys cubic kernel with a = -0.75, which is about as sharp as Lanczos with two thirds of the
 /// taps. Catmull-Rom (a = -0.5) blurs visibly when each rendition is scaled from the one above it.
-pub(super) fn cubic(x: f64) -> f64 {
+fn cubic(x: f64) -> f64 {
     const A: f64 = -0.75;
     let x = x.abs();
     if x < 1.0 {

@@ -1,0 +1,181 @@
+//! Pure: the converter's inner loops for processors with AVX2.
+
+#![expect(
+    unsafe_code,
+    reason = "an `Avx2` exists only if the processor has AVX2"
+)]
+
+use std::arch::x86_64::{
+    __m256i, _mm_cvtsi32_si128, _mm_packs_epi32, _mm256_add_epi16, _mm256_add_epi32,
+    _mm256_castsi256_si128, _mm256_cvtepu8_epi16, _mm256_extracti128_si256, _mm256_hadd_epi32,
+    _mm256_madd_epi16, _mm256_mulhrs_epi16, _mm256_set_m128i, _mm256_set1_epi16, _mm256_set1_epi32,
+    _mm256_setzero_si256, _mm256_sll_epi16, _mm256_srai_epi32,
+};
+
+use safe_unaligned_simd::x86_64::{
+    _mm_loadu_si128, _mm_storeu_si128, _mm256_loadu_si256, _mm256_storeu_si256,
+};
+
+use super::portable::Portable;
+use super::{BLOCK, Converter, Kernels, LINE_BITS};
+use crate::taps::WEIGHT_BITS;
+
+/// Samples in a vector.
+const LANES: usize = 16;
+
+/// Proof that the processor has AVX2.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Avx2(());
+
+impl Avx2 {
+    pub(super) fn detect() -> Option<Self> {
+        std::arch::is_x86_feature_detected!("avx2").then_some(Self(()))
+    }
+
+    /// Runs `converter`, with its portable parts compiled for AVX2 too.
+    pub(super) fn convert(
+        self,
+        converter: &mut Converter,
+        from: (&[u8], usize),
+        to: (&mut [u8], usize),
+    ) -> Option<()> {
+        // SAFETY: `detect` found AVX2, the only feature that the function requires.
+        unsafe { convert(self, converter, from, to) }
+    }
+}
+
+impl Kernels for Avx2 {
+    #[inline(always)]
+    fn add_rows<const N: usize>(self, sums: &mut [i16], rows: [(&[u8], i16); N], depth: u8) {
+        // SAFETY: `detect` found AVX2, the only feature that the function requires.
+        unsafe { add_rows(sums, rows, depth) }
+    }
+
+    #[inline(always)]
+    fn halve(self, from: &[i16], weights: &[[i16; 2]], to: &mut [[i16; BLOCK]]) {
+        // SAFETY: `detect` found AVX2, the only feature that the function requires.
+        unsafe { halve(from, weights, to) }
+    }
+
+    #[inline(always)]
+    fn resample(
+        self,
+        from: &[i16],
+        starts: &[usize],
+        weights: &[[i16; 8]],
+        to: &mut [[i16; BLOCK]],
+    ) {
+        // SAFETY: `detect` found AVX2, the only feature that the function requires.
+        unsafe { resample(from, starts, weights, to) }
+    }
+}
+
+#[target_feature(enable = "avx2")]
+fn convert(
+    avx2: Avx2,
+    converter: &mut Converter,
+    from: (&[u8], usize),
+    to: (&mut [u8], usize),
+) -> Option<()> {
+    converter.convert_with(avx2, from, to)
+}
+
+#[target_feature(enable = "avx2")]
+fn add_rows<const N: usize>(sums: &mut [i16], rows: [(&[u8], i16); N], depth: u8) {
+    let (blocks, rest) = sums.as_chunks_mut::<LANES>();
+    let done_bytes = if depth > 8 {
+        add_blocks(blocks, rows, depth, |bytes: &[u8; 2 * LANES]| {
+            _mm256_loadu_si256(bytes)
+        })
+    } else {
+        add_blocks(blocks, rows, depth, |bytes: &[u8; LANES]| {
+            _mm256_cvtepu8_epi16(_mm_loadu_si128(bytes))
+        })
+    };
+    let rows = rows.map(|(row, weight)| (&row[done_bytes..], weight));
+    Portable.add_rows(rest, rows, depth);
+}
+
+/// Adds whole vectors, which `load` reads from `BYTES` bytes. Returns the bytes read from each row.
+#[target_feature(enable = "avx2")]
+#[inline]
+fn add_blocks<const N: usize, const BYTES: usize>(
+    sums: &mut [[i16; LANES]],
+    rows: [(&[u8], i16); N],
+    depth: u8,
+    load: impl Fn(&[u8; BYTES]) -> __m256i,
+) -> usize {
+    let shift = _mm_cvtsi32_si128((LINE_BITS + 1 - depth).into());
+    let mut inputs = [(&[][..], _mm256_setzero_si256()); N];
+    for (input, (row, weight)) in inputs.iter_mut().zip(rows) {
+        let (blocks, _) = row.as_chunks::<BYTES>();
+        *input = (&blocks[..sums.len()], _mm256_set1_epi16(weight));
+    }
+    for (index, block) in sums.iter_mut().enumerate() {
+        let mut sum = _mm256_loadu_si256(block);
+        for (row, weight) in &inputs {
+            let samples = _mm256_sll_epi16(load(&row[index]), shift);
+            sum = _mm256_add_epi16(sum, _mm256_mulhrs_epi16(samples, *weight));
+        }
+        _mm256_storeu_si256(block, sum);
+    }
+    sums.len() * BYTES
+}
+
+/// At 2:1, the pairs of samples that `pmaddwd` multiplies are already side by side.
+#[target_feature(enable = "avx2")]
+fn halve(from: &[i16], weights: &[[i16; 2]], to: &mut [[i16; BLOCK]]) {
+    // The cubic filter has four pairs of taps at this ratio.
+    let Ok(weights) = <&[[i16; 2]; 4]>::try_from(weights) else {
+        return Portable.halve(from, weights, to);
+    };
+    let mut inputs = [(&[][..], _mm256_setzero_si256()); 4];
+    for (pair, (input, [even, odd])) in inputs.iter_mut().zip(weights).enumerate() {
+        let (blocks, _) = from[2 * pair..].as_chunks::<LANES>();
+        let both = i32::from(*odd) << 16 | i32::from(even.cast_unsigned());
+        *input = (&blocks[..to.len()], _mm256_set1_epi32(both));
+    }
+    for (index, to) in to.iter_mut().enumerate() {
+        let mut sums = _mm256_setzero_si256();
+        for (samples, weights) in &inputs {
+            let products = _mm256_madd_epi16(_mm256_loadu_si256(&samples[index]), *weights);
+            sums = _mm256_add_epi32(sums, products);
+        }
+        store(sums, to);
+    }
+}
+
+#[target_feature(enable = "avx2")]
+fn resample(from: &[i16], starts: &[usize], weights: &[[i16; 8]], to: &mut [[i16; BLOCK]]) {
+    let groups = weights.len() / starts.len();
+    let blocks = (starts.as_chunks::<BLOCK>().0.iter()).zip(weights.chunks_exact(groups * BLOCK));
+    for (to, (starts, weights)) in to.iter_mut().zip(blocks) {
+        // Vector `n` has the partial sums of output sample `n`, and then those of sample `n + 4`.
+        let mut sums = [_mm256_setzero_si256(); 4];
+        for group in 0..groups {
+            let samples = |at: usize| {
+                let samples = from[starts[at] + 8 * group..].first_chunk::<8>();
+                _mm_loadu_si128(samples.expect("the line has a margin"))
+            };
+            let weights = |at: usize| _mm_loadu_si128(&weights[at * groups + group]);
+            for (at, sum) in sums.iter_mut().enumerate() {
+                let samples = _mm256_set_m128i(samples(at + 4), samples(at));
+                let weights = _mm256_set_m128i(weights(at + 4), weights(at));
+                *sum = _mm256_add_epi32(*sum, _mm256_madd_epi16(samples, weights));
+            }
+        }
+        let first = _mm256_hadd_epi32(sums[0], sums[1]);
+        let second = _mm256_hadd_epi32(sums[2], sums[3]);
+        store(_mm256_hadd_epi32(first, second), to);
+    }
+}
+
+/// Rounds `sums` to samples.
+#[target_feature(enable = "avx2")]
+#[inline]
+fn store(sums: __m256i, to: &mut [i16; BLOCK]) {
+    let sums = _mm256_add_epi32(sums, _mm256_set1_epi32(1 << (WEIGHT_BITS - 1)));
+    let sums = _mm256_srai_epi32::<WEIGHT_BITS>(sums);
+    let second = _mm256_extracti128_si256::<1>(sums);
+    _mm_storeu_si128(to, _mm_packs_epi32(_mm256_castsi256_si128(sums), second));
+}
