@@ -11,6 +11,7 @@
 )]
 
 use protocol::failure::{Failure, FailureClass};
+use protocol::media::Resolution;
 use protocol::media::probe::VideoTrack;
 
 use crate::codec::VideoCodec;
@@ -164,6 +165,18 @@ pub(crate) fn upright(rotation: u16) -> &'static str {
         180 => "videoflip video-direction=180 ! ",
         270 => "videoflip video-direction=90l ! ",
         _ => "",
+    }
+}
+
+/// `size` after a rotation by `rotation` degrees, in either direction.
+pub(crate) fn turned(size: Resolution, rotation: u16) -> Resolution {
+    if rotation % 180 == 90 {
+        Resolution {
+            width: size.height,
+            height: size.width,
+        }
+    } else {
+        size
     }
 }
 

@@ -59,7 +59,7 @@ impl Pipeline {
     pub const CELLS: &'static str = "cells";
     /// Our own element for tone mapping: 10-bit HDR or BT.2020 in, 8-bit BT.709 out.
     pub const TO_SDR: &'static str = "reelmeshtosdr";
-    /// Our own element for scaling progressive I420.
+    /// Our own element for scaling progressive planar frames, and converting their format.
     pub const SCALE: &'static str = "reelmeshscale";
 
     /// The element that the audio track for sink `index` is linked to.

@@ -12,15 +12,15 @@
 
 use std::fmt::Write as _;
 
+use protocol::media::Rendition;
 use protocol::media::probe::VideoTrack;
-use protocol::media::{Rendition, Resolution};
 use protocol::worker::LadderTask;
 
 use super::elements::{
     NV12, P010, PROGRESSIVE, Scaler, copy_if_changed, decode, deinterlace, gpu_caps,
 };
 use super::plan::{LadderPlan, fixed_interval, needs_colour_conversion};
-use crate::elements::{Error, entry, source, upright, video_decoder};
+use crate::elements::{Error, entry, source, turned, upright, video_decoder};
 use crate::encode::encoder::{self, RateControl};
 use crate::ladder::pipeline::{self as software, KeyframeInterval, QUEUE};
 use crate::pipeline::Pipeline;
@@ -205,18 +205,6 @@ fn from_system_memory(
         ),
     };
     Ok((text, Memory::Gpu))
-}
-
-/// `size` after a rotation by `rotation` degrees, in either direction.
-fn turned(size: Resolution, rotation: u16) -> Resolution {
-    if rotation % 180 == 90 {
-        Resolution {
-            width: size.height,
-            height: size.width,
-        }
-    } else {
-        size
-    }
 }
 
 /// Changes the pixel format of frames in system memory.

@@ -16,7 +16,7 @@ use protocol::media::Rendition;
 use protocol::media::probe::{Probe, VideoTrack};
 use protocol::worker::LadderTask;
 
-use crate::elements::{Error, entry, source, upright, video_decoder};
+use crate::elements::{Error, entry, source, turned, upright, video_decoder};
 use crate::encode::encoder::{self, ENCODER_DELAY, LOOK_AHEAD, RateControl};
 use crate::gpu::{self, plan::LadderPlan};
 use crate::pipeline::Pipeline;
@@ -118,13 +118,17 @@ fn in_software(
     let top = ladder.first().ok_or(Error::NoRenditions)?;
     let video = &probe.video;
     source(&probe.container)?;
+    let decoder = video_decoder(&video.codec, decoder_threads(threads))?;
+    let (before_gate, after_gate) =
+        if converts_while_scaling(video) && crop_to_even(video, top).is_empty() {
+            (tag(video), convert_to_top(video, top))
+        } else {
+            (normalise(video), to_top(video, top))
+        };
     let mut text = format!(
-        "{} ! {} ! {}identity name={} silent=true ! {}",
+        "{} ! {decoder} ! {before_gate}identity name={} silent=true ! {after_gate}",
         entry(),
-        video_decoder(&video.codec, decoder_threads(threads))?,
-        normalise(video),
         Pipeline::GATE,
-        to_top(video, top),
     );
     let mut steps = ladder.iter().enumerate();
     for (index, rendition) in renditions.iter().enumerate() {
@@ -148,6 +152,53 @@ fn in_software(
         );
     }
     Ok(Pipeline { text })
+}
+
+/// Whether the frames of `video` need another bit depth or chroma subsampling, but no change that
+/// [`Pipeline::SCALE`] cannot make: of the matrix, the range or the interlacing.
+pub(crate) fn converts_while_scaling(video: &VideoTrack) -> bool {
+    let codes = colour::complete(video);
+    let differs = match video.chroma.as_str() {
+        "4:2:0" => video.bit_depth > 8,
+        chroma => matches!(chroma, "4:2:2" | "4:4:4"),
+    };
+    let keeps_matrix = matches!(codes.matrix, 1 | 5 | 6) || needs_tone_mapping(video);
+    // `colour::normalised` converts the range of 8-bit frames.
+    let keeps_range = !codes.full_range || video.bit_depth == 8;
+    differs && keeps_matrix && keeps_range && is_progressive(video)
+}
+
+/// Replaces [`normalise`] if [`converts_while_scaling`]. It sets the same tags, but converts only
+/// the formats that our scaler cannot read, such as packed ones. Ends with `!`.
+fn tag(video: &VideoTrack) -> String {
+    let mut text = colour::normalised(video);
+    if !needs_tone_mapping(video) {
+        let colorimetry = output_colorimetry(video);
+        let _ = write!(
+            text,
+            " ! capssetter caps=\"video/x-raw,colorimetry=(string){colorimetry}\""
+        );
+    }
+    text + " ! videoconvert ! "
+}
+
+/// Turns the output of [`tag`] into the frames of the `top` rendition. Tone mapping and rotation
+/// come last, where frames are smallest. Ends with `!`.
+fn convert_to_top(video: &VideoTrack, top: &Rendition) -> String {
+    let size = turned(top.resolution, video.rotation);
+    let format = if needs_tone_mapping(video) {
+        "I420_10LE"
+    } else {
+        "I420"
+    };
+    format!(
+        "{} ! video/x-raw,format={format},width={},height={},pixel-aspect-ratio=1/1 ! {}{}",
+        Pipeline::SCALE,
+        size.width,
+        size.height,
+        to_sdr(video),
+        upright(video.rotation),
+    )
 }
 
 /// Turns the output of [`normalise`] into the frames of the `top` rendition. Ends with `!`.

@@ -1,7 +1,8 @@
-//! GStreamer element that scales frames.
+//! GStreamer element that scales planar frames, and converts their bit depth and chroma subsampling
+//! in the same pass. It never changes the colour matrix or the range.
 //!
 //! It replaces `videoscale`, which in GStreamer 1.22 loads each sample separately for each filter
-//! tap. That took a fifth of the CPU time of rendering a ladder.
+//! tap, and `videoconvert`, which unpacks and repacks every frame at its full size.
 
 use std::sync::{LazyLock, Mutex, OnceLock, PoisonError};
 
@@ -10,10 +11,27 @@ use gst::prelude::*;
 use gst_video::gst_base::subclass::BaseTransformMode;
 use gst_video::prelude::*;
 use gst_video::subclass::prelude::*;
-use pixels::{Scaler, Shape};
+use gst_video::{VideoChromaSite, VideoFormat};
+use pixels::{Axis, Format, Scaler, Shape, Siting};
 use protocol::failure::Failure;
 
 use crate::pipeline::{Pipeline, internal};
+
+const OUTPUTS: [VideoFormat; 4] = [
+    VideoFormat::I420,
+    VideoFormat::I42010le,
+    VideoFormat::Y42b,
+    VideoFormat::I42210le,
+];
+/// Formats that are accepted in addition to [`OUTPUTS`]. Alpha is ignored, as by `videoconvert`.
+const OTHER_INPUTS: [VideoFormat; 6] = [
+    VideoFormat::Y444,
+    VideoFormat::Y44410le,
+    VideoFormat::A44410le,
+    VideoFormat::I42012le,
+    VideoFormat::I42212le,
+    VideoFormat::Y44412le,
+];
 
 glib::wrapper! {
     pub(crate) struct Scale(ObjectSubclass<Filter>)
@@ -37,7 +55,15 @@ pub(crate) fn register() -> Result<(), Failure> {
 /// Implementation of [`Scale`].
 #[derive(Default)]
 pub(crate) struct Filter {
-    scaler: Mutex<Scaler>,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    scaler: Scaler,
+    /// The format of each input plane, and of each output plane.
+    from: Vec<Format>,
+    to: Vec<Format>,
 }
 
 #[glib::object_subclass]
@@ -56,7 +82,7 @@ impl ElementImpl for Filter {
             gst::subclass::ElementMetadata::new(
                 "Scale",
                 "Filter/Converter/Video/Scaler",
-                "Scales progressive 8-bit frames",
+                "Scales and converts progressive planar frames",
                 "Reelmesh",
             )
         });
@@ -65,15 +91,16 @@ impl ElementImpl for Filter {
 
     fn pad_templates() -> &'static [gst::PadTemplate] {
         static TEMPLATES: LazyLock<Vec<gst::PadTemplate>> = LazyLock::new(|| {
-            let caps = gst_video::VideoCapsBuilder::new()
-                .format(gst_video::VideoFormat::I420)
-                .build();
             let pads = [
-                ("sink", gst::PadDirection::Sink),
-                ("src", gst::PadDirection::Src),
+                ("sink", gst::PadDirection::Sink, &OTHER_INPUTS[..]),
+                ("src", gst::PadDirection::Src, &[]),
             ];
             pads.into_iter()
-                .filter_map(|(name, direction)| {
+                .filter_map(|(name, direction, others)| {
+                    let formats = OUTPUTS.iter().chain(others).copied();
+                    let caps = gst_video::VideoCapsBuilder::new()
+                        .format_list(formats)
+                        .build();
                     gst::PadTemplate::new(name, direction, gst::PadPresence::Always, &caps).ok()
                 })
                 .collect()
@@ -87,7 +114,7 @@ impl BaseTransformImpl for Filter {
     const PASSTHROUGH_ON_SAME_CAPS: bool = true;
     const TRANSFORM_IP_ON_PASSTHROUGH: bool = false;
 
-    /// Offers any size and pixel aspect ratio. The unchanged caps come first, so that frames pass
+    /// Offers any format, size and pixel aspect ratio. The unchanged caps come first, so that frames pass
     /// through if possible.
     fn transform_caps(
         &self,
@@ -102,6 +129,8 @@ impl BaseTransformImpl for Filter {
             structure.set("width", gst::IntRange::new(1, i32::MAX));
             structure.set("height", gst::IntRange::new(1, i32::MAX));
             structure.remove_field("pixel-aspect-ratio");
+            known.append_structure(structure.clone());
+            structure.remove_fields(["format", "chroma-site"]);
             known.append_structure(structure);
         }
         Some(match filter {
@@ -109,24 +138,100 @@ impl BaseTransformImpl for Filter {
             None => other,
         })
     }
+
+    /// Keeps the format unless the next element needs another one.
+    fn fixate_caps(
+        &self,
+        direction: gst::PadDirection,
+        caps: &gst::Caps,
+        other: gst::Caps,
+    ) -> gst::Caps {
+        let format = caps
+            .structure(0)
+            .and_then(|it| it.get::<&str>("format").ok());
+        let same = gst::Caps::builder("video/x-raw").field_if_some("format", format);
+        let same = other.intersect_with_mode(&same.build(), gst::CapsIntersectMode::First);
+        self.parent_fixate_caps(direction, caps, if same.is_empty() { other } else { same })
+    }
 }
 
 impl VideoFilterImpl for Filter {
+    fn set_info(
+        &self,
+        from_caps: &gst::Caps,
+        from: &gst_video::VideoInfo,
+        to_caps: &gst::Caps,
+        to: &gst_video::VideoInfo,
+    ) -> Result<(), gst::LoggableError> {
+        // Start with a new scaler, so that it keeps no filters for earlier sizes.
+        *self.state.lock().unwrap_or_else(PoisonError::into_inner) = State {
+            scaler: Scaler::default(),
+            from: plane_formats(from_caps, from).to_vec(),
+            to: plane_formats(to_caps, to).to_vec(),
+        };
+        Ok(())
+    }
+
     fn transform_frame(
         &self,
         from: &gst_video::VideoFrameRef<&gst::BufferRef>,
         to: &mut gst_video::VideoFrameRef<&mut gst::BufferRef>,
     ) -> Result<gst::FlowSuccess, gst::FlowError> {
-        let mut scaler = self.scaler.lock().unwrap_or_else(PoisonError::into_inner);
-        let shapes = [0, 1, 2].map(|plane| Some((shape(from, plane)?, shape(to, plane)?)));
-        for ((plane, shapes), target) in (0..).zip(shapes).zip(to.planes_data_mut()) {
-            let (before, after) = shapes.ok_or(gst::FlowError::Error)?;
-            let source = from.plane_data(plane).map_err(|_| gst::FlowError::Error)?;
-            let done = scaler.scale((source, before), (target, after));
+        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        for plane in 0..3 {
+            let done = state.convert(plane, from, to);
             done.ok_or(gst::FlowError::Error)?;
         }
         Ok(gst::FlowSuccess::Ok)
     }
+}
+
+impl State {
+    fn convert(
+        &mut self,
+        plane: u32,
+        from: &gst_video::VideoFrameRef<&gst::BufferRef>,
+        to: &mut gst_video::VideoFrameRef<&mut gst::BufferRef>,
+    ) -> Option<()> {
+        let (before, after) = (shape(from, plane)?, shape(to, plane)?);
+        let is_i420 = [from.format(), to.format()] == [VideoFormat::I420; 2];
+        let (source, target) = (from.plane_data(plane).ok()?, to.plane_data_mut(plane).ok()?);
+        if is_i420 {
+            return self.scaler.scale((source, before), (target, after));
+        }
+        let (old, new) = (self.from.get(plane as usize)?, self.to.get(plane as usize)?);
+        self.scaler.convert(
+            (source, before.stride as usize, *old),
+            (target, after.stride as usize, *new),
+        )
+    }
+}
+
+/// The formats of the luma plane and the two chroma planes.
+fn plane_formats(caps: &gst::Caps, info: &gst_video::VideoInfo) -> [Format; 3] {
+    let layout = info.format_info();
+    let depth = u8::try_from(layout.depth()[0]).unwrap_or(0);
+    let site = info.chroma_site();
+    let is_signalled = caps
+        .structure(0)
+        .is_some_and(|it| it.has_field("chroma-site"));
+    // Chroma is horizontally co-sited, except in JPEG and MPEG-1, which have 8 bits. GStreamer
+    // assumes their siting for any standard-definition frame that signals none.
+    let is_left = site.contains(VideoChromaSite::H_COSITED) || !is_signalled || depth > 8;
+    let is_top = site.contains(VideoChromaSite::V_COSITED);
+    let axis = |pixels, subsampling, is_cosited| Axis {
+        pixels,
+        siting: match (subsampling, is_cosited) {
+            (0, _) => Siting::Full,
+            (_, true) => Siting::Cosited,
+            (_, false) => Siting::Centred,
+        },
+    };
+    [0, 1, 2].map(|plane| Format {
+        width: axis(info.width(), layout.w_sub()[plane], is_left),
+        height: axis(info.height(), layout.h_sub()[plane], is_top),
+        depth,
+    })
 }
 
 /// Width, height and stride of a plane. In planar formats each component is a plane.
