@@ -1,4 +1,4 @@
-//! Pure: encoder for Apple ProRes 422 (SMPTE RDD 36).
+//! Pure: encoder for Apple ProRes 422 (SMPTE RDD 36), and a half-resolution decoder in [`decode`].
 //!
 //! A frame is cut into slices of up to eight macroblocks. All code between [`Encoder::encode`] and a
 //! slice is inlined, so that it is compiled for AVX2 as well.
@@ -14,6 +14,7 @@
 )]
 
 mod bits;
+pub mod decode;
 mod levels;
 mod picture;
 mod quantiser;

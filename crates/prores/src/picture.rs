@@ -83,19 +83,26 @@ impl<'a> Picture<'a> {
 
 /// The slices of a picture, row by row, each as wide as possible.
 fn places(rows: usize, columns: usize) -> impl Iterator<Item = SlicePosition> {
-    let row = move |row| {
-        let mut column = 0;
-        std::iter::from_fn(move || {
-            let macroblocks = MACROBLOCKS_MAX.min(1 << (columns - column).checked_ilog2()?);
-            column += macroblocks;
-            Some(SlicePosition {
-                column: column - macroblocks,
-                row,
-                macroblocks,
-            })
+    (0..rows).flat_map(move |row| slices_of_row(row, columns, MACROBLOCKS_MAX))
+}
+
+/// The slices of a row of `columns` macroblocks. Each has `widest` macroblocks, or the largest power
+/// of two that still fits.
+pub(crate) fn slices_of_row(
+    row: usize,
+    columns: usize,
+    widest: usize,
+) -> impl Iterator<Item = SlicePosition> {
+    let mut column = 0;
+    std::iter::from_fn(move || {
+        let macroblocks = widest.min(1 << (columns - column).checked_ilog2()?);
+        column += macroblocks;
+        Some(SlicePosition {
+            column: column - macroblocks,
+            row,
+            macroblocks,
         })
-    };
-    (0..rows).flat_map(row)
+    })
 }
 
 impl Encoder {

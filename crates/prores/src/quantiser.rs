@@ -12,18 +12,14 @@ pub(crate) struct Quantiser {
 }
 
 impl Quantiser {
-    /// Builds factors that divide by the profile's quantisation matrices times `scale`.
-    pub(crate) fn new(picture: &Picture<'_>, scale: u8) -> Self {
-        // Above 128, each index step increases the scale by four.
-        let scale = match scale {
-            0..=128 => u16::from(scale),
-            _ => (u16::from(scale) - 96) * 4,
-        };
+    /// Builds factors that divide by the profile's quantisation matrices times the scale of `index`.
+    pub(crate) fn new(picture: &Picture<'_>, index: u8) -> Self {
+        let scale = scale_of(index);
         let factors = |matrix: &[u8; 64]| {
             picture.scan.map(|position| {
                 let position = usize::from(position);
                 let too_large = 8.0 * SCALE[position % 8] * SCALE[position / 8];
-                4.0 / (too_large * f32::from(matrix[position]) * f32::from(scale))
+                4.0 / (too_large * f32::from(matrix[position]) * scale)
             })
         };
         let matrices = picture.profile.matrices();
@@ -32,5 +28,14 @@ impl Quantiser {
             chroma: factors(&matrices.chroma),
             scan: picture.scan,
         }
+    }
+}
+
+/// The quantiser scale that the index in a slice header stands for.
+pub(crate) fn scale_of(index: u8) -> f32 {
+    // Above 128, each index step increases the scale by four.
+    match index {
+        0..=128 => f32::from(index),
+        _ => f32::from(index - 96) * 4.0,
     }
 }

@@ -71,7 +71,7 @@ pub(crate) const INTERLACED_SCAN: [u8; 64] = [
 ];
 
 /// A codebook: Rice codes for small numbers, exponential Golomb codes for others.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Codebook {
     pub(crate) rice_order: u32,
     pub(crate) golomb_order: u32,

@@ -8,3 +8,4 @@ set -euo pipefail
 export PROPTEST_CASES=${PROPTEST_CASES:-1000000}
 tests/support/rust-test.sh --release --package protocol --lib fuzz
 tests/support/rust-test.sh --release --package node-api --lib fuzz
+tests/support/rust-test.sh --release --package prores --lib fuzz

@@ -1,0 +1,55 @@
+//! Runs malformed frames through the decoder.
+//!
+//! It must not panic or write outside the image, and both code paths must give the same result.
+
+use std::sync::LazyLock;
+
+use proptest::prelude::*;
+use proptest::sample::{Index, select};
+use proptest::test_runner::RngSeed;
+
+use super::tests::{LAYOUTS, decoded, decoded_with, encoded};
+use super::{Band, Layout};
+use crate::Scan;
+
+static FRAME: LazyLock<Vec<u8>> = LazyLock::new(|| encoded(50, 18, Scan::Progressive));
+
+fn portable(band: Band<'_>) -> Result<(), super::Error> {
+    band.decode_portable()
+}
+
+fn check(mut bytes: Vec<u8>, layout: Layout, is_444: bool) {
+    bytes[20] |= u8::from(is_444) << 6;
+    assert!(decoded(&bytes, layout) == decoded_with(&bytes, layout, 2, portable));
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(36), ..ProptestConfig::default() })]
+
+    #[test]
+    fn any_header_byte_can_change(
+        at in 0..190_usize,
+        byte: u8,
+        layout in select(&LAYOUTS[..]),
+        is_444: bool,
+    ) {
+        let mut bytes = FRAME.clone();
+        bytes[at] = byte;
+        check(bytes, layout, is_444);
+    }
+
+    #[test]
+    fn any_bytes_can_be_overwritten(
+        at: Index,
+        noise in prop::collection::vec(prop_oneof![any::<u8>(), Just(0), Just(1)], 1..40),
+        layout in select(&LAYOUTS[..]),
+        is_444: bool,
+    ) {
+        let mut bytes = FRAME.clone();
+        let at = at.index(bytes.len());
+        for (place, byte) in bytes[at..].iter_mut().zip(noise) {
+            *place = byte;
+        }
+        check(bytes, layout, is_444);
+    }
+}
