@@ -5,6 +5,7 @@ pub(crate) mod constant_rate;
 pub(crate) mod frame_map;
 pub(crate) mod frame_range;
 pub(crate) mod full_range;
+pub(crate) mod half_prores;
 pub mod hdr_to_sdr;
 pub(crate) mod placeholder;
 pub(crate) mod raw_rows;
