@@ -17,6 +17,7 @@ use protocol::media::probe::VideoTrack;
 use crate::codec::VideoCodec;
 use crate::input::camera_raw::is_raw;
 use crate::pipeline::Pipeline;
+use crate::video::half_prores;
 
 /// Why no pipeline can be built for a job.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -115,6 +116,25 @@ pub(crate) fn video_decoder(codec: &str, threads: u16) -> Result<String, Error> 
     Ok(format!(
         "{} ! identity name={} silent=true",
         codec.elements(threads),
+        Pipeline::DECODED
+    ))
+}
+
+/// Like [`video_decoder`], but can decode at a lower resolution that still covers the upright size
+/// `largest`, and then prefers `format`. [`Pipeline::SCALE`] must follow, because the size and the
+/// format can change with any frame.
+pub(crate) fn reducing_decoder(
+    video: &VideoTrack,
+    largest: Resolution,
+    format: gst_video::VideoFormat,
+    threads: u16,
+) -> Result<String, Error> {
+    if half_prores::decoded_size(video, largest).is_none() {
+        return video_decoder(&video.codec, threads);
+    }
+    Ok(format!(
+        "{} ! identity name={} silent=true",
+        half_prores::element(video, format, threads),
         Pipeline::DECODED
     ))
 }

@@ -18,7 +18,7 @@ use crate::input::pcm_reader::PcmFeed;
 use crate::input::sample_reader::SampleFeed;
 use crate::input::short_audio::AudioDecoders;
 use crate::input::{matroska_time, original};
-use crate::video::{full_range, hdr_to_sdr, scale};
+use crate::video::{full_range, half_prores, hdr_to_sdr, scale};
 
 /// Longest wait for a bus message before progress is reported again.
 const TICK: gst::ClockTime = gst::ClockTime::from_mseconds(100);
@@ -153,6 +153,7 @@ impl Running {
     pub(super) fn build(description: &Pipeline) -> Result<Self, Failure> {
         hdr_to_sdr::register()?;
         scale::register()?;
+        half_prores::register()?;
         let element = gst::parse::launch(&description.text).map_err(|error| {
             let missing = error.matches(gst::ParseError::NoSuchElement);
             let (class, code, message) = if missing {

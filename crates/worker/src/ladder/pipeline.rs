@@ -11,12 +11,13 @@
 
 use std::fmt::Write as _;
 
+use gst_video::VideoFormat;
 use protocol::gpu::{Gpu, Stages};
 use protocol::media::Rendition;
 use protocol::media::probe::{Probe, VideoTrack};
 use protocol::worker::LadderTask;
 
-use crate::elements::{Error, entry, source, turned, upright, video_decoder};
+use crate::elements::{Error, entry, reducing_decoder, source, turned, upright, video_decoder};
 use crate::encode::encoder::{self, ENCODER_DELAY, LOOK_AHEAD, RateControl};
 use crate::gpu::{self, plan::LadderPlan};
 use crate::pipeline::Pipeline;
@@ -118,13 +119,20 @@ fn in_software(
     let top = ladder.first().ok_or(Error::NoRenditions)?;
     let video = &probe.video;
     source(&probe.container)?;
-    let decoder = video_decoder(&video.codec, decoder_threads(threads))?;
-    let (before_gate, after_gate) =
-        if converts_while_scaling(video) && crop_to_even(video, top).is_empty() {
-            (tag(video), convert_to_top(video, top))
+    let threads = decoder_threads(threads);
+    let is_cropped = !crop_to_even(video, top).is_empty();
+    let (decoder, before_gate, after_gate) = if converts_while_scaling(video) && !is_cropped {
+        let format = if needs_tone_mapping(video) {
+            VideoFormat::I42010le
         } else {
-            (normalise(video), to_top(video, top))
+            VideoFormat::I420
         };
+        let decoder = reducing_decoder(video, top.resolution, format, threads)?;
+        (decoder, tag(video), convert_to_top(video, top, format))
+    } else {
+        let decoder = video_decoder(&video.codec, threads)?;
+        (decoder, normalise(video), to_top(video, top))
+    };
     let mut text = format!(
         "{} ! {decoder} ! {before_gate}identity name={} silent=true ! {after_gate}",
         entry(),
@@ -184,13 +192,8 @@ fn tag(video: &VideoTrack) -> String {
 
 /// Turns the output of [`tag`] into the frames of the `top` rendition. Tone mapping and rotation
 /// come last, where frames are smallest. Ends with `!`.
-fn convert_to_top(video: &VideoTrack, top: &Rendition) -> String {
+fn convert_to_top(video: &VideoTrack, top: &Rendition, format: VideoFormat) -> String {
     let size = turned(top.resolution, video.rotation);
-    let format = if needs_tone_mapping(video) {
-        "I420_10LE"
-    } else {
-        "I420"
-    };
     format!(
         "{} ! video/x-raw,format={format},width={},height={},pixel-aspect-ratio=1/1 ! {}{}",
         Pipeline::SCALE,
@@ -464,8 +467,8 @@ pub(crate) mod tests {
         ];
         let progressive = text(&probe, &renditions, 2);
         let steps = [
-            "format=I420_10LE,colorimetry=(string)2:6:15:7",
-            "height=1080",
+            "colorimetry=(string)2:6:15:7",
+            "reelmeshscale ! video/x-raw,format=I420_10LE,width=1920,height=1080",
             "reelmeshtosdr ! tee name=tee0",
             "height=360",
         ];
@@ -484,6 +487,59 @@ pub(crate) mod tests {
         // Text from a file must not get into the pipeline.
         probe.video.colorimetry = "bt2020\" ! filesink".to_owned();
         assert!(!text(&probe, &renditions, 2).contains("filesink"));
+    }
+
+    /// The pipeline for a 1080p rendition of 10-bit 4:2:2 ProRes in UHD, after `change`.
+    fn from_prores(change: impl Fn(&mut VideoTrack)) -> String {
+        let mut probe = ProbeBuilder::new(3840, 2160, 60).build();
+        let video = &mut probe.video;
+        (video.codec, video.chroma) = ("prores".to_owned(), "4:2:2".to_owned());
+        video.bit_depth = 10;
+        change(video);
+        let size = turned(
+            Resolution {
+                width: 1920,
+                height: 1080,
+            },
+            video.rotation,
+        );
+        text(
+            &probe,
+            &[rendition("1080p", size.width, size.height, 5000)],
+            2,
+        )
+    }
+
+    #[test]
+    fn large_frames_are_reduced_before_they_are_rotated() {
+        let text = from_prores(|video| video.rotation = 90);
+        let steps = [
+            "reelmeshproresdec",
+            "reelmeshscale ! video/x-raw,format=I420,width=1920,height=1080",
+            "videoflip video-direction=90r ! tee",
+        ];
+        let places: Vec<_> = steps.iter().map(|step| text.find(step)).collect();
+        assert!(places[0].is_some() && places.is_sorted(), "{text}");
+        let text = from_prores(|video| video.coded.width = 2880);
+        assert!(
+            text.contains("avdec_prores") && text.contains(steps[1]),
+            "{text}"
+        );
+    }
+
+    #[test]
+    fn videoconvert_changes_the_matrix_and_range_and_handles_fields() {
+        let changes: [fn(&mut VideoTrack); 4] = [
+            |video| video.colour.full_range = true,
+            |video| video.colour.matrix = 7,
+            |video| video.field_order = "tff".to_owned(),
+            |video| video.chroma = "rgb".to_owned(),
+        ];
+        for change in changes {
+            let text = from_prores(change);
+            assert!(text.contains("avdec_prores"), "{text}");
+            assert!(text.contains("videoconvert ! capsfilter"), "{text}");
+        }
     }
 
     #[test]

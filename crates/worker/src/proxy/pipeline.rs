@@ -11,6 +11,7 @@
 
 use std::fmt::Write as _;
 
+use gst_video::VideoFormat;
 use protocol::gpu::Gpu;
 use protocol::media::Resolution;
 use protocol::media::probe::{AudioTrack, Probe, VideoTrack};
@@ -18,11 +19,13 @@ use protocol::preset::{EditCodec, Lut, Preset};
 use protocol::worker::{ProxyTask, Recording};
 
 use crate::elements::{
-    Error, audio_decoder, audio_entry, entry, is_audio_decodable, source, video_decoder,
+    Error, audio_decoder, audio_entry, entry, is_audio_decodable, reducing_decoder, source, turned,
+    video_decoder,
 };
 use crate::encode::encoder::hardware_intra;
 use crate::gpu::elements::{PROGRESSIVE, proxy_decoder};
 use crate::gpu::plan::ProxyPlan;
+use crate::ladder::pipeline::converts_while_scaling;
 use crate::pipeline::Pipeline;
 use crate::video::colour;
 
@@ -131,6 +134,7 @@ pub(crate) fn plan(task: &ProxyTask, gpu: Option<&Gpu>) -> Result<Plan, Error> {
 fn video(task: &ProxyTask, gpu: Option<&ProxyPlan<'_>>, lanes: u16) -> Result<Pipeline, Error> {
     let (probe, preset, size, threads) = (&task.probe, &task.preset, task.size, task.threads);
     let video = &probe.video;
+    let decoder_threads = (threads / 2).clamp(2, 16);
     let (decoder, scaler) = match gpu.and_then(|gpu| proxy_decoder(gpu, video, size)) {
         // The frames have their final size, so this scaler passes them through.
         Some(decoder) if gpu.is_some_and(|gpu| gpu.scale.is_some()) || size == video.coded => {
@@ -138,8 +142,22 @@ fn video(task: &ProxyTask, gpu: Option<&ProxyPlan<'_>>, lanes: u16) -> Result<Pi
         }
         // Our own scaler needs planar frames.
         Some(decoder) => (decoder, format!("videoconvert ! {}", scaler(video))),
+        None if converts_while_scaling(video) => {
+            // The LUT and the overlay work in RGB, so keep the precision until then.
+            let format = if preset.lut.is_some() || preset.burn_in.name {
+                VideoFormat::I42210le
+            } else {
+                pixel_format(preset.codec)
+            };
+            let largest = turned(size, video.rotation);
+            let scale = Pipeline::SCALE;
+            (
+                reducing_decoder(video, largest, format, decoder_threads)?,
+                format!("videoconvert ! {scale} ! capsfilter caps=video/x-raw,format={format}"),
+            )
+        }
         None => {
-            let decoder = video_decoder(&video.codec, (threads / 2).clamp(2, 16))?;
+            let decoder = video_decoder(&video.codec, decoder_threads)?;
             (decoder, scaler(video).to_owned())
         }
     };
@@ -187,11 +205,7 @@ fn progressive_caps(video: &VideoTrack, codec: EditCodec) -> &'static str {
 /// Follows a scaler. Gives frames the chroma subsampling and size of the proxy, LUT and file name.
 /// Interlacing and pixel aspect ratio stay as they are; the file describes them as the source does.
 fn conversion(video: &VideoTrack, preset: &Preset, size: Resolution) -> String {
-    let format = match preset.codec {
-        EditCodec::ProresProxy | EditCodec::ProresLt => "I422_10LE",
-        EditCodec::DnxhrLb => "Y42B",
-        EditCodec::H264Intra => "I420",
-    };
+    let format = pixel_format(preset.codec);
     let colours = colours(video, preset.codec);
     // Convert to the proxy's pixel format last, because the LUT and the overlay need RGB.
     let mut text = format!(
@@ -217,6 +231,14 @@ fn conversion(video: &VideoTrack, preset: &Preset, size: Resolution) -> String {
         "videoconvert ! capsfilter caps=\"video/x-raw,format={format}{colours}\" ! ",
     );
     text
+}
+
+const fn pixel_format(codec: EditCodec) -> VideoFormat {
+    match codec {
+        EditCodec::ProresProxy | EditCodec::ProresLt => VideoFormat::I42210le,
+        EditCodec::DnxhrLb => VideoFormat::Y42b,
+        EditCodec::H264Intra => VideoFormat::I420,
+    }
 }
 
 /// Uses our own scaler for progressive 8-bit 4:2:0, because `videoscale` is slower.

@@ -69,8 +69,18 @@ pub(crate) fn proxy(
     facts: &Probe,
     preset: &Preset,
 ) -> Result<(tempfile::TempDir, PathBuf, Proxy), String> {
+    proxy_with_lut(source, facts, preset, None)
+}
+
+/// Like [`proxy`], for a preset that has `lut`.
+pub(crate) fn proxy_with_lut(
+    source: &Path,
+    facts: &Probe,
+    preset: &Preset,
+    lut: Option<&protocol::preset::Lut>,
+) -> Result<(tempfile::TempDir, PathBuf, Proxy), String> {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let task = worker::proxy::pipeline::task(facts, preset, None, 2).map_err(|e| e.to_string())?;
+    let task = worker::proxy::pipeline::task(facts, preset, lut, 2).map_err(|e| e.to_string())?;
     let task = Task::Proxy(Box::new(task));
     let text = |path: &Path| path.to_str().expect("a plain path").to_owned();
     let request = Request {

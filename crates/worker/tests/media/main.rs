@@ -9,6 +9,7 @@ mod camera_raw;
 mod cases;
 mod formats;
 mod gpu;
+mod half_resolution;
 mod numbered;
 mod probe;
 mod pull;

@@ -343,6 +343,44 @@ pub(super) const SHAPES: &[Row] = &[
         "ff $MOVING $AVC a.mp4; out -i a.mp4 -c copy -metadata:s:v rotate=90",
         "size=360x640",
     ),
+    // ProRes that is large enough to be decoded at half resolution, and other sources that are
+    // converted while they are scaled.
+    (
+        true,
+        "scaled-uhd.mov",
+        "out -f lavfi -i testsrc2=s=3840x2160:r=25:d=0.08 -c:v prores_aw -pix_fmt yuv422p10le",
+        "size=3840x2160 frames=2",
+    ),
+    (
+        true,
+        "scaled-rotated-anamorphic.mov",
+        "ff -f lavfi -i testsrc2=s=1440x1080:r=25:d=0.2 -aspect 16:9 -c:v prores_aw -pix_fmt yuv422p10le a.mov; out -i a.mov -c copy -metadata:s:v rotate=90",
+        "size=1080x1920",
+    ),
+    (
+        true,
+        "scaled-alpha.mov",
+        "out -f lavfi -i testsrc2=s=1280x720:r=25:d=0.2 -c:v prores_aw -profile:v 4 -pix_fmt yuva444p10le",
+        "chroma=4:4:4",
+    ),
+    (
+        false,
+        "scaled-odd-half.mov",
+        "out -f lavfi -i testsrc2=s=1282x722:r=25:d=0.2 -c:v prores_aw -pix_fmt yuv422p10le",
+        "size=1282x722",
+    ),
+    (
+        false,
+        "scaled-packed.mov",
+        "out -f lavfi -i testsrc2=s=1280x720:r=25:d=0.2 -c:v v210",
+        "depth=10 chroma=4:2:2",
+    ),
+    (
+        false,
+        "scaled-rotated-10.mp4",
+        "ff -f lavfi -i testsrc2=s=1280x720:r=25:d=0.2 -c:v libx264 -pix_fmt yuv420p10le a.mp4; out -i a.mp4 -c copy -metadata:s:v rotate=270",
+        "size=720x1280 depth=10",
+    ),
     (
         false,
         "odd.mp4",
