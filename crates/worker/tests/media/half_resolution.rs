@@ -21,11 +21,15 @@ fn ffmpeg(input: &[&str], options: &str, output: &Path) -> Vec<u8> {
 
 /// The frames of the proxy, reduced to 16×9 RGB pixels.
 fn proxy_pixels(source: &Path, preset: &Preset, lut: Option<&Lut>) -> Vec<u8> {
-    let facts = probe(source).unwrap();
-    let (_folder, file, _) = proxy_with_lut(source, &facts, preset, lut).unwrap();
+    let facts = probe(source).expect("supported");
+    let (_folder, file, _) = proxy_with_lut(source, &facts, preset, lut).expect("rendered");
     let options =
         "-vf scale=16:9:flags=area+accurate_rnd+full_chroma_int -pix_fmt rgb24 -f rawvideo";
-    ffmpeg(&["-i", file.to_str().unwrap()], options, Path::new("-"))
+    ffmpeg(
+        &["-i", file.to_str().expect("a plain path")],
+        options,
+        Path::new("-"),
+    )
 }
 
 fn mean_difference(one: &[u8], other: &[u8]) -> usize {
