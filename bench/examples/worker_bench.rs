@@ -3,8 +3,11 @@
 //! - `worker_bench stills FILE`: posters in three sizes, each as JPEG and as WebP
 //! - `worker_bench ladder FILE`: a ladder with one small rendition
 //! - `worker_bench cells FILE`: the same ladder with its scrubbing thumbnails
+//! - `worker_bench full FILE`: the default ladder of a 16:9 video, with its scrubbing thumbnails
+//!
+//! The rendered files are kept if a third argument names an empty folder.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Instant;
 
 use anyhow::{Context as _, bail};
@@ -14,16 +17,25 @@ use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::worker::{LadderTask, Output, Request, StillsTask, Task};
 
-/// Maximum keyframe interval of the small rendition.
+/// Width, height and kbit/s of the default renditions.
+const LADDER: [(u32, u32, u32); 4] = [
+    (1920, 1080, 5000),
+    (1280, 720, 2800),
+    (852, 480, 1500),
+    (640, 360, 800),
+];
+/// Maximum keyframe interval.
 const GOP_MS: u64 = 2000;
 const SEGMENT_MS: u64 = 4000;
 
 fn main() -> anyhow::Result<()> {
     let mut arguments = std::env::args().skip(1);
     let (Some(what), Some(file)) = (arguments.next(), arguments.next()) else {
-        bail!("usage: worker_bench stills|ladder|cells FILE");
+        bail!("usage: worker_bench stills|ladder|cells|full FILE [FOLDER]");
     };
-    let folder = tempfile::tempdir()?;
+    let temporary = tempfile::tempdir()?;
+    let folder = arguments.next();
+    let folder = folder.map_or_else(|| temporary.path().to_owned(), PathBuf::from);
     let began = Instant::now();
     gst::init()?;
     let loaded = began.elapsed();
@@ -31,7 +43,7 @@ fn main() -> anyhow::Result<()> {
     let mut request = Request {
         input: file.to_string_lossy().into_owned(),
         filename: "bench.mp4".to_owned(),
-        output: folder.path().to_string_lossy().into_owned(),
+        output: folder.to_string_lossy().into_owned(),
         task: Task::Probe,
         gpu: None,
     };
@@ -42,7 +54,7 @@ fn main() -> anyhow::Result<()> {
     let (began, before) = (Instant::now(), processor());
     render(&request)?;
     let (took, after) = (began.elapsed(), processor());
-    verify::unit(folder.path(), &request.task)?;
+    verify::unit(&folder, &request.task)?;
     #[expect(clippy::print_stdout, reason = "this is what it is for")]
     {
         println!(
@@ -69,16 +81,15 @@ fn task(what: &str, probe: &Probe) -> Task {
     }
     let rate = probe.video.frame_rate;
     let in_ms = |ms| u32::try_from(rate.frames_in_ms(ms)).unwrap_or(u32::MAX);
-    let renditions = vec![Rendition {
-        name: "360p".to_owned(),
-        resolution: Resolution {
-            width: 640,
-            height: 360,
-        },
-        video_kbps: 800,
+    let first = if what == "full" { 0 } else { LADDER.len() - 1 };
+    let rendition = |&(width, height, video_kbps): &(u32, u32, u32)| Rendition {
+        name: format!("{height}p"),
+        resolution: Resolution { width, height },
+        video_kbps,
         skipped: Since(0),
         codec: Since::default(),
-    }];
+    };
+    let renditions = LADDER[first..].iter().map(rendition).collect();
     let gop_frames = in_ms(GOP_MS);
     Task::Ladder(LadderTask {
         probe: probe.clone(),
@@ -94,7 +105,7 @@ fn task(what: &str, probe: &Probe) -> Task {
         gop_frames,
         segment_frames: in_ms(SEGMENT_MS),
         threads: 2,
-        cells: (what == "cells").then(|| worker::thumbnails::sprites::pipeline::plan(probe)),
+        cells: (what != "ladder").then(|| worker::thumbnails::sprites::pipeline::plan(probe)),
         by_index: false,
     })
 }

@@ -1,150 +1,131 @@
-// Compares the upload-to-ready time of a clip, with bit rate and SSIM, with the ffmpeg command for the same
-// ladder.
+// Compares the time from the start of an upload until the video is ready with the time that tuned ffmpeg takes for
+// the same four renditions, and then their SSIM and bit rate. Run it on an idle machine.
 //
-//   [ROUNDS=3] node bench/scripts/render.mjs PROGRAM CLIP [--times FOLDER | --quality FOLDER]
+//   node bench/scripts/render.mjs PROGRAM CLIP [--sources NAME,NAME] [--rounds 3] [--no-floor] [--no-quality]
 //
-// Measure times on an idle machine; quality does not depend on the load. So `--times` leaves the renditions
-// in FOLDER, and `--quality` analyses them later.
+// The sources are h264, prores and hevc, and h264-60, prores-60 and hevc-60, which last 60 s.
 //
 // @setup bench footage
 // @build release
 // @args target/footage/clip-60s-1080p30.mp4
+// @minutes 180
 
-import { execFileSync } from "node:child_process";
-import { readFileSync, readdirSync, statSync, writeFileSync, mkdirSync } from "node:fs";
-import { loadavg, cpus } from "node:os";
-import { basename, join } from "node:path";
+import { availableParallelism, loadavg } from "node:os";
+import { join } from "node:path";
 import { fetchJson } from "../../tests/support/api.mjs";
-import { downloadRendition, RUNGS } from "../../tests/support/ladder.mjs";
+import { readArguments } from "../../tests/support/arguments.mjs";
+import { downloadRendition } from "../../tests/support/ladder.mjs";
 import { TestNode } from "../../tests/support/node.mjs";
 import { run, temporaryFolder } from "../../tests/support/process.mjs";
-import { median } from "../../tests/support/statistics.mjs";
+import { median, sum } from "../../tests/support/statistics.mjs";
+import { SOURCES, sourceFile } from "../support/render-sources.mjs";
+import { floor, RENDITIONS, render } from "../support/tuned-ffmpeg.mjs";
 
-const [program, clip, only, folder] = process.argv.slice(2);
-if (!program || !clip || (only && (!["--times", "--quality"].includes(only) || !folder))) {
-  console.error("usage: render.mjs PROGRAM CLIP [--times FOLDER | --quality FOLDER]");
+/** The source that should be ready within `TARGET_SECONDS`. */
+const TIMED_SOURCE = "h264-60";
+const TARGET_SECONDS = 30;
+
+const defaults = { sources: Object.keys(SOURCES).join(), rounds: 3, "no-floor": false, "no-quality": false };
+const [options, program, clip] = readArguments("render.mjs PROGRAM CLIP [OPTIONS]", defaults);
+const names = options.sources.split(",");
+if (!names.every((name) => Object.hasOwn(SOURCES, name)) || !(options.rounds >= 1)) {
+  console.error(`--rounds must be at least 1, and --sources a list of: ${Object.keys(SOURCES).join(", ")}`);
   process.exit(2);
 }
-const rounds = Number(process.env.ROUNDS ?? 3);
-const work = folder ?? temporaryFolder("bench");
-mkdirSync(work, { recursive: true });
-const seconds = (from) => Number(process.hrtime.bigint() - from) / 1e9;
+const folder = temporaryFolder("bench");
 
-const probe = (file, entry) =>
-  execFileSync("ffprobe", ["-v", "error", "-select_streams", "v", "-show_entries", entry, "-of", "csv=p=0", file])
-    .toString()
-    .trim()
-    .split("\n")[0]
-    .replace(/,$/, "");
-const duration = Number(probe(clip, "stream=duration"));
-const rate = probe(clip, "stream=r_frame_rate");
-
-// Frames are paired by number, so both inputs get the same timestamps; SSIM "All" is reported.
-const ssim = (file, size) => {
-  const [width, height] = size.split("x");
-  const filter =
-    `[0:v]settb=1/1000,setpts=N,format=yuv420p[a];` +
-    `[1:v]scale=${width}:${height}:flags=lanczos,settb=1/1000,setpts=N,format=yuv420p[b];[a][b]ssim`;
-  const child = execFileSync(
-    "sh",
-    ["-c", `ffmpeg -hide_banner -i "$0" -i "$1" -filter_complex "$2" -an -f null - 2>&1`, file, clip, filter],
-    { maxBuffer: 1 << 26 },
-  ).toString();
-  return Number(child.match(/All:([0-9.]+)/)?.[1]);
+const ffprobe = async (file, entries) => {
+  const words = ["-v", "error", "-select_streams", "v", "-show_entries", entries, "-of", "json", file];
+  return JSON.parse((await run("ffprobe", words)).stdout);
 };
 
-// `keep` is the setting `keep_top`: whether the source may be its own top rendition.
-const ours = async (keep) => {
-  const node = await TestNode.create(program, "bench", { settings: `[render]\nkeep_top = "${keep}"` });
+/** Uploads `source` to a new node with the setting `keep_top`. Returns the time, and the renditions as `files`. */
+async function reelmesh(source, keepTop) {
+  const node = await TestNode.create(program, "bench", { settings: `[render]\nkeep_top = "${keepTop}"` });
   await node.start();
   await node.encoders();
-  const start = process.hrtime.bigint();
-  await run(program, ["upload", "--json", "--wait", "--to", node.url, clip]);
-  const wall = seconds(start);
+  const start = performance.now();
+  await run(program, ["upload", "--json", "--wait", "--to", node.url, source]);
+  const wall = (performance.now() - start) / 1000;
   const [video] = (await fetchJson(`${node.url}/api/v1/videos`)).items;
-  const base = new URL(video.hls_url, node.url);
-  const results = [];
-  for (const rung of RUNGS) {
-    const file = join(work, `ours-${keep}-${rung.name}.mp4`);
-    const bytes = await downloadRendition(base, rung.name, file);
-    results.push({ ...rung, file, kbps: (bytes * 8) / duration / 1000 });
-  }
+  const files = RENDITIONS.map(({ name }) => join(folder, `${keepTop}-${name}.mp4`));
+  for (const [at, { name }] of RENDITIONS.entries())
+    await downloadRendition(new URL(video.hls_url, node.url), name, files[at]);
   await node.remove();
-  return { wall, results, kept: video.renditions[0].copy, because: video.encoded_because };
-};
-
-const theirs = () => {
-  const gop = 2 * Math.round(Number(rate.split("/")[0]) / Number(rate.split("/")[1] ?? 1));
-  const outputs = RUNGS.flatMap((rung, number) => {
-    const folder = join(work, `veryfast-${rung.name}`);
-    mkdirSync(folder, { recursive: true });
-    return [
-      "-map", `[v${number}]`, "-map", "0:a?", "-c:v", "libx264", "-preset", "veryfast", "-b:v", `${rung.kbps}k`,
-      "-g", `${gop}`, "-keyint_min", `${gop}`, "-sc_threshold", "0", "-c:a", "aac", "-b:a", "128k",
-      "-f", "hls", "-hls_time", "6", "-hls_playlist_type", "vod", "-hls_segment_type", "fmp4",
-      join(folder, "media.m3u8"),
-    ];
-  });
-  const split = `[0:v]split=${RUNGS.length}${RUNGS.map((_, number) => `[s${number}]`).join("")}`;
-  const scales = RUNGS.map(({ size }, number) => `[s${number}]scale=${size}[v${number}]`);
-  const start = process.hrtime.bigint();
-  execFileSync("ffmpeg", ["-v", "error", "-y", "-i", clip, "-filter_complex", [split, ...scales].join(";"), ...outputs]);
-  const wall = seconds(start);
-  const results = RUNGS.map((rung) => {
-    const folder = join(work, `veryfast-${rung.name}`);
-    const bytes = readdirSync(folder).reduce((sum, name) => sum + (/\.(m4s|mp4)$/.test(name) ? statSync(join(folder, name)).size : 0), 0);
-    // The segments include the audio, so subtract its nominal bit rate.
-    return { ...rung, file: join(folder, "media.m3u8"), kbps: (bytes * 8) / duration / 1000 - 128 };
-  });
-  return { wall, results };
-};
-
-const times = async () => {
-  console.log(`${cpus().length} cores, load ${loadavg()[0].toFixed(2)}, ${basename(clip)} of ${duration} s, rounds: ${rounds}`);
-  const runs = {
-    reelmesh: { what: "reelmesh, upload to ready", run: () => ours("never") },
-    veryfast: { what: "ffmpeg veryfast, same rungs", run: () => theirs() },
-    kept: { what: "reelmesh, top rung kept", run: () => ours("auto") },
-  };
-  const rows = [];
-  for (let round = 0; round < rounds; round += 1) {
-    // Alternate the order of the compared programs, because the speed of the machine varies.
-    const names = Object.keys(runs);
-    const row = {};
-    for (const name of round % 2 ? names.reverse() : names) row[name] = await runs[name].run();
-    rows.push(row);
-  }
-  const all = (from) => rows.map((row) => from(row).toFixed(2)).join(" ");
-  for (const [name, { what }] of Object.entries(runs)) {
-    console.log(`  ${what.padEnd(44)} ${median(rows.map((row) => row[name].wall)).toFixed(1)} s`);
-  }
-  const ratio = (what, ours, ffmpeg, aim) => {
-    const of = (row) => row[ours].wall / row[ffmpeg].wall;
-    const spread = rounds > 1 ? `, rounds: ${all(of)}` : "";
-    console.log(`  ${what.padEnd(44)} ${median(rows.map(of)).toFixed(2)}   (aim: ${aim} or less${spread})`);
-  };
-  const [{ reelmesh, veryfast, kept }] = rows;
-  ratio("all encoded, of veryfast", "reelmesh", "veryfast", 0.4);
-  if (kept.kept) ratio("top rung kept, of veryfast", "kept", "veryfast", 0.35);
-  else console.log(`  the top rung is not kept: ${kept.because ?? "no reason given"}`);
-  return { reelmesh: reelmesh.results, veryfast: veryfast.results };
-};
-
-const quality = (results) => {
-  for (const [number, rung] of RUNGS.entries()) {
-    const parts = Object.entries(results).map(([name, found]) => {
-      const { kbps, file } = found[number];
-      return `${name} ${kbps.toFixed(0)} kbit/s SSIM ${ssim(file, rung.size).toFixed(5)}`;
-    });
-    console.log(`  ${rung.name.padEnd(6)} ${parts.join("   ")}`);
-  }
-};
-
-const list = join(work, "results.json");
-if (only === "--quality") {
-  quality(JSON.parse(readFileSync(list, "utf8")));
-} else {
-  const results = await times();
-  if (only) writeFileSync(list, JSON.stringify(results));
-  else quality(results);
+  return { wall, files, isCopied: video.renditions[0].copy };
 }
+
+/** Measures each program once per round. The order alternates, because the speed of a machine drifts. */
+async function measure(name, source) {
+  const programs = [
+    ["ours", () => reelmesh(source, "never")],
+    ["ffmpeg", () => render(source, join(folder, name))],
+  ];
+  if (name === TIMED_SOURCE) programs.push(["copied", () => reelmesh(source, "auto")]);
+  const rounds = [];
+  while (rounds.length < options.rounds) {
+    const round = {};
+    for (const [key, start] of rounds.length % 2 ? programs.toReversed() : programs) round[key] = await start();
+    if (!options["no-floor"]) round.floor = await floor(source, round.ffmpeg);
+    rounds.push(round);
+    const [ours, ffmpeg] = [round.ours.wall.toFixed(1), round.ffmpeg.wall.toFixed(1)];
+    console.log(`${name}, round ${rounds.length}: Reelmesh ${ours} s, ffmpeg ${ffmpeg} s`);
+  }
+  return rounds;
+}
+
+/** The SSIM of each of `files` against `source`, scaled to `size`. Frames are paired by number. */
+async function ssim(source, size, files) {
+  const numbered = "settb=1/1000,setpts=N,format=yuv420p";
+  const copies = files.map((_, at) => `[source${at}]`).join("");
+  const graph = [
+    `[0:v]scale=${size}:flags=lanczos,${numbered},split=${files.length}${copies}`,
+    ...files.map((_, at) => `[${at + 1}:v]${numbered}[file${at}];[file${at}][source${at}]ssim`),
+  ];
+  const inputs = [source, ...files].flatMap((file) => ["-i", file]);
+  const words = ["-nostats", ...inputs, "-filter_complex", graph.join(";"), "-an", "-f", "null", "-"];
+  const found = [...(await run("ffmpeg", words)).stderr.matchAll(/Parsed_ssim_(\d+).*All:([\d.]+)/g)];
+  return found.toSorted((a, b) => a[1] - b[1]).map((match) => Number(match[2]).toFixed(4));
+}
+
+/** The bit rate of the video in `file`, without its container. */
+async function kbps(file, seconds) {
+  const { packets } = await ffprobe(file, "packet=size");
+  return Math.round((sum(packets.map(({ size }) => Number(size))) * 8) / seconds / 1000);
+}
+
+const printTable = (head, rows) => {
+  const lines = [head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`);
+  console.log(`\n${lines.join("\n")}`);
+};
+
+const sources = [];
+for (const name of names) sources.push([name, await sourceFile(name, clip)]);
+console.log(`${availableParallelism()} cores, load ${loadavg()[0].toFixed(2)}, median of ${options.rounds} rounds`);
+
+const [times, qualities, notes] = [[], [], []];
+for (const [name, source] of sources) {
+  const seconds = Number((await ffprobe(source, "stream=duration")).streams[0].duration);
+  const title = `${SOURCES[name].title}, ${Math.round(seconds)} s`;
+  const rounds = await measure(name, source);
+  const time = (key) => `${median(rounds.map((round) => round[key].wall)).toFixed(1)} s`;
+  const ratio = (of) => median(rounds.map((round) => of(round) / round.ffmpeg.wall)).toFixed(2);
+  const ratios = [ratio(({ ours }) => ours.wall), options["no-floor"] ? "" : ratio((round) => round.floor)];
+  times.push([title, time("ours"), time("ffmpeg"), ...ratios, SOURCES[name].target.toFixed(2)]);
+  const { ours, ffmpeg, copied } = rounds.at(-1);
+  if (copied) {
+    const top = copied.isCopied ? "the source as the top rendition" : "the default settings, which did not copy it";
+    notes.push(`${title}: ${time("ours")}, or ${time("copied")} with ${top}. Target: under ${TARGET_SECONDS} s.`);
+  }
+  if (options["no-quality"]) continue;
+  for (const [at, rendition] of RENDITIONS.entries()) {
+    const files = [ours.files[at], ffmpeg.files[at]];
+    const rates = await Promise.all(files.map((file) => kbps(file, seconds)));
+    qualities.push([title, rendition.name, ...(await ssim(source, rendition.size, files)), ...rates]);
+  }
+}
+
+printTable(["Source", "Reelmesh", "Tuned ffmpeg", "Ratio", "Floor", "Target"], times);
+for (const note of notes) console.log(`\n${note}`);
+if (qualities.length > 0)
+  printTable(["Source", "Rendition", "SSIM", "SSIM of ffmpeg", "kbit/s", "kbit/s of ffmpeg"], qualities);

@@ -1,0 +1,64 @@
+// The ffmpeg command that rendering is compared with: one decode, each rendition scaled from the one above, and
+// Reelmesh's x264 settings. The settings are a copy, so that the baseline stays the same when Reelmesh's change.
+
+import { mkdirSync } from "node:fs";
+import { availableParallelism } from "node:os";
+import { join } from "node:path";
+import { run } from "../../tests/support/process.mjs";
+
+const X264 =
+  "mbtree=1:rc-lookahead=20:b-adapt=0:partitions=i8x8:vbv-init=0.4:scenecut=0:aq-mode=2:aq-strength=0.7:" +
+  "deblock=1,1:deadzone-inter=16:deadzone-intra=11:dct-decimate=0:open-gop=0";
+export const RENDITIONS = [
+  { name: "1080p", size: "1920:1080", crf: 21, maxKbps: 4850, x264: "bframes=2:b-pyramid=none:subme=1" },
+  { name: "720p", size: "1280:720", crf: 19, maxKbps: 2632, x264: "bframes=2:b-pyramid=none" },
+  { name: "480p", size: "852:480", crf: 19, maxKbps: 1410, x264: "bframes=2:b-pyramid=none" },
+  { name: "360p", size: "640:360", crf: 18, maxKbps: 720, x264: "bframes=3:subme=2" },
+];
+/** Two seconds of the sources, which all have 30 frames per second. */
+const GOP_FRAMES = 60;
+const AUDIO = "-map 0:a -c:a aac -b:a 128k".split(" ");
+const HLS = "-f hls -hls_time 6 -hls_playlist_type vod -hls_segment_type fmp4".split(" ");
+const DISCARD = ["-f", "null", "-"];
+
+const CASCADE = RENDITIONS.map(({ size }, at) => {
+  const input = at === 0 ? "[0:v]" : `[next${at - 1}]`;
+  const outputs = at === RENDITIONS.length - 1 ? `[v${at}]` : `,split[v${at}][next${at}]`;
+  return `${input}scale=${size},format=yuv420p${outputs}`;
+}).join(";");
+
+/** Runs ffmpeg on `source`, and returns its wall time and CPU time in seconds. */
+async function timed(source, outputs) {
+  const start = performance.now();
+  const { stderr } = await run("ffmpeg", ["-nostats", "-benchmark", "-y", "-i", source, ...outputs]);
+  const [, user, system] = stderr.match(/bench: utime=([\d.]+)s stime=([\d.]+)s/);
+  return { wall: (performance.now() - start) / 1000, cpu: Number(user) + Number(system) };
+}
+
+/** Renders `source` as HLS into `folder`. Returns the times, and the playlist of each rendition as `files`. */
+export async function render(source, folder) {
+  const playlist = (name) => {
+    mkdirSync(join(folder, name), { recursive: true });
+    return join(folder, name, "media.m3u8");
+  };
+  const files = RENDITIONS.map(({ name }) => playlist(name));
+  // ffmpeg chooses the number of threads. With one per encoder, as in Reelmesh, version 5.1 would leave cores idle.
+  const videos = RENDITIONS.flatMap(({ crf, maxKbps, x264 }, at) => [
+    ...`-map [v${at}] -c:v libx264 -preset superfast -profile:v high -crf ${crf} -g ${GOP_FRAMES}`.split(" "),
+    ...`-maxrate ${maxKbps}k -bufsize ${2 * maxKbps}k -x264-params ${X264}:${x264}`.split(" "),
+    ...[...HLS, files[at]],
+  ]);
+  const times = await timed(source, ["-filter_complex", CASCADE, ...videos, ...AUDIO, ...HLS, playlist("audio")]);
+  return { ...times, files };
+}
+
+/**
+ * Estimates the wall time of decoding and x264 alone, spread over all cores. x264's share is the CPU time of
+ * `rendered`, a result of `render`, minus that of the same command without video encoders.
+ */
+export async function floor(source, rendered) {
+  const decoded = await timed(source, ["-map", "0:v", ...DISCARD]);
+  const videos = RENDITIONS.flatMap((_, at) => ["-map", `[v${at}]`, ...DISCARD]);
+  const scaled = await timed(source, ["-filter_complex", CASCADE, ...videos, ...AUDIO, ...DISCARD]);
+  return (decoded.cpu + rendered.cpu - scaled.cpu) / availableParallelism();
+}
