@@ -101,7 +101,7 @@ impl Band<'_> {
             self.slices = rest;
             let (scale, planes) = parse_slice(slice)?;
             for (plane, target) in self.targets.iter_mut().enumerate() {
-                let part = Part {
+                let part = &mut Part {
                     data: planes[plane],
                     place,
                     matrix: [&frame.matrices.luma, &frame.matrices.chroma][plane.min(1)],
@@ -127,7 +127,7 @@ impl Scratch {
     #[inline(always)]
     fn decode<const W: usize, const H: usize, const BYTES: usize>(
         &mut self,
-        part: Part<'_, '_>,
+        part: &mut Part<'_, '_>,
         arrangement: Arrangement,
     ) -> Result<(), Error> {
         let across = if arrangement == Arrangement::Column {
@@ -143,7 +143,7 @@ impl Scratch {
         } else {
             self.table.decode(part.data, blocks, levels)?;
         }
-        self.transform::<W, H, BYTES>(&part, blocks);
+        self.transform::<W, H, BYTES>(part, blocks);
 
         let block_bytes = W * BYTES;
         let macroblock_bytes = across * block_bytes;

@@ -173,7 +173,7 @@ fn decode_dc(data: &[u8], levels: &mut [i32]) -> Result<usize, Error> {
         let (code, bits) = codeword(peek(data, position), codebook)?;
         position += bits as usize;
         // An odd code reverses the direction of the previous difference.
-        falls = (code != 0) & (falls ^ (code & 1 != 0));
+        falls = select_unpredictable(code == 0, false, falls ^ (code & 1 != 0));
         dc += signed(code.div_ceil(2), falls);
         *level = dc;
         codebook = DC[(code as usize).min(DC.len() - 1)];

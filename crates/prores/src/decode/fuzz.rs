@@ -9,7 +9,7 @@ use proptest::sample::{Index, select};
 use proptest::test_runner::RngSeed;
 
 use super::tests::{LAYOUTS, decoded, decoded_with, encoded};
-use super::{Band, Layout};
+use super::{Band, Frame, Layout};
 use crate::Scan;
 
 static FRAME: LazyLock<Vec<u8>> = LazyLock::new(|| encoded(50, 18, Scan::Progressive));
@@ -20,6 +20,8 @@ fn portable(band: Band<'_>) -> Result<(), super::Error> {
 
 fn check(mut bytes: Vec<u8>, layout: Layout, is_444: bool) {
     bytes[20] |= u8::from(is_444) << 6;
+    let detail = Frame::parse(&bytes).and_then(|frame| frame.detail());
+    assert!(detail.unwrap_or(0.0).is_finite());
     assert!(decoded(&bytes, layout) == decoded_with(&bytes, layout, 2, portable));
 }
 

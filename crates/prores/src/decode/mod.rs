@@ -7,6 +7,7 @@
 //! caller can run in parallel. Memory use does not depend on the input.
 
 mod band;
+mod detail;
 mod entropy;
 #[cfg(test)]
 mod fuzz;

@@ -16,6 +16,10 @@ use crate::audio::lock;
 /// Each thread takes several bands in turn, because some parts of a frame take longer than others.
 const BANDS_PER_THREAD: usize = 8;
 
+/// Frames with a higher [`Frame::detail`] go to libavcodec. Up to 11, the SSIM of the encoded video
+/// was less than 0.001 below that of a full decode; at 16 it was 0.003 below.
+const DETAIL_MAX: f32 = 8.0;
+
 glib::wrapper! {
     pub(crate) struct HalfProres(ObjectSubclass<Decoder>)
         @extends gst_video::VideoDecoder, gst::Element, gst::Object;
@@ -167,7 +171,8 @@ impl VideoDecoderImpl for Decoder {
 }
 
 impl Decoder {
-    /// Decodes into a buffer from the pool. Returns `false` if the frame is unsupported or damaged.
+    /// Decodes into a buffer from the pool. Returns `false` if the frame is unsupported, damaged or
+    /// too detailed.
     fn decode_half(
         &self,
         stream: &mut Stream,
@@ -182,7 +187,9 @@ impl Decoder {
         let (width, height) = frame.coded_size();
         let (width, height) = (u32::from(width), u32::from(height));
         let settings = *lock(&self.settings);
-        if (width, height) != settings.coded_size {
+        if (width, height) != settings.coded_size
+            || !frame.detail().is_ok_and(|detail| detail <= DETAIL_MAX)
+        {
             return Ok(false);
         }
         let format = settings.format.unwrap_or(VideoFormat::I420);

@@ -1,8 +1,8 @@
 //! Decodes ProRes at half resolution, for tasks whose outputs are no larger than that.
 //!
-//! A frame that our decoder rejects is decoded by libavcodec instead, and comes out at full size in
-//! libavcodec's format. The elements downstream must therefore be able to convert and scale it, and
-//! must read its strides from the buffer's video meta.
+//! A frame that is unsupported, damaged or very detailed is decoded by libavcodec instead, and comes
+//! out at full size in libavcodec's format. The elements downstream must therefore be able to
+//! convert and scale it, and must read its strides from the buffer's video meta.
 
 mod element;
 mod fallback;

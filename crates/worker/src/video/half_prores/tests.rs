@@ -185,6 +185,20 @@ fn unsupported_and_damaged_frames_come_out_as_from_libavcodec() {
 }
 
 #[test]
+fn very_detailed_frames_are_decoded_in_full() {
+    // Diagonal stripes with a period of five pixels.
+    let image =
+        (0..SIZE.0 * SIZE.1 * 3).map(|at| [40, 40, 128, 210, 210][(at + at / SIZE.0) as usize % 5]);
+    let caps = CAPS.replace("x-prores", "x-raw,format=Y444");
+    let frames = [bytes(
+        &run(&caps, &[image.collect()], &format!("videoconvert ! {KS}"))[0],
+    )];
+    let output = run(CAPS, &frames, &half(VideoFormat::I420));
+    let info = gst_video::VideoInfo::from_caps(output[0].caps().unwrap()).unwrap();
+    assert_eq!((info.width(), info.height()), SIZE);
+}
+
+#[test]
 fn tags_are_those_of_libavcodec() {
     let mut frame = encoded("I422_10LE", KS);
     for (container, header) in [
