@@ -46,8 +46,14 @@ fn proxies_have_the_same_colours_with_and_without_a_lut() {
     gst::init().unwrap();
     let folder = tempfile::tempdir().unwrap();
     let [prores, h264] = ["prores.mov", "h264.mov"].map(|name| folder.path().join(name));
-    let pattern = ["-f", "lavfi", "-i", "testsrc2=s=1280x720:r=25:d=0.08"];
-    ffmpeg(&pattern, "-c:v prores_aw -pix_fmt yuv422p10le", &prores);
+    // The second frame has too much detail for half resolution, so the decoder's caps change twice.
+    let pattern = "testsrc2=s=1280x720:r=25:d=0.12,noise=c0s=60:enable='eq(n,1)'";
+    let pattern = ["-f", "lavfi", "-i", pattern];
+    ffmpeg(
+        &pattern,
+        "-c:v prores_ks -q:v 6 -pix_fmt yuv422p10le",
+        &prores,
+    );
     ffmpeg(&pattern, "-c:v libx264 -crf 10 -pix_fmt yuv420p", &h264);
     let inverted = |corner: u8| [1, 2, 4].map(|bit| u16::from(corner & bit == 0) * u16::MAX);
     let negative = Lut {

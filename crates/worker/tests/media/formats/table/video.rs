@@ -363,6 +363,13 @@ pub(super) const SHAPES: &[Row] = &[
         "out -f lavfi -i testsrc2=s=1280x720:r=25:d=0.2 -c:v prores_aw -profile:v 4 -pix_fmt yuva444p10le",
         "chroma=4:4:4",
     ),
+    // The noisy frames have too much detail for half resolution, so the decoder's caps alternate.
+    (
+        true,
+        "scaled-alternating.mov",
+        r#"out -f lavfi -i testsrc2=s=1280x720:r=25:d=1.2 -vf "\"noise=c0s=60:enable='eq(mod(n,7),3)'\"" -c:v prores_ks -q:v 6 -pix_fmt yuv422p10le"#,
+        "frames=30 pieces=true",
+    ),
     (
         false,
         "scaled-odd-half.mov",
