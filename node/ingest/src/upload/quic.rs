@@ -86,7 +86,7 @@ impl Handler for Server {
             }
             streams.close();
             streams.wait().await;
-            let code = protocol::error_code::ErrorCode::ShuttingDown.number();
+            let code = ErrorCode::ShuttingDown.number();
             connection.close(VarInt::from_u32(code.into()), b"the node is stopping");
         })
     }

@@ -31,7 +31,7 @@ pub(super) fn check(path: &Path, expect: &str) -> Vec<String> {
             return vec![format!("refused: {} {}", failure.code, failure.detail)];
         }
     };
-    if let Err(what) = verify::probe::check(&found) {
+    if let Err(what) = protocol::media::probe_check::check(&found) {
         return vec![what];
     }
     let mut complaints = facts::compare(&found, expect);
