@@ -281,8 +281,8 @@ fn set_little_endian(caps: &mut gst::Caps) {
     }
 }
 
-/// Timestamps the PCM that arrives at `entry` from its sample count. For tracks above 65535 Hz,
-/// qtdemux 1.22 gives every buffer the timestamp 0.
+/// Timestamps the PCM that arrives at `entry` from its sample count. qtdemux 1.22 can give
+/// every buffer of an `lpcm` track the timestamp 0 if [`demux_patch`] cannot patch the index.
 fn time_pcm(entry: &gst::Pad) {
     let arrived = Mutex::new(0_u64);
     entry.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {

@@ -3,10 +3,10 @@
 //! With the patches, qtdemux outputs all samples of the selected tracks with their media
 //! timestamps. Without them, qtdemux 1.22 omits tracks shorter than a fifth of the video, and loses
 //! frames when it applies edit lists. The patches hide the other tracks and all edit lists, and
-//! mark durations as unknown. They are applied while the file is read, so the file itself does not
-//! change.
+//! mark durations as unknown. They also pad the time table of PCM tracks. They are applied while
+//! the file is read, so the file itself does not change.
 
-use protocol::media::isobmff::{Boxes, Reader};
+use protocol::media::isobmff::{Boxes, Reader, descend};
 
 /// Bytes to use in place of those at `offset` of the file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,6 +39,7 @@ pub fn patches(moov: &[u8], moov_offset: u64, wanted: Option<&[u32]>) -> Vec<Pat
         }
     };
     let mut headers = Vec::new();
+    let mut media = Vec::new();
     for (kind, content) in Boxes::new(moov) {
         match &kind {
             b"mvhd" => headers.push(content),
@@ -49,6 +50,7 @@ pub fn patches(moov: &[u8], moov_offset: u64, wanted: Option<&[u32]>) -> Vec<Pat
                     hide(kind, content);
                     continue;
                 }
+                media.extend(descend(content, &[*b"mdia", *b"minf"]));
                 for (kind, content) in Boxes::new(content) {
                     match &kind {
                         b"edts" => hide(kind, content),
@@ -71,7 +73,54 @@ pub fn patches(moov: &[u8], moov_offset: u64, wanted: Option<&[u32]>) -> Vec<Pat
             bytes: vec![0; length],
         })
     }));
+    patches.extend(media.into_iter().filter_map(|minf| {
+        Some(Patch {
+            offset: place(minf),
+            bytes: with_padded_stts(minf)?,
+        })
+    }));
     patches
+}
+
+/// The content of an audio track's `minf` box, with copies of the only `stts` entry after that
+/// entry. The copies take the space of the `smhd` box, which qtdemux does not need. Returns `None`
+/// if the samples differ in size or duration.
+///
+/// `qtdemux_merge_sample_table` in Debian 12 consumes the entry, and gives up without rewinding if
+/// `stsc` has several entries. qtdemux then takes the timestamps from the 8 bytes after the entry.
+/// Without the copies, that is arbitrary heap memory, and the track can end after one buffer.
+fn with_padded_stts(minf: &[u8]) -> Option<Vec<u8>> {
+    let stbl = Boxes::new(minf).find(*b"stbl")?;
+    let sample_size = Boxes::new(stbl).find(*b"stsz")?.get(4..8)?;
+    let stts = Boxes::new(stbl).find(*b"stts")?;
+    let entry = stts.get(8..).filter(|entries| entries.len() == 8)?;
+    if sample_size == [0; 4] {
+        return None;
+    }
+    let mut tables = Vec::new();
+    for (kind, content) in Boxes::new(stbl) {
+        match &kind {
+            b"stts" => push_box(&mut tables, kind, &[content, entry, entry].concat())?,
+            _ => push_box(&mut tables, kind, content)?,
+        }
+    }
+    let mut padded = Vec::new();
+    for (kind, content) in Boxes::new(minf) {
+        match &kind {
+            b"smhd" => {}
+            b"stbl" => push_box(&mut padded, kind, &tables)?,
+            _ => push_box(&mut padded, kind, content)?,
+        }
+    }
+    // The length differs for a track without `smhd`, such as video.
+    (padded.len() == minf.len()).then_some(padded)
+}
+
+fn push_box(bytes: &mut Vec<u8>, kind: [u8; 4], content: &[u8]) -> Option<()> {
+    bytes.extend(u32::try_from(content.len() + 8).ok()?.to_be_bytes());
+    bytes.extend(kind);
+    bytes.extend(content);
+    Some(())
 }
 
 fn track_id(tkhd: &[u8]) -> Option<u32> {
@@ -136,10 +185,29 @@ mod tests {
         assert_eq!(kinds(&changed), [*b"mvhd", *b"free", *b"trak"]);
         let kept = Boxes::new(&changed).find(*b"trak").expect("the second");
         assert_eq!(kinds(kept), [*b"tkhd", *b"free", *b"mdia"]);
-        let mdhd = protocol::media::isobmff::descend(kept, &[*b"mdia", *b"mdhd"]).expect("kept");
+        let mdhd = descend(kept, &[*b"mdia", *b"mdhd"]).expect("kept");
         assert_eq!(mdhd[16..], [0, 0, 0, 0, 7, 7, 7, 7]);
         assert_eq!(changed[8 + 16..8 + 20], [0; 4]);
         assert!(touches(&found, 1000, 40) && !touches(&found, 0, 1000));
         assert_eq!(patches(&moov, 0, None).len(), 1 + 2 * 2);
+    }
+
+    #[test]
+    fn the_only_stts_entry_of_a_pcm_track_is_followed_by_copies() {
+        let entry = [0, 0, 75, 0, 0, 0, 0, 1];
+        let moov = |header: &[u8], entries: usize, sample_size: u8| {
+            let stts = [&[0, 0, 0, 0, 0, 0, 0, 1][..], &entry.repeat(entries)].concat();
+            let stsz = [0, 0, 0, 0, 0, 0, 0, sample_size, 0, 0, 75, 0];
+            let tables = [boxed(*b"stts", &stts), boxed(*b"stsz", &stsz)].concat();
+            let minf = [header, &boxed(*b"stbl", &tables)].concat();
+            boxed(*b"trak", &boxed(*b"mdia", &boxed(*b"minf", &minf)))
+        };
+        let (smhd, vmhd) = (boxed(*b"smhd", &[0; 8]), boxed(*b"vmhd", &[0; 12]));
+        let mut pcm = moov(&smhd, 1, 4);
+        apply(&patches(&pcm, 1000, None), 1000, &mut pcm);
+        assert_eq!(pcm, moov(&[], 3, 4));
+        for other in [moov(&smhd, 1, 0), moov(&smhd, 2, 4), moov(&vmhd, 1, 4)] {
+            assert_eq!(patches(&other, 1000, None), []);
+        }
     }
 }
