@@ -51,7 +51,8 @@ const node = await TestNode.create(program, "closed", {
   env: { REELMESH_LOG: "info,node::http::server=debug" },
 });
 await node.start();
-const line = node.log.split("\n").find((text) => text.includes('"closed":'));
+// The node can be ready before it has logged its routes.
+const line = await until("the routes are logged", () => node.log.match(/^.*"closed":.*\n/m)?.[0]);
 const closed = JSON.parse(line).closed.split(" ");
 assert.ok(closed.length > 50, `only ${closed.length} routes were found`);
 const front = await nginx(node);
