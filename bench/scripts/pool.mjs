@@ -102,7 +102,9 @@ async function measureCosts() {
     const { lines } = await cluster.api(`jobs/${job.id}/log`);
     const at = (pattern) => Date.parse(lines.find(({ text }) => pattern.test(text)).at);
     const [started, finished] = [job.started_at, job.finished_at].map(Date.parse);
-    const [spawned, rendered] = [at(/^Starting a render process/), at(/^Render process finished/)];
+    const spawned = at(/^Starting a render process/);
+    // A probe has no output to verify, so its log has only the second line.
+    const rendered = at(/^(Render process finished|Finished and verified)/);
     Object.assign(job, { prepareMs: spawned - started, renderMs: rendered - spawned, handoverMs: finished - rendered });
     const published = events.find(({ message, unit }) => message === "unit published" && unit === job.kind);
     if (published) Object.assign(job, { bytes: published.size_bytes, publishedAt: Date.parse(published.timestamp) });

@@ -17,18 +17,18 @@ pub const WORKER_BYTES_PER_S: u64 = 119_000_000;
 /// traffic shares this rate: originals, results and writes to the origin.
 pub const VOTER_BYTES_PER_S: u64 = 512_000_000;
 
-/// Measured: the median time until a new worker has joined.
-pub const JOIN_MS: u64 = 900;
-/// Assumed: testing the encoders takes the rest of the 2 s target for a worker's first job.
-pub const ENCODER_TRIAL_MS: u64 = 1100;
+/// Measured by `make bench ONLY=pool`: a warm start until the first job.
+pub const JOIN_MS: u64 = 480;
+/// Measured: the additional time of a cold start, which scans the plug-ins.
+pub const ENCODER_TRIAL_MS: u64 = 510;
 /// Measured: a cold worker process that writes a poster, as an upper bound for its start.
 pub const PROCESS_START_MS: u64 = 230;
-/// Assumed: short files take up to 80 ms, but an hour has a much larger index.
-pub const PROBE_MS: u64 = 1000;
-/// Measured: "ladder with the source as top rendition", 34.5 s on 2 cores for 60 s.
-pub const PIECE_MS_PER_S: u64 = 1150;
-/// Assumed: 2 s for a minute of stereo AAC.
-pub const AUDIO_MS_PER_S: u64 = 34;
+/// Measured: the CPU time for a one-hour MP4 file.
+pub const PROBE_MS: u64 = 610;
+/// Measured by `make bench ONLY=pool`: 64.2 s for 60 s, counted as if both cores were busy.
+pub const PIECE_MS_PER_S: u64 = 2140;
+/// Measured: 3 s of CPU time for a one-minute piece of stereo AAC.
+pub const AUDIO_MS_PER_S: u64 = 50;
 /// Measured: "six posters".
 pub const POSTERS_MS: u64 = 350;
 /// Measured: "thumbnail sprite sheet, CPU time", and assumed to grow with the duration.
@@ -42,8 +42,9 @@ pub const INDEX_CHUNKS: u64 = 3;
 /// The number of chunks that a job fetches at once, as in the job runner.
 pub const CHUNKS_AT_ONCE: usize = 4;
 
-/// Assumed: a receiver verifies results one after another on a single core.
-pub const VERIFY_BYTES_PER_S: u64 = 400_000_000;
+/// Measured by `make bench ONLY=pool`: the whole handover, as an upper bound for its verification.
+/// A receiver is assumed to verify results one after another.
+pub const VERIFY_BYTES_PER_S: u64 = 185_000_000;
 /// Assumed: a voter's disk is a SATA SSD, and the original is in the page cache.
 pub const DISK_BYTES_PER_S: u64 = 400_000_000;
 /// Assumed: for each file of a result.
