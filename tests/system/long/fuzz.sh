@@ -6,6 +6,8 @@
 set -euo pipefail
 
 export PROPTEST_CASES=${PROPTEST_CASES:-1000000}
+export PROPTEST_RNG_SEED=${PROPTEST_RNG_SEED:-$RANDOM}
+echo "PROPTEST_RNG_SEED=$PROPTEST_RNG_SEED"
 tests/support/rust-test.sh --release --package protocol --lib fuzz
 tests/support/rust-test.sh --release --package node-api --lib fuzz
 tests/support/rust-test.sh --release --package prores --lib fuzz

@@ -386,7 +386,8 @@ proptest! {
         prop_assert!(found.up.len() <= 1 || gpu.filters.scale.is_none(), "{text}");
         let stages = stages(&Task::Ladder(task), &gpu);
         prop_assert_eq!(usize::from(stages.sessions), text.matches("gpuenc").count());
-        prop_assert_eq!(stages.decode, !text.contains("avdec_") && !text.contains(" av1dec"));
+        let software_decoders = ["avdec_", " av1dec", "reelmeshproresdec"];
+        prop_assert_eq!(stages.decode, !software_decoders.iter().any(|name| text.contains(name)));
         prop_assert_eq!(stages.scale, text.contains("gpuscale add-borders"));
         prop_assert_eq!(stages.rotate, text.contains("gpurotate"));
         prop_assert_eq!(is_hdr, text.contains("reelmeshtosdr"));
