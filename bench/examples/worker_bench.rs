@@ -15,7 +15,7 @@ use media::verify;
 use protocol::cluster::format_level::Since;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution};
-use protocol::worker::{LadderTask, Output, Request, StillsTask, Task};
+use protocol::worker::{LadderTask, Output, Request, StillsTask, Task, Urgency};
 
 /// Width, height and kbit/s of the default renditions.
 const LADDER: [(u32, u32, u32); 4] = [
@@ -107,6 +107,7 @@ fn task(what: &str, probe: &Probe) -> Task {
         threads: 2,
         cells: (what != "ladder").then(|| worker::thumbnails::sprites::pipeline::plan(probe)),
         by_index: false,
+        urgency: Urgency::Background,
     })
 }
 

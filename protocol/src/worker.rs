@@ -191,6 +191,36 @@ impl Encoder {
     }
 }
 
+/// How soon a viewer needs the result of a task, least urgent first. It decides the task's share
+/// of the CPU and how its threads are used.
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Encode,
+    Decode,
+    Serialize,
+    Deserialize,
+)]
+#[repr(u8)]
+pub enum Urgency {
+    /// Throughput matters more than latency.
+    #[default]
+    Background = 0,
+    /// A viewer will probably need it within seconds.
+    Prefetch = 1,
+    /// The first piece of a video that can't be rendered on demand. Playback starts with it, so its
+    /// first segment is rendered early in the smallest rendition.
+    Opening = 2,
+    /// A viewer is waiting for the whole result.
+    Requested = 3,
+}
+
 /// Encodes a range of frames to all renditions.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 pub struct LadderTask {
@@ -219,6 +249,7 @@ pub struct LadderTask {
     /// Whether samples are located by the index of the file instead of a demuxer. This guarantees
     /// that a range of a file and a copy of that range have the same frames.
     pub by_index: bool,
+    pub urgency: Urgency,
 }
 
 impl LadderTask {
@@ -255,6 +286,7 @@ pub struct AudioTask {
     /// Whether only `frames` and a short pre-roll are encoded. Otherwise all earlier frames are
     /// encoded too, and discarded. It must be the same for all pieces of a video.
     pub is_independent: bool,
+    pub urgency: Urgency,
 }
 
 impl AudioTask {

@@ -199,6 +199,20 @@ pub struct Ladder {
     /// Whether each rendition is also encoded in AV1, provided that all rendering nodes have an AV1
     /// encoder.
     pub av1: Since<2, bool>,
+    /// The videos of which only the smallest rendition is rendered in advance.
+    pub lazy: Since<3, Lazy>,
+}
+
+/// Selects the videos whose larger renditions are rendered only when they are watched. Append only.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[repr(u8)]
+pub enum Lazy {
+    #[default]
+    Never = 0,
+    /// Videos on external storage.
+    InPlace = 1,
+    Always = 2,
 }
 
 /// Whether a web-compatible source is published without re-encoding. Append only.
@@ -234,6 +248,7 @@ impl Default for Ladder {
             audio_kbps: 128,
             keep_top: KeepTop::Auto,
             av1: Since(false),
+            lazy: Since(Lazy::Never),
         }
     }
 }

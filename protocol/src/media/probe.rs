@@ -3,7 +3,7 @@
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::format_level::Since;
+use crate::cluster::format_level::{FormatLevel, Since};
 use crate::media::{FrameRate, Resolution};
 
 /// Technical properties of a source file.
@@ -49,6 +49,26 @@ pub struct Found {
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Recording))]
     pub recording: Since<2, Recording>,
+    #[serde(skip)]
+    pub seeking: Since<3, Seeking>,
+}
+
+/// How workers start in the middle of a source that format level 2 can only read from its start.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+pub struct Seeking {
+    /// Whether [`VideoTrack::random_access`] is set although older workers can't seek in the video.
+    pub video: bool,
+    /// Whether decoding of every audio track can start near any sample. Not needed for AAC and PCM
+    /// in MP4 and MOV, or for WAV and AIFF.
+    pub audio: bool,
+    /// Positions in the file, in an encoding that only the worker knows. If there are any, a worker
+    /// reads only the part of the file that it renders.
+    pub index: Vec<u8>,
+}
+
+impl Seeking {
+    /// Maximum size of [`Seeking::index`].
+    pub const INDEX_MAX_BYTES: usize = 32 << 10;
 }
 
 /// Recording metadata: the time and location, the camera or audio recorder, and the slate
@@ -81,6 +101,19 @@ impl Probe {
     /// files do.
     pub fn has_sample_index(&self) -> bool {
         matches!(self.container.as_str(), "mp4" | "mov")
+    }
+
+    /// Whether a worker can locate a range of frames without reading the rest of the file.
+    pub fn is_read_in_parts(&self) -> bool {
+        self.has_sample_index() || !self.found.seeking.index.is_empty()
+    }
+
+    /// Removes what the nodes of a cluster at format level `level` may not be able to use.
+    pub fn limit_to(&mut self, level: FormatLevel) {
+        if level < FormatLevel::THIRD {
+            let seeking = std::mem::take(&mut *self.found.seeking);
+            self.video.random_access &= !seeking.video;
+        }
     }
 
     /// Whether the file is audio-only.

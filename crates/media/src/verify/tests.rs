@@ -12,7 +12,7 @@ use protocol::media::manifest::{
 };
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution, probe_check};
-use protocol::worker::{AudioOutput, AudioTask, Cells, LadderTask, StillsTask, Task};
+use protocol::worker::{AudioOutput, AudioTask, Cells, LadderTask, StillsTask, Task, Urgency};
 use testkit::probe::{ProbeBuilder, stereo_track};
 
 use super::{Error, read_manifest, sheets, unit};
@@ -53,6 +53,7 @@ fn ladder_task() -> Task {
         segment_frames: 3,
         threads: 1,
         by_index: false,
+        urgency: Urgency::Background,
         cells: None,
     })
 }
@@ -462,6 +463,7 @@ fn audio_task(frames: std::ops::Range<u64>) -> AudioTask {
         frames,
         // 267 ms are 12.5 AAC frames.
         is_independent: false,
+        urgency: Urgency::Background,
         frames_in_all: 13,
     }
 }

@@ -7,7 +7,7 @@ use protocol::failure::Failure;
 use protocol::gpu::{Comparison, Gpu, Stages};
 use protocol::media::manifest::Track;
 use protocol::media::{FrameRange, Rendition, Resolution};
-use protocol::worker::{LadderTask, Request, Task};
+use protocol::worker::{LadderTask, Request, Task, Urgency};
 
 use super::plan::LadderPlan;
 use super::trial::reason;
@@ -118,6 +118,7 @@ fn generate(
         threads: u16::try_from(cores).unwrap_or(u16::MAX),
         cells: None,
         by_index: true,
+        urgency: Urgency::Background,
     };
     Ok((input, task))
 }

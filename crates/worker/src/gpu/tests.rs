@@ -10,7 +10,7 @@ use protocol::media::probe::{Colour, Probe, VideoTrack};
 use protocol::media::{FrameRange, Rendition, Resolution, VideoCodec};
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
-use protocol::worker::{ClipTask, Encoder, LadderTask, StillsTask, Task};
+use protocol::worker::{ClipTask, Encoder, LadderTask, StillsTask, Task, Urgency};
 use testkit::probe::ProbeBuilder;
 
 use super::plan::{fixed_interval, scaling_steps, stages, unused_because};
@@ -110,6 +110,7 @@ fn ladder(probe: Probe) -> LadderTask {
         segment_frames: 150,
         threads: 2,
         by_index: false,
+        urgency: Urgency::Background,
     }
 }
 

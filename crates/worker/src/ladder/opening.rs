@@ -8,7 +8,7 @@ use protocol::failure::Failure;
 use protocol::gpu::Gpu;
 use protocol::media::manifest::{Manifest, Track};
 use protocol::media::{FrameRange, Rendition, VideoCodec};
-use protocol::worker::LadderTask;
+use protocol::worker::{LadderTask, Urgency};
 
 use super::{TrackClock, pipeline, run_pipeline};
 use crate::encode::encoder::RateControl;
@@ -56,7 +56,7 @@ fn of(task: &LadderTask) -> Option<LadderTask> {
     let is_longer = task.probe.video.frames > u64::from(task.segment_frames);
     // Skip the opening if parts of the input file are still arriving. In that case either no viewer
     // is waiting, or other parts are already playable.
-    if task.frames.start != 0 || !is_longer || is_arriving() {
+    if task.urgency != Urgency::Opening || !is_longer || is_arriving() {
         return None;
     }
     let smallest = |codec: VideoCodec| {

@@ -153,6 +153,7 @@ impl Facts {
             container: self.container,
             web: protocol::media::probe::Web::default(),
             found: Found {
+                seeking: Since::default(),
                 reel_source: reel_source.map(str::to_owned),
                 key_pictures: Keyframes::of(vec![0], video.frames),
                 pictures: None,

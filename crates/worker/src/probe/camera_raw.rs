@@ -79,6 +79,7 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
             source: "tag".to_owned(),
         }),
         found: Found {
+            seeking: Since::default(),
             reel_source: reel.as_ref().map(|_| format.to_owned()),
             key_pictures: Keyframes::of(keyframes(frames), frames),
             pictures: None,

@@ -178,6 +178,7 @@ fn probe_video(
         subtitles: subtitles(scan, index.as_ref(), &mut remarks),
         timecode,
         found: Found {
+            seeking: Since::default(),
             reel_source: recording::reel_source(index.as_ref(), &mxf),
             key_pictures: Keyframes::of(keys, frames),
             pictures,

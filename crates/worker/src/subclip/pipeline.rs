@@ -11,7 +11,7 @@ use protocol::gpu::Gpu;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition};
 use protocol::subclip::Mode;
-use protocol::worker::{ClipTask, LadderTask};
+use protocol::worker::{ClipTask, LadderTask, Urgency};
 
 use crate::elements::{Error, entry, source};
 use crate::encode::encoder::{RateControl, at_fixed_rate};
@@ -199,6 +199,7 @@ pub(crate) fn ladder_task(probe: &Probe, task: &ClipTask) -> LadderTask {
         threads,
         cells: None,
         by_index: false,
+        urgency: Urgency::Background,
     }
 }
 

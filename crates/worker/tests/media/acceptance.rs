@@ -12,7 +12,7 @@ use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition};
 use protocol::preset::Preset;
 use protocol::subclip::{Clock, Mode};
-use protocol::worker::{LadderTask, Request, Task};
+use protocol::worker::{LadderTask, Request, Task, Urgency};
 
 use super::numbered::{NUMBERS, Numbered, read, set};
 use super::probe::probe;
@@ -339,6 +339,7 @@ fn check_rendition(
         cells: None,
         threads: 2,
         by_index: false,
+        urgency: Urgency::Background,
     });
     let text = |path: &Path| path.to_str().expect("a plain path").to_owned();
     let request = Request {

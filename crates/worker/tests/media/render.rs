@@ -11,7 +11,7 @@ use protocol::media::manifest::{Manifest, Segment, Track};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution, SHORTEST_SEGMENT_MS};
 use protocol::worker::{
-    AudioTask, Cells, LadderTask, Output, PROGRESS_FILE_SUFFIX, Request, StillsTask, Task,
+    AudioTask, Cells, LadderTask, Output, PROGRESS_FILE_SUFFIX, Request, StillsTask, Task, Urgency,
 };
 
 use super::cases::{Case, Expect, Recipe, for_each};
@@ -71,6 +71,11 @@ pub(super) fn ladder(probe: &Probe, frames: FrameRange) -> LadderTask {
         threads: 2,
         cells: Some(cells),
         by_index: frames.len() != video.frames,
+        urgency: if frames.start == 0 {
+            Urgency::Opening
+        } else {
+            Urgency::Background
+        },
     }
 }
 
@@ -87,6 +92,7 @@ pub(super) fn audio(probe: &Probe) -> Result<Task, String> {
         frames: 0..frames,
         frames_in_all: frames,
         is_independent: false,
+        urgency: Urgency::Background,
     }))
 }
 

@@ -9,7 +9,7 @@ use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::preset::Preset;
 use protocol::subclip::{Clock, Mode};
-use protocol::worker::{AudioTask, LadderTask, Request, StillsTask, Task};
+use protocol::worker::{AudioTask, LadderTask, Request, StillsTask, Task, Urgency};
 use tempfile::TempDir;
 
 use super::compare::{
@@ -202,6 +202,7 @@ impl<'a> Rendered<'a> {
             threads: 2,
             cells: None,
             by_index,
+            urgency: Urgency::Background,
         });
         let (folder, manifest) = self.render(&task)?;
         let track = manifest.tracks.first().ok_or("no track")?;
@@ -227,6 +228,7 @@ impl<'a> Rendered<'a> {
             frames: 0..frames,
             frames_in_all: frames,
             is_independent: false,
+            urgency: Urgency::Background,
         });
         let (folder, manifest) = self.render(&task)?;
         let mut files = Vec::new();
