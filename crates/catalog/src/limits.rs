@@ -3,7 +3,7 @@
 use protocol::cluster::format_level::FormatLevel;
 use protocol::codec;
 use protocol::failure::Failure;
-use protocol::media::probe::{AudioTrack, Probe};
+use protocol::media::probe::{AudioTrack, Probe, Seeking};
 
 use super::outcome::Rejection;
 use crate::cluster::settings::Settings;
@@ -32,6 +32,8 @@ const NOTE_MAX_BYTES: usize = 200;
 /// Maximum number of entry points (frames at which a segment can start) in a probe result. The
 /// whole result must fit into one command.
 const ENTRIES_MAX: usize = 10_000;
+/// Largest encoded size of an entry point.
+const ENTRY_BYTES: usize = 5;
 /// Maximum number of subtitle tracks that are reported.
 const SUBTITLES_MAX: usize = 32;
 /// Maximum length of short names, such as codec names.
@@ -131,8 +133,11 @@ pub(super) fn bounded_failure(failure: Failure) -> Failure {
 /// that format level `level` does not have.
 pub fn fit_into_command(probe: &mut Probe, level: FormatLevel) {
     *probe = bounded_probe(probe.clone());
+    probe.limit_to(level);
     let entries = std::mem::take(&mut probe.web.entries);
-    let step = entries.len().div_ceil(ENTRIES_MAX).max(1);
+    // The entry points share their space with the seek index.
+    let room = ENTRIES_MAX - probe.found.seeking.index.len().div_ceil(ENTRY_BYTES);
+    let step = entries.len().div_ceil(room).max(1);
     probe.web.entries = entries.into_iter().step_by(step).collect();
     probe.subtitles.truncate(SUBTITLES_MAX);
     for track in &mut probe.subtitles {
@@ -203,6 +208,10 @@ pub(super) fn bounded_probe(mut probe: Probe) -> Probe {
     names.into_iter().flatten().for_each(word);
     if let Some(note) = &mut recording.note {
         cut(note, NOTE_MAX_BYTES);
+    }
+    if probe.found.seeking.index.len() > Seeking::INDEX_MAX_BYTES {
+        // A part of an index is useless, so the source is read from its start instead.
+        probe.limit_to(FormatLevel::SECOND);
     }
     probe.remarks.truncate(REMARKS_MAX);
     for remark in &mut probe.remarks {

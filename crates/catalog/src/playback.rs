@@ -4,7 +4,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::id::GenerationId;
+use protocol::cluster::format_level::Only;
+use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::time::{Span, Timestamp};
 
@@ -13,6 +14,7 @@ use super::context::Context;
 use super::outcome::{Effect, Rejection, Reply};
 use crate::render::generation::{Stage, UnitState};
 use crate::render::job::{Job, Kind, State};
+use crate::render::on_demand::RequestSegment;
 
 /// Number of keys to keep: the current signing key, and the previous one, whose grants are still
 /// valid.
@@ -26,15 +28,20 @@ const REQUESTS_PER_GENERATION: usize = 2;
 const REQUESTS_MAX: usize = 64;
 
 /// Changes to delivery. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum DeliveryCommand {
     /// Adds a signing key.
     AddKey(AddKey) = 0,
     /// A viewer is waiting for a piece that isn't rendered yet.
     WantUnit(WantUnit) = 1,
-    /// The objects of a published generation are missing from the origin: render it again.
+    /// The objects of a published generation are missing from the origin: render it again. An
+    /// on-demand render is retired instead.
     LoseGeneration { generation: GenerationId } = 2,
+    /// A viewer is loading a segment, which may have to be rendered on demand.
+    RequestSegment(Only<3, RequestSegment>) = 3,
+    /// Renders all renditions of a lazy video in advance.
+    RenderAllRenditions(Only<3, VideoId>) = 4,
 }
 
 /// Adds a signing key and drops the oldest.
@@ -128,6 +135,12 @@ impl Catalog {
             DeliveryCommand::LoseGeneration { generation } => {
                 self.lose_generation(context, generation)
             }
+            DeliveryCommand::RequestSegment(Only(request)) => {
+                self.request_segment(context, &request)
+            }
+            DeliveryCommand::RenderAllRenditions(Only(video)) => {
+                self.render_all_renditions(context, video)
+            }
         }
     }
 
@@ -153,19 +166,25 @@ impl Catalog {
             generation: id,
             unit,
         } = command;
-        let at = context.at;
         let found = self.generations.get(&id);
         let found = found.ok_or_else(|| Rejection::NotFound {
             what: format!("generation {id}"),
         })?;
         let state = found.units.get(&unit);
         let waits = found.stage == Stage::Building && state == Some(&UnitState::Pending);
-        if !waits || !matches!(unit, Unit::Piece(_)) {
+        if !waits || found.is_on_demand() || !matches!(unit, Unit::Piece(_)) {
             return Err(Rejection::WrongState {
                 what: format!("unit {unit} of generation {id}"),
                 state: "nothing that a viewer could wait for".to_owned(),
             });
         }
+        self.request_piece(context, id, unit);
+        Ok(Reply::Done)
+    }
+
+    /// Moves a pending piece to the front of the queue for a while.
+    pub(crate) fn request_piece(&mut self, context: &mut Context, id: GenerationId, unit: Unit) {
+        let at = context.at;
         let is_same = |wish: &PieceRequest| (wish.generation, wish.unit) == (id, unit);
         self.piece_requests
             .retain(|wish| at <= wish.until && !is_same(wish));
@@ -193,7 +212,6 @@ impl Catalog {
             until: at + REQUEST_LIFETIME,
         });
         context.wake(Effect::GenerationChanged(id));
-        Ok(Reply::Done)
     }
 }
 

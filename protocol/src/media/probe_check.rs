@@ -3,7 +3,7 @@
 //! It comes from a process that read untrusted data, and it is replicated to every node.
 
 use super::Resolution;
-use super::probe::Probe;
+use super::probe::{Probe, Seeking};
 
 const SIDE_MAX: u32 = 16_384;
 const FPS_MAX: u64 = 1000;
@@ -24,12 +24,15 @@ pub fn check(probe: &Probe) -> Result<(), String> {
     let lasts_at_most_a_week = u128::from(video.frames.saturating_sub(1)) * u128::from(den)
         <= u128::from(7 * DAY_NS / 1_000_000_000) * u128::from(num);
 
+    let has_small_index = probe.found.seeking.index.len() <= Seeking::INDEX_MAX_BYTES;
     let words = [
         &probe.container,
         &video.codec,
         &video.chroma,
         &video.field_order,
     ];
+    let colour = video.colour;
+    let colour = [colour.primaries, colour.transfer, colour.matrix];
     let rules = [
         (num > 0 && den > 0 && num <= FPS_MAX * den, "frame rate"),
         (has_size(video.coded), "coded size"),
@@ -50,16 +53,7 @@ pub fn check(probe: &Probe) -> Result<(), String> {
             video.colorimetry.is_empty() || is_word(&video.colorimetry),
             "colorimetry",
         ),
-        (
-            [
-                video.colour.primaries,
-                video.colour.transfer,
-                video.colour.matrix,
-            ]
-            .iter()
-            .all(|number| *number <= 255),
-            "colour",
-        ),
+        (colour.iter().all(|number| *number <= 255), "colour"),
         (probe.reel.as_deref().is_none_or(is_line), "reel"),
         (
             [
@@ -82,6 +76,7 @@ pub fn check(probe: &Probe) -> Result<(), String> {
                 && (probe.web.refused.as_ref()).is_none_or(|text| text.len() <= 200),
             "keyframe index",
         ),
+        (has_small_index, "seek index"),
         (probe.audio.len() <= TRACKS_MAX, "number of audio tracks"),
         (
             probe.audio.iter().all(|track| {

@@ -67,7 +67,13 @@ impl Catalog {
                 self.is_unit_of(worker, publish.generation, publish.unit)
             }
             Command::LoseUnit(lose) => self.is_unit_of(worker, lose.generation, lose.unit),
-            Command::Delivery(DeliveryCommand::WantUnit(_)) => true,
+            Command::Delivery(
+                DeliveryCommand::WantUnit(_) | DeliveryCommand::RequestSegment(_),
+            ) => true,
+            // A worker with a replica serves viewers, and can find a cached segment missing.
+            Command::Delivery(DeliveryCommand::LoseGeneration { generation }) => {
+                (self.generation(*generation)).is_some_and(|found| found.is_on_demand())
+            }
             Command::Cluster(ClusterCommand::AddCopy(copy)) => copy.node == worker,
             Command::Cluster(ClusterCommand::DropCopy(copy)) => copy.node == worker,
             Command::InPlace(Only(InPlaceCommand::Mount(mount))) => mount.node == worker,

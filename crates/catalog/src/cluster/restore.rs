@@ -3,6 +3,7 @@
 use super::pool::PoolRecord;
 use crate::access::users::UserRecord;
 use crate::library::in_place::InPlaceTables;
+use crate::playback::DeliveryCommand;
 use crate::render::generation::{Stage, UnitState};
 use crate::render::job::State;
 use crate::snapshot::Record;
@@ -20,7 +21,11 @@ impl Catalog {
     #[must_use]
     pub fn for_new_cluster(mut self) -> Self {
         self.with_restored_trash(|catalog| {
-            for (command, sequence) in catalog.abort_commands().into_iter().zip(0..) {
+            for (command, sequence) in catalog
+                .abort_commands()
+                .into_iter()
+                .zip((0..=u16::MAX).cycle())
+            {
                 let stamp = Stamp {
                     index: 0,
                     sequence,
@@ -38,8 +43,11 @@ impl Catalog {
         self
     }
 
-    /// Commands that abort all work that the old nodes had in progress.
+    /// Commands that abort all work that the old nodes had in progress. They also retire the
+    /// on-demand renders, whose files may have been evicted since the backup.
     fn abort_commands(&self) -> Vec<Command> {
+        let renders = (self.index.generations.on_demand.values())
+            .map(|&generation| Command::Delivery(DeliveryCommand::LoseGeneration { generation }));
         let uploads = self
             .uploads()
             .map(|upload| Command::AbortUpload { upload: upload.id });
@@ -62,7 +70,11 @@ impl Catalog {
                 _ => None,
             })
         });
-        uploads.chain(running).chain(rendered).collect()
+        renders
+            .chain(uploads)
+            .chain(running)
+            .chain(rendered)
+            .collect()
     }
 }
 

@@ -67,7 +67,7 @@ impl OwnPart {
 }
 
 impl PartialEq for OwnPart {
-    /// Compares only the id, stage and units, because the other fields of a generation never
+    /// Compares only the id, stage and units, because the other fields that a worker reads never
     /// change.
     fn eq(&self, other: &Self) -> bool {
         let (one, two) = (&self.generation, &other.generation);
@@ -210,6 +210,16 @@ impl OwnWork {
             return;
         }
         self.take_video(catalog, generation.video);
+        // The task of an on-demand render is built from its parent's plan.
+        let parent = generation.on_demand().map(|source| source.parent);
+        if let Some(parent) = parent.and_then(|id| catalog.generation(id)) {
+            self.generations
+                .entry(parent.id)
+                .or_insert_with(|| OwnPart {
+                    generation: Arc::clone(parent),
+                    units: Units::default(),
+                });
+        }
         if let Some(clip) = catalog.clip_of_generation(id) {
             self.clips.insert(clip.id, Arc::clone(clip));
         }

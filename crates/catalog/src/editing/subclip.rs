@@ -5,6 +5,7 @@
 
 use crate::command::{ChangeClip, CreateClip};
 use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Since;
 use protocol::failure::Failure;
 use protocol::id::{ClipId, GenerationId, VideoId};
 use protocol::job::Unit;
@@ -222,6 +223,8 @@ impl Catalog {
                 pieces: vec![clip.frames],
                 units: [(unit, UnitState::Pending)].into(),
                 stage: Stage::Building,
+                source: Since(None),
+                is_lazy: Since(false),
             },
         );
         clip.rendering = Some(generation);

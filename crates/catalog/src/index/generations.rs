@@ -1,11 +1,13 @@
-//! Pure: index of generations by stage and by video.
+//! Pure: index of generations by stage and by video, and of on-demand renders.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::id::{GenerationId, NodeId, VideoId};
+use protocol::time::Timestamp;
 
 use super::{link, unlink};
 use crate::render::generation::{Generation, Stage, UnitState};
+use crate::render::on_demand::Stream;
 
 /// Generations by stage, by video, and by the nodes with finished units that are not published yet.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -15,6 +17,12 @@ pub(crate) struct GenerationIndex {
     /// deleted from the origin.
     by_video: BTreeSet<(VideoId, GenerationId)>,
     rendered_on: BTreeSet<(NodeId, GenerationId)>,
+    /// The on-demand renders that are not retired, by parent, stream and first segment.
+    pub(crate) on_demand: BTreeMap<(GenerationId, Stream, u32), GenerationId>,
+    /// Those that have a job. Ids are ordered by time, so the oldest come first.
+    pub(crate) active_renders: BTreeSet<GenerationId>,
+    /// Those that are published or were given up.
+    pub(crate) settled_renders: BTreeSet<(Timestamp, GenerationId)>,
 }
 
 impl GenerationIndex {
@@ -39,14 +47,34 @@ impl GenerationIndex {
             for node in holders(old) {
                 self.rendered_on.remove(&(node, old.id));
             }
+            if let Some(key) = on_demand_key(old) {
+                self.on_demand.remove(&key);
+                self.active_renders.remove(&old.id);
+                self.settled_renders.remove(&(old.created_at, old.id));
+            }
         }
         if let Some(new) = new {
             link(&mut self.by_stage, new.stage, new.id);
             self.by_video.insert((new.video, new.id));
             self.rendered_on
                 .extend(holders(new).into_iter().map(|node| (node, new.id)));
+            if let Some(key) = on_demand_key(new) {
+                self.on_demand.insert(key, new.id);
+                let has_failed = new.on_demand().is_some_and(|it| it.failure.is_some());
+                if new.stage == Stage::Building && !has_failed {
+                    self.active_renders.insert(new.id);
+                } else {
+                    self.settled_renders.insert((new.created_at, new.id));
+                }
+            }
         }
     }
+}
+
+fn on_demand_key(generation: &Generation) -> Option<(GenerationId, Stream, u32)> {
+    let source = generation.on_demand()?;
+    let key = (source.parent, source.stream, source.segments.start);
+    (generation.stage != Stage::Retired).then_some(key)
 }
 
 /// Nodes with finished units that are not published yet.

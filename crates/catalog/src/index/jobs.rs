@@ -54,7 +54,7 @@ impl JobIndex {
                 self.by_unit.remove(&(generation, unit));
             }
             if old.state == State::Waiting {
-                unlink(&mut self.waiting, &(old.kind.class(), project), &turn(old));
+                unlink(&mut self.waiting, &(old.class(), project), &turn(old));
             }
             for node in old.attempt_nodes() {
                 unlink(&mut self.running, &node, &old.id);
@@ -72,7 +72,7 @@ impl JobIndex {
                 self.by_unit.insert((generation, unit), new.id);
             }
             if new.state == State::Waiting {
-                link(&mut self.waiting, (new.kind.class(), project), turn(new));
+                link(&mut self.waiting, (new.class(), project), turn(new));
             }
             for node in new.attempt_nodes() {
                 link(&mut self.running, node, new.id);
@@ -81,9 +81,11 @@ impl JobIndex {
     }
 }
 
-/// Start of the last attempt of a job that has failed before.
+/// Start of the last attempt of a job that has failed before. The failures of on-demand renders
+/// count against neither their video nor their node.
 fn failed_since(job: &Job) -> Option<Timestamp> {
-    job.started_at.filter(|_| job.failed_attempts > 0)
+    job.started_at
+        .filter(|_| job.failed_attempts > 0 && !job.is_on_demand())
 }
 
 /// The fields of a job that the indexes depend on.
@@ -93,6 +95,7 @@ struct IndexedFields {
     video: VideoId,
     created_at: Timestamp,
     kind: Kind,
+    class: Class,
     phase: Phase,
     priority: Priority,
     not_before: Timestamp,
@@ -108,6 +111,7 @@ impl IndexedFields {
             video: job.video,
             created_at: job.created_at,
             kind: job.kind,
+            class: job.class(),
             phase: job.state.phase(),
             priority: job.priority,
             not_before: job.not_before,

@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use protocol::cluster::format_level::FormatLevel;
 use protocol::failure::{Failure, FailureClass};
-use protocol::id::{GenerationId, NodeId, VideoId};
-use protocol::job::Unit;
+use protocol::id::{GenerationId, NodeId};
+use protocol::job::{Priority, Unit};
 use protocol::media::probe::Probe;
 
-use super::generation::UnitState;
+use super::generation::{Generation, UnitState};
 use super::job::{Job, Kind, Lease, Phase, State};
 use super::plan;
 use crate::Catalog;
@@ -56,7 +56,7 @@ impl Catalog {
         job.check_lease(lease.epoch, lease.node)?;
         self.check_pool_access(node, &job)?;
         job.keep_attempt(node);
-        let work = job.kind.work();
+        let (work, is_on_demand) = (job.kind.work(), job.is_on_demand());
         match (job.kind, result) {
             (Kind::Probe, JobResult::Probe(probe)) => {
                 self.finish_probe(context, job, *probe)?;
@@ -81,7 +81,10 @@ impl Catalog {
                 });
             }
         }
-        self.clear_strikes(lease.node, work);
+        // A short on-demand render doesn't show that the node can do longer jobs again.
+        if !is_on_demand {
+            self.clear_strikes(lease.node, work);
+        }
         Ok(Reply::Done)
     }
 
@@ -127,7 +130,9 @@ impl Catalog {
             return Err(not_a_receiver(holder));
         }
         self.check_totals(generation, unit, totals)?;
-        self.clear_strikes(worker, job.kind.work());
+        if !job.is_on_demand() {
+            self.clear_strikes(worker, job.kind.work());
+        }
         job.keep_attempt(worker);
         self.end_job(context, job, State::Done);
         let state = UnitState::Rendered {
@@ -158,7 +163,10 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         job.check_lease(lease.epoch, lease.node)?;
-        self.count_strike(lease.node, job.kind.work(), job.video, &failure);
+        // Viewers choose what is rendered on demand, and must not be able to bar a node.
+        if !job.is_on_demand() {
+            self.count_strike(lease.node, job.kind.work(), job.video, &failure);
+        }
         // A duplicate is optional, so it must not use up the job's retries.
         if job.continue_without(node) {
             self.put_job(context, job);
@@ -166,6 +174,10 @@ impl Catalog {
         }
         job.failed_attempts = job.failed_attempts.saturating_add(1);
         job.failure = Some(failure.clone());
+        if job.is_on_demand() {
+            self.retry_render(context, job, failure);
+            return Ok(Reply::Done);
+        }
         let verdict = retry::after_failure(
             failure.class,
             job.failed_attempts,
@@ -251,6 +263,12 @@ impl Catalog {
             self.end_job(context, job, State::Cancelled);
             return;
         }
+        if job.is_on_demand() {
+            let message = "The nodes that rendered this part of the video were lost. Try again.";
+            let failure = Failure::new(FailureClass::Resource, "attempts_lost", message, reason);
+            self.retry_render(context, job, failure);
+            return;
+        }
         // The number of losses that are retried without a backoff. A lost lease is rarely the job's
         // fault, so the first two are retried immediately. Lost files are likely to be lost again,
         // so those retries always back off. Farms kill pool workers routinely, so those never do.
@@ -302,6 +320,10 @@ impl Catalog {
         end: State,
         failure: Failure,
     ) {
+        if job.is_on_demand() {
+            self.give_up_render(context, &job, failure);
+            return;
+        }
         let (id, video) = (job.id, job.video);
         let has_failed = end == State::Failed;
         let alone = self.record_failure(context, &job, Some(failure.clone()));
@@ -353,26 +375,32 @@ impl Catalog {
             }
         };
         video.building = Some(id);
-        let priority = job.priority;
-        for unit in plan::units_in_order(&generation) {
-            let kind = Kind::Unit {
-                generation: id,
-                unit,
-            };
-            let mut job = Self::new_job(context, video.id, kind);
-            // The jobs planned from the probe inherit its priority.
-            job.priority = priority;
-            self.put_job(context, job);
-        }
-        self.put_generation(context, generation);
+        // The jobs planned from the probe inherit its priority.
+        self.queue_generation(context, generation, job.priority);
         self.end_job(context, job, State::Done);
         self.put_video(context, video);
         Ok(())
     }
 
-    fn new_job(context: &mut Context, video: VideoId, kind: Kind) -> Job {
-        let id = context.job_id();
-        Job::new(id, video, kind, context.at)
+    /// Stores a planned generation, and queues a job for each of its units.
+    pub(crate) fn queue_generation(
+        &mut self,
+        context: &mut Context,
+        generation: Generation,
+        priority: Priority,
+    ) {
+        for unit in plan::units_in_order(&generation) {
+            let kind = Kind::Unit {
+                generation: generation.id,
+                unit,
+            };
+            let job = Job {
+                priority,
+                ..Job::new(context.job_id(), generation.video, kind, context.at)
+            };
+            self.put_job(context, job);
+        }
+        self.put_generation(context, generation);
     }
 
     fn end_job(&mut self, context: &mut Context, mut job: Job, state: State) {

@@ -1,9 +1,10 @@
-//! Pure: generations. A generation is one immutable set of rendered files for a video, a subclip or
-//! an edit proxy.
+//! Pure: generations. A generation is one immutable set of rendered files for a video, a subclip, an
+//! edit proxy or a few segments that were rendered on demand.
 
 use crate::command::{LoseUnit, PublishUnit};
 
 use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Since;
 use protocol::id::{GenerationId, NodeId, VideoId};
 use protocol::job::Unit;
 use protocol::media::probe::Probe;
@@ -11,7 +12,7 @@ use protocol::media::{FrameRange, Rendition};
 use protocol::time::Timestamp;
 
 use super::attempt::Loss;
-use super::job::Kind;
+use super::on_demand::OnDemand;
 use super::passthrough;
 use super::units::Units;
 use crate::Catalog;
@@ -48,6 +49,11 @@ pub struct Generation {
     pub stage: Stage,
     /// Whether the source has text subtitles.
     pub has_subtitles: bool,
+    /// Set for an on-demand render. It has one piece of video or audio and no `cuts`, and its task
+    /// is built from its parent.
+    pub source: Since<3, Option<Box<OnDemand>>>,
+    /// Whether its pieces contain only the smallest rendition. The others are rendered on demand.
+    pub is_lazy: Since<3, bool>,
 }
 
 /// Progress of a unit. Append only.
@@ -172,7 +178,11 @@ impl Catalog {
                 if let Some(job) = self.job_of_unit(id, unit) {
                     context.wake(Effect::JobChanged(job.id));
                 }
-                self.put_generation(context, generation);
+                if generation.is_on_demand() {
+                    self.publish_render(context, generation);
+                } else {
+                    self.put_generation(context, generation);
+                }
                 Ok(Reply::Done)
             }
             _ => Err(self.stale_unit(&generation, unit, epoch)),
@@ -241,6 +251,9 @@ impl Catalog {
             return Ok(Reply::Done);
         }
         let mut video = self.video_or_refuse(generation.video)?;
+        if !*generation.is_lazy {
+            self.retire_renders_of(context, id);
+        }
         generation.stage = Stage::Published;
         self.put_generation(context, generation);
         if let Some(older) = video.published.replace(id) {
@@ -266,7 +279,7 @@ impl Catalog {
     }
 
     /// Retires a generation that is no longer referenced, so that its files are deleted from the
-    /// origin. Its jobs are deleted too, because their results are not needed.
+    /// origin. Its jobs and its on-demand renders go too, because their results are not needed.
     pub(crate) fn retire_generation(&mut self, context: &mut Context, id: GenerationId) {
         let Some(generation) = self.generations.get(&id) else {
             return;
@@ -276,14 +289,12 @@ impl Catalog {
         }
         let mut generation = (**generation).clone();
         generation.stage = Stage::Retired;
-        let jobs: Vec<_> = self
-            .jobs_of_video(generation.video)
-            .filter(|job| matches!(job.kind, Kind::Unit { generation, .. } if generation == id))
-            .map(|job| job.id)
-            .collect();
-        for job in jobs {
-            self.remove_job(context, job);
+        for unit in generation.units.keys() {
+            if let Some(job) = self.job_of_unit(id, *unit).map(|job| job.id) {
+                self.remove_job(context, job);
+            }
         }
+        self.retire_renders_of(context, id);
         self.put_generation(context, generation);
     }
 

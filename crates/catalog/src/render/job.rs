@@ -8,6 +8,7 @@ use protocol::failure::{Failure, FailureClass};
 use protocol::id::{GenerationId, JobId, NodeId, VideoId};
 use protocol::job::{Priority, Progress, Unit};
 use protocol::time::Timestamp;
+use protocol::worker::Urgency;
 
 use crate::Catalog;
 use crate::context::Context;
@@ -40,6 +41,8 @@ pub struct Job {
     pub placement: Since<3, Option<Placement>>,
     /// A second attempt on another node, only while the job is running.
     pub duplicate: Since<3, Option<Duplicate>>,
+    /// `Prefetch` or `Requested` for the job of an on-demand render, and `Background` otherwise.
+    pub urgency: Since<3, Urgency>,
 }
 
 /// A second attempt of a running job, with the same epoch as the first.
@@ -120,9 +123,13 @@ pub enum Phase {
     Cancelled,
 }
 
-/// Resource use of a job, lightest first.
+/// Resource use of a job, in the order in which jobs are placed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Class {
+    /// An on-demand render that a viewer is waiting for.
+    Requested,
+    /// An on-demand render that a viewer will probably need soon.
+    Prefetch,
     /// Short work that a user is waiting for: a probe, stills or a subclip.
     Interactive,
     /// Audio and subtitles, which take longer but use few cores.
@@ -142,6 +149,23 @@ pub enum Work {
     Clip = 4,
     Proxy = 5,
     Subtitles = 6,
+}
+
+impl Class {
+    pub const fn is_on_demand(self) -> bool {
+        matches!(self, Self::Requested | Self::Prefetch)
+    }
+
+    /// How many on-demand jobs of this class a node with `slots` slots runs in addition to its other
+    /// jobs. `None` for the other classes, which share the slots.
+    pub fn on_demand_limit(self, slots: u32) -> Option<u32> {
+        match self {
+            // A viewer's video and audio start together, and leave room for another viewer.
+            Self::Requested => Some(slots.max(3)),
+            Self::Prefetch => Some((slots / 2).max(2)),
+            Self::Interactive | Self::Sound | Self::Bulk => None,
+        }
+    }
 }
 
 impl Work {
@@ -179,6 +203,7 @@ impl Kind {
         }
     }
 
+    /// The class of a job that is not an on-demand render; see [`Job::class`].
     pub const fn class(self) -> Class {
         match self {
             Self::Probe
@@ -241,6 +266,19 @@ impl Job {
             priority: Priority::default(),
             placement: Since(None),
             duplicate: Since(None),
+            urgency: Since(Urgency::Background),
+        }
+    }
+
+    pub fn is_on_demand(&self) -> bool {
+        self.class().is_on_demand()
+    }
+
+    pub fn class(&self) -> Class {
+        match *self.urgency {
+            Urgency::Requested => Class::Requested,
+            Urgency::Prefetch => Class::Prefetch,
+            Urgency::Background | Urgency::Opening => self.kind.class(),
         }
     }
 

@@ -6,6 +6,8 @@ mod duplicate;
 pub mod finished_jobs;
 pub mod generation;
 pub mod job;
+mod lazy;
+pub mod on_demand;
 pub(crate) mod passthrough;
 pub mod plan;
 pub mod priority;

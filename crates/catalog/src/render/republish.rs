@@ -17,10 +17,16 @@ impl Catalog {
         id: GenerationId,
     ) -> Result<Reply, Rejection> {
         let mut generation = self.generation_or_refuse(id)?;
-        if generation.stage == Stage::Building {
+        if generation.is_on_demand() && generation.stage != Stage::Retired {
+            // The next request renders its segments again.
+            self.retire_generation(context, id);
+            return Ok(Reply::Done);
+        }
+        if generation.is_on_demand() || generation.stage == Stage::Building {
             return Ok(Reply::Already);
         }
         generation.check_stage(Stage::Published)?;
+        self.retire_renders_of(context, id);
         for state in generation.units.values_mut() {
             *state = UnitState::Pending;
         }

@@ -293,6 +293,9 @@ impl Catalog {
                     self.on_video(video, Permission::Edit, Action::VideoRender)
                 })
             }
+            Command::Delivery(DeliveryCommand::RenderAllRenditions(Only(video))) => {
+                self.on_video(*video, Permission::Edit, Action::VideoRender)
+            }
             Command::Delivery(DeliveryCommand::AddKey(_)) => {
                 Authorization::admin(Action::KeysRotate, String::new())
             }
@@ -325,7 +328,9 @@ impl Catalog {
             | Command::PublishGeneration { .. }
             | Command::ForgetGeneration { .. }
             | Command::Ingest(_)
-            | Command::Delivery(DeliveryCommand::WantUnit(_))
+            | Command::Delivery(
+                DeliveryCommand::WantUnit(_) | DeliveryCommand::RequestSegment(_),
+            )
             | Command::InPlace(_)
             | Command::SyncedSound(Only(AudioSyncCommand::Found(_)))
             | Command::RaiseLevel(_) => Authorization::needing(Requirement::Node),

@@ -1,5 +1,6 @@
 //! Pure: the file of an edit proxy: a generation with a single unit.
 
+use protocol::cluster::format_level::Since;
 use protocol::id::{GenerationId, RuleId, VideoId};
 use protocol::job::{Priority, Unit};
 use protocol::media::FrameRange;
@@ -49,6 +50,8 @@ impl Catalog {
                 encoded_because: String::new(),
                 units: [(unit, UnitState::Pending)].into(),
                 stage: Stage::Building,
+                source: Since(None),
+                is_lazy: Since(false),
             },
         );
         generation

@@ -393,10 +393,10 @@ impl Catalog {
         }
     }
 
-    /// Whether `job` renders a subclip or an edit proxy. Such a job fails independently of the
-    /// video's other jobs.
+    /// Whether `job` renders a subclip, an edit proxy or segments on demand. Such a job fails
+    /// independently of the video's other jobs.
     pub(crate) fn is_independent(&self, job: &Job) -> bool {
-        self.clip_of_job(job).is_some() || self.proxy_of_job(job).is_some()
+        job.is_on_demand() || self.clip_of_job(job).is_some() || self.proxy_of_job(job).is_some()
     }
 
     /// Stores or clears the failure on the subclip or edit proxy that `job` renders. Returns false

@@ -199,6 +199,13 @@ impl Catalog {
             self.remove_clip(context, clip);
         }
         parts.extend(self.take_proxies(context, id).into_iter().map(Part::Proxy));
+        // On-demand renders are a cache, so they aren't kept in the trash.
+        for parent in [trashed.video.published, trashed.video.building]
+            .into_iter()
+            .flatten()
+        {
+            self.retire_renders_of(context, parent);
+        }
         for job in self.job_ids_of_video(id) {
             if let Ok(mut job) = self.job_or_refuse(job) {
                 // A pool worker may be gone by the time the video is restored.

@@ -23,7 +23,8 @@ const SHORT_VIDEO_MS: u64 = 180_000;
 const PIECES_WANTED: u64 = 256;
 
 /// The frames of the video whose audio the piece `number` has to read and encode, without the few
-/// seconds of pre-roll. Empty if there is no such piece.
+/// seconds of pre-roll. Empty if there is no such piece. An on-demand render reads all earlier audio
+/// if it can't seek.
 pub fn audio_encoded_frames(
     _catalog: &Catalog,
     generation: &Generation,
@@ -32,7 +33,7 @@ pub fn audio_encoded_frames(
 ) -> FrameRange {
     let number = usize::try_from(number).unwrap_or(usize::MAX);
     match generation.sound.get(number) {
-        Some(piece) if has_independent_audio(generation, probe) => *piece,
+        Some(piece) if has_independent_audio(generation, probe) && is_seekable(probe) => *piece,
         piece => FrameRange {
             start: 0,
             end: piece.map_or(0, |piece| piece.end),
@@ -45,7 +46,8 @@ pub fn audio_encoded_frames(
 /// This follows from the plan and not from the current format level, so it is the same on every
 /// node, and does not change if the format level is raised during a render.
 pub fn has_independent_audio(generation: &Generation, probe: &Probe) -> bool {
-    is_seekable(probe) && generation.sound.len() > cumulative(generation, probe).len()
+    generation.is_on_demand()
+        || (is_seekable(probe) && generation.sound.len() > cumulative(generation, probe).len())
 }
 
 /// Plans independent pieces if they suit the source, and cumulative pieces otherwise.
@@ -91,7 +93,9 @@ pub(super) fn cumulative(generation: &Generation, probe: &Probe) -> Vec<FrameRan
 fn is_seekable(probe: &Probe) -> bool {
     let is_pcm = |track: &AudioTrack| track.codec.starts_with("pcm");
     let mut tracks = probe.audio.iter();
-    if probe.has_sample_index() {
+    if probe.found.seeking.audio {
+        true
+    } else if probe.has_sample_index() {
         probe.video.random_access && tracks.all(|track| is_pcm(track) || track.codec == "aac")
     } else {
         matches!(probe.container.as_str(), "wav" | "aiff") && tracks.all(is_pcm)
@@ -172,6 +176,15 @@ mod tests {
         assert_eq!(ends_s(180, ("mp4", "aac"), third), [6, 180]);
         assert_eq!(ends_s(24, ("mp4", "aac"), third), [24]);
         assert_eq!(ends_s(1, ("mp4", "aac"), third), [1]);
+    }
+
+    #[test]
+    fn the_probe_can_make_any_audio_seekable() {
+        let (_, mut probe) = plan(3600, ("mpegts", "ac3"), FormatLevel::THIRD);
+        probe.found.seeking.audio = true;
+        let generation = planned(&probe, Renderers::default(), FormatLevel::THIRD);
+        assert_eq!(generation.sound.len(), 61);
+        assert!(has_independent_audio(&generation, &probe));
     }
 
     #[test]

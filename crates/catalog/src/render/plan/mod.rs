@@ -4,7 +4,7 @@ mod audio;
 mod pieces;
 mod renditions;
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
@@ -20,8 +20,8 @@ use crate::Catalog;
 use crate::cluster::node::Node;
 pub use audio::{audio_encoded_frames, has_independent_audio};
 use pieces::{
-    add_early_cut, gop_and_segment, merge_for_gpus, pieces, pieces_between, shared_piece,
-    shared_segment, split_first_gop,
+    add_early_cut, gop_and_segment, merge_middle, pieces, pieces_between, segment_count,
+    shared_piece, shared_segment, split_first_gop, split_last_segments,
 };
 use renditions::{add_av1, add_reduced_frame_rate, below, renditions};
 
@@ -38,8 +38,8 @@ struct Renderers {
     nodes: u64,
     /// Pool workers that could join while the video is rendered.
     pool_workers: u64,
-    /// The number of slots, if pieces should be longer for GPUs.
-    gpu_slots: Option<u64>,
+    /// The number of slots, if pieces should be longer for GPUs or for a lazy video.
+    merge_for_slots: Option<u64>,
 }
 
 /// Plans the generation that renders a source with `ladder`, with all units pending. `level` is the
@@ -86,7 +86,7 @@ fn generation(
         ),
         Err(reason) => (Vec::new(), reason),
     };
-    let pieces = if cuts.is_empty() {
+    let mut pieces = if cuts.is_empty() {
         split_first_gop(
             pieces(track.frames, segment_frames, per_piece, shortest),
             gop_frames,
@@ -95,10 +95,18 @@ fn generation(
         below(probe.web.kbps, &mut renditions);
         pieces_between(&cuts, track.frames, shared_piece(cuts.len() as u64, nodes))
     };
-    let pieces = match renderers.gpu_slots {
-        Some(slots) => merge_for_gpus(&pieces, segment_frames, slots),
-        None => pieces,
-    };
+    if level >= FormatLevel::THIRD {
+        if cuts.is_empty() {
+            let length = u64::from(segment_frames);
+            let numbers = 0..segment_count(track.frames, length, shortest);
+            split_last_segments(&mut pieces, numbers.map(|number| number * length));
+        } else {
+            split_last_segments(&mut pieces, cuts.iter().copied());
+        }
+    }
+    if let Some(slots) = renderers.merge_for_slots {
+        pieces = merge_middle(&pieces, segment_frames, slots);
+    }
     // At format level 1, a single-piece video only plays once it is fully rendered, so its audio is
     // not split either.
     let has_one_audio_piece =
@@ -118,6 +126,8 @@ fn generation(
         pieces,
         units: [].into(),
         stage: Stage::Building,
+        source: Since(None),
+        is_lazy: Since(false),
     };
     generation.sound = if probe.audio.is_empty() {
         Vec::new()
@@ -149,14 +159,27 @@ impl Catalog {
         at: Timestamp,
         probe: &Probe,
     ) -> Result<Generation, Failure> {
+        self.plan_as(id, video, at, probe, self.is_planned_lazily(video, probe))
+    }
+
+    /// Like [`Self::plan`], but `is_lazy` overrides the settings.
+    pub(crate) fn plan_as(
+        &self,
+        id: GenerationId,
+        video: VideoId,
+        at: Timestamp,
+        probe: &Probe,
+        is_lazy: bool,
+    ) -> Result<Generation, Failure> {
         let ladder = &self.settings.ladder;
         let level = self.level();
         let pool_workers = self.possible_pool_workers(video);
-        let gpu_slots = self.slots_with_gpus(pool_workers);
+        let lazy_slots = is_lazy.then(|| self.permanent_slots() + pool_workers);
+        let slots = self.slots_with_gpus(pool_workers).or(lazy_slots);
         let renderers = Renderers {
             nodes: self.permanent_renderers().count() as u64,
             pool_workers,
-            gpu_slots: gpu_slots.filter(|_| level >= FormatLevel::THIRD),
+            merge_for_slots: slots.filter(|_| level >= FormatLevel::THIRD),
         };
         let mut planned = generation(id, video, at, ladder, probe, renderers, level)?;
         if level >= FormatLevel::new(2) {
@@ -165,6 +188,7 @@ impl Catalog {
         if level >= FormatLevel::new(2) && *ladder.av1 && self.encodes_av1() {
             add_av1(&mut planned.renditions);
         }
+        planned.is_lazy = Since(is_lazy && planned.renditions.len() > 1);
         Ok(planned)
     }
 }
@@ -172,6 +196,11 @@ impl Catalog {
 impl Catalog {
     fn permanent_renderers(&self) -> impl Iterator<Item = &Node> {
         self.permanent_members().filter(|node| node.renders())
+    }
+
+    fn permanent_slots(&self) -> u64 {
+        let nodes = self.permanent_renderers();
+        nodes.map(|node| u64::from(node.slots)).sum()
     }
 
     /// The number of workers that the pools that can render `video` can have. Their current workers
@@ -190,7 +219,7 @@ impl Catalog {
         let nodes = || self.permanent_renderers();
         let with_gpu = nodes().filter(|node| node.encoders.iter().any(|name| is_hardware(name)));
         let gpus = with_gpu.count() as u64;
-        let slots: u64 = nodes().map(|node| u64::from(node.slots)).sum();
+        let slots = self.permanent_slots();
         let machines = nodes().count() as u64 + pool_workers;
         (gpus > 0 && gpus * NODES_PER_GPU_MAX >= machines).then_some(slots + gpus + pool_workers)
     }
@@ -247,7 +276,29 @@ pub(crate) mod tests {
             let planned = planned(&probe, Renderers::default(), FormatLevel::NEWEST);
             planned.pieces.len()
         };
-        assert_eq!((pieces(true), pieces(false)), (7, 1));
+        assert_eq!((pieces(true), pieces(false)), (8, 1));
+    }
+
+    #[test]
+    fn the_last_pieces_are_single_segments_from_format_level_3() {
+        let ends_s = |seconds: u64, is_copy: bool, level| {
+            let mut probe = probe();
+            probe.video.frames = seconds * 30;
+            if is_copy {
+                probe.web.entries = (0..narrow(seconds)).step_by(6).map(|at| at * 30).collect();
+            }
+            let planned = planned(&probe, Renderers::default(), level);
+            assert_eq!(planned.keeps_top(), is_copy);
+            let ends = planned.pieces.iter().map(|piece| piece.end / 30);
+            ends.collect::<Vec<_>>()
+        };
+        let (second, third) = (FormatLevel::SECOND, FormatLevel::THIRD);
+        assert_eq!(ends_s(24, false, second), [2, 6, 12, 24]);
+        assert_eq!(ends_s(24, false, third), [2, 6, 12, 18, 24]);
+        assert_eq!(ends_s(42, false, third), [2, 6, 12, 24, 30, 36, 42]);
+        assert_eq!(ends_s(12, false, third), [12]);
+        assert_eq!(ends_s(36, true, second), [6, 12, 24, 36]);
+        assert_eq!(ends_s(36, true, third), [6, 12, 24, 30, 36]);
     }
 
     #[test]
@@ -258,12 +309,12 @@ pub(crate) mod tests {
             let renderers = Renderers {
                 nodes: 1,
                 pool_workers,
-                gpu_slots: None,
+                merge_for_slots: None,
             };
             let planned = planned(&hour, renderers, FormatLevel::THIRD);
             (planned.segment_frames, planned.pieces.len())
         };
-        assert_eq!((plan(0), plan(300)), ((180, 302), (180, 601)));
+        assert_eq!((plan(0), plan(300)), ((180, 303), (180, 601)));
     }
 
     pub(crate) fn probe() -> Probe {

@@ -8,14 +8,15 @@ use super::narrow;
 /// more would leave nodes idle at the end, and lose more work when a node fails.
 const SEGMENTS_PER_PIECE: u64 = 2;
 /// Number of single-segment pieces at the beginning of a video, so that playback can start early.
+/// From format level 3 there are as many at the end, so that all cores are busy until then.
 const SHORT_PIECES: u64 = 2;
 /// Target number of pieces per rendering node, if the video is long enough: with fewer, some nodes
 /// would be idle while others render their last piece.
 const PIECES_PER_NODE: u64 = 4;
 /// Maximum number of pieces per video; longer videos get longer pieces.
 const PIECES_MAX: u64 = 1024;
-/// Maximum number of segments in a piece that is made longer for GPUs.
-const SEGMENTS_PER_GPU_PIECE: u64 = 8;
+/// Maximum number of segments in a piece that is made longer for GPUs or for a lazy video.
+const SEGMENTS_PER_MERGED_PIECE: u64 = 8;
 
 /// The lengths of a GOP and of a segment, in frames. A segment is a whole number of GOPs.
 pub(super) fn gop_and_segment(ladder: &Ladder, rate: FrameRate) -> (u32, u32) {
@@ -60,11 +61,7 @@ pub(super) fn pieces(
     shortest: u64,
 ) -> Vec<FrameRange> {
     let segment = u64::from(segment_frames.max(1));
-    let tail = frames % segment;
-    let segments = match frames / segment {
-        full if full > 0 && tail < shortest => full,
-        full => full + u64::from(tail > 0),
-    };
+    let segments = segment_count(frames, segment, shortest);
     let per_piece = segments_per_piece
         .max(segments.div_ceil(PIECES_MAX))
         .clamp(1, segments.max(1));
@@ -89,6 +86,32 @@ pub(super) fn pieces(
         .collect()
 }
 
+/// The number of segments in `frames`. A remainder of fewer than `shortest` frames isn't one.
+pub(super) fn segment_count(frames: u64, segment: u64, shortest: u64) -> u64 {
+    let tail = frames % segment;
+    match frames / segment {
+        full if full > 0 && tail < shortest => full,
+        full => full + u64::from(tail > 0),
+    }
+}
+
+/// Makes each of the last segments a piece by itself, unless the video is a single piece.
+pub(super) fn split_last_segments(
+    pieces: &mut Vec<FrameRange>,
+    segment_starts: impl DoubleEndedIterator<Item = u64>,
+) {
+    if pieces.len() < 2 {
+        return;
+    }
+    for (_, start) in (0..SHORT_PIECES).zip(segment_starts.rev()) {
+        let position = pieces.partition_point(|piece| piece.end <= start);
+        if let Some(piece) = pieces.get_mut(position).filter(|piece| piece.start < start) {
+            let end = std::mem::replace(&mut piece.end, start);
+            pieces.insert(position + 1, FrameRange { start, end });
+        }
+    }
+}
+
 /// Makes the first GOP of a video a piece and a segment by itself: it renders in a fraction of the
 /// time, so playback can start early.
 pub(super) fn split_first_gop(mut pieces: Vec<FrameRange>, gop_frames: u32) -> Vec<FrameRange> {
@@ -102,19 +125,20 @@ pub(super) fn split_first_gop(mut pieces: Vec<FrameRange>, gop_frames: u32) -> V
     pieces
 }
 
-/// Merges pieces in the middle of a video, because a GPU starts its driver again for each piece.
+/// Merges pieces in the middle of a video whose pieces spend much of their time starting: a GPU
+/// starts its driver again for each one, and the piece of a lazy video has little to encode.
 ///
 /// A merged piece is at most a third as long as the video before it, so playback still starts
 /// early. It is also at most half of one slot's share of the rest (guided self-scheduling), so
 /// fast and slow slots finish at about the same time.
-pub(super) fn merge_for_gpus(
+pub(super) fn merge_middle(
     pieces: &[FrameRange],
     segment_frames: u32,
     slots: u64,
 ) -> Vec<FrameRange> {
     let frames = pieces.last().map_or(0, |piece| piece.end);
     let longest = |start: u64| {
-        (u64::from(segment_frames) * SEGMENTS_PER_GPU_PIECE)
+        (u64::from(segment_frames) * SEGMENTS_PER_MERGED_PIECE)
             .min(start / 3)
             .min((frames - start) / (2 * slots.max(1)))
     };
@@ -221,13 +245,13 @@ mod tests {
     #[test]
     fn pieces_for_gpus_are_long_only_in_the_middle() {
         let usual = split_first_gop(pieces(90_000, 150, 2, 13), 50);
-        let merged = merge_for_gpus(&usual, 150, 4);
+        let merged = merge_middle(&usual, 150, 4);
         assert_eq!(merged[..6], usual[..6]);
         assert_eq!(merged[merged.len() - 8..], usual[usual.len() - 8..]);
         assert!(merged.windows(2).all(|pair| pair[0].end == pair[1].start));
         assert_eq!(merged.iter().map(|piece| piece.len()).max(), Some(1200));
         assert!(merged.len() < usual.len() / 2);
-        assert_eq!(merge_for_gpus(&usual, 150, 100), usual, "too few to share");
+        assert_eq!(merge_middle(&usual, 150, 100), usual, "too few to share");
     }
 
     #[test]

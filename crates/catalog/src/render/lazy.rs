@@ -1,0 +1,74 @@
+//! Pure: lazy videos, of which only the smallest rendition is rendered in advance.
+
+use std::slice;
+
+use protocol::cluster::format_level::FormatLevel;
+use protocol::id::VideoId;
+use protocol::job::Priority;
+use protocol::media::probe::Probe;
+use protocol::media::{Lazy, Rendition, VideoCodec};
+
+use super::generation::Generation;
+use crate::Catalog;
+use crate::context::Context;
+use crate::outcome::{Rejection, Reply};
+
+impl Generation {
+    /// The renditions that its own pieces contain.
+    pub fn up_front(&self) -> &[Rendition] {
+        match self.smallest_rendition() {
+            Some(smallest) if *self.is_lazy => slice::from_ref(smallest),
+            _ => &self.renditions,
+        }
+    }
+
+    /// The smallest H.264 rendition that has every frame.
+    pub fn smallest_rendition(&self) -> Option<&Rendition> {
+        let mut renditions = self.renditions.iter();
+        renditions.rfind(|it| *it.codec == VideoCodec::H264 && it.step() == 1)
+    }
+}
+
+impl Catalog {
+    /// Whether the settings make `video` lazy, and its source allows it.
+    pub(crate) fn is_planned_lazily(&self, video: VideoId, probe: &Probe) -> bool {
+        let is_selected = match *self.settings.ladder.lazy {
+            Lazy::Never => false,
+            Lazy::InPlace => (self.video(video)).is_some_and(|video| video.in_place.is_some()),
+            Lazy::Always => true,
+        };
+        is_selected
+            && self.level() >= FormatLevel::THIRD
+            && probe.video.random_access
+            && !probe.is_audio()
+    }
+
+    /// Starts a generation with all renditions. It replaces the lazy one when it is published.
+    pub(crate) fn render_all_renditions(
+        &mut self,
+        context: &mut Context,
+        id: VideoId,
+    ) -> Result<Reply, Rejection> {
+        let mut video = self.video_or_refuse(id)?;
+        let not_ready = || Rejection::WrongState {
+            what: format!("video {id}"),
+            state: "not ready".to_owned(),
+        };
+        let published = video.published.and_then(|id| self.generation(id));
+        let is_lazy = *published.ok_or_else(not_ready)?.is_lazy;
+        if !is_lazy || (video.building.is_some() && video.failure.is_none()) {
+            return Ok(Reply::Already);
+        }
+        let probe = video.probe.as_deref().ok_or_else(not_ready)?;
+        let generation = self
+            .plan_as(context.generation_id(), id, context.at, probe, false)
+            .map_err(|_| not_ready())?;
+        if let Some(failed) = video.building.replace(generation.id) {
+            self.retire_generation(context, failed);
+        }
+        video.failure = None;
+        self.queue_generation(context, generation, Priority::default());
+        self.put_video(context, video);
+        Ok(Reply::Done)
+    }
+}
