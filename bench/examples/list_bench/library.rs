@@ -122,6 +122,8 @@ fn generation(video: &Video) -> Generation {
         units: units.chain([Unit::Stills]).map(published).collect(),
         stage: Stage::Published,
         has_subtitles: false,
+        source: Since(None),
+        is_lazy: Since(false),
     }
 }
 

@@ -1,8 +1,9 @@
 //! The leader's scheduler loop: reads the catalogue, plans, and proposes the decisions.
 //!
-//! A late wake-up only adds latency, since every round examines the whole state.
+//! A late wake-up only adds latency, since every round examines the whole state. A segment that a
+//! viewer is waiting for is placed between rounds, from a much smaller view.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,15 +12,16 @@ use catalog::access::caller::Caller;
 use futures::future::BoxFuture;
 use futures::{StreamExt, stream};
 use protocol::cluster::node_status::StatusReport;
-use protocol::id::NodeId;
+use protocol::id::{JobId, NodeId};
 use protocol::time::{Span, Timestamp};
 use tokio::sync::watch;
-use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
+use tokio::time::{Instant, MissedTickBehavior, interval, timeout_at};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
 use catalog::Command;
-use catalog::render::scheduler::{Decision, History, View};
+use catalog::render::job::Class;
+use catalog::render::scheduler::{Decision, History, View, plan_assignments};
 
 use super::{Clock, Error, Handle};
 
@@ -62,6 +64,8 @@ pub struct Service {
     /// Time of the last round, on the local clock and in the catalogue's time.
     last_round: (Timestamp, Timestamp),
     history: History,
+    /// The queued jobs of requested segments that have been tried already.
+    requested: BTreeSet<JobId>,
 }
 
 impl fmt::Debug for Service {
@@ -77,6 +81,7 @@ impl Service {
             leading_since: None,
             last_round: (Timestamp::default(), Timestamp::default()),
             history: History::default(),
+            requested: BTreeSet::new(),
         }
     }
 
@@ -100,6 +105,7 @@ impl Service {
             }
             // Changes from here on trigger another round.
             changes.mark_unchanged();
+            self.place_requested().await;
             let began = Instant::now();
             if self.options.catalog.is_leader() {
                 match self.round().await {
@@ -113,7 +119,42 @@ impl Service {
                 self.history = History::default();
             }
             let (least, most) = PAUSE;
-            sleep((began.elapsed() * 4).clamp(least, most)).await;
+            let until = Instant::now() + (began.elapsed() * 4).clamp(least, most);
+            // A clone, so that the changes during the pause still trigger the next round.
+            let mut during_pause = changes.clone();
+            while Instant::now() < until
+                && matches!(timeout_at(until, during_pause.changed()).await, Ok(Ok(())))
+            {
+                self.place_requested().await;
+            }
+        }
+    }
+
+    /// Places the on-demand jobs at once if a segment has been requested since the last call.
+    ///
+    /// It skips the read barrier of a full round: this leader has had one, and `apply` refuses an
+    /// outdated assignment.
+    async fn place_requested(&mut self) {
+        let catalog = &self.options.catalog;
+        let Some(since) = self.leading_since.filter(|_| catalog.is_leader()) else {
+            return;
+        };
+        let requested: BTreeSet<JobId> = catalog.read(|catalog| {
+            let jobs = catalog.waiting_jobs(Class::Requested, usize::MAX);
+            jobs.map(|job| job.id).collect()
+        });
+        let is_new = !requested.is_subset(&self.requested);
+        self.requested = requested;
+        if !is_new {
+            return;
+        }
+        let now = catalog.now();
+        let reports = Arc::clone(&self.options.statuses.borrow());
+        let reports = date(reports, (self.options.clock)(), now);
+        let mut view = catalog.read(|catalog| View::of_on_demand(catalog, &reports, now));
+        view.leader_since = now - Span::from_millis(millis(since.elapsed()));
+        if let Err(error) = propose_all(catalog, plan_assignments(&view, now)).await {
+            debug!(%error, "cannot place requested segments before the next round");
         }
     }
 
@@ -141,14 +182,7 @@ impl Service {
         // Derive the start of this leadership from the elapsed time, because the catalogue's time
         // may jump once the other nodes' clocks are known.
         view.leader_since = now - Span::from_millis(millis(leading));
-        let decisions = stream::iter(self.history.plan(view, now));
-        let mut proposed = decisions
-            .map(|decision| propose(catalog, decision))
-            .buffer_unordered(AT_ONCE);
-        while let Some(result) = proposed.next().await {
-            result?;
-        }
-        Ok(())
+        propose_all(catalog, self.history.plan(view, now)).await
     }
 }
 
@@ -164,6 +198,16 @@ pub fn date(mut reports: Reports, own: Timestamp, now: Timestamp) -> Reports {
 
 fn millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
+}
+
+async fn propose_all(catalog: &Handle, decisions: Vec<Decision>) -> Result<(), Error> {
+    let mut proposed = stream::iter(decisions)
+        .map(|decision| propose(catalog, decision))
+        .buffer_unordered(AT_ONCE);
+    while let Some(result) = proposed.next().await {
+        result?;
+    }
+    Ok(())
 }
 
 async fn propose(catalog: &Handle, decision: Decision) -> Result<(), Error> {
@@ -189,7 +233,8 @@ mod tests {
     use std::sync::atomic::{AtomicI64, Ordering};
 
     use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only};
-    use protocol::id::{BlobHash, JobId, UploadId, VideoId};
+    use protocol::id::{BlobHash, UploadId, VideoId};
+    use tokio::time::sleep;
 
     use catalog::cluster::format_level::RaiseLevel;
     use catalog::cluster::node::Node;

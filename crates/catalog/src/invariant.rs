@@ -11,6 +11,7 @@ use crate::cluster::node::Role;
 use crate::library::video::Status;
 use crate::render::generation::{Generation, Stage, UnitState};
 use crate::render::job::{Kind, Phase, State};
+use crate::render::on_demand::{self, OnDemand, Stream};
 
 /// A violated invariant and the record concerned.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -217,6 +218,10 @@ fn generations_are_consistent(catalog: &Catalog, found: &mut Violations) {
             proxy_file_is_consistent(catalog, generation, found);
             continue;
         }
+        if let Some(source) = generation.on_demand() {
+            on_demand_render_is_consistent(catalog, generation, source, found);
+            continue;
+        }
         let video = catalog.video(generation.video);
         let pointed_to = match generation.stage {
             Stage::Building => video.is_some_and(|video| video.building == Some(id)),
@@ -240,6 +245,65 @@ fn generations_are_consistent(catalog: &Catalog, found: &mut Violations) {
         if generation.stage != Stage::Retired {
             units_and_jobs_agree(catalog, generation, found);
         }
+    }
+}
+
+fn on_demand_render_is_consistent(
+    catalog: &Catalog,
+    render: &Generation,
+    source: &OnDemand,
+    found: &mut Violations,
+) {
+    let id = render.id;
+    if render.stage == Stage::Retired {
+        return;
+    }
+    let parent = catalog.generation(source.parent).filter(|parent| {
+        parent.video == render.video
+            && catalog.renders_on_demand(parent)
+            && (parent.stage == Stage::Building || *parent.is_lazy)
+    });
+    let video = catalog.video(render.video);
+    let Some((parent, probe)) = parent.zip(video.and_then(|video| video.probe.as_deref())) else {
+        found.require(
+            false,
+            "an on-demand render's parent is unfinished or lazy",
+            id,
+        );
+        return;
+    };
+    let all = on_demand::segments(parent, probe, source.stream);
+    let own = all.get(source.segments.start as usize..source.segments.end as usize);
+    let frames = own.and_then(|own| {
+        let (start, end) = (own.first()?.start, own.last()?.end);
+        Some(FrameRange { start, end })
+    });
+    let (unit, pieces) = match source.stream {
+        Stream::Video(_) => (Unit::Piece(0), &render.pieces),
+        Stream::Audio => (Unit::Audio(0), &render.sound),
+    };
+    found.require(
+        render.units.keys().eq([&unit]) && frames.is_some_and(|frames| *pieces == [frames]),
+        "an on-demand render is one unit with the frames of its segments",
+        id,
+    );
+    found.require(
+        source.segments.clone().all(|segment| {
+            let covering = catalog.on_demand_render(source.parent, source.stream, segment);
+            covering.is_some_and(|covering| covering.id == id)
+        }),
+        "on-demand renders don't overlap",
+        id,
+    );
+    let is_active = render.stage == Stage::Building && source.failure.is_none();
+    found.require(
+        render.is_whole() == (render.stage == Stage::Published)
+            && catalog.job_of_render(render).is_some() == is_active,
+        "an on-demand render has a job until its unit is published or given up",
+        id,
+    );
+    if is_active {
+        units_and_jobs_agree(catalog, render, found);
     }
 }
 
@@ -508,6 +572,13 @@ fn jobs_are_consistent(catalog: &Catalog, found: &mut Violations) {
     for job in catalog.jobs() {
         let video = catalog.video(job.video);
         found.require(video.is_some(), "a job has a video", job.id);
+        let is_stopped = matches!(job.state, State::Failed | State::Cancelled);
+        found.require(
+            job.is_on_demand() == catalog.on_demand_of_job(job).is_some()
+                && !(job.is_on_demand() && is_stopped),
+            "exactly the jobs of on-demand renders are urgent, and they never stay failed",
+            job.id,
+        );
         if let Kind::Unit { generation, .. } = job.kind {
             found.require(
                 (catalog.generation(generation)).is_some_and(|g| g.stage != Stage::Retired),
@@ -554,7 +625,8 @@ fn unfinished_videos_have_work(catalog: &Catalog, found: &mut Violations) {
                 }
             )
         };
-        let mut jobs = (catalog.jobs_of_video(video.id)).filter(|job| !alone(job.kind));
+        let mut jobs =
+            (catalog.jobs_of_video(video.id)).filter(|job| !alone(job.kind) && !job.is_on_demand());
         let busy = jobs.any(|job| matches!(job.state, State::Waiting | State::Running { .. }));
         let holds = match video.status {
             Status::Uploading | Status::Failed | Status::Kept => !busy,

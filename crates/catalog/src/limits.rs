@@ -32,8 +32,8 @@ const NOTE_MAX_BYTES: usize = 200;
 /// Maximum number of entry points (frames at which a segment can start) in a probe result. The
 /// whole result must fit into one command.
 const ENTRIES_MAX: usize = 10_000;
-/// Largest encoded size of an entry point.
-const ENTRY_BYTES: usize = 5;
+/// A probe result has room for one entry point less per this many bytes of seek index.
+const INDEX_BYTES_PER_ENTRY: usize = 4;
 /// Maximum number of subtitle tracks that are reported.
 const SUBTITLES_MAX: usize = 32;
 /// Maximum length of short names, such as codec names.
@@ -135,8 +135,7 @@ pub fn fit_into_command(probe: &mut Probe, level: FormatLevel) {
     *probe = bounded_probe(probe.clone());
     probe.limit_to(level);
     let entries = std::mem::take(&mut probe.web.entries);
-    // The entry points share their space with the seek index.
-    let room = ENTRIES_MAX - probe.found.seeking.index.len().div_ceil(ENTRY_BYTES);
+    let room = ENTRIES_MAX - probe.found.seeking.index.len() / INDEX_BYTES_PER_ENTRY;
     let step = entries.len().div_ceil(room).max(1);
     probe.web.entries = entries.into_iter().step_by(step).collect();
     probe.subtitles.truncate(SUBTITLES_MAX);

@@ -167,6 +167,32 @@ impl<'a> Chooser<'a> {
         Some((slot, speeds.has_measurements))
     }
 
+    /// Estimates an on-demand job on every processor that can take it, now or once the node is below
+    /// its limit for such jobs.
+    pub(super) fn on_demand_slots(
+        &mut self,
+        loads: &BTreeMap<NodeId, Load>,
+        job: &'a WaitingJob,
+    ) -> Vec<Candidate<'a>> {
+        let speeds = self.speeds_for(loads, job);
+        let estimator = Estimator {
+            families: None,
+            ..self.estimator(job, &speeds)
+        };
+        let mut slots = Vec::new();
+        for (index, &node) in self.nodes.iter().enumerate() {
+            let load = load_of(loads, node);
+            let obstacle = self.rules.obstacle(node, load, job, Processor::Cpu);
+            if matches!(obstacle, None | Some(Obstacle::SlotsBusy { .. })) {
+                let processors = [Processor::Cpu, Processor::Gpu].into_iter();
+                let offered = processors.filter(|processor| node.offers(*processor, job));
+                slots.extend(offered.map(|it| estimator.on_demand(node, index, it, load)));
+            }
+        }
+        slots.retain(|slot| estimator.allows(slot));
+        slots
+    }
+
     /// One of the node's own slots, for a job that is placed there whatever its speed.
     pub(super) fn own_slot(
         &mut self,
@@ -202,7 +228,7 @@ impl<'a> Chooser<'a> {
         if job.workload.is_none() || node.has_unreported_gpu() {
             return None;
         }
-        if job.work == Work::Piece {
+        if job.work == Work::Piece && !job.class.is_on_demand() {
             let families = self.families.entry(job.video).or_default();
             families.insert(node.family(processor));
         }
@@ -299,7 +325,7 @@ fn key_of(job: &WaitingJob) -> JobKey<'_> {
 
 impl Candidate<'_> {
     /// The lowest is best.
-    fn rank(&self) -> (u64, u64, NodeId, Processor) {
+    pub(super) fn rank(&self) -> (u64, u64, NodeId, Processor) {
         (self.cost(), self.share, self.node.id, self.processor)
     }
 
@@ -312,7 +338,7 @@ impl Candidate<'_> {
         self.ms.saturating_mul(percent)
     }
 
-    fn estimate(&self) -> Estimate {
+    pub(super) fn estimate(&self) -> Estimate {
         Estimate {
             node: self.node.id,
             processor: self.processor,
@@ -352,6 +378,26 @@ impl Estimator<'_> {
             share,
             ms: self.transfers.ms(node).saturating_add(slowed_ms),
         }
+    }
+
+    /// An on-demand job, which shares the processor mostly with the node's other on-demand jobs. A
+    /// requested piece uses all the node's threads.
+    fn on_demand<'a>(
+        &self,
+        node: &'a NodeView,
+        index: usize,
+        processor: Processor,
+        load: Load,
+    ) -> Candidate<'a> {
+        let mut slot = self.on(node, index, processor, load.on(processor));
+        let transfer_ms = self.transfers.ms(node);
+        let (slots, is_requested) = (node.slots_of(processor), self.job.class == Class::Requested);
+        let rivals = load.requested + if is_requested { 0 } else { load.prefetch };
+        let uses_all = is_requested && self.job.work == Work::Piece && processor == Processor::Cpu;
+        let shares = if uses_all { rivals + 1 } else { rivals + slots };
+        let own_ms = (slot.ms - transfer_ms).saturating_mul(shares.into());
+        slot.ms = transfer_ms.saturating_add(own_ms / u64::from(slots.max(1)));
+        slot
     }
 
     /// Whether `slot` should fetch the original for the job.

@@ -1,6 +1,7 @@
 //! Pure: estimates how many workers each pool could use, for a farm manager to scale it.
 //!
-//! Pools are judged separately: a job that two pools can run counts towards both.
+//! Pools are judged separately: a job that two pools can run counts towards both. On-demand renders
+//! don't count, because they finish before a new worker could start.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +11,7 @@ use protocol::time::Timestamp;
 
 use super::obstacle::{Rules, standing_obstacle};
 use super::pool::{self, Samples};
-use super::view::{Load, NodeView, View};
+use super::view::{NodeView, View};
 use crate::Catalog;
 use crate::cluster::pool::Pool;
 use crate::render::job::Class;
@@ -110,7 +111,7 @@ impl Backlog {
 /// The number of workers that a pool needs to start `jobs` in addition to its running ones.
 fn workers_for(rules: Rules<'_>, pool: usize, jobs: u64) -> u64 {
     let workers = || (rules.view.nodes.values()).filter(|node| node.pool == Some(pool));
-    let busy = || workers().filter(|node| node.load != Load::default());
+    let busy = || workers().filter(|node| node.load.total() + node.load.gpu > 0);
     let free: u64 = busy().map(|node| free_slots(node, rules.now)).sum();
     // A worker has no slots until it has announced itself.
     let announced = || workers().filter(|node| node.slots > 0);

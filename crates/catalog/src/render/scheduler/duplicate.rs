@@ -42,7 +42,10 @@ pub(super) fn is_eligible(view: &View, job: &RunningJob, kind: Kind, now: Timest
         }
     ) && !job.node.is_pool_worker();
     let is_judged = !is_streamed && now.since(job.started_at) >= JUDGED_AFTER;
-    !view.duplicates.contains_key(&job.id) && (is_judged || is_suspended(view, job))
+    // An on-demand render is too short to be judged, and leaves a paused node by itself.
+    !job.class.is_on_demand()
+        && !view.duplicates.contains_key(&job.id)
+        && (is_judged || is_suspended(view, job))
 }
 
 /// Whether the attempt's node is paused and keeps its jobs. A node on hold hands them back.

@@ -7,8 +7,8 @@ use crate::render::plan::{audio_encoded_frames, has_independent_audio};
 use protocol::cluster::format_level::FormatLevel;
 use protocol::cluster::throughput::{Product, SourceKind};
 use protocol::job::Unit;
-use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
+use protocol::media::{FrameRange, Rendition};
 
 /// Size of a result with a few images or none.
 const SMALL_BYTES: u64 = 16 << 20;
@@ -18,6 +18,8 @@ const INDEX_BYTES: u64 = 16 << 20;
 const SMALL_MEGAPIXELS: u64 = 200;
 /// Cost of a second of audio, in equivalent megapixels.
 const AUDIO_MEGAPIXELS_PER_S: u64 = 1;
+/// The approximate share of decoding in the time for a whole ladder.
+const DECODING_PERCENT: u64 = 40;
 
 /// The kind and amount of work in a job whose speed is measured.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -56,7 +58,7 @@ pub fn result_bytes(catalog: &Catalog, job: &Job) -> u64 {
     };
     let (kbps, ns) = match unit {
         Unit::Piece(_) => {
-            let renditions = generation.renditions.iter();
+            let renditions = generation.up_front().iter();
             let kbps = renditions.map(|r| u64::from(r.video_kbps)).sum();
             let rate = probe.video.frame_rate;
             (kbps, rate.frame_to_ns(frames_of(generation, unit)))
@@ -89,7 +91,7 @@ pub(super) fn source_bytes(catalog: &Catalog, job: &Job, size_bytes: u64) -> u64
         return size_bytes;
     };
     let probe = catalog.video(job.video).and_then(|v| v.probe.as_deref());
-    let Some(probe) = probe.filter(|probe| probe.has_sample_index()) else {
+    let Some(probe) = probe.filter(|probe| probe.is_read_in_parts()) else {
         return size_bytes;
     };
     // Nodes fetch the whole file for each piece at format level 1, and for cumulative audio.
@@ -132,9 +134,17 @@ pub(super) fn megapixels(catalog: &Catalog, job: &Job) -> u64 {
     let size = |width: u32, height: u32| u64::from(width) * u64::from(height);
     let pixels = match unit {
         Unit::Piece(_) => {
-            let renditions = generation.renditions.iter();
-            let pixels = renditions.map(|r| size(r.resolution.width, r.resolution.height));
-            pixels.sum()
+            let pixels = |renditions: &[Rendition]| -> u64 {
+                let sizes = renditions.iter().map(|rendition| rendition.resolution);
+                sizes.map(|it| size(it.width, it.height)).sum()
+            };
+            let parent = generation
+                .on_demand()
+                .and_then(|it| catalog.generation(it.parent));
+            let ladder = parent.map_or(&generation.renditions, |parent| &parent.renditions);
+            // Speeds are measured for whole ladders. Fewer renditions need the same decoding.
+            let encoding = pixels(generation.up_front()) * (100 - DECODING_PERCENT);
+            (encoding + pixels(ladder) * DECODING_PERCENT) / 100
         }
         Unit::Clip | Unit::Proxy => probe.map_or(0, |probe| {
             size(probe.video.display.width, probe.video.display.height)

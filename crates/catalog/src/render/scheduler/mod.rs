@@ -20,6 +20,7 @@ pub mod estimate;
 mod history;
 pub mod lease;
 mod obstacle;
+mod on_demand;
 mod open_slots;
 pub mod placement;
 mod pool;
@@ -44,6 +45,7 @@ use crate::cluster::pool::{Departure, PoolCommand};
 use crate::render::job::Placement;
 pub use history::History;
 use obstacle::Rules;
+pub use on_demand::{OnDemandView, on_demand_obstacle};
 use placement::Planned;
 pub use publishing::{playlist_writer, unpublished_because};
 pub use reason::{Forecast, placed_because, waiting_because};
@@ -175,7 +177,7 @@ pub fn plan(view: &View, now: Timestamp) -> Vec<Decision> {
         } else if job.is_forbidden {
             "its pool is no longer allowed to render the video".to_owned()
         } else {
-            return None;
+            on_demand::release_reason(rules, job)?.to_owned()
         };
         Some(Decision::release(view, job, reason))
     });
@@ -190,17 +192,25 @@ pub fn plan(view: &View, now: Timestamp) -> Vec<Decision> {
     if decisions.is_empty() && assigned.is_empty() {
         return duplicate::plan(rules, loads);
     }
-    decisions.extend(
-        assigned
-            .into_iter()
-            .map(|(job, node, placement)| Decision::Assign {
-                job,
-                node,
-                lease_until: now + view.lease,
-                placement,
-            }),
-    );
+    decisions.extend(assignments(assigned, now + view.lease));
     decisions
+}
+
+/// Returns only the assignments of [`plan`], for a view from [`View::of_on_demand`].
+pub fn plan_assignments(view: &View, now: Timestamp) -> Vec<Decision> {
+    assignments(dry_run(Rules::new(view, now)).assigned, now + view.lease).collect()
+}
+
+fn assignments(
+    assigned: Vec<(JobId, NodeId, Option<Placement>)>,
+    lease_until: Timestamp,
+) -> impl Iterator<Item = Decision> {
+    (assigned.into_iter()).map(move |(job, node, placement)| Decision::Assign {
+        job,
+        node,
+        lease_until,
+        placement,
+    })
 }
 
 fn dry_run(rules: Rules<'_>) -> Planned {

@@ -133,8 +133,10 @@ impl<'a> Rules<'a> {
         let elsewhere = |or_barred: bool| {
             let mut others = self.view.nodes.values().filter(|other| other.id != node.id);
             others.any(|other| {
+                // A viewer can't wait for a node to restart.
+                let is_awaited = !job.class.is_on_demand() && self.returns_soon(other);
                 (or_barred || !other.barred.contains_key(&job.work))
-                    && (self.lasting_obstacle(other, job).is_none() || self.returns_soon(other))
+                    && (self.lasting_obstacle(other, job).is_none() || is_awaited)
             })
         };
         let bar = node.barred.get(&job.work);
@@ -263,6 +265,14 @@ pub(super) fn busy_obstacle(
     class: Class,
     processor: Processor,
 ) -> Option<Obstacle> {
+    if let Some(slots) = class.on_demand_limit(node.slots.into()) {
+        let busy = if class == Class::Requested {
+            load.requested
+        } else {
+            load.prefetch
+        };
+        return (busy >= slots).then_some(Obstacle::SlotsBusy { busy, slots });
+    }
     let slots = node.slots_of(processor);
     if processor == Processor::Gpu {
         let busy = load.gpu;

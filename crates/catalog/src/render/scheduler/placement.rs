@@ -1,5 +1,7 @@
 //! Pure: takes queued jobs in a fair order, and places them within the limits of each node.
 //!
+//! On-demand renders are placed first, by [`on_demand`], and don't count here.
+//!
 //! GPUs have their own slots, and the limits below apply only to a node's other slots.
 //!
 //! Light jobs can run alongside a node's renders: audio can exceed the node's slots by one, and a
@@ -22,6 +24,7 @@ use protocol::job::Priority;
 
 use super::choice::{Choice, Chooser, Wait};
 use super::obstacle::{Rules, busy_obstacle, disk_obstacle, load_of, standing_obstacle};
+use super::on_demand;
 use super::view::{Load, NodeView, Project, View, WaitingJob};
 use crate::render::job::{Class, Placement, Work};
 
@@ -54,7 +57,8 @@ pub(super) fn assign(rules: Rules<'_>, loads: BTreeMap<NodeId, Load>) -> Planned
             loads,
         },
     };
-    for job in view.attempts() {
+    on_demand::assign(rules, &mut round.chooser, &mut round.planned);
+    for job in view.attempts().filter(|job| !job.class.is_on_demand()) {
         round.running.add(job.video, job.project);
     }
     let mut waiting: Vec<&WaitingJob> = (view.waiting.values())

@@ -1,6 +1,7 @@
 //! Pure: the scheduler's input as plain data: queued jobs, running jobs, nodes and uploads.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use protocol::cluster::format_level::FormatLevel;
 use protocol::cluster::node_status::{Hold, PauseReason, StatusReport};
@@ -15,7 +16,7 @@ use protocol::worker::Encoder;
 
 use super::avoidance::{self, Bar};
 use super::estimate::{self, Workload};
-use super::{duplicate, pool};
+use super::{OnDemandView, duplicate, pool};
 use crate::Catalog;
 use crate::access::users::SHARE_DEFAULT;
 use crate::cluster::node::{Node, Role};
@@ -63,6 +64,7 @@ pub struct View {
     pub shares: BTreeMap<ProjectId, u32>,
     /// The encoder families of the running and finished pieces of videos that have queued pieces.
     pub families: BTreeMap<VideoId, BTreeSet<EncoderFamily>>,
+    pub on_demand: OnDemandView,
 }
 
 /// A job waiting to be assigned.
@@ -262,6 +264,9 @@ pub struct Load {
     pub bulk: u32,
     /// Jobs in GPU slots. They are not counted in their class.
     pub gpu: u32,
+    /// On-demand jobs on any processor. They use no slot.
+    pub requested: u32,
+    pub prefetch: u32,
     pub result_bytes: u64,
 }
 
@@ -308,6 +313,8 @@ impl Load {
 
     fn of(&mut self, class: Class, processor: Processor) -> &mut u32 {
         match class {
+            Class::Requested => &mut self.requested,
+            Class::Prefetch => &mut self.prefetch,
             _ if processor == Processor::Gpu => &mut self.gpu,
             Class::Interactive => &mut self.interactive,
             Class::Sound => &mut self.sound,
@@ -324,7 +331,12 @@ const CORE_MEGAPIXELS_PER_S: u64 = 90;
 const HARDWARE_GAIN: u64 = 4;
 
 impl NodeView {
-    fn of(node: &Node, report: Option<&StatusReport>, level: FormatLevel, now: Timestamp) -> Self {
+    pub(super) fn of(
+        node: &Node,
+        report: Option<&StatusReport>,
+        level: FormatLevel,
+        now: Timestamp,
+    ) -> Self {
         // Below format level 3, an assignment can't name a processor, and older nodes would always
         // seem able to publish.
         let measured = report.filter(|_| level >= FormatLevel::THIRD);
@@ -429,11 +441,13 @@ impl View {
             // Always include the pieces that viewers have requested, even if they are beyond the
             // `WAITING_MAX` limit.
             .chain(catalog.wanted_jobs(now))
+            .chain(queued_on_demand(catalog))
             .map(|job| (job.id, describe(job)))
             .collect();
         for job in pool::hidden_jobs(catalog, &view, now) {
             view.waiting.insert(job.id, describe(job));
         }
+        view.on_demand = OnDemandView::of(catalog, &view);
         view.families = families(catalog, &view.nodes, &view.waiting);
         if catalog.level() >= FormatLevel::THIRD {
             view.duplicable = (view.running.values())
@@ -471,6 +485,21 @@ impl View {
                 opened_at: upload.opened_at,
             })
             .collect();
+        view
+    }
+
+    /// Builds a view whose only queued jobs are the on-demand renders. Its cost doesn't depend on the
+    /// length of the other queues.
+    pub fn of_on_demand(
+        catalog: &Catalog,
+        vitals: &BTreeMap<NodeId, StatusReport>,
+        now: Timestamp,
+    ) -> Self {
+        let mut view = Self::of_nodes(catalog, vitals, now);
+        view.waiting = queued_on_demand(catalog)
+            .map(|job| (job.id, WaitingJob::of(catalog, job, &BTreeSet::new(), now)))
+            .collect();
+        view.on_demand = OnDemandView::of(catalog, &view);
         view
     }
 
@@ -538,7 +567,7 @@ impl View {
             id: job.id,
             video: job.video,
             project: Project::of(catalog, job.video),
-            class: job.kind.class(),
+            class: job.class(),
             node,
             epoch: job.epoch,
             lease_until,
@@ -606,7 +635,7 @@ impl WaitingJob {
             video: job.video,
             video_created_at: created_at.unwrap_or(job.created_at),
             created_at: job.created_at,
-            class: job.kind.class(),
+            class: job.class(),
             work: job.kind.work(),
             result_bytes: estimate::result_bytes(catalog, job),
             source_bytes: video.map_or(0, |video| {
@@ -637,6 +666,12 @@ impl WaitingJob {
     }
 }
 
+/// All queued on-demand jobs. The catalogue limits their number.
+fn queued_on_demand(catalog: &Catalog) -> impl Iterator<Item = &Arc<Job>> {
+    let classes = [Class::Requested, Class::Prefetch].into_iter();
+    classes.flat_map(|class| catalog.waiting_jobs(class, usize::MAX))
+}
+
 /// Whether pool workers can connect to `node`, and it can check their permissions.
 fn serves_pools(node: &Node) -> bool {
     !*node.no_replica && !node.address.is_empty()
@@ -661,7 +696,7 @@ fn encodes_av1(catalog: &Catalog, job: &Job) -> bool {
         return false;
     };
     catalog.generation(generation).is_some_and(|generation| {
-        let mut renditions = generation.renditions.iter();
+        let mut renditions = generation.up_front().iter();
         renditions.any(|rendition| *rendition.codec == VideoCodec::Av1)
     })
 }
@@ -679,7 +714,7 @@ fn families(
         Kind::Unit {
             generation,
             unit: Unit::Piece(_),
-        } => Some(generation),
+        } if !job.is_on_demand() => Some(generation),
         _ => None,
     };
     let generations: BTreeMap<VideoId, GenerationId> = (waiting.values())
