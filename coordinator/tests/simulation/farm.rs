@@ -96,7 +96,7 @@ async fn run(workers: u64, jobs: u64) -> Latencies {
 }
 
 /// Uploads a video to a follower, so that it isn't lost with the leader.
-async fn upload(cluster: &Cluster, number: u64) {
+pub async fn upload(cluster: &Cluster, number: u64) {
     let (upload, video) = (world::upload_id(number), world::video_id(number));
     let leader = leader_of(cluster).await.handle.node();
     let others = cluster.running();
@@ -118,7 +118,7 @@ async fn upload(cluster: &Cluster, number: u64) {
 }
 
 /// Finishes a video's probe job immediately, reporting a long video.
-async fn probe(cluster: &Cluster, number: u64) {
+pub async fn probe(cluster: &Cluster, number: u64) {
     let node = NodeId(1);
     let is_probe = |job: &&std::sync::Arc<Job>| job.kind == Kind::Probe;
     loop {

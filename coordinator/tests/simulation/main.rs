@@ -14,6 +14,7 @@ mod farm;
 mod faults;
 mod history;
 mod net;
+mod on_demand;
 mod permissions;
 mod pool;
 mod random;

@@ -6,7 +6,8 @@ use catalog::{Command, Request};
 use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::codec;
 use protocol::id::{JobId, NodeId};
-use protocol::media::probe::{Keyframes, Recording, SubtitleTrack};
+use protocol::media::probe::{Keyframes, Probe, Recording, Seeking, SubtitleTrack};
+use protocol::media::probe_check;
 use testkit::world::{at_ms, probe};
 
 #[test]
@@ -38,6 +39,30 @@ fn any_probe_result_fits_into_a_command() {
     assert_eq!(reported.found.recording, facts.found.recording);
     fit_into_command(&mut reported, FormatLevel::FIRST);
     assert_eq!(reported.web.entries.len(), 8192);
+    assert_fits(reported, FormatLevel::FIRST);
+
+    facts.found.seeking.index = vec![7; Seeking::INDEX_MAX_BYTES];
+    fit_into_command(&mut facts, FormatLevel::THIRD);
+    assert_eq!(facts.found.seeking.index.len(), Seeking::INDEX_MAX_BYTES);
+    assert_fits(facts, FormatLevel::THIRD);
+}
+
+#[test]
+fn an_oversized_seek_index_is_refused_or_dropped() {
+    let mut facts = probe(1920, 1080, 1501, true);
+    facts.found.seeking = Since(Seeking {
+        video: true,
+        audio: true,
+        index: vec![7; Seeking::INDEX_MAX_BYTES + 1],
+    });
+    let refusal = probe_check::check(&facts).unwrap_err();
+    assert_eq!(refusal, "the seek index is implausible");
+    fit_into_command(&mut facts, FormatLevel::THIRD);
+    assert_eq!(*facts.found.seeking, Seeking::default());
+    assert!(!facts.video.random_access);
+}
+
+fn assert_fits(probe: Probe, level: FormatLevel) {
     let request = Request {
         by: Since::default(),
         id: None,
@@ -46,9 +71,9 @@ fn any_probe_result_fits_into_a_command() {
             job: JobId::derived(at_ms(0), 1, 1),
             epoch: 1,
             node: NodeId(1),
-            result: JobResult::Probe(Box::new(reported)),
+            result: JobResult::Probe(Box::new(probe)),
         }),
     };
-    let size = codec::encode(&request).expect("small").len();
+    let size = codec::encode_at(level, &request).expect("small").len();
     assert!(size < 63 << 10, "{size} bytes");
 }

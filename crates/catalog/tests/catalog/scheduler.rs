@@ -75,7 +75,7 @@ pub(crate) fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
         work: match class {
             Class::Interactive => Work::Stills,
             Class::Sound => Work::Audio,
-            Class::Bulk => Work::Piece,
+            Class::Bulk | Class::Requested | Class::Prefetch => Work::Piece,
         },
         result_bytes: 0,
         source_bytes: 0,
@@ -183,6 +183,8 @@ pub(crate) fn carried_out(mut view: View, decisions: &[Decision], now: Timestamp
 
 fn count(load: &mut Load, class: Class, by: i32) {
     let count = match class {
+        Class::Requested => &mut load.requested,
+        Class::Prefetch => &mut load.prefetch,
         Class::Interactive => &mut load.interactive,
         Class::Sound => &mut load.sound,
         Class::Bulk => &mut load.bulk,

@@ -74,6 +74,7 @@ use testkit::world::{
 mod audio_sync;
 mod colour_transforms;
 mod in_place;
+mod on_demand;
 mod placement;
 mod pools;
 mod reviews;
@@ -221,6 +222,8 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             DeliveryCommand::AddKey(_) => "delivery_add_key",
             DeliveryCommand::WantUnit(_) => "delivery_want_unit",
             DeliveryCommand::LoseGeneration { .. } => "delivery_lose_generation",
+            DeliveryCommand::RequestSegment(_) => "delivery_request_segment",
+            DeliveryCommand::RenderAllRenditions(_) => "delivery_render_all_renditions",
         },
         Command::Card(command) => match command {
             CardCommand::File(_) => "card_file",
@@ -343,7 +346,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 138;
+const COMMANDS: usize = 140;
 
 fn person_id() -> PersonId {
     PersonId::derived(at_ms(0), 1, 11)
@@ -1036,13 +1039,13 @@ fn rendition() -> Rendition {
     }
 }
 
-fn records() -> Vec<(&'static str, Record)> {
+fn generation() -> Generation {
     let rendered = UnitState::Rendered {
         node: NodeId(2),
         epoch: 3,
         totals: totals(),
     };
-    let generation = Generation {
+    Generation {
         id: generation_id(),
         video: video_id(3),
         created_at: at_ms(0),
@@ -1068,7 +1071,12 @@ fn records() -> Vec<(&'static str, Record)> {
         ]
         .into(),
         stage: Stage::Building,
-    };
+        source: Since::default(),
+        is_lazy: Since::default(),
+    }
+}
+
+fn records() -> Vec<(&'static str, Record)> {
     let job = |state| Job {
         id: job_id(),
         video: video_id(3),
@@ -1089,6 +1097,7 @@ fn records() -> Vec<(&'static str, Record)> {
         priority: Priority::Low,
         placement: Since::default(),
         duplicate: Since::default(),
+        urgency: Since::default(),
     };
     let running = State::Running {
         node: NodeId(2),
@@ -1121,7 +1130,7 @@ fn records() -> Vec<(&'static str, Record)> {
                 donor: Some(NodeId(3)),
             }),
         ),
-        ("generation", Record::Generation(generation)),
+        ("generation", Record::Generation(generation())),
         ("job_probe_waiting", Record::Job(probing)),
         ("job_running", Record::Job(job(running))),
         ("job_done", Record::Job(job(State::Done))),
@@ -1265,6 +1274,7 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.push(colour_transforms::command());
     commands.extend(safety::commands());
     commands.extend(pools::commands());
+    commands.extend(on_demand::commands());
     commands
 }
 
@@ -1311,7 +1321,8 @@ fn stored_bytes_never_change() {
     let records = records
         .chain(colour_transforms::records())
         .chain(safety::records())
-        .chain(pools::records());
+        .chain(pools::records())
+        .chain(on_demand::records());
     for (name, record) in records.chain(notes()) {
         golden.check(&format!("record_{name}"), &record);
     }

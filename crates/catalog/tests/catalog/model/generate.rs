@@ -226,6 +226,9 @@ impl Generator<'_> {
                 let generation = self.rng.pick(self.catalog.generations())?.id;
                 Command::Delivery(DeliveryCommand::LoseGeneration { generation })
             }
+            Command::Delivery(DeliveryCommand::RenderAllRenditions(_)) => {
+                Command::Delivery(DeliveryCommand::RenderAllRenditions(Only(self.video()?)))
+            }
             Command::SyncedSound(Only(AudioSyncCommand::Settle(settle))) => {
                 let (video, recording) = (self.video()?, self.video()?);
                 Command::SyncedSound(Only(AudioSyncCommand::Settle(DecideAudioMatch {
@@ -277,7 +280,9 @@ impl Generator<'_> {
             | Command::LoseUnit(_)
             | Command::PublishGeneration { .. }
             | Command::ForgetGeneration { .. }
-            | Command::Delivery(DeliveryCommand::WantUnit(_))
+            | Command::Delivery(
+                DeliveryCommand::WantUnit(_) | DeliveryCommand::RequestSegment(_),
+            )
             | Command::AuditCommand(Only(AuditCommand::Archived { .. }))
             | Command::SyncedSound(Only(AudioSyncCommand::Found(_)))
             | Command::InPlace(_)

@@ -1,0 +1,65 @@
+//! Samples of the commands and records of on-demand rendering.
+
+use catalog::Command;
+use catalog::playback::DeliveryCommand;
+use catalog::render::generation::Generation;
+use catalog::render::job::Job;
+use catalog::render::on_demand::{OnDemand, RequestSegment, Stream, Viewer};
+use catalog::snapshot::Record;
+use protocol::cluster::format_level::{Only, Since};
+use protocol::cluster::throughput::Processor;
+use protocol::failure::FailureClass;
+use protocol::id::NodeId;
+use protocol::worker::Urgency;
+use testkit::world::{at_ms, failure, video_id};
+
+pub(super) fn commands() -> [Command; 2] {
+    let request = RequestSegment {
+        generation: super::generation_id(),
+        stream: Stream::Audio,
+        segment: 300,
+        viewer: Viewer(1 << 40),
+        prefetch: 8,
+        abandoned: vec![7],
+    };
+    [
+        DeliveryCommand::RequestSegment(Only(request)),
+        DeliveryCommand::RenderAllRenditions(Only(video_id(3))),
+    ]
+    .map(Command::Delivery)
+}
+
+pub(super) fn records() -> Vec<(&'static str, Record)> {
+    let source = OnDemand {
+        parent: super::generation_id(),
+        stream: Stream::Video(2),
+        segments: 300..303,
+        viewer: Viewer(1 << 40),
+        is_shared: true,
+        rendered_on: Some((NodeId(2), Processor::Gpu)),
+        failure: Some((at_ms(5), failure(FailureClass::Crashed))),
+    };
+    let mut records = Vec::new();
+    for (name, record) in super::records() {
+        match record {
+            Record::Generation(generation) => {
+                let lazy = Generation {
+                    is_lazy: Since(true),
+                    ..generation.clone()
+                };
+                let render = Generation {
+                    source: Since(Some(Box::new(source.clone()))),
+                    ..generation
+                };
+                records.push(("generation_lazy", Record::Generation(lazy)));
+                records.push(("generation_on_demand", Record::Generation(render)));
+            }
+            Record::Job(job) if name == "job_running" => {
+                let urgency = Since(Urgency::Requested);
+                records.push(("job_requested", Record::Job(Job { urgency, ..job })));
+            }
+            _ => {}
+        }
+    }
+    records
+}
