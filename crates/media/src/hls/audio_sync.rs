@@ -54,6 +54,8 @@ pub enum File<'a> {
     Multivariant,
     /// Media playlist of this rendition of the recording.
     Media(&'a str),
+    /// As `Media`, to go with the video's full playlists.
+    Full(&'a str),
     /// An init segment, named by its path within the recording's generation folder.
     Init(&'a str),
     Segment(&'a str, Frames),
@@ -150,6 +152,7 @@ impl<'a> FileRequest<'a> {
             None if rest == names::PEAKS => File::Outlines,
             Some((track, OUTLINE)) => File::Outline(track),
             Some((track, names::MEDIA)) => File::Media(track),
+            Some((track, names::FULL)) => File::Full(track),
             Some((track, file)) if file.starts_with(SEGMENT) => {
                 File::Segment(track, Frames::parse(file)?)
             }
@@ -271,10 +274,13 @@ pub fn media(
     placed: RecordingOffset,
 ) -> Option<String> {
     let (target_s, ends) = cuts(video_playlist)?;
-    let lists = Lists {
-        target_s,
-        ending: Ending::Grown,
+    // All playlists of a video must have the same type (RFC 8216, 6.2.4).
+    let ending = if video_playlist.contains("#EXT-X-PLAYLIST-TYPE:VOD") {
+        Ending::Whole
+    } else {
+        Ending::Grown
     };
+    let lists = Lists { target_s, ending };
     let mut text = lists.head() + lists.start();
     let _ = writeln!(text, "#EXT-X-MAP:URI=\"{}\"", rendition.init());
     let mut clock = playlist::Clock::new(TIMESCALE.into());

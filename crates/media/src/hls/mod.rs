@@ -8,6 +8,8 @@
 
 pub mod audio_sync;
 mod codec;
+pub mod cut;
+pub mod full;
 mod language;
 pub mod manifest;
 pub mod names;

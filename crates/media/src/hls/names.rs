@@ -19,6 +19,9 @@ pub const MASTER: &str = "master.m3u8";
 /// The media playlist, in the folder of a rendition.
 pub const MEDIA: &str = "media.m3u8";
 
+/// The full playlist, in the folder of a rendition. Only nodes serve it.
+pub const FULL: &str = "full.m3u8";
+
 /// Indexes of the thumbnail sprites, in the folder of a generation.
 pub const SPRITES: &str = "sprites.json";
 pub const SPRITES_VTT: &str = "sprites.vtt";

@@ -2,8 +2,8 @@
 //!
 //! HLS addresses whole segments: the playlist of a subclip begins with the segment that contains
 //! its in point, and `EXT-X-START` gives the position within it. The player stops at the out point.
-//! Everything is derived from the manifests of one published generation, so a playlist never
-//! changes.
+//! Everything is derived from the manifests of one published generation, or from the plan of its
+//! full playlists.
 
 #![deny(
     clippy::disallowed_methods,
@@ -40,6 +40,8 @@ pub enum List<'a> {
     Multivariant,
     /// Media playlist of this rendition.
     Media(&'a str),
+    /// Media playlist of this rendition that consists of on-demand segments.
+    Full(&'a str),
     /// I-frame playlist of this rendition.
     Iframes(&'a str),
 }
@@ -64,6 +66,7 @@ impl<'a> FileRequest<'a> {
             None if rest == names::MASTER => List::Multivariant,
             Some((rendition, _)) if rendition.contains('/') => return None,
             Some((rendition, names::MEDIA)) => List::Media(rendition),
+            Some((rendition, names::FULL)) => List::Full(rendition),
             Some((rendition, names::IFRAMES)) => List::Iframes(rendition),
             _ => return None,
         };
@@ -79,7 +82,26 @@ pub fn playlist(
     manifests: &BTreeMap<Unit, Manifest>,
     asked: &FileRequest<'_>,
 ) -> Result<Option<String>, playlist::Error> {
-    let Some(cut) = Cut::of(manifests, asked.frames) else {
+    let captions = playlist::captions(manifests);
+    let captions = Captions::Known(&captions);
+    write(
+        manifests,
+        asked,
+        asked.frames,
+        captions,
+        &Planned::default(),
+    )
+}
+
+/// Like [`playlist()`], with the segments of `covered`, which includes the requested frames.
+pub(super) fn write(
+    manifests: &BTreeMap<Unit, Manifest>,
+    asked: &FileRequest<'_>,
+    covered: FrameRange,
+    captions: Captions<'_>,
+    planned: &Planned,
+) -> Result<Option<String>, playlist::Error> {
+    let Some(cut) = Cut::of(manifests, covered) else {
         return Ok(None);
     };
     let start = start(asked.frames.start - cut.first_frame, &cut.pace);
@@ -95,13 +117,13 @@ pub fn playlist(
                 videos: &videos,
                 sound: &sound,
                 texts: &[],
-                captions: Captions::Known(&playlist::captions(manifests)),
+                captions,
                 target_s: lists.target_s,
-                planned: &Planned::default(),
+                planned,
             })?;
             return Ok(Some(with_start_and_prefix(&text, "", &start)));
         }
-        List::Media(name) => (name, false),
+        List::Media(name) | List::Full(name) => (name, false),
         List::Iframes(name) => (name, true),
     };
     let mut renditions = videos.iter().chain(&sound);
@@ -141,6 +163,8 @@ impl Cut {
             .filter(|(unit, _)| matches!(unit, Unit::Piece(_)))
             .map(|(_, manifest)| manifest)
             .collect();
+        let ranges = pieces.iter().filter_map(|piece| piece.frames);
+        let source_frames: u64 = ranges.map(FrameRange::len).sum();
         let mut first_frame = None;
         let mut pace = None;
         let mut videos = Vec::new();
@@ -151,7 +175,17 @@ impl Cut {
                 tracks.find(|other| other.name == track.name)
             });
             let parts: Vec<&Track> = parts.collect::<Option<_>>()?;
-            let total: u64 = parts.iter().map(|part| part.frames()).sum();
+            let own: u64 = parts.iter().map(|part| part.frames()).sum();
+            let duration: u64 = parts.iter().map(|part| part.duration()).sum();
+            let total = own.max(source_frames);
+            // A rendition with a reduced frame rate has fewer frames than the source.
+            let length = |segment: &Segment| {
+                if own == total {
+                    u64::from(segment.frames)
+                } else {
+                    segment.duration.saturating_mul(total) / duration.max(1)
+                }
+            };
             if !frames.is_within(total) {
                 return None;
             }
@@ -161,13 +195,13 @@ impl Cut {
             let cut = keep(&parts, |segment| {
                 let here = at;
                 let here_ticks = ticks;
-                at += u64::from(segment.frames);
+                at += length(segment);
                 ticks += segment.duration;
                 let wanted = here < frames.end && at > frames.start;
                 if wanted && begin.is_none() {
                     begin = Some(here);
                     pace.get_or_insert_with(|| FrameDuration {
-                        frames: u64::from(segment.frames),
+                        frames: length(segment),
                         ticks: segment.duration,
                         timescale: u64::from(track.timescale),
                     });
@@ -403,6 +437,21 @@ mod tests {
 #EXT-X-ENDLIST
 ";
         assert_eq!(text("clips/200-361/720p/media.m3u8").unwrap(), expected);
+    }
+
+    #[test]
+    fn a_reduced_frame_rate_is_cut_at_source_frames() {
+        let mut reduced = manifests();
+        for (number, start, end) in [(0, 0, 360), (1, 360, 580)] {
+            let piece = reduced.get_mut(&Unit::Piece(number)).unwrap();
+            piece.frames = Some(FrameRange { start, end });
+            for segment in &mut piece.tracks[1].segments {
+                segment.frames /= 2;
+            }
+        }
+        let name = "clips/200-361/360p/media.m3u8";
+        let asked = FileRequest::parse(name).unwrap();
+        assert_eq!(playlist(&reduced, &asked).unwrap(), text(name));
     }
 
     #[test]

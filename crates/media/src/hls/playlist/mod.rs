@@ -634,7 +634,7 @@ fn write_variant(text: &mut String, variants: &Variants<'_>, video: &Variant<'_>
     let _ = writeln!(text, "\n{}", names::media_playlist(video.name));
 }
 
-fn write_iframe_variant(text: &mut String, video: &Rendition<'_>, target_s: u64) {
+pub(super) fn write_iframe_variant(text: &mut String, video: &Rendition<'_>, target_s: u64) {
     let TrackKind::Video { resolution, .. } = video.kind() else {
         return;
     };
