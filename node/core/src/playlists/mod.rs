@@ -28,7 +28,7 @@ const AUDIO_OVERHANG_NS: u64 = 21_333_334;
 /// The units that are playable now; none until the first piece and its audio are published.
 pub fn playable(generation: &Generation) -> Vec<Unit> {
     let published = |unit: &Unit| is_published(generation, *unit);
-    if generation.stage == Stage::Retired || generation.is_file() {
+    if generation.stage == Stage::Retired || !generation.has_playlists() {
         return Vec::new();
     }
     let (audio, heard) = published_audio(generation);
@@ -82,8 +82,7 @@ pub fn whole(
     generation: &Generation,
     manifests: &BTreeMap<Unit, Manifest>,
 ) -> Result<Vec<(String, String)>, playlist::Error> {
-    if generation.is_file() {
-        // This generation is a single file for download, so it has no playlists.
+    if !generation.has_playlists() {
         return Ok(Vec::new());
     }
     write(generation, manifests, None)
@@ -105,15 +104,18 @@ impl Building {
         }
     }
 
-    /// Returns the planned bit rates, and the renditions that have no segment yet. `begun` lists
-    /// the renditions that have one, and `rate` is the frame rate.
-    fn planned(self, generation: &Generation, begun: &[Rendition<'_>], rate: FrameRate) -> Planned {
-        let rungs = || generation.renditions.iter();
+    /// Returns the planned bit rates, with `pending` as the renditions that have no segment yet.
+    /// `rate` is the frame rate of the source.
+    pub fn planned<'a>(
+        self,
+        generation: &Generation,
+        pending: impl Iterator<Item = &'a Rung>,
+        rate: FrameRate,
+    ) -> Planned {
         let kbps = |(index, rung): (usize, &Rung)| match index {
             0 if generation.keeps_top() => (rung.name.clone(), u64::from(self.source_kbps) * 1000),
             _ => (rung.name.clone(), u64::from(rung.video_kbps) * 1000),
         };
-        let is_awaited = |rung: &&Rung| begun.iter().all(|video| video.name() != rung.name);
         let awaited = |rung: &Rung| PendingRendition {
             name: rung.name.clone(),
             resolution: rung.resolution,
@@ -121,9 +123,9 @@ impl Building {
             codec: *rung.codec,
         };
         Planned {
-            videos: rungs().enumerate().map(kbps).collect(),
+            videos: generation.renditions.iter().enumerate().map(kbps).collect(),
             sound: u64::from(generation.audio_kbps) * 1000,
-            awaited: rungs().filter(is_awaited).map(awaited).collect(),
+            awaited: pending.map(awaited).collect(),
         }
     }
 }
@@ -142,7 +144,7 @@ pub fn growing(
 
 /// Duration of the longest segment in whole seconds, computed before any segment exists, because it
 /// must not change while a playlist grows (RFC 8216, 4.3.3.1).
-fn target_duration(generation: &Generation, rate: FrameRate) -> u64 {
+pub fn target_duration(generation: &Generation, rate: FrameRate) -> u64 {
     let frames = generation.pieces.last().map_or(0, |piece| piece.end);
     let segment = u64::from(generation.segment_frames.max(1));
     let longest = if generation.keeps_top() {
@@ -168,6 +170,14 @@ fn target_duration(generation: &Generation, rate: FrameRate) -> u64 {
     ((longest_ns + 500_000_000) / 1_000_000_000).max(1)
 }
 
+/// The frame rate of the source, given a rendition whose own rate may be reduced.
+fn source_rate(generation: &Generation, video: &Rendition<'_>) -> Option<FrameRate> {
+    let mut rungs = generation.renditions.iter();
+    let step = rungs.find(|rung| rung.name == video.name())?.step();
+    let rate = video.frame_rate()?;
+    FrameRate::new(rate.num().checked_mul(step)?, rate.den())
+}
+
 fn write(
     generation: &Generation,
     manifests: &BTreeMap<Unit, Manifest>,
@@ -180,7 +190,7 @@ fn write(
         pieces.map(|(_, manifest)| manifest)
     };
     let mut videos = Vec::new();
-    for rendition in &generation.renditions {
+    for rendition in generation.up_front() {
         let mut parts = Vec::new();
         let has_begun = pieces().any(|piece| {
             let mut tracks = piece.tracks.iter();
@@ -205,9 +215,8 @@ fn write(
         .collect::<Result<Vec<_>, _>>()?;
     let first = videos.first().ok_or(playlist::Error::Empty)?;
     let listed_ns = first.duration_ns();
-    let planned_s = first
-        .frame_rate()
-        .map(|rate| target_duration(generation, rate));
+    let rate = source_rate(generation, first);
+    let planned_s = rate.map(|rate| target_duration(generation, rate));
     let longest = videos.iter().chain(&audio).map(Rendition::longest_s);
     let lists = Lists {
         target_s: longest.chain(planned_s).max().unwrap_or(1),
@@ -236,9 +245,11 @@ fn write(
         texts.push((name, subtitles::playlist(track, lists)));
     }
     let captions = playlist::captions(manifests);
+    let pending = generation.up_front().iter();
+    let pending = pending.filter(|rung| videos.iter().all(|video| video.name() != rung.name));
     let planned = building
-        .zip(first.frame_rate())
-        .map(|(building, rate)| building.planned(generation, &videos, rate));
+        .zip(rate)
+        .map(|(building, rate)| building.planned(generation, pending, rate));
     let master = playlist::multivariant(&Variants {
         videos: &videos,
         sound: &audio,

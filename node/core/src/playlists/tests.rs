@@ -60,6 +60,8 @@ fn generation(frames: u64, segment: u32) -> Generation {
         units: Units::default(),
         stage: Stage::Building,
         has_subtitles: true,
+        is_lazy: Since(false),
+        source: Since(None),
     }
 }
 
@@ -213,6 +215,21 @@ fn players_begin_with_the_rendition_that_has_a_segment() {
 }
 
 #[test]
+fn a_reduced_frame_rate_does_not_change_the_target_duration() {
+    let mut generation = generation(400, 180);
+    generation.renditions[1].skipped = Since(1);
+    let mut manifests = manifests(&generation, 1);
+    let piece = manifests.get_mut(&Unit::Piece(0)).unwrap();
+    piece.tracks.remove(0);
+    piece.tracks[0].kind = TrackKind::Video {
+        resolution: generation.renditions[1].resolution,
+        frame_rate: FrameRate::new(15, 1).unwrap(),
+    };
+    let texts = growing(&generation, &manifests, BUILDING).unwrap();
+    assert_eq!(values(&texts, "#EXT-X-TARGETDURATION:"), ["6"; 3]);
+}
+
+#[test]
 fn all_playlists_share_type_and_target_duration() {
     // The video lasts 2.5 s, which rounds to 3. The audio lasts 2.496 s, which on its own would
     // round to 2.
@@ -235,7 +252,9 @@ fn a_copied_rung_has_the_bit_rate_of_its_source() {
     let building = Building { source_kbps: 9000 };
     let rates = |generation: &Generation| {
         let rate = FrameRate::new(30, 1).unwrap();
-        let planned = building.planned(generation, &[], rate).videos;
+        let planned = building
+            .planned(generation, std::iter::empty(), rate)
+            .videos;
         ["720p", "360p"].map(|name| planned[name])
     };
     assert_eq!(rates(&generation), [9_000_000, 800_000]);
