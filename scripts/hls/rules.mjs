@@ -48,6 +48,8 @@ async function playlist(url, context) {
 async function multivariant(url, context) {
   const list = await playlist(url, context);
   must(context, url, list.variants.length > 0, "there is no variant");
+  // Full playlists are listed before their segments exist, so their variants state planned values.
+  context.planned = list.variants.some((variant) => variant.uri.endsWith("/full.m3u8"));
   await steering(list, url, context);
   const groups = new Map();
   for (const media of list.media) {
@@ -100,7 +102,7 @@ async function multivariant(url, context) {
     const apart = context.growing ? 0 : Math.abs(us - reference.track.us);
     must(context, url, apart <= 300_000, `subtitles ${media.NAME} and pictures differ by ${apart} µs`);
   }
-  must(context, url, list.iframeVariants.length > 0, "there is no I-frame playlist");
+  must(context, url, context.planned || list.iframeVariants.length > 0, "there is no I-frame playlist");
   for (const variant of list.iframeVariants) await iframes(new URL(variant.URI, url).href, variant, reference.track, context);
   checkAlike(context, url);
 }
@@ -130,7 +132,7 @@ function checkCaptions(list, captions, context, url) {
   const said = list.variants.map((variant) => variant["CLOSED-CAPTIONS"]);
   const none = said.filter((group) => group === "NONE").length;
   must(context, url, none === 0 || none === said.length, "only some variants say that there are no closed captions");
-  must(context, url, captions || context.growing || none > 0, "it does not say that there are no closed captions");
+  must(context, url, captions || context.growing || context.planned || none > 0, "it does not say that there are no closed captions");
   const known = said.every((group) => group === undefined || group === "NONE" || groups.includes(group));
   must(context, url, known, `closed captions of a group that is not there: ${said}`);
 }
@@ -165,13 +167,14 @@ function checkVariant(variant, track, sound, context, at) {
   const said = Number(variant["AVERAGE-BANDWIDTH"]);
   // Later segments of a growing video may exceed the rates measured so far.
   const most = (measured) => (context.growing ? Infinity : measured * 1.1);
-  must(context, at, said >= average * 0.9 && said <= most(average), `AVERAGE-BANDWIDTH ${said}, measured ${Math.round(average)}`);
+  const stated = context.planned ? should : must;
+  stated(context, at, said >= average * 0.9 && said <= most(average), `AVERAGE-BANDWIDTH ${said}, measured ${Math.round(average)}`);
   const top = Number(variant.BANDWIDTH);
-  must(context, at, top >= peak * 0.99 && top <= most(peak), `BANDWIDTH ${top}, measured ${Math.round(peak)}`);
+  stated(context, at, top >= peak * 0.99 && top <= most(peak), `BANDWIDTH ${top}, measured ${Math.round(peak)}`);
   should(context, at, context.growing || peak <= average * 2, `its peak is ${(peak / average).toFixed(1)} times its average`);
   const codecs = new Set(variant.CODECS?.split(","));
   const found = new Set([...track.codecs, ...sound.flatMap((heard) => [...heard.codecs])]);
-  must(context, at, same([...codecs].sort(), [...found].sort()), `CODECS ${[...codecs]}, in the files ${[...found]}`);
+  stated(context, at, same([...codecs].sort(), [...found].sort()), `CODECS ${[...codecs]}, in the files ${[...found]}`);
   must(context, at, variant.RESOLUTION === `${track.width}x${track.height}`, `RESOLUTION ${variant.RESOLUTION}`);
   const rate = Number(variant["FRAME-RATE"]);
   must(context, at, Math.abs(rate - track.rate) < 0.02 * track.rate, `FRAME-RATE ${rate}, measured ${track.rate.toFixed(3)}`);
