@@ -29,7 +29,7 @@ use super::events;
 use crate::cluster::membership::Membership;
 use crate::cluster::node_urls::Pages;
 use crate::cluster::origin_sweep::SweepSettings;
-use crate::playback::grants;
+use crate::playback::{grants, on_demand};
 use crate::review::guest;
 
 /// Limits concurrent playlist builds from manifests, each of which may read megabytes.
@@ -161,6 +161,7 @@ pub struct Transient {
     pub(super) hint_times: grants::HintTimes,
     /// Playlists of videos that are still being rendered, by the number of their finished units.
     pub(super) growing: Arc<Cache<(GenerationId, usize), Arc<PlaylistTexts>>>,
+    pub(super) on_demand: Arc<on_demand::State>,
 }
 
 impl Default for Transient {
@@ -172,6 +173,7 @@ impl Default for Transient {
             manifest_readers: Arc::new(Semaphore::new(MANIFEST_READERS_MAX)),
             hint_times: grants::HintTimes::default(),
             growing: Arc::new(Cache::new(GROWING_MAX)),
+            on_demand: Arc::default(),
         }
     }
 }

@@ -24,6 +24,7 @@ use serde::Deserialize;
 use tracing::warn;
 
 use super::hls_audio_sync;
+use super::on_demand::{self, Client};
 use crate::access::audit_log;
 use crate::error::Error;
 use crate::server::extract::{Id, Json, Query};
@@ -235,22 +236,28 @@ pub(crate) async fn add_key(
 /// Prioritise the frame that a viewer is waiting for
 ///
 /// While the video is being rendered, the piece that contains this frame gets priority for one
-/// minute. This is a hint: it may be ignored, and repeating it is harmless.
+/// minute. If the video is rendered on demand, the audio at this frame is rendered at once. This is
+/// a hint: it may be ignored, and repeating it is harmless.
 #[utoipa::path(post, path = "/api/v1/videos/{id}/want", tag = "videos",
     params(("id" = VideoId, Path)), request_body = Want,
     responses((status = 202), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn want(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
+    client: Client,
     Json(Want { frame }): Json<Want>,
 ) -> Result<StatusCode, Error> {
-    let building = api.catalog.read(|catalog| {
+    let (building, active) = api.catalog.read(|catalog| {
         let video = catalog
             .video(id)
             .ok_or_else(|| Error::video_not_found(id))?;
         let building = video.building.and_then(|id| catalog.generation(id));
-        Ok::<_, Error>(building.map(Arc::clone))
+        let active = view::on_demand_generation(catalog, video);
+        Ok::<_, Error>((building.map(Arc::clone), active.map(Arc::clone)))
     })?;
+    if let Some(generation) = active {
+        on_demand::want(&api, &generation, frame, client);
+    }
     if let Some(generation) = building {
         prioritise_piece(&api, &generation, |pieces| {
             pieces.position(|piece| piece.end > frame)

@@ -27,6 +27,7 @@ use super::early_playback::{self, EarlyPlaylist};
 use super::grants;
 use super::hls_audio_sync;
 use super::hls_waveform;
+use super::on_demand::{self, Client};
 use super::preview_rendering;
 use super::preview_uploading;
 use super::steering;
@@ -37,12 +38,12 @@ use crate::state::Api;
 
 /// Cache policy for finished playlists. They never change under their URL, but their lifetime is
 /// limited so that a deletion reaches viewers.
-const PLAYLIST_CACHE: &str =
+pub(super) const PLAYLIST_CACHE: &str =
     "public, max-age=3600, stale-while-revalidate=86400, stale-if-error=604800";
 
 /// Cache policy for growing playlists. Players reload them every few seconds and must not get an
 /// older version.
-const GROWING_CACHE: &str = "public, max-age=1";
+pub(super) const GROWING_CACHE: &str = "public, max-age=1";
 
 /// Maximum playlist size in bytes.
 pub(crate) const PLAYLIST_MAX_BYTES: u64 = 16 << 20;
@@ -50,12 +51,13 @@ pub(crate) const PLAYLIST_MAX_BYTES: u64 = 16 << 20;
 pub(crate) async fn object(
     State(api): State<Api>,
     path: Result<Path<(String, String, String)>, axum::extract::rejection::PathRejection>,
+    client: Client,
     headers: HeaderMap,
 ) -> Response {
     let found = match path {
         Ok(_) if api.catalog.read(Catalog::is_playback_private) => Err(Error::grant_missing()),
         Ok(Path((video, generation, name))) => {
-            find(&api, &video, &generation, &name, &headers).await
+            find(&api, &video, &generation, &name, client, &headers).await
         }
         Err(_) => Err(Error::object_not_found()),
     };
@@ -69,13 +71,14 @@ pub(crate) async fn object(
 pub(crate) async fn granted(
     State(api): State<Api>,
     path: Result<Path<(String, String, String, String)>, axum::extract::rejection::PathRejection>,
+    client: Client,
     headers: HeaderMap,
 ) -> Response {
     let found = async {
         let Path((grant, video, generation, name)) = path.map_err(|_| Error::object_not_found())?;
         let id: VideoId = video.parse().map_err(|_| Error::object_not_found())?;
         let left = grants::check(&api, &grant, id)?;
-        let mut response = find(&api, &video, &generation, &name, &headers).await?;
+        let mut response = find(&api, &video, &generation, &name, client, &headers).await?;
         let headers = response.headers_mut();
         if let Some(value) = text(headers, &header::CACHE_CONTROL) {
             let value = HeaderValue::from_str(&grants::cap_max_age(value, left));
@@ -131,6 +134,7 @@ async fn find(
     video: &str,
     generation: &str,
     name: &str,
+    client: Client,
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
     // Only the canonical form of an id is accepted, so that each object has one URL.
@@ -147,11 +151,21 @@ async fn find(
         .ok_or_else(Error::object_not_found)?;
     let generation = api.catalog.read(|catalog| {
         let generation = catalog.generation(generation_id);
-        generation.filter(|g| g.video == video_id).map(Arc::clone)
+        // The files of an on-demand render are only served as segments of its parent.
+        let generation = generation.filter(|g| g.video == video_id && !g.is_on_demand());
+        generation.map(Arc::clone)
     });
     let Some(generation) = generation else {
         return preview_uploading::object(api, video_id, generation_id, name, kind, headers).await;
     };
+    // A name with a hash is a rendered file, which is the most frequent request by far.
+    if names::hash_in(name).is_none()
+        && let Some(mut response) =
+            Box::pin(on_demand::file(api, &generation, name, client, headers)).await?
+    {
+        tag(response.headers_mut(), video_id, generation_id);
+        return Ok(response);
+    }
     let key = names::key(video_id, generation_id, name);
     if let Some(asked) = FileRequest::parse(name) {
         let mut response = clip_playlist(api, &generation, &asked, headers).await?;
@@ -294,7 +308,7 @@ async fn clip_playlist(
     let content_type = Kind::Playlist.content_type();
     let text = match asked.list {
         List::Multivariant => steering::steered(api, names::MASTER, Bytes::from(text)),
-        List::Media(_) | List::Iframes(_) => Bytes::from(text),
+        List::Media(_) | List::Full(_) | List::Iframes(_) => Bytes::from(text),
     };
     Ok(playlist(text, content_type, immutable::IMMUTABLE, headers))
 }

@@ -14,7 +14,7 @@ use media::hls::audio_sync::{self, File, FileRequest, Frames, RecordingOffset};
 use media::hls::manifest::OBJECT_MAX_BYTES;
 use media::hls::names::{self, Kind};
 use media::hls::playlist::{self as playlists, Rendition};
-use media::hls::{shifted_waveform, waveform};
+use media::hls::{full, shifted_waveform, waveform};
 use node_core::playlists::has_waveform;
 use protocol::http::playback::scrub::{Outline, Outlines};
 use protocol::id::{BlobHash, GenerationId, VideoId};
@@ -22,8 +22,8 @@ use protocol::job::Unit;
 use protocol::media::manifest::{Manifest, Track};
 use worker::audio::shift::{self, Part};
 
-use super::hls::{PLAYLIST_MAX_BYTES, immutable, manifests, playlist, whole};
-use super::steering;
+use super::hls::{PLAYLIST_CACHE, PLAYLIST_MAX_BYTES, immutable, manifests, playlist, whole};
+use super::{on_demand, steering};
 use crate::error::Error;
 use crate::server::immutable::{self, Meta};
 use crate::state::Api;
@@ -46,13 +46,13 @@ pub(crate) fn peaks_url(
     video: VideoId,
     generation: GenerationId,
 ) -> Option<String> {
-    if let Some(placed) = used(catalog, video, generation) {
+    let found = catalog.generation(generation)?;
+    // The combined index is immutable, so it has to wait for the video's own waveform.
+    let placed = used(catalog, video, generation).filter(|_| found.stage == Stage::Published);
+    if let Some(placed) = placed {
         return Some(placed.peaks_url(video, generation));
     }
-    let has_waveform = catalog
-        .generation(generation)
-        .is_some_and(|of| has_waveform(of));
-    has_waveform.then(|| names::peaks_url(video, generation))
+    has_waveform(found).then(|| names::peaks_url(video, generation))
 }
 
 /// The audio recording that is synced to a generation, and its offset.
@@ -60,7 +60,16 @@ fn used(catalog: &Catalog, video: VideoId, generation: GenerationId) -> Option<R
     let found = catalog.generation(generation)?;
     let used = catalog.active_recording(video)?;
     let recording = catalog.video(used.recording)?.published?;
-    (found.stage == Stage::Published).then(|| RecordingOffset::new(recording, used.start_ns))
+    has_whole_duration(catalog, found).then(|| RecordingOffset::new(recording, used.start_ns))
+}
+
+/// Whether the playlists of `generation` list all of the video.
+fn has_whole_duration(catalog: &Catalog, generation: &Generation) -> bool {
+    is_finished(generation) || on_demand::is_active(catalog, generation)
+}
+
+fn is_finished(generation: &Generation) -> bool {
+    generation.stage == Stage::Published && generation.has_playlists()
 }
 
 /// Serves the requested synced-audio file of the generation `video`.
@@ -85,25 +94,17 @@ pub(crate) async fn file(
         .collect();
     let manifests = manifests(api, &recording, &units).await?;
     match asked.file {
-        File::Multivariant => {
-            let master = of_video(api, video, names::MASTER).await?;
-            let audio = playlists::sound(&manifests)
-                .into_iter()
-                .map(Rendition::join);
-            let audio: Vec<Rendition<'_>> = audio
-                .collect::<Result<_, _>>()
-                .map_err(|error| inconsistent(&error))?;
-            let text = audio_sync::multivariant(&master, &audio, recording.audio_kbps);
-            let text = steering::steered(api, names::MASTER, Bytes::from(text));
-            let content_type = Kind::Playlist.content_type();
-            Ok(playlist(text, content_type, immutable::IMMUTABLE, headers))
-        }
-        File::Media(name) => {
-            let top = video
-                .renditions
-                .first()
-                .ok_or_else(Error::object_not_found)?;
-            let images = of_video(api, video, &names::media_playlist(&top.name)).await?;
+        File::Multivariant => multivariant(api, video, &recording, &manifests, headers).await,
+        File::Media(name) | File::Full(name) => {
+            let top = video.up_front().first();
+            let top = &top.ok_or_else(Error::object_not_found)?.name;
+            let (images, cache_control) = if matches!(asked.file, File::Full(_)) {
+                let name = format!("{top}/{}", names::FULL);
+                (planned(api, video, &name).await?, PLAYLIST_CACHE)
+            } else {
+                let name = names::media_playlist(top);
+                (of_video(api, video, &name).await?, immutable::IMMUTABLE)
+            };
             let track = track(&manifests, name).ok_or_else(Error::object_not_found)?;
             let rendition = Rendition::join(track).map_err(|error| inconsistent(&error))?;
             let text = audio_sync::media(&images, &rendition, asked.placed);
@@ -112,7 +113,7 @@ pub(crate) async fn file(
             Ok(playlist(
                 Bytes::from(text),
                 content_type,
-                immutable::IMMUTABLE,
+                cache_control,
                 headers,
             ))
         }
@@ -121,7 +122,7 @@ pub(crate) async fn file(
             let segment = segment(api, &recording, &track, asked.placed, frames).await?;
             Ok(answer(&segment, AUDIO, headers))
         }
-        File::Outlines => {
+        File::Outlines if is_finished(video) => {
             let recorded = waveform::list(&manifests).into_iter();
             let length = length(api, video);
             let recorded =
@@ -157,7 +158,7 @@ pub(crate) async fn file(
             let moved = Bytes::from(moved.ok_or_else(Error::object_not_found)?);
             Ok(answer(&moved, Kind::Peaks.content_type(), headers))
         }
-        File::Init(_) => Err(Error::object_not_found()),
+        File::Init(_) | File::Outlines => Err(Error::object_not_found()),
     }
 }
 
@@ -170,13 +171,50 @@ fn recording(
     let recording = catalog.generation(placed.recording)?;
     let pair = catalog.synced_sound(video.video, recording.video)?;
     let is_offered = pair.state != SyncState::Wrong && placed.is_at(pair.start_ns);
-    let plays =
-        |generation: &Generation| generation.stage == Stage::Published && !generation.is_file();
-    (is_offered && plays(video) && plays(recording)).then(|| Arc::clone(recording))
+    (is_offered && has_whole_duration(catalog, video) && is_finished(recording))
+        .then(|| Arc::clone(recording))
 }
 
-/// Reads one of the video's own playlists or indexes.
+async fn multivariant(
+    api: &Api,
+    video: &Generation,
+    recording: &Generation,
+    manifests: &BTreeMap<Unit, Manifest>,
+    headers: &HeaderMap,
+) -> Result<Response, Error> {
+    let audio = playlists::sound(manifests).into_iter().map(Rendition::join);
+    let audio: Vec<Rendition<'_>> = audio
+        .collect::<Result<_, _>>()
+        .map_err(|error| inconsistent(&error))?;
+    let add_audio = |master: &str| audio_sync::multivariant(master, &audio, recording.audio_kbps);
+    let is_on_demand = api
+        .catalog
+        .read(|catalog| on_demand::is_active(catalog, video));
+    let (text, cache_control) = if is_on_demand {
+        let master = planned(api, video, names::MASTER).await?;
+        let text = full::with_full_playlists(&add_audio(&master));
+        (text, on_demand::multivariant_cache_control(video))
+    } else {
+        let master = of_video(api, video, names::MASTER).await?;
+        (add_audio(&master), immutable::IMMUTABLE)
+    };
+    let text = steering::steered(api, names::MASTER, Bytes::from(text));
+    let content_type = Kind::Playlist.content_type();
+    Ok(playlist(text, content_type, cache_control, headers))
+}
+
+/// Writes one of the video's own playlists from its plan.
+async fn planned(api: &Api, video: &Generation, name: &str) -> Result<String, Error> {
+    let bytes = on_demand::text(api, video, name).await?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+/// Reads one of the video's own finished playlists or indexes.
 async fn of_video(api: &Api, video: &Generation, name: &str) -> Result<String, Error> {
+    // Until then, the origin may have a playlist that is still growing.
+    if !is_finished(video) {
+        return Err(Error::object_not_found());
+    }
     let key = names::key(video.video, video.id, name);
     let bytes = whole(api, &key, PLAYLIST_MAX_BYTES).await?;
     Ok(String::from_utf8_lossy(&bytes).into_owned())

@@ -13,7 +13,7 @@ use node_base::runtime::blocking;
 use node_render::preview::uploading::EarlyRender;
 use protocol::id::{GenerationId, VideoId};
 
-use super::hls;
+use super::{hls, on_demand};
 use crate::error::Error;
 use crate::server::immutable::{self, Meta};
 use crate::state::Api;
@@ -34,6 +34,16 @@ pub(crate) async fn object(
     let early = api.live.early.table().get(&video).cloned();
     let early = early.filter(|early| early.generation.id == generation && early.plays());
     let early = early.ok_or_else(Error::object_not_found)?;
+    // New players go to the full playlists as soon as they exist. Players that are already reloading
+    // a growing playlist stay, because the segments of a full playlist have other numbers.
+    if on_demand::is_full_playback_file(name)
+        && let Some(plays) = api.catalog.read(|catalog| {
+            let video = catalog.video(video)?;
+            view::on_demand_generation(catalog, video).map(|generation| generation.id)
+        })
+    {
+        return Ok(moved(plays, name));
+    }
     let content_type = names::content_type(name, kind);
     if matches!(kind, Kind::Playlist | Kind::Index) {
         if let Some(plays) = api.catalog.read(|catalog| overtaken_by(catalog, &early)) {
@@ -82,7 +92,7 @@ pub(crate) fn file(
 /// Returns the video's regular generation once it is at least as long as the early render.
 fn overtaken_by(catalog: &Catalog, early: &Arc<EarlyRender>) -> Option<GenerationId> {
     let video = catalog.video(early.generation.video)?;
-    let plays = view::plays(catalog, video)?;
+    let plays = view::stored(catalog, video)?;
     early.is_overtaken(catalog).then_some(plays)
 }
 

@@ -31,6 +31,7 @@ use node_core::blob;
 use node_core::edge::Edge;
 use node_core::origin::Origin;
 use node_publish::fixture;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::http::problem::Problem;
 use protocol::id::{GenerationId, UploadId, VideoId};
 use serde::de::DeserializeOwned;
@@ -86,8 +87,23 @@ impl Answer {
 
 impl Node {
     async fn new() -> Self {
+        Self::with(tempfile::tempdir().unwrap(), fixture::library().await)
+    }
+
+    /// A node of a cluster at format level 2.
+    async fn at_second_level() -> Self {
         let data = tempfile::tempdir().unwrap();
-        let catalog = fixture::library().await;
+        let catalog = fixture::cluster(&data.path().join("raft")).await;
+        let mut node = catalog.read(|c| Box::new((**c.node(catalog.node()).unwrap()).clone()));
+        "0.1.0 (levels 1-2)".clone_into(&mut node.version);
+        let announce = catalog::Command::AnnounceNode { node };
+        let caller = catalog::access::caller::Caller::Node;
+        catalog.propose(caller, announce).await.unwrap();
+        catalog.raise_level(FormatLevel::new(2)).await.unwrap();
+        Self::with(data, catalog)
+    }
+
+    fn with(data: tempfile::TempDir, catalog: Handle) -> Self {
         let origin = Origin::open("file://./origin", data.path()).unwrap();
         let blobs = blob::Store::open(data.path().join("blobs")).unwrap();
         let (uploads, receiver) = watch::channel(Arc::default());

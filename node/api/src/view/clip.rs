@@ -7,7 +7,7 @@ use protocol::http as body;
 use protocol::subclip::Clock;
 
 use super::job::job_permille;
-use super::video::error;
+use super::video::{cdn_prefix, error, is_seekable, plays};
 use crate::state::LiveStats;
 use media::hls::names;
 
@@ -20,7 +20,7 @@ pub(crate) fn clip(
     let probe = video.and_then(|video| video.probe.as_deref());
     let clock = probe.and_then(Clock::of);
     let timecode = |frame| clock.map(|clock| clock.at(frame).to_string());
-    let published = video.and_then(|video| video.published);
+    let seekable = video.filter(|video| is_seekable(catalog, video));
     let file = clip.rendered.and_then(|id| catalog.generation(id));
     let status = catalog.status_of_clip(clip);
     let job = clip
@@ -43,10 +43,9 @@ pub(crate) fn clip(
         in_timecode: timecode(clip.frames.start),
         out_timecode: timecode(clip.frames.end),
         duration_frames: clip.frames.len(),
-        hls_url: published.map(|generation| {
-            let base = &catalog.settings().delivery_base_url;
-            let path = names::clip_master_url(clip.video, generation, clip.frames);
-            format!("{base}{path}")
+        hls_url: seekable.and_then(|video| {
+            let path = names::clip_master_url(clip.video, plays(catalog, video)?, clip.frames);
+            Some(format!("{}{path}", cdn_prefix(catalog, video)))
         }),
         size_bytes: file.map(|file| size_bytes(file)),
         created_at: clip.created_at,

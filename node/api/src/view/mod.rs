@@ -24,4 +24,6 @@ pub(super) use pool::{pools, visible_pool};
 pub(super) use proxy::{proxy, proxy_name};
 pub(super) use review::{awaited, bin, marker, search, searches, strokes, verdicts};
 pub(super) use stills::{Format, WIDTH_CLASSES, stills, thumbnail_url, thumbnails};
-pub(super) use video::{plays, status, video};
+pub(super) use video::{
+    cdn_prefix, is_seekable, on_demand_generation, plays, status, stored, video,
+};

@@ -1,6 +1,7 @@
 //! Converts videos into response bodies, with their status and progress.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use catalog::Catalog;
 use catalog::library::in_place::Loss;
@@ -23,6 +24,7 @@ use super::review::{awaited, verdicts};
 use super::stills::thumbnails;
 use crate::editing::colour_transform;
 use crate::playback::hls_audio_sync::{master_url, peaks_url};
+use crate::playback::on_demand;
 use crate::state::LiveStats;
 
 /// Cost of rendering a generation's audio and its stills, in thousandths of the cost of its video.
@@ -33,6 +35,37 @@ const STILLS_SHARE: u64 = 15;
 /// The generation to play: the published one, or else one that is still being rendered and has
 /// something to play.
 pub(crate) fn plays(catalog: &Catalog, video: &Video) -> Option<GenerationId> {
+    stored(catalog, video).or_else(|| Some(on_demand_generation(catalog, video)?.id))
+}
+
+/// The generation to play, if nodes serve it with full playlists.
+pub(crate) fn on_demand_generation<'a>(
+    catalog: &'a Catalog,
+    video: &Video,
+) -> Option<&'a Arc<Generation>> {
+    let generation = catalog.generation(video.published.or(video.building)?)?;
+    on_demand::is_active(catalog, generation).then_some(generation)
+}
+
+/// Whether nodes can play the whole duration.
+pub(crate) fn is_seekable(catalog: &Catalog, video: &Video) -> bool {
+    video.published.is_some() || on_demand_generation(catalog, video).is_some()
+}
+
+/// The prefix for URLs that must play everything that a node does.
+///
+/// A CDN may read from the origin instead of from the nodes, and then has no on-demand segments. It
+/// can't do that if playback is private, because the origin has no paths with grants.
+pub(crate) fn cdn_prefix<'a>(catalog: &'a Catalog, video: &Video) -> &'a str {
+    if !catalog.is_playback_private() && on_demand_generation(catalog, video).is_some() {
+        ""
+    } else {
+        &catalog.settings().delivery_base_url
+    }
+}
+
+/// The generation to play, once its beginning is in the origin.
+pub(crate) fn stored(catalog: &Catalog, video: &Video) -> Option<GenerationId> {
     video.published.or_else(|| {
         let building = catalog.generation(video.building?)?;
         (!playable(building).is_empty()).then_some(building.id)
@@ -49,7 +82,7 @@ pub(crate) fn video(
     let probe = video.probe.as_deref();
     let probe = probe.or_else(|| early.map(|early| &*early.probe));
     let published = video.published;
-    let plays = plays(catalog, video).filter(|_| early.is_none());
+    let stored = stored(catalog, video).filter(|_| early.is_none());
     let versions = catalog.versions(video.id);
     let version = versions.iter().position(|id| *id == video.id);
     let shown = published
@@ -95,12 +128,14 @@ pub(crate) fn video(
         encoded_because: shown
             .map(|generation| catalog::wording::reword(&generation.encoded_because).into_owned())
             .filter(|reason| !reason.is_empty()),
-        hls_url: hls_url(catalog, figures, video, plays, early),
+        hls_url: hls_url(catalog, figures, video, stored, early),
+        direct_hls_url: direct_hls_url(catalog, video),
+        seekable: is_seekable(catalog, video),
         private: catalog.is_playback_private(),
         project: *video.project,
-        sprites_url: (plays.or_else(|| early.map(|early| early.generation.id)))
+        sprites_url: (stored.or_else(|| early.map(|early| early.generation.id)))
             .map(|generation| names::sprites_url(video.id, generation)),
-        peaks_url: plays.and_then(|generation| peaks_url(catalog, video.id, generation)),
+        peaks_url: stored.and_then(|generation| peaks_url(catalog, video.id, generation)),
         thumbnails: thumbnails(catalog, video),
         generation: published,
         clips: catalog
@@ -141,15 +176,19 @@ fn hls_url(
     catalog: &Catalog,
     figures: &LiveStats,
     video: &Video,
-    plays: Option<GenerationId>,
+    stored: Option<GenerationId>,
     early: Option<&EarlyRender>,
 ) -> Option<String> {
-    if let Some(generation) = plays {
+    if let Some(generation) = stored {
         let base = &catalog.settings().delivery_base_url;
         return Some(format!(
             "{base}{}",
             master_url(catalog, video.id, generation)
         ));
+    }
+    if let Some(generation) = on_demand_generation(catalog, video) {
+        let path = master_url(catalog, video.id, generation.id);
+        return Some(format!("{}{path}", cdn_prefix(catalog, video)));
     }
     // These generations exist only on this node, so the URL has no CDN prefix.
     let early = early.map(|early| early.generation.id);
@@ -157,13 +196,22 @@ fn hls_url(
     Some(names::master_url(video.id, generation))
 }
 
-/// The early render made during the upload, until the published video has caught up with it.
+/// URL of the multivariant playlist on this node, if it may offer more than the CDN does.
+fn direct_hls_url(catalog: &Catalog, video: &Video) -> Option<String> {
+    let generation = on_demand_generation(catalog, video)?;
+    let bypasses_cdn = cdn_prefix(catalog, video) != catalog.settings().delivery_base_url;
+    bypasses_cdn.then(|| master_url(catalog, video.id, generation.id))
+}
+
+/// The early render made during the upload, until the video's own playlists have caught up with it.
 fn early<'a>(catalog: &Catalog, figures: &'a LiveStats, video: &Video) -> Option<&'a EarlyRender> {
     if is_played_from_cdn(catalog) {
         return None;
     }
     let early = figures.early.get(&video.id)?;
-    (early.plays() && !early.is_overtaken(catalog)).then_some(early)
+    let is_overtaken =
+        on_demand_generation(catalog, video).is_some() || early.is_overtaken(catalog);
+    (early.plays() && !is_overtaken).then_some(early)
 }
 
 /// The generation whose first piece this node is rendering, once it has playable video and audio.
@@ -294,6 +342,7 @@ fn renditions(generation: &Generation) -> Vec<body::library::video::Rendition> {
             codec: *rendition.codec,
             video_kbps: rendition.video_kbps,
             copy: index == 0 && generation.keeps_top(),
+            on_demand: on_demand::is_lazy_rendition(generation, &rendition.name),
         }
     };
     generation

@@ -44,7 +44,7 @@ pub struct Clip {
     #[serde(rename = "out")]
     pub out_timecode: Option<String>,
     pub duration_frames: u64,
-    /// URL of the HLS multivariant playlist; `null` until the video is fully rendered. The playlist
+    /// URL of the HLS multivariant playlist; `null` until the video is `seekable`. The playlist
     /// can include frames before the in point: `EXT-X-START` marks the exact start, and the player
     /// must stop after `duration_frames`.
     pub hls_url: Option<String>,

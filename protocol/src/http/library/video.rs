@@ -95,9 +95,18 @@ pub struct Video {
     /// `it has 60000 kbit/s, more than 20000`; `null` if it is a copy, or if the source is in a
     /// format that is never copied.
     pub encoded_because: Option<String>,
-    /// HLS multivariant playlist; `null` until the video is playable. The playlists grow while the
-    /// video is rendered.
+    /// HLS multivariant playlist; `null` until the video is playable. Unless it is `seekable`,
+    /// its playlists grow while it is rendered.
     pub hls_url: Option<String>,
+    /// The multivariant playlist on this node, if `delivery.base_url` is set, playback is public
+    /// and parts of the video are rendered on demand; otherwise `null`. Prefer it to `hls_url`,
+    /// because a CDN that reads from the origin storage has only what was rendered in advance.
+    #[serde(default)]
+    pub direct_hls_url: Option<String>,
+    /// Whether the whole duration plays, at `direct_hls_url` if it is set and otherwise at
+    /// `hls_url`. Missing segments are rendered when they are requested.
+    #[serde(default)]
+    pub seekable: bool,
     /// Whether playback needs a grant from `POST /videos/{id}/grant`.
     #[serde(default)]
     pub private: bool,
@@ -105,8 +114,8 @@ pub struct Video {
     #[serde(default)]
     pub project: ProjectId,
     /// Index of the sprite sheets with thumbnails for scrubbing, as JSON (see `Sprites`);
-    /// `sprites.vtt` in the same folder has the same content as `WebVTT`. `null` until the video is
-    /// playable. It grows while the video is rendered.
+    /// `sprites.vtt` in the same folder has the same content as `WebVTT`. `null` until the start
+    /// of the video is rendered. It grows while the video is rendered.
     pub sprites_url: Option<String>,
     /// Index of the waveforms, as JSON (see `Outlines`); `null` until all audio is rendered, and
     /// for videos without audio.
@@ -267,6 +276,9 @@ pub struct Rendition {
     pub video_kbps: u32,
     /// Whether it is a copy of the source's video track instead of an encoded one.
     pub copy: bool,
+    /// Whether it is rendered only when it is watched.
+    #[serde(default)]
+    pub on_demand: bool,
 }
 
 /// Why a video, a subclip or an edit proxy failed.

@@ -325,6 +325,9 @@ pub struct ReviewVideo {
     pub look: Option<Look>,
     /// Valid until `renew_at`. Fetch the review link's content again to get a new URL.
     pub hls_url: Option<String>,
+    /// Whether the whole duration plays at `hls_url`.
+    #[serde(default)]
+    pub seekable: bool,
     pub sprites_url: Option<String>,
     pub peaks_url: Option<String>,
     pub renew_at: Option<Timestamp>,

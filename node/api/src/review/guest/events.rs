@@ -84,7 +84,7 @@ impl ReviewSnapshot {
         for video in &mut review.videos {
             let is_playable = video.hls_url.is_some();
             video.hls_url = is_playable.then(String::new);
-            video.sprites_url = None;
+            video.sprites_url = video.sprites_url.as_ref().map(|_| String::new());
             video.renew_at = None;
             video.peaks_url = video.peaks_url.as_ref().map(|_| String::new());
         }

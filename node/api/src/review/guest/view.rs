@@ -71,12 +71,13 @@ fn video(
     let video = catalog.video(id)?;
     let clip = clip.and_then(|clip| catalog.clip(clip));
     let probe = video.probe.as_deref();
-    let plays = view::plays(catalog, video);
+    let (plays, stored) = (view::plays(catalog, video), view::stored(catalog, video));
+    let seekable = view::is_seekable(catalog, video);
     let url = |url: String| match grant {
         Some(grant) => grant.url(&url),
-        None => format!("{}{url}", catalog.settings().delivery_base_url),
+        None => format!("{}{url}", view::cdn_prefix(catalog, video)),
     };
-    let hls = |generation| match clip.filter(|_| video.published.is_some()) {
+    let hls = |generation| match clip.filter(|_| seekable) {
         Some(clip) => names::clip_master_url(id, generation, clip.frames),
         None => master_url(catalog, id, generation),
     };
@@ -109,8 +110,9 @@ fn video(
             .and_then(|probe| probe.found.recording.log.clone()),
         look: colour_transform::shown(catalog, video),
         hls_url: plays.map(hls).map(url),
-        sprites_url: plays.map(|generation| url(names::sprites_url(id, generation))),
-        peaks_url: plays.and_then(peaks).map(url),
+        seekable,
+        sprites_url: stored.map(|generation| url(names::sprites_url(id, generation))),
+        peaks_url: stored.and_then(peaks).map(url),
         renew_at: grant.map(|grant| grant.renew_at),
         thumbnails: thumbnails(catalog, guest, video),
         clip: clip.map(|clip| body::ReviewClip {

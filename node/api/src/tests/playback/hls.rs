@@ -12,8 +12,8 @@ use crate::Pages;
 use crate::tests::*;
 
 #[tokio::test]
-async fn a_video_plays_while_it_is_rendered() {
-    let node = Node::new().await;
+async fn playlists_grow_below_format_level_3() {
+    let node = Node::at_second_level().await;
     let probe = fixture::long_probe();
     let (id, generation) = fixture::probed_as(&node.catalog, 1, "long.mov", ORIGINAL, probe).await;
     let video = format!("/api/v1/videos/{id}");
@@ -61,7 +61,12 @@ async fn a_video_plays_while_it_is_rendered() {
     let master = node
         .get(&format!("/hls/{id}/{generation}/master.m3u8"))
         .await;
-    assert_eq!(master.status, StatusCode::OK);
+    assert!(String::from_utf8_lossy(&master.body).contains("720p/media.m3u8"));
+    assert!(!node.get(&video).await.json::<Video>().seekable);
+    for name in ["full.m3u8", "init.mp4", "part-000000.m4s"] {
+        let answer = node.get(&playlist.replace("media.m3u8", name)).await;
+        answer.check_problem(404, "object_not_found");
+    }
 
     // Rendering the next piece doesn't extend the playlist, because its audio is missing.
     fixture::render_some(&node.catalog, id, &outbox, |unit| unit == Unit::Piece(2)).await;
@@ -91,7 +96,7 @@ async fn a_video_plays_while_it_is_rendered() {
 
 #[tokio::test]
 async fn the_first_piece_plays_wherever_it_is_on_its_way_to_the_origin() {
-    let node = Node::new().await;
+    let node = Node::at_second_level().await;
     let probe = fixture::long_probe();
     let (id, generation) = fixture::probed_as(&node.catalog, 1, "long.mov", ORIGINAL, probe).await;
     let published = |unit| move |c: &Catalog| is_published(c.generation(generation).unwrap(), unit);

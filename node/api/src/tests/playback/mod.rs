@@ -1,4 +1,7 @@
 //! Tests of HLS playback and its access control.
 
+mod cmaf;
+mod cut;
 pub(crate) mod grants;
 pub(crate) mod hls;
+mod on_demand;

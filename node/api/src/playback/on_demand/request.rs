@@ -1,0 +1,76 @@
+//! Proposes renders that no HTTP request waits for.
+
+use std::sync::Arc;
+
+use catalog::access::caller::Caller;
+use catalog::playback::DeliveryCommand;
+use catalog::render::generation::Generation;
+use catalog::render::on_demand::{RequestSegment, Stream};
+use catalog::render::scheduler::on_demand_obstacle;
+use catalog::{Catalog, Command};
+use protocol::cluster::format_level::Only;
+use protocol::id::VideoId;
+use tracing::debug;
+
+use super::{Client, plan};
+use crate::state::Api;
+
+pub(super) fn command(request: RequestSegment) -> Command {
+    Command::Delivery(DeliveryCommand::RequestSegment(Only(request)))
+}
+
+/// Why no node can render any part of `video` now.
+pub(super) fn obstacle(api: &Api, video: VideoId) -> Option<String> {
+    let (reports, now) = (Arc::clone(&api.live.vitals.borrow()), api.catalog.now());
+    api.catalog
+        .read(|catalog| on_demand_obstacle(catalog, &reports, video, now))
+}
+
+/// Proposes `request` without waiting, unless it would change nothing or can't be rendered.
+pub(super) fn in_background(api: &Api, video: VideoId, request: RequestSegment) {
+    let changes = |catalog: &Catalog| catalog.request_changes(&request);
+    if !api.catalog.read(changes) || obstacle(api, video).is_some() {
+        return;
+    }
+    let proposals = Arc::clone(&api.transient.on_demand.background_proposals);
+    let Ok(permit) = proposals.try_acquire_owned() else {
+        return;
+    };
+    let catalog = api.catalog.clone();
+    tokio::spawn(async move {
+        if let Err(error) = catalog.propose(Caller::Node, command(request)).await {
+            debug!(%video, %error, "a prefetch request was not stored");
+        }
+        drop(permit);
+    });
+}
+
+/// Records that a viewer is about to play `frame`, and starts rendering its audio. The video has to
+/// wait until the player has chosen a rendition.
+pub(in crate::playback) fn want(api: &Api, generation: &Generation, frame: u64, client: Client) {
+    let Ok(plan) = plan::of(api, generation) else {
+        return;
+    };
+    if plan.video_timeline.at(frame).is_none() {
+        return;
+    }
+    let viewer = client.viewer(api);
+    let (viewers, key) = (&api.transient.on_demand.viewers, (viewer, generation.id));
+    viewers.seek(key, frame);
+    let Some((segment, _)) = plan.audio_timeline.at(frame) else {
+        return;
+    };
+    let stream = Stream::Audio;
+    let hints = viewers.request(key, stream, segment, frame);
+    // No request waits for this segment yet, so the next seek can cancel it.
+    viewers.drop_segment(key, stream, segment);
+    let request = RequestSegment {
+        generation: generation.id,
+        stream,
+        segment,
+        viewer,
+        prefetch: 0,
+        abandoned: hints.abandoned,
+    };
+    in_background(api, generation.video, request);
+}
