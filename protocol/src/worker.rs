@@ -221,6 +221,13 @@ pub enum Urgency {
     Requested = 3,
 }
 
+impl Urgency {
+    /// Whether it is one of the urgencies that on-demand renders have.
+    pub const fn is_on_demand(self) -> bool {
+        matches!(self, Self::Prefetch | Self::Requested)
+    }
+}
+
 /// Encodes a range of frames to all renditions.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 pub struct LadderTask {
@@ -299,11 +306,15 @@ impl AudioTask {
     }
 
     /// The samples whose waveform this piece computes, if any. An independent piece computes the
-    /// buckets that start in it. Otherwise, the last piece computes all buckets.
+    /// buckets that start in it. Otherwise, the last piece computes all buckets. An on-demand
+    /// render computes none.
     pub fn waveform_samples(&self) -> Option<Range<u64>> {
         let length = self.frames_in_all.saturating_mul(Self::FRAME_SAMPLES);
         if !self.is_independent {
             return self.is_last().then_some(0..length);
+        }
+        if self.urgency.is_on_demand() {
+            return None;
         }
         let bucket = u64::from(self.samples_per_bucket());
         let boundary = |frame: u64| {

@@ -78,6 +78,13 @@ pub struct Track {
 }
 
 impl Track {
+    /// The number of frames at `rate` that last `ticks` of this track, rounded to the nearest.
+    pub fn frames_in(&self, ticks: u64, rate: FrameRate) -> u64 {
+        let divisor = u128::from(self.timescale.max(1)) * u128::from(rate.den());
+        let frames = (u128::from(ticks) * u128::from(rate.num()) + divisor / 2) / divisor;
+        u64::try_from(frames).unwrap_or(u64::MAX)
+    }
+
     pub fn frames(&self) -> u64 {
         self.segments.iter().map(|s| u64::from(s.frames)).sum()
     }

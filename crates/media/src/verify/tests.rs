@@ -626,3 +626,78 @@ fn a_frame_rate_of_zero_off_the_wire_is_caught() {
         assert!(probe_check::check(&probe).is_err());
     }
 }
+
+/// Verifies an on-demand render of frames 2 to 8 in two segments, whose rendition keeps every
+/// `step`th frame. The files start at `start` and have segments of `lengths` source frames.
+fn on_demand(step: u8, start: u64, lengths: &[u32]) -> Result<Manifest, Error> {
+    let Task::Ladder(mut task) = ladder_task() else {
+        unreachable!()
+    };
+    task.renditions.truncate(1);
+    task.renditions[0].skipped = Since((step - 1).into());
+    (task.frames.start, task.cuts, task.keys) = (2, vec![2, 4], vec![2, 4]);
+    (task.by_index, task.urgency) = (true, Urgency::Requested);
+    let (folder, rendition) = (tempfile::tempdir().expect("a folder"), &task.renditions[0]);
+    let empty = Plan {
+        lengths: Vec::new(),
+        ..Plan::default()
+    };
+    let mut track = video_track(folder.path(), rendition, &empty);
+    track.kind = TrackKind::Video {
+        resolution: rendition.resolution,
+        frame_rate: rendition.frame_rate(task.probe.video.frame_rate),
+    };
+    let mut at = start * 1001;
+    for length in lengths {
+        let (frames, duration) = (length / u32::from(step), u64::from(*length) * 1001);
+        let bytes = fragment(at, frames, 1001 * u32::from(step), true);
+        track.segments.push(Segment {
+            object: object(folder.path(), &format!("360p/{at:06}"), "m4s", &bytes),
+            duration,
+            frames,
+            keys: Vec::new(),
+        });
+        at += duration;
+    }
+    let manifest = Manifest {
+        frames: Some(task.frames),
+        tracks: vec![track],
+        ..Manifest::default()
+    };
+    list(folder.path(), &manifest);
+    unit(folder.path(), &Task::Ladder(task))
+}
+
+#[test]
+fn a_single_rendition_has_exactly_the_requested_segments_at_any_frame_rate() {
+    for step in [1, 2] {
+        on_demand(step, 2, &[2, 4]).expect("correct");
+        for (start, lengths, expected) in [
+            (0, &[2, 4][..], "the start of 360p"),
+            (2, &[4, 2], "the first frame of 360p"),
+            (2, &[6], "the number of segments"),
+        ] {
+            let error = on_demand(step, start, lengths).unwrap_err().to_string();
+            assert!(error.contains(expected), "{step}: {error}");
+        }
+    }
+}
+
+#[test]
+fn on_demand_audio_has_no_waveform() {
+    let task = Task::Audio(AudioTask {
+        is_independent: true,
+        urgency: Urgency::Requested,
+        ..audio_task(0..13)
+    });
+    let folder = tempfile::tempdir().expect("a folder");
+    let mut manifest = audio_manifest(folder.path(), 13);
+    list(folder.path(), &manifest);
+    let error = unit(folder.path(), &task).unwrap_err().to_string();
+    assert!(error.contains("number of waveforms"), "{error}");
+    for peaks in std::mem::take(&mut manifest.peaks) {
+        fs::remove_file(folder.path().join(peaks.object.name)).expect("removed");
+    }
+    list(folder.path(), &manifest);
+    unit(folder.path(), &task).expect("complete");
+}

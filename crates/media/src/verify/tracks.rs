@@ -143,12 +143,14 @@ fn video(
     let what = format!("the number of frames of {}", track.name);
     if rendition.step() == 1 {
         Error::unless_equal(what, &task.frames.len(), &track.frames())?;
-        on_the_grid(track, &times, task)?;
     } else {
-        // Check only the frame count here. The segment boundaries are compared with those of the
-        // other renditions instead.
         let wanted = thinned(track, &times, rendition, task);
         Error::unless_equal(what, &wanted, &track.frames())?;
+    }
+    on_the_grid(track, &times, rendition, task)?;
+    if !task.cuts.is_empty() {
+        let what = format!("the number of segments of {}", track.name);
+        Error::unless_equal(what, &task.cuts.len(), &track.segments.len())?;
     }
     Ok(times)
 }
@@ -172,7 +174,12 @@ fn thinned(track: &Track, times: &Times, rendition: &Rendition, task: &LadderTas
 }
 
 /// Checks that each segment begins at a valid frame and at the time of that frame.
-fn on_the_grid(track: &Track, times: &Times, task: &LadderTask) -> Result<(), Error> {
+fn on_the_grid(
+    track: &Track,
+    times: &Times,
+    rendition: &Rendition,
+    task: &LadderTask,
+) -> Result<(), Error> {
     let mut frame = task.frames.start;
     for (segment, start) in track.segments.iter().zip(&times.starts) {
         let name = &segment.object.name;
@@ -199,7 +206,11 @@ fn on_the_grid(track: &Track, times: &Times, task: &LadderTask) -> Result<(), Er
                 frame,
             ));
         }
-        frame += u64::from(segment.frames);
+        frame = frame.saturating_add(if rendition.step() == 1 {
+            u64::from(segment.frames)
+        } else {
+            track.frames_in(segment.duration, task.probe.video.frame_rate)
+        });
     }
     let what = format!("the end of {}", track.name);
     at_frame(what, task.frames.end, times.end, track, task)
