@@ -72,6 +72,12 @@ impl Logs {
         }
     }
 
+    pub(crate) fn remove(&self, job: JobId) {
+        let mut kept = self.kept.lock().expect("no holder panics");
+        kept.jobs.remove(&job);
+        kept.order.retain(|other| *other != job);
+    }
+
     fn log_line_at(&self, job: JobId, text: &str, at: Timestamp) {
         let mut kept = self.kept.lock().expect("no holder panics");
         let kept = &mut *kept;
@@ -322,5 +328,20 @@ mod tests {
         let line = &logs.lines(job(0))[0].text;
         assert!(line.starts_with("[2Jä"));
         assert!(line.len() <= LINE_MAX);
+    }
+
+    #[test]
+    fn removed_logs_displace_no_others() {
+        let job = |number| JobId::derived(Timestamp::default(), number, 0);
+        let logs = Logs::default();
+        logs.log_line(job(0), "Failed.");
+        for number in 1..1000 {
+            logs.log_line(job(number), "Finished.");
+            logs.remove(job(number));
+        }
+        assert_eq!(
+            (logs.lines(job(0)).len(), logs.lines(job(999)).len()),
+            (1, 0)
+        );
     }
 }

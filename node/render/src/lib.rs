@@ -3,6 +3,7 @@
 pub mod audio_sync;
 pub mod carry_comments;
 pub mod colour_transform;
+pub mod cpu_policy;
 pub mod gpu;
 pub mod handover;
 pub mod job_log;

@@ -1,8 +1,8 @@
 //! Result folders: `scratch/` while a worker writes, `outbox/` once verified and durable.
 //!
 //! A folder is renamed into the outbox after all of its contents were synced, so a folder in the
-//! outbox is always complete. It stays there until it is published. The scratch folder is
-//! disposable and is wiped at every start.
+//! outbox is always complete, unless it has a lower [`Durability`]. It stays there until it is
+//! published. The scratch folder is disposable and is wiped at every start.
 
 use std::fs::{self, File};
 use std::io;
@@ -34,6 +34,15 @@ pub struct Delivery {
     pub totals: UnitTotals,
     /// False if the result of another attempt was kept.
     pub is_own: bool,
+}
+
+/// The parts of a result that are synced before it is reported.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Durability {
+    Full,
+    /// Only the contents of the media files, which a folder origin links to. This saves six syncs
+    /// while a viewer waits. After a power failure, the publisher may report the unit as lost.
+    MediaFiles,
 }
 
 impl Outbox {
@@ -98,17 +107,27 @@ impl Outbox {
         generation: GenerationId,
         unit: Unit,
         epoch: u32,
+        durability: Durability,
     ) -> io::Result<Delivery> {
-        let own = totals(&verify::read_manifest(folder).map_err(io::Error::other)?);
+        let manifest = verify::read_manifest(folder).map_err(io::Error::other)?;
+        let own = totals(&manifest);
         fs::write(folder.join(EPOCH_FILE), epoch.to_string())?;
-        sync_tree(folder)?;
+        let is_full = durability == Durability::Full;
+        let sync_folder = |path: &Path| if is_full { sync(path) } else { Ok(()) };
+        if is_full {
+            sync_tree(folder)?;
+        } else {
+            for object in manifest.objects() {
+                sync(&folder.join(&object.name))?;
+            }
+        }
         let (shelf, to) = (self.generation(generation), self.unit(generation, unit));
         let old = folder.with_extension("old");
         remove(&old)?;
         let moving = self.moving.lock().expect("no holder panics");
         if !shelf.exists() {
             fs::create_dir_all(&shelf)?;
-            sync(&self.finished)?;
+            sync_folder(&self.finished)?;
         }
         let kept = delivered_since(&to, epoch);
         if kept.is_none() {
@@ -119,7 +138,7 @@ impl Outbox {
         }
         drop(moving);
         // Also sync for a kept result, whose own delivery may not have got this far yet.
-        sync(&shelf)?;
+        sync_folder(&shelf)?;
         remove(&old)?;
         Ok(Delivery {
             totals: kept.unwrap_or(own),
@@ -222,7 +241,7 @@ mod tests {
             // The rule also holds across restarts.
             let outbox = Outbox::open(data.path()).expect("made");
             let folder = rendered(&outbox, epoch, frames);
-            let delivery = outbox.deliver(&folder, generation, unit, epoch);
+            let delivery = outbox.deliver(&folder, generation, unit, epoch, Durability::Full);
             let delivery = delivery.expect("delivered");
             assert_eq!(delivery.totals.frames, kept);
             assert_eq!(delivery.is_own, frames == kept);
@@ -243,7 +262,13 @@ mod tests {
         fs::write(half.join("half"), "x").expect("written");
         let whole = rendered(&outbox, 2, 1);
         outbox
-            .deliver(&whole, generation, Unit::Audio(0), 2)
+            .deliver(
+                &whole,
+                generation,
+                Unit::Audio(0),
+                2,
+                Durability::MediaFiles,
+            )
             .expect("moved");
         let whole = outbox.unit(generation, Unit::Audio(0));
         Outbox::open(data.path()).expect("made again");

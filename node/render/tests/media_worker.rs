@@ -261,7 +261,7 @@ async fn spares_are_confined() {
     place.launcher.stand_by().await.expect("started");
     let end = place.run("tries everything", SHORT).await;
     assert_eq!(end, End::Done(Output::Manifest));
-    for _ in 0..2 {
+    for _ in 0..4 {
         let failure = place.failure("exit 3", SHORT).await;
         assert!(
             failure.detail.contains("a spare's last words"),
@@ -300,8 +300,8 @@ async fn gpu_workers_are_confined() {
     } else {
         cuda.to_owned()
     };
-    // The first three workers are spares.
-    place.launcher.stand_by().await.expect("started");
+    // The first two workers are spares.
+    place.launcher.refill_reserve().await.expect("started");
     for (what, api, expected) in [
         ("lists its access", Some(Api::Nvidia), nvidia.as_str()),
         ("lists its access", Some(Api::Va), ""),

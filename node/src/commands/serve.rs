@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use node_cli::{Error, Kind, secret};
 use node_core::telemetry::logging;
+use node_render::cpu_policy::CpuPolicy;
 use tokio::runtime::Runtime;
 
 use super::machine;
@@ -45,6 +46,8 @@ pub(super) fn start_logging() -> Result<(), Error> {
 }
 
 pub(super) fn runtime() -> Result<Runtime, Error> {
+    // All threads of the node inherit this.
+    CpuPolicy::Responsive.apply();
     tokio::runtime::Builder::new_multi_thread()
         .max_blocking_threads(DISK_THREADS)
         .enable_all()

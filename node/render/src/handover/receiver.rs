@@ -39,7 +39,7 @@ use transport::{Admit, Handler, stream};
 use super::limits::Limits;
 use super::{BLOCK_BYTES, BLOCK_WITHIN, block_len};
 use crate::job_log::{self, Logs};
-use crate::outbox::{self, Outbox};
+use crate::outbox::{self, Durability, Outbox};
 use crate::task::{AttemptTask, Resources};
 
 /// Concurrent transfers: enough to fill a fast link, while each holds at most one of the node's 64
@@ -86,6 +86,7 @@ struct Expected {
     unit: Unit,
     task: Task,
     limits: Limits,
+    durability: Durability,
 }
 
 /// Why a transfer ended early.
@@ -289,6 +290,7 @@ impl Receiver {
             unit,
             task,
             limits,
+            durability,
         } = expected;
         let mut buffer = vec![0; BLOCK_BYTES];
         let path = folder.join(Manifest::FILE_NAME);
@@ -304,7 +306,9 @@ impl Receiver {
         let (outbox, from) = (self.inbox.outbox.clone(), folder.to_owned());
         blocking(move || -> Result<UnitTotals, Abort> {
             verify::unit(&from, &task)?;
-            Ok(outbox.deliver(&from, generation, unit, offer.epoch)?.totals)
+            Ok(outbox
+                .deliver(&from, generation, unit, offer.epoch, durability)?
+                .totals)
         })
         .await
     }
@@ -388,6 +392,7 @@ fn expected(catalog: &Catalog, worker: NodeId, offer: Offer) -> Result<Expected,
         generation,
         unit,
         limits: Limits::of(&attempt, original_bytes),
+        durability: attempt.durability(),
         task: attempt.task,
     })
 }

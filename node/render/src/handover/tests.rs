@@ -271,7 +271,13 @@ async fn the_first_of_two_deliveries_stays() {
     let folder = outbox.begin(job, 1).unwrap();
     let first = stills(&folder, 1);
     write_manifest(&folder, &first);
-    let delivery = outbox.deliver(&folder, generation, Unit::Stills, 1);
+    let delivery = outbox.deliver(
+        &folder,
+        generation,
+        Unit::Stills,
+        1,
+        crate::outbox::Durability::Full,
+    );
     let totals = delivery.unwrap().totals;
 
     let second = stills(&world.folder(), 2);

@@ -11,6 +11,8 @@ use tokio::process::{Child, Command};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
+use crate::cpu_policy::CpuPolicy;
+
 /// Spawns children from a dedicated thread that lives as long as this value.
 ///
 /// Children set `PR_SET_PDEATHSIG` to die with their parent. The kernel sends that signal when the
@@ -41,6 +43,8 @@ impl Spawner {
                 let blocked = [signal::SIGTERM, signal::SIGINT, signal::SIGHUP];
                 let blocked: SigSet = blocked.into_iter().collect();
                 blocked.thread_block().expect("the signals are valid");
+                // Workers must not inherit the short time slice of the node's threads.
+                CpuPolicy::Normal.apply();
                 for SpawnRequest {
                     mut command,
                     runtime,

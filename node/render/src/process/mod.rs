@@ -9,6 +9,7 @@
 //! failure counts as a crash.
 
 mod command;
+mod contention;
 mod exit;
 mod group;
 mod parts;
@@ -33,10 +34,11 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, warn};
 
+use self::contention::{Contender, Contention};
 use self::exit::Exit;
 use self::group::{Ended, Group, Spawner};
 use self::pipes::{Events, StderrTail};
-use self::spares::Spares;
+use self::spares::{RESERVE, SPARES, Spares};
 use super::sandbox::{self, Confinement, Enforcement, Limits, Policy, Purpose};
 
 pub use self::parts::Parts;
@@ -104,8 +106,7 @@ pub struct Launcher {
     options: Options,
     spares: Spares,
     spawner: Spawner,
-    /// Whether all attempts are paused.
-    paused: watch::Sender<bool>,
+    contention: watch::Sender<Contention>,
     gstreamer: OnceLock<String>,
 }
 
@@ -124,7 +125,7 @@ impl Launcher {
             options,
             spares: Spares::default(),
             spawner,
-            paused: watch::Sender::new(false),
+            contention: watch::Sender::default(),
             gstreamer: OnceLock::new(),
         })
     }
@@ -136,11 +137,8 @@ impl Launcher {
 
     /// Pauses or resumes all attempts. Their time limits do not run while they are paused.
     pub fn hold(&self, pause: bool) {
-        self.paused.send_if_modified(|paused| {
-            let changes = *paused != pause;
-            *paused = pause;
-            changes
-        });
+        self.contention
+            .send_if_modified(|all| std::mem::replace(&mut all.is_paused, pause) != pause);
     }
 
     /// Makes GStreamer write its plug-in registry. Fast if the registry is up to date.
@@ -191,7 +189,23 @@ impl Launcher {
     /// # Errors
     /// A worker could not be started.
     pub async fn stand_by(&self) -> Result<(), Error> {
-        for _ in 0..self.spares.missing() {
+        self.start_spares(SPARES).await
+    }
+
+    /// Starts only the spare workers that are reserved for urgent tasks. Does nothing while a
+    /// viewer is waiting for a worker, which would have to share the CPU with the new ones.
+    ///
+    /// # Errors
+    /// A worker could not be started.
+    pub async fn refill_reserve(&self) -> Result<(), Error> {
+        if self.contention.borrow().requested > 0 {
+            return Ok(());
+        }
+        self.start_spares(RESERVE).await
+    }
+
+    async fn start_spares(&self, wanted: usize) -> Result<(), Error> {
+        for _ in self.spares.count()..wanted {
             let mut command = command::confined(&self.options);
             command.arg(SPARE_FLAG);
             self.spares.add(self.spawn(command).await?);
@@ -267,7 +281,9 @@ impl Launcher {
         if let Some(parts) = parts {
             input.append(&mut worker::frame(&parts.here()).map_err(failed)?);
         }
-        let mut group = if let Some(spare) = self.spares.take() {
+        let urgency = task_profile::urgency(&request.task);
+        let mut contender = Contender::new(&self.contention, urgency);
+        let mut group = if let Some(spare) = self.spares.take(urgency) {
             let mut first = worker::frame(&self.policy_json(&policy)?).map_err(failed)?;
             first.append(&mut input);
             input = first;
@@ -300,30 +316,24 @@ impl Launcher {
         tokio::pin!(stall);
         let mut waiting = parts::InputWait::new();
         let mut done_most = 0;
-        let mut paused = self.paused.subscribe();
-        paused.mark_changed();
-        let mut paused_since = None;
 
         let exit_reason = loop {
+            let is_timed = contender.is_timed();
             let event = tokio::select! {
                 biased;
                 () = stop.cancelled() => break ExitReason::Stopped,
-                Ok(()) = paused.changed() => {
-                    let pause = *paused.borrow_and_update();
-                    if pause != paused_since.is_some() {
-                        group.hold(pause);
-                        match paused_since.take() {
-                            None => paused_since = Some(Instant::now()),
-                            Some(since) => for clock in [&mut wall, &mut stall] {
-                                let deadline = clock.deadline() + since.elapsed();
-                                clock.as_mut().reset(deadline);
-                            }
-                        }
+                change = contender.changed() => {
+                    if let Some(suspend) = change.suspend {
+                        group.hold(suspend);
+                    }
+                    for clock in [&mut wall, &mut stall] {
+                        let deadline = clock.deadline() + change.extension;
+                        clock.as_mut().reset(deadline);
                     }
                     continue;
                 }
-                () = &mut wall, if paused_since.is_none() => break ExitReason::TimedOut,
-                () = &mut stall, if paused_since.is_none() => break ExitReason::Stalled,
+                () = &mut wall, if is_timed => break ExitReason::TimedOut,
+                () = &mut stall, if is_timed => break ExitReason::Stalled,
                 // A chunk of the original could not be fetched.
                 () = &mut send => break ExitReason::Stopped,
                 () = arrived.notified() => {
@@ -451,7 +461,8 @@ impl ExitReason {
     /// Ends the worker's process group, and returns how the attempt ended.
     async fn finish(self, group: Group, clocks: TimeLimits, stderr: StderrTail) -> End {
         let grace = match self {
-            Self::Done(_) | Self::Failed(_) | Self::Silent => GRACE,
+            Self::Failed(_) | Self::Silent => GRACE,
+            // A worker that is done has written all its files, so its exit isn't worth waiting for.
             _ => Duration::ZERO,
         };
         let ended = group.end(grace).await;
@@ -475,12 +486,7 @@ impl ExitReason {
             warn!(%error, "cannot reap the worker process");
         }
         match self {
-            Self::Done(output) => {
-                if !ended.is_ok_and(|ended| ended.status.success()) {
-                    debug!(detail = %stderr, "worker did not exit cleanly after returning its result");
-                }
-                End::Done(output)
-            }
+            Self::Done(output) => End::Done(output),
             Self::Failed(failure) => End::Failed(exit::reported(failure)),
             Self::Stopped => End::Stopped,
             Self::Silent => match ended {

@@ -3,27 +3,37 @@
 //! Loading takes longer than many tasks, and the first frame of a video has to wait for two workers
 //! in a row: a probe and a render.
 
+use std::collections::VecDeque;
 use std::sync::Mutex;
+
+use protocol::worker::Urgency;
 
 use super::group::Group;
 
-/// Size of the pool: enough for a probe, the first piece, and one job that starts alongside it.
-const SPARES: usize = 3;
+/// Workers that are kept for the tasks that a user is waiting for: enough for the video and the
+/// audio after a seek.
+pub(super) const RESERVE: usize = 2;
+/// Size of the pool: the reserve, and enough for a probe, the first piece and the first audio.
+pub(super) const SPARES: usize = RESERVE + 3;
 
+/// Oldest first, because the newest may still be loading.
 #[derive(Debug, Default)]
-pub(super) struct Spares(Mutex<Vec<Group>>);
+pub(super) struct Spares(Mutex<VecDeque<Group>>);
 
 impl Spares {
-    /// Takes a spare worker that is still alive, if there is one.
-    pub(super) fn take(&self) -> Option<Group> {
+    /// Takes a spare worker that is still alive, if there is one for a task of this urgency.
+    pub(super) fn take(&self, urgency: Urgency) -> Option<Group> {
         let mut waiting = self.0.lock().expect("no holder panics");
         // A spare that has exited is reaped when it is dropped.
-        std::iter::from_fn(|| waiting.pop())
-            .find(|group| group.has_exited().is_ok_and(|gone| !gone))
+        waiting.retain(|group| group.has_exited().is_ok_and(|gone| !gone));
+        if urgency < Urgency::Opening && waiting.len() <= RESERVE {
+            return None;
+        }
+        waiting.pop_front()
     }
 
     pub(super) fn add(&self, group: Group) {
-        self.0.lock().expect("no holder panics").push(group);
+        self.0.lock().expect("no holder panics").push_back(group);
     }
 
     /// Kills all spare workers.
@@ -31,8 +41,37 @@ impl Spares {
         self.0.lock().expect("no holder panics").clear();
     }
 
-    /// Number of workers needed to fill the pool.
-    pub(super) fn missing(&self) -> usize {
-        SPARES.saturating_sub(self.0.lock().expect("no holder panics").len())
+    pub(super) fn count(&self) -> usize {
+        self.0.lock().expect("no holder panics").len()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::process::Stdio;
+
+    use tokio::process::Command;
+
+    use super::super::group::Spawner;
+    use super::*;
+
+    #[tokio::test]
+    async fn only_urgent_tasks_take_the_reserve() {
+        let (spawner, spares) = (Spawner::new().unwrap(), Spares::default());
+        for _ in 0..=RESERVE {
+            let mut waits = Command::new("cat");
+            waits.stdin(Stdio::piped());
+            spares.add(spawner.spawn(waits).await.unwrap());
+        }
+        for (urgency, gets_one) in [
+            (Urgency::Background, true),
+            (Urgency::Background, false),
+            (Urgency::Prefetch, false),
+            (Urgency::Opening, true),
+            (Urgency::Requested, true),
+            (Urgency::Requested, false),
+        ] {
+            assert_eq!(spares.take(urgency).is_some(), gets_one, "{urgency:?}");
+        }
     }
 }

@@ -9,7 +9,7 @@
 use std::time::Duration;
 
 use protocol::gpu::Api;
-use protocol::worker::{Request, Task};
+use protocol::worker::{Request, Task, Urgency};
 
 /// Time limits of an attempt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -70,23 +70,36 @@ impl TimeLimits {
     }
 }
 
-/// Niceness to add to the base niceness of all workers.
+/// How soon a user needs the result of `task`.
+pub(super) fn urgency(task: &Task) -> Urgency {
+    match task {
+        Task::Ladder(task) => task.urgency,
+        Task::Audio(task) => task.urgency,
+        Task::Clip(_) | Task::Hardware { .. } | Task::GpuReport(_) | Task::Probe => {
+            Urgency::Opening
+        }
+        Task::Stills(_) | Task::Subtitles(_) | Task::Proxy(_) | Task::Signatures | Task::Sound => {
+            Urgency::Background
+        }
+    }
+}
+
+/// Niceness to add to the base niceness of all workers. The sum is never negative, because an
+/// unprivileged process can only raise its niceness.
 ///
-/// Tasks that playback needs in order to start get most of the CPU, regardless of other load. The
-/// segments that follow come next.
+/// The steps are large, because the kernel divides CPU time by thread and background tasks have
+/// more threads.
 pub(super) fn niceness(task: &Task) -> i32 {
-    /// Niceness of the tasks that playback needs first. It is much lower than the other values,
-    /// because the kernel divides CPU time by thread and the other tasks have more threads.
-    const PLAYBACK_START: i32 = -6;
+    /// Background tasks that are short, or that playback needs soon after it has started.
     const NEXT: i32 = 7;
     const LATER: i32 = 9;
-    match task {
-        Task::Clip(_) | Task::Hardware { .. } | Task::GpuReport(_) | Task::Probe => PLAYBACK_START,
-        Task::Audio(audio) if audio.frames.start == 0 => PLAYBACK_START,
-        Task::Ladder(ladder) if ladder.frames.start == 0 => PLAYBACK_START,
-        Task::Ladder(ladder) if ladder.frames.start < u64::from(ladder.segment_frames) => NEXT,
-        Task::Audio(_) | Task::Stills(_) | Task::Subtitles(_) => NEXT,
-        Task::Ladder(_) | Task::Proxy(_) | Task::Signatures | Task::Sound => LATER,
+    match (urgency(task), task) {
+        (Urgency::Requested, _) => -10,
+        (Urgency::Opening, _) => -6,
+        (Urgency::Prefetch, _) => -1,
+        (_, Task::Ladder(task)) if task.frames.start < u64::from(task.segment_frames) => NEXT,
+        (_, Task::Audio(_) | Task::Stills(_) | Task::Subtitles(_)) => NEXT,
+        _ => LATER,
     }
 }
 
@@ -101,10 +114,41 @@ pub(super) fn gpu_apis(request: &Request) -> Vec<Api> {
 
 #[cfg(test)]
 mod tests {
+    use protocol::worker::AudioTask;
+    use testkit::probe::ProbeBuilder;
+
     use super::*;
+    use crate::sandbox::Limits;
 
     #[test]
     fn clocks_follow_the_length_of_the_work() {
         assert_eq!(TimeLimits::of(&Task::Probe).wall, Duration::from_secs(30));
+    }
+
+    #[test]
+    fn niceness_follows_urgency() {
+        let audio = |urgency| {
+            Task::Audio(AudioTask {
+                probe: ProbeBuilder::new(640, 360, 8).build(),
+                outputs: Vec::new(),
+                kbps: 128,
+                segment_ns: 1,
+                cuts_ns: Vec::new(),
+                frames: 0..1,
+                frames_in_all: 1,
+                is_independent: true,
+                urgency,
+            })
+        };
+        for (task, expected) in [
+            (audio(Urgency::Requested), 0),
+            (audio(Urgency::Opening), 4),
+            (Task::Probe, 4),
+            (audio(Urgency::Prefetch), 9),
+            (audio(Urgency::Background), 17),
+            (Task::Signatures, 19),
+        ] {
+            assert_eq!(Limits::default().nice + niceness(&task), expected);
+        }
     }
 }

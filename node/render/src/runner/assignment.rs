@@ -51,6 +51,7 @@ impl Assignment {
         };
         let opening = task.as_ref().ok().filter(|task| task.is_opening());
         let opening = opening.and_then(|task| task.unit);
+        let is_on_demand = task.as_ref().is_ok_and(|task| task.is_on_demand);
         let outcome = match task {
             Ok(task) => tokio::select! {
                 outcome = self.context.run_on_processor(&task, on_progress, &self.stop) => outcome,
@@ -58,7 +59,10 @@ impl Assignment {
             },
             Err(failure) => Outcome::Failed(failure),
         };
-        if let Some(sender) = self.context.handover.clone() {
+        if is_on_demand && !matches!(outcome, Outcome::Failed(_)) {
+            // The job is about to be removed, and its log would displace those of other jobs.
+            self.context.logs.remove(job);
+        } else if let Some(sender) = self.context.handover.clone() {
             // The slot is free for the next job in the meantime.
             let lines = self.context.logs.lines(job);
             tokio::spawn(async move { sender.send_log(job, lines).await });

@@ -324,7 +324,9 @@ impl AttemptContext {
             return Ok(JobResult::Unit(outbox::totals(&manifest)));
         }
         let (outbox, from, epoch) = (self.outbox.clone(), folder.to_owned(), attempt.epoch);
-        let delivery = blocking(move || outbox.deliver(&from, generation, unit, epoch)).await?;
+        let durability = attempt.durability();
+        let deliver = move || outbox.deliver(&from, generation, unit, epoch, durability);
+        let delivery = blocking(deliver).await?;
         if !delivery.is_own {
             let line = "Another attempt finished first, so its result is used.";
             self.log_line(attempt.job, line);

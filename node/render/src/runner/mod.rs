@@ -303,7 +303,11 @@ impl Service {
             tokio::select! {
                 biased;
                 () = shutdown.cancelled() => {}
-                Some(ended) = self.attempts.join_next() => self.attempt_ended(ended),
+                Some(ended) = self.attempts.join_next() => {
+                    self.attempt_ended(ended);
+                    // More jobs or a publication usually follow, so the node isn't idle yet.
+                    self.start_spares(false).await;
+                }
                 Some(renewal) = self.renewals.join_next() => self.renewed(renewal),
                 Some(ended) = self.trials.join_next() => self.trial_ended(ended),
                 changed = changes.changed() => {
@@ -315,7 +319,7 @@ impl Service {
                 }
                 Ok(()) = rest.changed() => {}
                 Ok(()) = hold.changed() => {}
-                () = tokio::time::sleep(tick) => self.start_spares().await,
+                () = tokio::time::sleep(tick) => self.start_spares(self.running.is_empty()).await,
             }
         }
         self.shut_down().await;
@@ -399,7 +403,7 @@ impl Service {
             let assigned: BTreeMap<JobId, Assigned> = catalog
                 .jobs_running_on(node)
                 .map(|job| {
-                    let (epoch, class) = (job.epoch, job.kind.class());
+                    let (epoch, class) = (job.epoch, job.class());
                     let on_gpu = job.processor_on(node) == Some(Processor::Gpu);
                     (
                         job.id,
@@ -441,10 +445,11 @@ impl Service {
             let processor = record.processor_on(node);
             let task = AttemptTask::new(catalog, record, &self.resources);
             let task = task.map(|task| AttemptTask { processor, ..task });
-            Some((record.kind, processor == Some(Processor::Gpu), task))
+            let on_gpu = processor == Some(Processor::Gpu);
+            Some((record.kind, record.class(), on_gpu, task))
         });
         // The job has changed in the meantime, and that change wakes the loop again.
-        let Some((kind, on_gpu, task)) = found else {
+        let Some((kind, class, on_gpu, task)) = found else {
             return;
         };
         info!(%job, epoch, "attempt started");
@@ -463,7 +468,7 @@ impl Service {
         let task = self.attempts.spawn(assignment.run(task)).id();
         let attempt = Attempt {
             epoch,
-            class: kind.class(),
+            class,
             on_gpu,
             stopping: false,
             renewing: false,
@@ -564,13 +569,19 @@ impl Service {
         self.context.now_ms()
     }
 
-    /// Starts spare workers while this node is idle, so that the next job begins sooner.
-    async fn start_spares(&self) {
-        if self.running.is_empty()
-            && self.trials.is_empty()
-            && self.resources.encoder.is_some()
-            && let Err(error) = self.context.launcher.stand_by().await
-        {
+    /// Starts spare workers, so that the next job begins sooner. A busy node only refills the
+    /// reserve for urgent jobs.
+    async fn start_spares(&self, is_idle: bool) {
+        if !self.trials.is_empty() || self.resources.encoder.is_none() {
+            return;
+        }
+        let launcher = &self.context.launcher;
+        let started = if is_idle {
+            launcher.stand_by().await
+        } else {
+            launcher.refill_reserve().await
+        };
+        if let Err(error) = started {
             warn!(%error, "cannot start a spare worker");
         }
     }

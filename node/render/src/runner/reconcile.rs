@@ -66,6 +66,9 @@ pub(super) struct Rules {
 /// Limit on attempts that were placed on GPUs. It ignores the current GPU slots, because an
 /// attempt must still run, in software, if its GPU has become unavailable since the assignment.
 const GPU_ATTEMPTS_MAX: usize = 256;
+/// Limit on on-demand renders of one class. It is far above the scheduler's, because a running
+/// prefetch can become a request, and a cancelled attempt counts until its worker has exited.
+const ON_DEMAND_ATTEMPTS_MAX: usize = 256;
 
 impl Rules {
     /// Maximum number of concurrent attempts of a class. The scheduler distributes the work; this
@@ -73,6 +76,7 @@ impl Rules {
     fn room(self, class: Class, on_gpu: bool) -> usize {
         match class {
             _ if on_gpu => GPU_ATTEMPTS_MAX,
+            Class::Requested | Class::Prefetch => ON_DEMAND_ATTEMPTS_MAX,
             Class::Bulk => self.slots,
             Class::Sound | Class::Interactive => self.slots * 2 + 2,
         }
@@ -310,5 +314,21 @@ mod tests {
         let running = BTreeMap::from([(job(9), stopping)]);
         let started = decide(0, RULES, &wanted, &running, &BTreeMap::new());
         assert_eq!(started, [start(3), start(4)]);
+    }
+
+    #[test]
+    fn on_demand_renders_neither_wait_for_a_slot_nor_take_one() {
+        let wanted = assigned(&[
+            (1, 1, Class::Prefetch),
+            (2, 1, Class::Bulk),
+            (3, 1, Class::Bulk),
+            (4, 1, Class::Requested),
+        ]);
+        let started = decide(0, RULES, &wanted, &BTreeMap::new(), &BTreeMap::new());
+        let start = |index| Action::Start {
+            job: job(index),
+            epoch: 1,
+        };
+        assert_eq!(started, [start(1), start(2), start(4)]);
     }
 }

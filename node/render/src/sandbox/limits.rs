@@ -8,6 +8,7 @@ use rustix::thread::{CapabilitySet, CapabilitySets};
 use serde::{Deserialize, Serialize};
 
 use super::Error;
+use crate::cpu_policy::CpuPolicy;
 
 /// A worker's resource limits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -20,7 +21,8 @@ pub struct Limits {
     /// Maximum size of a written file.
     pub file_bytes: u64,
     pub open_files: u64,
-    /// Added to the niceness, so that workers never starve the node itself.
+    /// Added to the niceness, so that workers never starve the node itself. At
+    /// the maximum of 19, the worker also gets the idle scheduling policy.
     pub nice: i32,
 }
 
@@ -39,6 +41,9 @@ impl Default for Limits {
 /// Seconds between SIGXCPU and SIGKILL. SIGXCPU shows that the CPU limit was the cause; SIGKILL
 /// stops a worker that catches it.
 const CPU_GRACE_S: u64 = 5;
+
+/// The highest niceness.
+const NICEST: i32 = 19;
 
 pub(super) fn apply(limits: &Limits) -> Result<(), Error> {
     set("the core dump limit", Resource::Core, 0, 0)?;
@@ -70,6 +75,9 @@ pub(super) fn apply(limits: &Limits) -> Result<(), Error> {
         open_files,
         open_files,
     )?;
+    if nice >= NICEST {
+        CpuPolicy::Idle.apply();
+    }
     system("the process priority", rustix::process::nice(nice)).map(drop)
 }
 

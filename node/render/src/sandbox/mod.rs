@@ -1,7 +1,7 @@
 //! The worker sandbox, which the child enters before it reads any media.
 //!
 //! The child does all of the setup itself, while it is single-threaded and before it opens any
-//! user's file. So the parent runs no code between fork and exec, and nothing here needs `unsafe`.
+//! user's file. So the parent runs no code between fork and exec.
 //!
 //! The layers are, in order: resource limits, dropped capabilities, the parent-death signal,
 //! Landlock and seccomp. None of them can be undone. The seccomp filter allows new threads but no

@@ -27,7 +27,7 @@ use protocol::id::{GenerationId, UploadId, VideoId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
-use protocol::worker::{Encoder, LadderTask, Output, Request, Task};
+use protocol::worker::{Encoder, LadderTask, Output, Request, Task, Urgency};
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -349,7 +349,7 @@ impl Context {
                 break;
             }
             let (probe, generation) = (&early.probe, &early.generation);
-            let task = task::ladder(probe, generation, number, &self.resources)
+            let task = task::ladder(probe, generation, number, Urgency::Opening, &self.resources)
                 .map_err(|failure| anyhow::anyhow!(failure.message))?;
             let next = Arc::new(task.clone());
             self.note(file, |early| early.next = Some(next));
@@ -412,7 +412,7 @@ impl Context {
         if early.generation.sound.is_empty() {
             return Ok(());
         }
-        let task = task::audio(&early.probe, &early.generation, 0)
+        let task = task::audio(&early.probe, &early.generation, 0, Urgency::Opening)
             .map_err(|failure| anyhow::anyhow!(failure.message))?;
         let folder = early.sound();
         let new = folder.clone();

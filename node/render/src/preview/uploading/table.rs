@@ -128,8 +128,8 @@ impl EarlyRender {
     }
 }
 
-/// Whether both tasks produce the same frames, regardless of the threads. Other metadata is
-/// ignored, because the complete file can reveal more of it than the partial file.
+/// Whether both tasks produce the same frames, regardless of threads and urgency. Other metadata
+/// is ignored, because the complete file can reveal more of it than the partial file.
 fn is_same(one: &LadderTask, other: &LadderTask) -> bool {
     let bare = |task: &LadderTask| LadderTask {
         probe: Probe {
@@ -138,6 +138,7 @@ fn is_same(one: &LadderTask, other: &LadderTask) -> bool {
             ..one.probe.clone()
         },
         threads: 0,
+        urgency: one.urgency,
         ..task.clone()
     };
     bare(one) == bare(other)
@@ -163,7 +164,7 @@ mod tests {
     use protocol::id::GenerationId;
     use protocol::media::probe::SourceTimecode;
     use protocol::time::Timestamp;
-    use protocol::worker::Encoder;
+    use protocol::worker::{Encoder, Urgency};
     use testkit::probe::ProbeBuilder;
 
     use super::*;
@@ -187,7 +188,13 @@ mod tests {
                 threads,
                 whole: threads,
             };
-            task::ladder(probe, &plan(probe), number, &resources).unwrap()
+            // The urgency differs between the upload and the job, as the threads do.
+            let first = if threads == 1 {
+                Urgency::Opening
+            } else {
+                Urgency::Prefetch
+            };
+            task::ladder(probe, &plan(probe), number, first, &resources).unwrap()
         };
         let early = EarlyRender {
             probe: Arc::new(probe()),

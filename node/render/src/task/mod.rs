@@ -10,6 +10,7 @@ use catalog::Catalog;
 use catalog::library::video::Video;
 use catalog::render::generation::Generation;
 use catalog::render::job::{Job, Kind};
+use catalog::render::on_demand::{self, OnDemand, Stream};
 use catalog::render::plan::has_independent_audio;
 use catalog::render::scheduler::estimate::{self, Workload};
 use protocol::cluster::throughput::Processor;
@@ -17,14 +18,16 @@ use protocol::failure::{Failure, FailureClass};
 use protocol::gpu::Gpu;
 use protocol::id::{BlobHash, GenerationId, JobId, VideoId};
 use protocol::job::Unit;
+use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 use protocol::preset::Lut;
 use protocol::subclip::Mode;
 use protocol::worker::{
-    AudioTask, ClipTask, Encoder, LadderTask, Recording, StillsTask, SubtitlesTask, Task,
+    AudioTask, ClipTask, Encoder, LadderTask, Recording, StillsTask, SubtitlesTask, Task, Urgency,
 };
 
 use super::colour_transform;
+use super::outbox::Durability;
 use worker::ladder::pipeline::KeyframeInterval;
 
 /// Widths of the posters in pixels.
@@ -62,6 +65,8 @@ pub struct AttemptTask {
     pub gpu: Option<Gpu>,
     /// `None` if its speed isn't measured.
     pub workload: Option<Workload>,
+    /// Whether it renders segments for a viewer, as opposed to a unit of the video itself.
+    pub is_on_demand: bool,
 }
 
 impl AttemptTask {
@@ -81,10 +86,13 @@ impl AttemptTask {
                 let record = catalog
                     .generation(generation)
                     .ok_or_else(|| missing("its generation"))?;
-                let task = match unit {
-                    Unit::Clip => clip(catalog, video, generation, resources)?,
-                    Unit::Proxy => proxy(catalog, video, generation, resources)?,
-                    unit => task(video, record, unit, resources)?,
+                let task = match (unit, record.on_demand()) {
+                    (Unit::Clip, _) => clip(catalog, video, generation, resources)?,
+                    (Unit::Proxy, _) => proxy(catalog, video, generation, resources)?,
+                    (_, Some(source)) => {
+                        on_demand_task(catalog, video, record, source, *job.urgency, resources)?
+                    }
+                    (unit, None) => task(catalog, video, record, unit, resources)?,
                 };
                 (Some((generation, unit)), task)
             }
@@ -102,7 +110,9 @@ impl AttemptTask {
             needed_bytes: estimate::result_bytes(catalog, job),
             processor: job.processor(),
             gpu: None,
-            workload: estimate::workload(catalog, job),
+            // An on-demand render is too short to measure, and has only one rendition.
+            workload: estimate::workload(catalog, job).filter(|_| !job.is_on_demand()),
+            is_on_demand: job.is_on_demand(),
         })
     }
 
@@ -111,22 +121,35 @@ impl AttemptTask {
         match &self.task {
             Task::Ladder(task) => {
                 task.by_index
-                    && task.probe.has_sample_index()
+                    && task.probe.is_read_in_parts()
                     && task.frames.len() < task.probe.video.frames
             }
-            Task::Audio(task) => task.is_independent,
+            Task::Audio(task) => {
+                let is_raw = matches!(task.probe.container.as_str(), "wav" | "aiff");
+                task.is_independent && (is_raw || task.probe.is_read_in_parts())
+            }
             _ => false,
+        }
+    }
+
+    /// How much of the result has to survive a power failure.
+    pub const fn durability(&self) -> Durability {
+        if self.is_on_demand {
+            Durability::MediaFiles
+        } else {
+            Durability::Full
         }
     }
 
     /// Whether the worker encodes the first frames of the video, which are playable before it
     /// finishes.
     pub fn is_opening(&self) -> bool {
-        matches!(&self.task, Task::Ladder(task) if task.frames.start == 0)
+        matches!(&self.task, Task::Ladder(task) if task.urgency == Urgency::Opening)
     }
 }
 
 fn task(
+    catalog: &Catalog,
     video: &Video,
     generation: &Generation,
     unit: Unit,
@@ -136,9 +159,16 @@ fn task(
         .probe
         .as_deref()
         .ok_or_else(|| missing("its probe result"))?;
+    let first = if catalog.renders_on_demand(generation) {
+        Urgency::Prefetch
+    } else {
+        Urgency::Opening
+    };
     match unit {
-        Unit::Piece(number) => ladder(probe, generation, number, resources).map(Task::Ladder),
-        Unit::Audio(number) => audio(probe, generation, number).map(Task::Audio),
+        Unit::Piece(number) => {
+            ladder(probe, generation, number, first, resources).map(Task::Ladder)
+        }
+        Unit::Audio(number) => audio(probe, generation, number, first).map(Task::Audio),
         Unit::Clip => Err(missing("its subclip")),
         Unit::Proxy => Err(missing("its proxy")),
         Unit::Subtitles => Ok(Task::Subtitles(SubtitlesTask {
@@ -149,6 +179,57 @@ fn task(
             widths: STILL_WIDTHS.to_vec(),
         })),
     }
+}
+
+/// Builds the task of the on-demand render `render`, on the segment grid of its parent.
+fn on_demand_task(
+    catalog: &Catalog,
+    video: &Video,
+    render: &Generation,
+    source: &OnDemand,
+    urgency: Urgency,
+    resources: &Resources,
+) -> Result<Task, Failure> {
+    let probe = video
+        .probe
+        .as_deref()
+        .ok_or_else(|| missing("its probe result"))?;
+    let parent = catalog
+        .generation(source.parent)
+        .ok_or_else(|| missing("its video's generation"))?;
+    let Stream::Video(position) = source.stream else {
+        let frames = render.sound.first();
+        let frames = frames.ok_or_else(|| missing("its audio piece"))?;
+        return audio_range(probe, parent, *frames, true, urgency).map(Task::Audio);
+    };
+    let frames = *render.pieces.first().ok_or_else(|| missing("its piece"))?;
+    resources.encoder.ok_or_else(no_encoder)?;
+    let is_copy = position == 0 && parent.keeps_top();
+    let mut renditions = render.renditions.iter().cloned();
+    let kept = if is_copy { renditions.next() } else { None };
+    let starts = on_demand::segments(parent, probe, source.stream).into_iter();
+    let starts = starts.map(|segment| segment.start);
+    Ok(Task::Ladder(LadderTask {
+        probe: probe.clone(),
+        frames,
+        renditions: renditions.collect(),
+        kept,
+        cuts: starts
+            .filter(|start| (frames.start..frames.end).contains(start))
+            .collect(),
+        first_segment: source.segments.start.into(),
+        keys: on_demand::keyframes(parent, probe, frames),
+        gop_frames: parent.gop_frames,
+        segment_frames: parent.segment_frames,
+        threads: if urgency == Urgency::Requested {
+            resources.whole
+        } else {
+            resources.threads
+        },
+        cells: None,
+        by_index: true,
+        urgency,
+    }))
 }
 
 fn clip(
@@ -222,11 +303,12 @@ fn recording(catalog: &Catalog, video: &Video) -> Option<(BlobHash, Recording)> 
     Some((audio.blob?, recording))
 }
 
-/// Builds the task that renders one piece of the video.
+/// Builds the task that renders one piece of the video. `first` is the urgency of the first piece.
 pub(super) fn ladder(
     probe: &Probe,
     generation: &Generation,
     number: u32,
+    first: Urgency,
     resources: &Resources,
 ) -> Result<LadderTask, Failure> {
     let frames = usize::try_from(number)
@@ -235,12 +317,11 @@ pub(super) fn ladder(
         .ok_or_else(|| missing("its piece"))?;
     resources.encoder.ok_or_else(no_encoder)?;
     let whole = frames.start == 0 && frames.end == probe.video.frames;
-    let kept = generation.keeps_top();
-    let (kept, renditions) = match generation.renditions.split_first() {
+    let kept = generation.keeps_top() && !*generation.is_lazy;
+    let (kept, renditions) = match generation.up_front().split_first() {
         Some((top, rest)) if kept => (Some(top.clone()), rest.to_vec()),
-        _ => (None, generation.renditions.clone()),
+        _ => (None, generation.up_front().to_vec()),
     };
-    let kept_top = kept.is_some();
     let first_segment = generation.cuts.partition_point(|cut| *cut < frames.start);
     let cuts = generation.cuts.iter().skip(first_segment);
     let cuts = cuts.take_while(|cut| **cut < frames.end).copied().collect();
@@ -258,20 +339,44 @@ pub(super) fn ladder(
         segment_frames: generation.segment_frames,
         threads: resources.threads,
         cells: Some(worker::thumbnails::sprites::pipeline::plan(probe)),
-        by_index: !whole || kept_top,
+        by_index: !whole || generation.keeps_top(),
+        urgency: if number == 0 {
+            first
+        } else {
+            Urgency::Background
+        },
     })
 }
 
-/// Builds the task that renders one piece of the audio.
+/// Builds the task that renders one piece of the audio. `first` is the urgency of the first piece.
 pub(super) fn audio(
     probe: &Probe,
     generation: &Generation,
     number: u32,
+    first: Urgency,
 ) -> Result<AudioTask, Failure> {
     let range = usize::try_from(number)
         .ok()
         .and_then(|number| generation.sound.get(number))
         .ok_or_else(|| missing("its audio piece"))?;
+    let is_independent = has_independent_audio(generation, probe);
+    let urgency = match number {
+        // With an on-demand urgency, an independent piece would omit its part of the waveform.
+        0 if is_independent => Urgency::Opening,
+        0 => first,
+        _ => Urgency::Background,
+    };
+    audio_range(probe, generation, *range, is_independent, urgency)
+}
+
+/// Builds the task that renders the audio of `range`, which consists of whole segments.
+fn audio_range(
+    probe: &Probe,
+    generation: &Generation,
+    range: FrameRange,
+    is_independent: bool,
+    urgency: Urgency,
+) -> Result<AudioTask, Failure> {
     let outputs = worker::audio::pipeline::outputs(probe)?;
     let rate = probe.video.frame_rate;
     let cuts: Vec<u64> = (generation.cuts.iter())
@@ -301,7 +406,8 @@ pub(super) fn audio(
         segment_ns,
         frames: boundary(range.start)..end,
         frames_in_all,
-        is_independent: has_independent_audio(generation, probe),
+        is_independent,
+        urgency,
     })
 }
 
@@ -324,3 +430,6 @@ fn no_encoder() -> Failure {
         "",
     )
 }
+
+#[cfg(test)]
+mod tests;
