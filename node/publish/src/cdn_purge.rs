@@ -100,7 +100,9 @@ impl LeaderTask for Purger {
     async fn step(&mut self, catalog: &Handle) -> Result<(), Infallible> {
         let retired: Vec<(VideoId, GenerationId)> = catalog.read(|state| {
             let retired = state.generations_in(Stage::Retired);
+            // The files of an on-demand render are served under the URLs of its parent.
             retired
+                .filter(|generation| !generation.is_on_demand())
                 .map(|generation| (generation.video, generation.id))
                 .collect()
         });
@@ -191,5 +193,17 @@ mod tests {
         purger.program = "true".to_owned();
         purger.step(&catalog).await.unwrap();
         assert!(purger.failed.is_empty());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn on_demand_renders_are_not_purged() {
+        let catalog = fixture::library().await;
+        let (_, parent) =
+            fixture::probed_as(&catalog, 1, "a.mov", b"one", fixture::long_probe()).await;
+        let render = fixture::request_segment(&catalog, parent, 7).await;
+        fixture::lose(&catalog, render).await;
+        let mut purger = Purger::new("/nonexistent/purge", &[]);
+        purger.step(&catalog).await.unwrap();
+        assert!(purger.handled.is_empty() && purger.failed.is_empty());
     }
 }

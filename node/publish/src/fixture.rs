@@ -8,11 +8,14 @@ use std::path::{Path, PathBuf};
 
 use catalog::cluster::node::Node;
 use catalog::command::{JobResult, UnitTotals};
+use catalog::playback::DeliveryCommand;
 use catalog::render::job::{Kind, State};
+use catalog::render::on_demand::{RequestSegment, Stream, Viewer};
 use catalog::upload::OpenUpload;
 use catalog::{Command, Reply};
 use coordinator::raft;
 use coordinator::raft::Handle;
+use protocol::cluster::format_level::Only;
 use protocol::id::{BlobHash, ClusterId, GenerationId, JobId, NodeId, UploadId, VideoId};
 use protocol::job::Unit;
 use protocol::media::manifest::{
@@ -125,9 +128,39 @@ pub async fn probed_as(
     (video, building.expect("a probed video has a generation"))
 }
 
+/// Requests a segment of the top rendition, without prefetching. Returns its on-demand render.
+pub async fn request_segment(catalog: &Handle, parent: GenerationId, segment: u32) -> GenerationId {
+    let stream = Stream::Video(0);
+    let request = DeliveryCommand::RequestSegment(Only(RequestSegment {
+        generation: parent,
+        stream,
+        segment,
+        viewer: Viewer(1),
+        prefetch: 0,
+        abandoned: Vec::new(),
+    }));
+    catalog
+        .propose(Caller::Node, Command::Delivery(request))
+        .await
+        .unwrap();
+    catalog.read(|c| c.on_demand_render(parent, stream, segment).unwrap().id)
+}
+
+/// Reports that the files of a generation are lost.
+pub async fn lose(catalog: &Handle, generation: GenerationId) {
+    let lose = Command::Delivery(DeliveryCommand::LoseGeneration { generation });
+    catalog.propose(Caller::Node, lose).await.unwrap();
+}
+
 /// Completes all queued units of `video`: writes files to the outbox and finishes the jobs.
 pub async fn render(catalog: &Handle, video: VideoId, outbox: &Path) {
     render_some(catalog, video, outbox, |_| true).await;
+}
+
+/// Like [`render`], for the units of one generation.
+pub async fn render_generation(catalog: &Handle, id: GenerationId, outbox: &Path) {
+    let video = catalog.read(|c| c.generation(id).unwrap().video);
+    render_where(catalog, video, outbox, |generation, _| generation == id).await;
 }
 
 /// Like [`render`], for the units selected by `wanted`.
@@ -137,11 +170,20 @@ pub async fn render_some(
     outbox: &Path,
     wanted: impl Fn(Unit) -> bool,
 ) {
+    render_where(catalog, video, outbox, |_, unit| wanted(unit)).await;
+}
+
+async fn render_where(
+    catalog: &Handle,
+    video: VideoId,
+    outbox: &Path,
+    wanted: impl Fn(GenerationId, Unit) -> bool,
+) {
     for (job, kind) in waiting(catalog, video) {
         let Kind::Unit { generation, unit } = kind else {
             continue;
         };
-        if !wanted(unit) {
+        if !wanted(generation, unit) {
             continue;
         }
         let (renditions, range) = catalog.read(|c| {
@@ -151,7 +193,7 @@ pub async fn render_some(
                 Unit::Clip | Unit::Proxy => Some(generation.pieces[0]),
                 Unit::Audio(_) | Unit::Stills | Unit::Subtitles => None,
             };
-            (generation.renditions.clone(), range)
+            (generation.up_front().to_vec(), range)
         });
         let folder = outbox.join(generation.to_string()).join(unit.to_string());
         let mut files = Files { folder };

@@ -97,6 +97,9 @@ pub async fn is_whole(origin: &Origin, generation: &Generation) -> Result<bool, 
         }
         manifests.insert(unit, manifest);
     }
+    if generation.is_on_demand() {
+        return Ok(true);
+    }
     if !waveform::list(&manifests).iter().all(|it| has(&it.name)) {
         return Ok(false);
     }

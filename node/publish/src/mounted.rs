@@ -163,7 +163,7 @@ async fn is_leaders(
 /// Key of the last object that is written when a generation is published.
 pub fn last_written(generation: &Generation) -> String {
     let name = match generation.units.keys().next() {
-        Some(&unit) if generation.is_file() => names::unit_manifest(unit),
+        Some(&unit) if !generation.has_playlists() => names::unit_manifest(unit),
         _ => names::MASTER.to_owned(),
     };
     names::key(generation.video, generation.id, &name)

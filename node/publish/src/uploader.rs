@@ -13,6 +13,7 @@ use bytes::Bytes;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use media::hls::names::Kind;
 use media::hls::{manifest, names};
+use node_base::runtime::blocking;
 use node_core::origin::{self, Headers, ObjectInfo, Origin, PutReceipt};
 use protocol::id::BlobHash;
 use protocol::job::Unit;
@@ -186,7 +187,9 @@ async fn put(
         return put_large(origin, base, path, object).await;
     }
     let bytes = read(path.clone(), object.size_bytes).await?;
-    if BlobHash::of(&bytes) != object.blake3 {
+    // Hashing megabytes on a runtime thread would delay HTTP requests.
+    let hashed = bytes.clone();
+    if blocking(move || BlobHash::of(&hashed)).await != object.blake3 {
         return Err(Error::Lost(format!("{} is damaged", object.name)));
     }
     let key = format!("{base}/{}", object.name);

@@ -53,6 +53,8 @@ const SIGNED_FOR: Duration = Duration::from_mins(2);
 #[derive(Debug, Clone)]
 pub struct Origin {
     inner: Arc<Inner>,
+    /// See [`Self::urgent`].
+    is_urgent: bool,
 }
 
 struct Inner {
@@ -76,6 +78,7 @@ struct Inner {
     unused_credentials: Option<String>,
     part_bytes: u64,
     writes: Semaphore,
+    urgent_writes: Semaphore,
     reads: Semaphore,
     /// Why the store is currently unavailable.
     trouble: watch::Sender<Option<String>>,
@@ -158,6 +161,7 @@ impl Origin {
         memory: mark::MarkCache,
     ) -> Self {
         Self {
+            is_urgent: false,
             inner: Arc::new(Inner {
                 store: opened.store,
                 prefix: opened.prefix,
@@ -174,11 +178,30 @@ impl Origin {
                 unused_credentials: opened.unused_credentials,
                 part_bytes,
                 writes: Semaphore::new(requests_at_once),
+                urgent_writes: Semaphore::new(requests_at_once),
                 reads: Semaphore::new(requests_at_once * READS_FOR_A_WRITE),
                 trouble: watch::Sender::new(None),
                 memory,
                 health: health::Health::default(),
             }),
+        }
+    }
+
+    /// A handle for small writes that a viewer is waiting for. They have their own concurrency
+    /// limit, so they don't queue behind other writes.
+    #[must_use]
+    pub fn urgent(&self) -> Self {
+        Self {
+            inner: Arc::clone(&self.inner),
+            is_urgent: true,
+        }
+    }
+
+    fn writes(&self) -> &Semaphore {
+        if self.is_urgent {
+            &self.inner.urgent_writes
+        } else {
+            &self.inner.writes
         }
     }
 
@@ -217,7 +240,7 @@ impl Origin {
     where
         F: Future<Output = Result<T, object_store::Error>>,
     {
-        let _permit = self.inner.writes.acquire().await;
+        let _permit = self.writes().acquire().await;
         let began = Instant::now();
         let done = call().await.map_err(Error::of(action, key));
         self.record("write", began, done)

@@ -205,7 +205,7 @@ impl Origin {
         let mut writer = WriteMultipart::new_with_chunk_size(begun.await?, part_bytes);
         // One permit for the whole object: the number of its concurrent parts is limited
         // separately.
-        let _permit = self.inner.writes.acquire().await;
+        let _permit = self.writes().acquire().await;
         let began = Instant::now();
         let mut buffer = vec![0; 1 << 20];
         let written = loop {
@@ -249,7 +249,7 @@ impl Origin {
             return Ok(None);
         };
         let (root, source) = (mount.path().to_owned(), source.to_owned());
-        let _permit = self.inner.writes.acquire().await;
+        let _permit = self.writes().acquire().await;
         let began = Instant::now();
         let linked = mount.run(folder::TIMEOUT, move || {
             let parts: Vec<String> = path.parts().map(|part| part.as_ref().to_owned()).collect();

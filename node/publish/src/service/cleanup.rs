@@ -25,6 +25,10 @@ const CHECK_EVERY: Duration = Duration::from_secs(10);
 /// Pause after each pass, which reads all retired generations.
 const PAUSE: Duration = Duration::from_millis(250);
 
+/// Longest grace period of an on-demand render. Only nodes read its files, and only until they have
+/// seen that it is retired.
+const ON_DEMAND_GRACE: Duration = Duration::from_mins(1);
+
 /// Maximum number of outbox folders to check at a time.
 const OUTBOX_MAX: usize = 10_000;
 
@@ -52,7 +56,7 @@ impl Cleanup {
             }
             let is_fine = !can_change || self.retire_all(context).await;
             sleep(if is_fine { PAUSE } else { RETRY_AFTER }).await;
-            next_change(&mut changes, began, TICK).await;
+            next_change(&mut changes, began, began.elapsed(), TICK).await;
         }
     }
 
@@ -85,11 +89,14 @@ impl Cleanup {
     /// period.
     async fn retire(&mut self, context: &Context, generation: &Generation) -> Result<(), Error> {
         let id = generation.id;
-        if self.waiting.is_new(id) {
+        let mut grace = context.options.retired_grace;
+        if generation.is_on_demand() {
+            grace = grace.min(ON_DEMAND_GRACE);
+            self.waiting.begin(id, Instant::now());
+        } else if self.waiting.is_new(id) {
             retention::close(&context.origin, &names::folder(generation.video, id)).await?;
             self.waiting.begin(id, Instant::now());
         }
-        let grace = context.options.retired_grace;
         if !self.waiting.is_over(id, grace, Instant::now()) {
             return Ok(());
         }

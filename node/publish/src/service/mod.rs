@@ -34,9 +34,12 @@ use self::playlists::Writer;
 use super::mounted;
 use super::uploader::{self, OnWritten};
 
-/// Minimum time between two reads of the catalogue by one loop. While a farm renders, the catalogue
-/// changes hundreds of times per second.
-const PAUSE: Duration = Duration::from_millis(50);
+/// Limits of the pause between two passes of one loop. While a farm renders, the catalogue changes
+/// hundreds of times per second.
+const PAUSE: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(50));
+
+/// Within those limits, the pause is this many times as long as the previous pass.
+const PAUSE_PER_PASS: u32 = 20;
 
 /// Maximum time between two reads of the catalogue by one loop.
 const TICK: Duration = Duration::from_secs(1);
@@ -175,10 +178,15 @@ impl Context {
     }
 }
 
-/// Waits for a change of the catalogue, until at least [`PAUSE`] and at most `longest` after
-/// `since`. Cancel safe.
-async fn next_change(changes: &mut watch::Receiver<u64>, since: Instant, longest: Duration) {
-    sleep_until(since + PAUSE).await;
+/// Waits for a change of the catalogue after a pass that began at `since` and took `took`, until at
+/// most `longest` after `since`. Cancel safe.
+async fn next_change(
+    changes: &mut watch::Receiver<u64>,
+    since: Instant,
+    took: Duration,
+    longest: Duration,
+) {
+    sleep_until(since + (took * PAUSE_PER_PASS).clamp(PAUSE.0, PAUSE.1)).await;
     // The channel can't close, because the catalogue's handle owns the sender.
     let _ = timeout_at(since + longest, changes.changed()).await;
 }

@@ -61,7 +61,7 @@ impl Writer {
             } else {
                 self.invalidate();
             }
-            next_change(&mut changes, began, longest).await;
+            next_change(&mut changes, began, began.elapsed(), longest).await;
         }
     }
 
@@ -75,7 +75,8 @@ impl Writer {
         let mut building: Vec<Arc<Generation>> = Vec::new();
         if context.is_writer() {
             context.catalog.read(|catalog| {
-                building.extend(catalog.generations_in(Stage::Building).map(Arc::clone));
+                let all = catalog.generations_in(Stage::Building);
+                building.extend(all.filter(|it| !it.is_on_demand()).map(Arc::clone));
             });
         }
         let ids = building.iter().map(|generation| generation.id).collect();

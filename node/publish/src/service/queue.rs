@@ -17,6 +17,9 @@ use tokio::time::Instant;
 /// some units wait for the catalogue.
 const UNITS_AT_ONCE: usize = 16;
 
+/// Additional units that can start if they are on-demand renders, which viewers are waiting for.
+const ON_DEMAND_AT_ONCE: usize = 32;
+
 /// Initial backoff after a failure; it doubles with each further one.
 const BACKOFF: Duration = Duration::from_secs(2);
 const BACKOFF_MAX: Duration = Duration::from_secs(15);
@@ -28,6 +31,7 @@ pub(super) struct Finished {
     pub(super) generation: GenerationId,
     pub(super) unit: Unit,
     pub(super) epoch: u32,
+    pub(super) is_on_demand: bool,
 }
 
 /// Omits the epoch, because all attempts at a unit use the same folder.
@@ -64,11 +68,13 @@ impl Finished {
 
 impl Queue {
     /// Replaces the waiting units with those of `all` that are not running or backing off.
-    pub(super) fn refill(&mut self, all: Vec<Finished>, now: Instant) {
+    /// On-demand renders go first.
+    pub(super) fn refill(&mut self, mut all: Vec<Finished>, now: Instant) {
         if !self.failed.is_empty() {
             let keys: BTreeSet<Key> = all.iter().map(|unit| unit.key()).collect();
             self.failed.retain(|key, _| keys.contains(key));
         }
+        all.sort_by_key(|unit| !unit.is_on_demand);
         let is_due = |unit: &Finished| {
             let backoff = self.failed.get(&unit.key());
             !self.running.contains(&unit.key()) && backoff.is_none_or(|it| it.until <= now)
@@ -79,6 +85,7 @@ impl Queue {
     /// Takes the next unit, if one can start now. During an outage, one unit is tried at a time.
     pub(super) fn start(&mut self, now: Instant) -> Option<Finished> {
         let limit = match self.outage {
+            None if self.waiting.front()?.is_on_demand => UNITS_AT_ONCE + ON_DEMAND_AT_ONCE,
             None => UNITS_AT_ONCE,
             Some(backoff) => usize::from(backoff.until <= now),
         };

@@ -4,6 +4,7 @@ use bytes::Bytes;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::library::video::Status;
+use catalog::render::generation::Stage;
 use media::hls::names;
 use protocol::cluster::node_status::StatusReport;
 use protocol::id::VideoId;
@@ -229,6 +230,7 @@ fn units_run_concurrently_except_during_an_outage() {
         generation: GenerationId::from_uuid(id),
         unit: Unit::Piece(number),
         epoch: 1,
+        is_on_demand: false,
     };
     let start_all = |queue: &mut Queue, now| -> Vec<Finished> {
         queue.refill((0..1000).map(piece).collect(), now);
@@ -247,4 +249,51 @@ fn units_run_concurrently_except_during_an_outage() {
     assert_eq!(start_all(&mut queue, later), [piece(0)]);
     queue.finish(piece(0), Outcome::Done, later);
     assert_eq!(start_all(&mut queue, later).len(), 16);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_on_demand_render_is_published_at_once_behind_stuck_units() {
+    let setup = Setup::new().await;
+    let catalog = &setup.catalog;
+    setup.start();
+    seconds(1).await;
+    // These posters take all slots of the queue, and all of the origin's write permits.
+    setup.store.stall("/thumb-");
+    for number in 10..30 {
+        setup.video(number).await;
+    }
+    let (video, parent) =
+        fixture::probed_as(catalog, 9, "a.mov", b"a", fixture::long_probe()).await;
+    seconds(1).await;
+    let id = fixture::request_segment(catalog, parent, 7).await;
+    fixture::render_generation(catalog, id, setup.outbox.path()).await;
+    sleep(Duration::from_millis(10)).await;
+    let render = catalog.read(|c| Arc::clone(c.generation(id).unwrap()));
+    assert_eq!(
+        (render.stage, setup.status(video)),
+        (Stage::Published, Status::Rendering)
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_on_demand_render_has_no_playlists_and_is_removed_soon() {
+    let setup = Setup::new().await;
+    let (catalog, origin) = (&setup.catalog, &setup.origin);
+    let (video, parent) =
+        fixture::probed_as(catalog, 1, "a.mov", b"a", fixture::long_probe()).await;
+    let id = fixture::request_segment(catalog, parent, 7).await;
+    fixture::render_generation(catalog, id, setup.outbox.path()).await;
+    setup.start();
+    seconds(5).await;
+    let render = catalog.read(|c| Arc::clone(c.generation(id).unwrap()));
+    let folder = names::folder(video, id);
+    let keys = origin.list(&folder).await.unwrap();
+    assert!(keys.contains_key(&mounted::last_written(&render)));
+    assert!(keys.keys().all(|key| !key.contains(".m3u8")), "{keys:?}");
+    assert!(crate::missing::is_whole(origin, &render).await.unwrap());
+
+    fixture::lose(catalog, id).await;
+    seconds(65).await;
+    assert!(origin.list(&folder).await.unwrap().is_empty());
+    assert!(catalog.read(|c| c.generation(id).is_none()));
 }

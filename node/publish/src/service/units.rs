@@ -5,6 +5,7 @@
 //! hashes. The manifest has a fixed name, so [`upload`] fences that write.
 
 use std::path::Path;
+use std::time::Duration;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
@@ -26,7 +27,7 @@ use crate::{retention, uploader};
 pub(super) async fn run(context: &Context, mut is_ours: watch::Receiver<bool>) {
     let mut changes = context.catalog.changes();
     changes.mark_changed();
-    let mut read_at = Instant::now();
+    let (mut read_at, mut took) = (Instant::now(), Duration::ZERO);
     let mut queue = Queue::default();
     let mut running = FuturesUnordered::new();
     loop {
@@ -36,11 +37,12 @@ pub(super) async fn run(context: &Context, mut is_ours: watch::Receiver<bool>) {
         }
         tokio::select! {
             Some((unit, outcome)) = running.next() => queue.finish(unit, outcome, Instant::now()),
-            () = next_change(&mut changes, read_at, TICK) => {
+            () = next_change(&mut changes, read_at, took, TICK) => {
                 read_at = Instant::now();
                 let all = finished(context);
                 metrics::publish_waiting(all.len());
                 queue.refill(all, read_at);
+                took = read_at.elapsed();
             }
             Ok(()) = is_ours.changed() => {
                 queue.resume();
@@ -60,6 +62,7 @@ pub(super) fn finished(context: &Context) -> Vec<Finished> {
             generation: generation.id,
             unit,
             epoch,
+            is_on_demand: generation.is_on_demand(),
         });
         units.collect()
     })
@@ -93,6 +96,7 @@ async fn try_publish(context: &Context, finished: Finished) -> Result<(), Error>
         generation,
         unit,
         epoch,
+        ..
     } = finished;
     let folder = unit_folder(&context.options.outbox, generation, unit);
     let began = Instant::now();
@@ -150,6 +154,8 @@ async fn upload(
         origin,
         ..
     } = context;
+    let urgent = finished.is_on_demand.then(|| origin.urgent());
+    let origin = urgent.as_ref().unwrap_or(origin);
     let base = names::folder(finished.video, finished.generation);
     context.confirm_before_write().await?;
     let (manifest, bytes) =
