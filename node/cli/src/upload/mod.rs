@@ -42,8 +42,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(5);
 /// Number of files sent in parallel.
 const FILES_AT_ONCE: usize = 4;
 
-/// Time between two polls of a video's status with `--wait`.
-const POLL_EVERY: Duration = Duration::from_millis(500);
+/// Limits of the time between two polls of a video's status with `--wait`.
+const POLL_EVERY: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -381,6 +381,7 @@ fn told(error: &upload_client::Error) -> Error {
 
 /// Polls the video until it is ready or has failed.
 async fn watch(client: &Client, finished: &Finished, progress: &Progress) -> Result<Video, Error> {
+    let began = Instant::now();
     let mut backoff = RetryTimer::new();
     loop {
         let path = format!("/videos/{}", finished.video);
@@ -402,7 +403,7 @@ async fn watch(client: &Client, finished: &Finished, progress: &Progress) -> Res
                     stage => stage,
                 };
                 progress.work(stage, video.progress_permille);
-                tokio::time::sleep(POLL_EVERY).await;
+                tokio::time::sleep(poll_pause(began.elapsed(), video.progress_permille)).await;
             }
             Err(error) if error.kind() == Kind::Unreachable && backoff.is_left() => {
                 if backoff.is_first() {
@@ -416,6 +417,16 @@ async fn watch(client: &Client, finished: &Finished, progress: &Progress) -> Res
             Err(error) => return Err(error),
         }
     }
+}
+
+/// The time until the next poll: a quarter of the estimated remaining time, so that the command
+/// ends soon after the video is ready. A video that stays almost done is polled less and less often.
+fn poll_pause(waited: Duration, progress_permille: u16) -> Duration {
+    let done = u32::from(progress_permille).clamp(1, 1000);
+    let remaining = waited * (1000 - done) / done;
+    (remaining / 4)
+        .max(waited / 200)
+        .clamp(POLL_EVERY.0, POLL_EVERY.1)
 }
 
 /// Exponential backoff with a time limit, for retrying an unreachable node.
@@ -444,5 +455,21 @@ impl RetryTimer {
     async fn pause(&mut self) {
         tokio::time::sleep(self.pause).await;
         self.pause = (self.pause * 2).min(PAUSE_MAX);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn polls_are_frequent_only_near_the_end() {
+        let ms =
+            |waited_s, permille| poll_pause(Duration::from_secs(waited_s), permille).as_millis();
+        assert_eq!(
+            [ms(1, 0), ms(5, 500), ms(9, 900), ms(10, 999)],
+            [500, 500, 250, 50]
+        );
+        assert_eq!([ms(1, 999), ms(600, 999)], [20, 500]);
     }
 }
