@@ -150,7 +150,7 @@ pub(crate) enum VideoCommand {
     #[command(after_help = examples!("rm interview.mov", "rm --permanently test.mov"))]
     Rm(library::rm::Args),
     /// Re-render videos for playback, or render only missing renditions, subclips and proxies.
-    #[command(after_help = examples!("render interview.mov", "render --missing"))]
+    #[command(after_help = examples!("render interview.mov", "render --missing", "render interview.mov --all-renditions"))]
     Render(render::rerender::Args),
 }
 

@@ -59,6 +59,10 @@ pub struct Job {
     pub failure: Option<Failure>,
     #[serde(default)]
     pub priority: Priority,
+    /// Whether it renders a few segments that a viewer has requested or will need soon. Such a job
+    /// is removed when it is finished, and causes no `job` events.
+    #[serde(default)]
+    pub on_demand: bool,
 }
 
 /// The new priority for all unfinished jobs of the video. Subclip and edit proxy jobs have their
@@ -99,6 +103,10 @@ pub struct RenderAgain {
     /// Only render the renditions, subclip files and edit proxies that are missing from the origin.
     /// Otherwise, the renditions are always re-rendered, and nothing else is.
     pub missing: bool,
+    /// Render the renditions that a lazy video only has on demand. The video stays playable in the
+    /// meantime. Can't be combined with `missing`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub all_renditions: bool,
 }
 
 /// The items that were queued for re-rendering.

@@ -205,7 +205,7 @@ pub struct Ladder {
 
 /// Selects the videos whose larger renditions are rendered only when they are watched. Append only.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
+#[serde(rename_all = "kebab-case")]
 #[repr(u8)]
 pub enum Lazy {
     #[default]

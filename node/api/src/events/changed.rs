@@ -90,19 +90,17 @@ impl Changed {
                 self.deleted.insert((video, project));
             }
             Effect::JobChanged(id) => {
-                self.jobs.insert(id);
-                // A finished job changes the progress of its video, subclip or edit proxy.
                 api.catalog.read(|catalog| {
                     if let Some(job) = catalog.job(id) {
-                        self.videos.insert(job.video);
-                        self.clips.extend(clip_of(catalog, job));
-                        self.proxies.extend(proxy_of(catalog, job));
+                        self.note_job(catalog, job);
                     }
                 });
             }
             Effect::GenerationChanged(id) => {
-                self.videos
-                    .extend(api.catalog.read(|c| c.generation(id).map(|g| g.video)));
+                self.videos.extend(api.catalog.read(|catalog| {
+                    let generation = catalog.generation(id).filter(|it| !it.is_on_demand());
+                    generation.map(|generation| generation.video)
+                }));
             }
             Effect::UploadChanged(id) => {
                 self.videos.extend(
@@ -135,6 +133,18 @@ impl Changed {
                 self.videos.insert(video);
             }
         }
+    }
+
+    /// Records a job, and the video, subclip or edit proxy whose progress it changes. On-demand
+    /// jobs are left out: every viewer causes several per second, and they change nothing else.
+    fn note_job(&mut self, catalog: &Catalog, job: &Job) {
+        if job.is_on_demand() {
+            return;
+        }
+        self.jobs.insert(job.id);
+        self.videos.insert(job.video);
+        self.clips.extend(clip_of(catalog, job));
+        self.proxies.extend(proxy_of(catalog, job));
     }
 
     /// Records the periodic report of nodes and pools. If a node's availability differs from `known`,
@@ -191,10 +201,7 @@ impl Changed {
                     .job(id)
                     .filter(|job| matches!(job.state, JobState::Running { .. }))
                 {
-                    self.jobs.insert(id);
-                    self.videos.insert(job.video);
-                    self.clips.extend(clip_of(catalog, job));
-                    self.proxies.extend(proxy_of(catalog, job));
+                    self.note_job(catalog, job);
                 }
             }
         });
@@ -227,4 +234,29 @@ fn proxy_of(catalog: &Catalog, job: &Job) -> Option<ProxyId> {
     };
     let proxy = catalog.proxy_of_generation(generation);
     proxy.map(|proxy| proxy.id)
+}
+
+#[cfg(test)]
+mod tests {
+    use node_publish::fixture;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn on_demand_jobs_cause_no_events() {
+        let handle = fixture::library().await;
+        let (video, parent) =
+            fixture::probed_as(&handle, 1, "a.mov", b"a", fixture::long_probe()).await;
+        fixture::request_segment(&handle, parent, 7).await;
+        let silent = handle.read(|catalog| {
+            let is_silent = |job: &Job| {
+                let mut changed = Changed::default();
+                changed.note_job(catalog, job);
+                changed.is_empty()
+            };
+            let jobs = catalog.jobs_of_video(video).filter(|job| is_silent(job));
+            jobs.map(|job| job.is_on_demand()).collect::<Vec<_>>()
+        });
+        assert_eq!(silent, [true]);
+    }
 }

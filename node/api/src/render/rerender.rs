@@ -1,17 +1,19 @@
 //! Serves `POST /api/v1/videos/{id}/render`, which re-renders a published video.
 //!
 //! With `missing`, only files that the origin has lost are restored. Subclips, edit proxies and
-//! comments are kept.
+//! comments are kept. With `all_renditions`, a lazy video gets its whole ladder.
 
 use std::sync::Arc;
 
 use axum::extract::State;
-use catalog::Command;
+use axum::http::StatusCode;
 use catalog::access::caller::Caller;
 use catalog::library::video::Status;
 use catalog::playback::DeliveryCommand;
 use catalog::render::generation::{Generation, Stage};
+use catalog::{Command, Reply};
 use node_publish::{missing, mounted};
+use protocol::cluster::format_level::Only;
 use protocol::http::job::{RenderAgain, RenderedAgain};
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
@@ -24,7 +26,7 @@ use crate::state::Api;
 /// Re-render a published video
 #[utoipa::path(post, path = "/api/v1/videos/{id}/render", tag = "videos",
     params(("id" = VideoId, Path)), request_body = RenderAgain,
-    responses((status = 200, body = RenderedAgain), (status = 404, body = Problem), (status = 409, body = Problem)))]
+    responses((status = 200, body = RenderedAgain), (status = 400, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn again(
     State(api): State<Api>,
     caller: Caller,
@@ -32,6 +34,13 @@ pub(crate) async fn again(
     Json(wanted): Json<RenderAgain>,
 ) -> Result<axum::Json<RenderedAgain>, Error> {
     video::shown(&api, id)?;
+    if wanted.all_renditions {
+        if wanted.missing {
+            let detail = "`all_renditions` and `missing` can't be combined. Send one of them.";
+            return Err(Error::bad_body(StatusCode::BAD_REQUEST, detail));
+        }
+        return all_renditions(&api, caller, id).await.map(axum::Json);
+    }
     let origin = api.edge.origin();
     let chosen = if wanted.missing {
         // An unmounted folder looks empty, as if everything were missing.
@@ -47,6 +56,8 @@ pub(crate) async fn again(
                 gone.push(generation);
             }
         }
+        // Losing a video's renditions retires its on-demand renders, so those go first.
+        gone.sort_by_key(|generation| !generation.is_on_demand());
         gone
     } else {
         vec![renditions(&api, id)?]
@@ -61,19 +72,30 @@ pub(crate) async fn again(
             done.clips += 1;
         } else if generation.is_of_proxy() {
             done.proxies += 1;
-        } else {
+        } else if !generation.is_on_demand() {
             done.renditions = true;
         }
     }
     Ok(axum::Json(done))
 }
 
-/// All published generations of a video: renditions, subclip files and edit proxies.
+/// Queues the renditions that a lazy video lacks. Does nothing for other videos.
+async fn all_renditions(api: &Api, caller: Caller, id: VideoId) -> Result<RenderedAgain, Error> {
+    let command = Command::Delivery(DeliveryCommand::RenderAllRenditions(Only(id)));
+    let reply = api.catalog.propose(caller, command).await?;
+    Ok(RenderedAgain {
+        renditions: !matches!(reply, Reply::Already),
+        ..RenderedAgain::default()
+    })
+}
+
+/// All published generations of a video: renditions, on-demand renders, subclip files and edit
+/// proxies.
 fn published(api: &Api, id: VideoId) -> Vec<Arc<Generation>> {
     api.catalog.read(|catalog| {
-        let published = catalog.generations_in(Stage::Published);
-        let of_video = published.filter(|generation| generation.video == id);
-        of_video.map(Arc::clone).collect()
+        let of_video = catalog.generations_of_video(id);
+        let published = of_video.filter(|generation| generation.stage == Stage::Published);
+        published.map(Arc::clone).collect()
     })
 }
 

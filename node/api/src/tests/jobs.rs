@@ -1,8 +1,12 @@
 //! Tests of jobs.
 
+use catalog::Command;
+use catalog::access::caller::Caller;
+use protocol::cluster::format_level::Since;
 use protocol::http::Page;
-use protocol::http::job::{Job, JobState};
+use protocol::http::job::{Job, JobState, RenderedAgain};
 use protocol::http::library::video::Video;
+use protocol::media::Lazy;
 
 use super::*;
 
@@ -144,4 +148,39 @@ async fn a_job_has_a_priority_and_a_log() {
             assert!(log.missing_because.is_some());
         }
     }
+}
+
+#[tokio::test]
+async fn a_lazy_video_renders_on_demand_until_all_renditions_are_requested() {
+    let node = Node::new().await;
+    let catalog = &node.catalog;
+    let mut settings = catalog.read(|c| c.settings().clone());
+    settings.ladder.lazy = Since(Lazy::Always);
+    let lazy = Command::SetSettings { settings };
+    catalog.propose(Caller::Node, lazy).await.unwrap();
+    let (id, parent) =
+        fixture::probed_as(catalog, 1, "a.mov", ORIGINAL, fixture::long_probe()).await;
+    node.play(id).await;
+
+    fixture::request_segment(catalog, parent, 7).await;
+    let page: Page<Job> = node.get("/api/v1/jobs?state=waiting").await.json();
+    let flags: Vec<bool> = page.items.iter().map(|job| job.on_demand).collect();
+    assert_eq!(flags, [true]);
+
+    let path = format!("/api/v1/videos/{id}/render");
+    let both = r#"{"all_renditions": true, "missing": true}"#;
+    let answer = node.json(Method::POST, &path, both).await;
+    assert_eq!(answer.status, StatusCode::BAD_REQUEST);
+    for is_queued in [true, false] {
+        let answer = node
+            .json(Method::POST, &path, r#"{"all_renditions": true}"#)
+            .await;
+        assert_eq!(answer.json::<RenderedAgain>().renditions, is_queued);
+    }
+    let (published, building) = catalog.read(|c| {
+        let video = c.video(id).unwrap();
+        (video.published, video.building)
+    });
+    assert_eq!(published, Some(parent));
+    assert!(catalog.read(|c| !*c.generation(building.unwrap()).unwrap().is_lazy));
 }

@@ -49,6 +49,7 @@ pub(crate) fn job(catalog: &Catalog, figures: &LiveStats, job: &Job) -> body::jo
         placed_because: scheduler::placed_because(job, |node| node_name(catalog, node)),
         failure: job.failure.as_ref().map(reworded),
         priority: job.priority,
+        on_demand: job.is_on_demand(),
     }
 }
 

@@ -39,7 +39,8 @@ pub(crate) fn node(
     node: &Node,
 ) -> body::cluster::node::Node {
     let vitals = figures.vitals.get(&node.id);
-    let busy = catalog.jobs_running_on(node.id).count();
+    let running = catalog.jobs_running_on(node.id);
+    let busy = running.filter(|job| !job.is_on_demand()).count();
     let heard = vitals.is_some_and(|vitals| observer.now.since(vitals.at) <= DOWN_AFTER);
     let applied = |id: NodeId| figures.vitals.get(&id).map(|vitals| vitals.applied);
     let lag = match (observer.leader.and_then(applied), applied(node.id)) {

@@ -73,7 +73,11 @@ fn pool(
         workers_wanted: demand.map_or(0, |demand| demand.workers_wanted),
         jobs_queued: demand.map_or(0, |demand| demand.jobs_queued),
         slots: cpu_slots + gpu_slots,
-        slots_busy: count(workers().flat_map(|worker| catalog.jobs_running_on(worker.node))),
+        slots_busy: count(
+            workers()
+                .flat_map(|worker| catalog.jobs_running_on(worker.node))
+                .filter(|job| !job.is_on_demand()),
+        ),
         cpu_cores: nodes().map(|node| u32::from(node.cpu_cores)).sum(),
         gpus: count(gpus().filter(|gpu| gpu.state == GpuState::Available)),
         tokens,

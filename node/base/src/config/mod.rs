@@ -146,7 +146,8 @@ pub enum Error {
 }
 
 impl Error {
-    fn invalid(key: impl Into<String>, problem: impl Into<String>) -> Self {
+    /// The error for a setting whose value is not allowed.
+    pub fn invalid(key: impl Into<String>, problem: impl Into<String>) -> Self {
         Self::Invalid {
             key: key.into(),
             problem: problem.into(),

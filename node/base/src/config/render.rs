@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use catalog::cluster::settings::RETRY_BACKOFF_MS;
 use catalog::limits::PRESETS_MAX;
 use protocol::cluster::format_level::Since;
-use protocol::media::{KeepTop, Ladder, Rung};
+use protocol::media::{KeepTop, Ladder, Lazy, Rung};
 use protocol::preset::{self, BurnIn, EditCodec};
 use protocol::upload::card::is_raw;
 use serde::{Deserialize, Serialize};
@@ -40,6 +40,8 @@ pub struct Render {
     pub keep_top: KeepTop,
     /// Whether each rendition is also encoded in AV1.
     pub av1: bool,
+    /// The videos whose larger renditions are rendered only when they are watched.
+    pub lazy: Lazy,
     /// Bit rate of the stereo AAC track in kbit/s.
     pub audio_kbps: u32,
     /// Number of failed attempts after which a job fails permanently.
@@ -115,6 +117,7 @@ impl Default for Render {
             gop: Span::from_millis(ladder.gop_ms.into()),
             keep_top: ladder.keep_top,
             av1: *ladder.av1,
+            lazy: *ladder.lazy,
             audio_kbps: ladder.audio_kbps,
             ladder: LADDER.to_vec(),
             max_attempts: 3,
@@ -142,6 +145,7 @@ impl Render {
             audio_kbps: self.audio_kbps,
             keep_top: self.keep_top,
             av1: Since(self.av1),
+            lazy: Since(self.lazy),
         }
     }
 

@@ -17,7 +17,7 @@ use super::{ByteSize, Cluster, Config, Delivery, Error, Limits, Render, Span};
 pub type Shared = BTreeMap<String, Value>;
 
 /// All cluster-wide keys except the presets and rules.
-pub const KEYS: [&str; 17] = [
+pub const KEYS: [&str; 18] = [
     "cluster.copies",
     "delivery.base_url",
     "delivery.private",
@@ -30,6 +30,7 @@ pub const KEYS: [&str; 17] = [
     "render.gop",
     "render.keep_top",
     "render.ladder",
+    "render.lazy",
     "render.lease",
     "render.max_attempts",
     "render.raw",
@@ -191,6 +192,7 @@ fn sections(settings: &Settings) -> Config {
             gop: Span::from_millis(ladder.gop_ms.into()),
             keep_top: ladder.keep_top,
             av1: *ladder.av1,
+            lazy: *ladder.lazy,
             audio_kbps: ladder.audio_kbps,
             max_attempts: settings.max_attempts,
             lease: span(settings.lease),
@@ -240,6 +242,7 @@ mod tests {
         gop = "1s"
         keep_top = "never"
         av1 = true
+        lazy = "in-place"
         audio_kbps = 96
         max_attempts = 5
         lease = "20s"

@@ -3,7 +3,7 @@
 use protocol::http::Page;
 use protocol::http::editing::proxy::Proxies;
 use protocol::http::job::{Job, JobState};
-use protocol::http::library::video::{PlaceState, Video, VideoPlace};
+use protocol::http::library::video::{PlaceState, Rendition, Video, VideoPlace};
 use protocol::http::review::{Facets, Marker};
 use protocol::media::VideoCodec;
 use protocol::media::probe::VideoTrack;
@@ -193,19 +193,7 @@ fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
         );
     }
     for rendition in &video.renditions {
-        add(
-            "rendition",
-            Some(format!(
-                "{} {} at {} kbit/s{}",
-                rendition.name,
-                rendition.resolution,
-                rendition.video_kbps,
-                match rendition.codec {
-                    VideoCodec::H264 => String::new(),
-                    codec @ VideoCodec::Av1 => format!(", {}", codec.name()),
-                }
-            )),
-        );
+        add("rendition", Some(rendition_line(rendition)));
     }
     let base = base.trim_end_matches('/');
     add(
@@ -224,6 +212,22 @@ fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
             .map(|error| format!("{} ({})", error.message, error.code)),
     );
     facts
+}
+
+fn rendition_line(rendition: &Rendition) -> String {
+    let codec = match rendition.codec {
+        VideoCodec::H264 => String::new(),
+        codec @ VideoCodec::Av1 => format!(", {}", codec.name()),
+    };
+    let mark = if rendition.on_demand {
+        table::term(", on demand", "")
+    } else {
+        ""
+    };
+    format!(
+        "{} {} at {} kbit/s{codec}{mark}",
+        rendition.name, rendition.resolution, rendition.video_kbps
+    )
 }
 
 /// Formats a comment on one line: its position, author, whether it is resolved, and its text.
@@ -249,7 +253,11 @@ fn line(job: &Job, reasons: &[String]) -> String {
             .map_or_else(String::new, |f| f.message.clone()),
     };
     if table::is_terminal() {
-        let text = format!("{}, {}", jobs::title(&job.kind), jobs::state(job));
+        let text = format!(
+            "{}, {}",
+            jobs::title(&job.kind, job.on_demand),
+            jobs::state(job)
+        );
         if job.state == JobState::Running || because.is_empty() {
             return text;
         }

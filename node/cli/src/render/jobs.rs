@@ -296,7 +296,7 @@ async fn show(shared: &Shared, client: &Client, id: &str) -> Result<(), Error> {
     let job: Job = client.fetch(&format!("/jobs/{id}"), &[]).await?;
     let failure = job.failure.as_ref().map(|failure| failure.message.clone());
     let fields = [
-        ("job", title(&job.kind)),
+        ("job", title(&job.kind, job.on_demand)),
         ("id", id.to_string()),
         ("video", job.filename.clone()),
         ("state", state(&job)),
@@ -329,10 +329,12 @@ pub(crate) fn priority_name(priority: Priority) -> String {
 }
 
 /// The name that the web UI gives to a kind of job, such as `piece-0000`.
-pub(crate) fn title(kind: &str) -> String {
+pub(crate) fn title(kind: &str, is_on_demand: bool) -> String {
     let (word, number) = kind.split_once('-').unwrap_or((kind, ""));
     let part = number.parse::<u32>().map(|index| u64::from(index) + 1);
     match (word, part) {
+        ("piece", _) if is_on_demand => "Encode video on demand".to_owned(),
+        ("audio", _) if is_on_demand => "Encode audio on demand".to_owned(),
         ("piece", Ok(part)) => format!("Encode video, part {part}"),
         ("audio", Ok(part)) => format!("Encode audio, part {part}"),
         ("probe", _) => "Analyse".to_owned(),
@@ -345,7 +347,7 @@ pub(crate) fn title(kind: &str) -> String {
 }
 
 fn name(job: &Job) -> String {
-    table::term(&title(&job.kind), &job.kind).to_owned()
+    table::term(&title(&job.kind, job.on_demand), &job.kind).to_owned()
 }
 
 /// Counts the reasons that occur more than once.
@@ -388,9 +390,10 @@ mod tests {
 
     #[test]
     fn jobs_have_the_names_of_the_web_ui() {
-        assert_eq!(title("piece-0003"), "Encode video, part 4");
-        assert_eq!(title("probe"), "Analyse");
-        assert_eq!(title("new-kind"), "new-kind");
+        assert_eq!(title("piece-0003", false), "Encode video, part 4");
+        assert_eq!(title("piece-0000", true), "Encode video on demand");
+        assert_eq!(title("probe", false), "Analyse");
+        assert_eq!(title("new-kind", false), "new-kind");
     }
 
     #[tokio::test]

@@ -16,6 +16,10 @@ pub(crate) struct Args {
     /// videos are given, all videos are checked.
     #[arg(long)]
     missing: bool,
+    /// Render the renditions that lazy videos only have on demand (see `render.lazy`). The videos
+    /// stay playable in the meantime.
+    #[arg(long, conflicts_with = "missing")]
+    all_renditions: bool,
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
@@ -23,10 +27,14 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     if args.videos.is_empty() {
         return missing(shared, &client).await;
     }
+    let options = RenderAgain {
+        missing: args.missing,
+        all_renditions: args.all_renditions,
+    };
     for name in &args.videos {
         let video = client.video(name).await?;
-        let done = again(&client, &video, args.missing).await?;
-        print_summary(shared, &video, done);
+        let done = again(&client, &video, options).await?;
+        print_summary(shared, &video, options, done);
     }
     Ok(())
 }
@@ -35,6 +43,10 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) async fn missing(shared: &Shared, client: &Client) -> Result<(), Error> {
     let (mut looked, mut rendered, mut failed) = (0, 0, 0);
+    let options = RenderAgain {
+        missing: true,
+        all_renditions: false,
+    };
     let mut cursor = None;
     loop {
         let mut query = vec![
@@ -46,11 +58,11 @@ pub(crate) async fn missing(shared: &Shared, client: &Client) -> Result<(), Erro
         let page: Page<Video> = client.fetch("/videos", &query).await?;
         for video in &page.items {
             looked += 1;
-            match again(client, video, true).await {
+            match again(client, video, options).await {
                 Ok(done) if done.is_nothing() => {}
                 Ok(done) => {
                     rendered += 1;
-                    print_summary(shared, video, done);
+                    print_summary(shared, video, options, done);
                 }
                 // The video was deleted in the meantime.
                 Err(error) if error.kind() == Kind::NotFound => {}
@@ -83,18 +95,31 @@ pub(crate) async fn missing(shared: &Shared, client: &Client) -> Result<(), Erro
     Ok(())
 }
 
-async fn again(client: &Client, video: &Video, missing: bool) -> Result<RenderedAgain, Error> {
+async fn again(
+    client: &Client,
+    video: &Video,
+    options: RenderAgain,
+) -> Result<RenderedAgain, Error> {
     let path = format!("/videos/{}/render", video.id);
-    client.post_json(&path, &RenderAgain { missing }).await
+    client.post_json(&path, &options).await
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-fn print_summary(shared: &Shared, video: &Video, done: RenderedAgain) {
+fn print_summary(shared: &Shared, video: &Video, options: RenderAgain, done: RenderedAgain) {
     if shared.json {
         println!(
             "{}",
             serde_json::json!({ "video": video.id, "rendered": done })
         );
+        return;
+    }
+    if options.all_renditions {
+        let outcome = if done.renditions {
+            "rendering all renditions"
+        } else {
+            "all renditions are already rendered or queued"
+        };
+        println!("{}: {outcome}", video.filename);
         return;
     }
     let mut parts = Vec::new();

@@ -6,7 +6,8 @@ use catalog::{Catalog, Command};
 use coordinator::raft::{self, Handle};
 use node_base::config::shared::{self, RULES, Shared};
 use node_base::config::{self, rule};
-use protocol::cluster::format_level::Only;
+use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::media::Lazy;
 use protocol::name::folded;
 use serde_json::Value;
 
@@ -73,8 +74,14 @@ pub async fn apply(catalog: &Handle, caller: Caller, file: &Shared) -> Result<Ve
     let (rules, changes): (Vec<_>, Vec<_>) = changes.partition(is_rule);
     let (settings, presets) = shared::change(&before, &changes.into_iter().collect())?;
     if settings != before {
+        let lazy = *settings.ladder.lazy;
         let command = Command::SetSettings { settings };
-        catalog.propose(caller, command).await?;
+        // Check the format level afterwards, because a proposal waits for one that is being raised.
+        let proposed = catalog.propose(caller, command).await;
+        if let Err(raft::Error::Rejected(_)) = &proposed {
+            check_lazy(lazy, catalog.level())?;
+        }
+        proposed?;
     }
     for preset in presets {
         let command = Command::Proxy(ProxyCommand::SavePreset { preset });
@@ -91,6 +98,17 @@ pub async fn apply(catalog: &Handle, caller: Caller, file: &Shared) -> Result<Ve
         }
     }
     Ok(found.iter().map(Difference::made).collect())
+}
+
+fn check_lazy(lazy: Lazy, level: FormatLevel) -> Result<(), config::Error> {
+    if lazy == Lazy::Never || level >= FormatLevel::THIRD {
+        return Ok(());
+    }
+    let problem = format!(
+        "lazy rendering requires format level 3, but the cluster is at format level {}; upgrade all nodes, then run `reelmesh cluster finalise`",
+        level.number()
+    );
+    Err(config::Error::invalid("render.lazy", problem))
 }
 
 impl Difference {
@@ -203,5 +221,22 @@ mod tests {
                 "{refused}"
             );
         }
+    }
+
+    #[tokio::test]
+    async fn lazy_rendering_is_applied_and_needs_format_level_3() {
+        let catalog = Handle::in_memory(NodeId(1));
+        let file = read("[render]\nlazy = \"in-place\"\n[[node]]\nname = \"a\"").shared();
+        apply(&catalog, Caller::Node, &file).await.unwrap();
+        assert_eq!(catalog.read(|c| *c.settings().ladder.lazy), Lazy::InPlace);
+
+        check_lazy(Lazy::Never, FormatLevel::FIRST).unwrap();
+        let error = check_lazy(Lazy::InPlace, FormatLevel::FIRST)
+            .unwrap_err()
+            .to_string();
+        assert!(
+            error.starts_with("render.lazy") && error.contains("finalise"),
+            "{error}"
+        );
     }
 }

@@ -30,6 +30,8 @@ pub const NODE_CPU: &str = "reelmesh_node_cpu_ratio";
 pub const NODE_DISK_FREE: &str = "reelmesh_node_disk_free_bytes";
 pub const NODE_DISK_TOTAL: &str = "reelmesh_node_disk_total_bytes";
 pub const NODE_MEMORY_USED: &str = "reelmesh_node_memory_used_bytes";
+pub const ON_DEMAND_SEGMENTS: &str = "reelmesh_on_demand_segments_total";
+pub const ON_DEMAND_WAIT: &str = "reelmesh_on_demand_wait_seconds";
 pub const ORIGIN_FAILURES: &str = "reelmesh_origin_failures_total";
 pub const ORIGIN_DURATION: &str = "reelmesh_origin_request_duration_seconds";
 pub const ORIGIN_UP: &str = "reelmesh_origin_up";
@@ -125,6 +127,16 @@ pub fn edge_used(memory_bytes: u64, disk_bytes: u64) {
     gauge!(EDGE_BYTES, "in" => "disk").set(disk_bytes as f64);
 }
 
+/// Records a request for a segment of a full playlist. `source` is `piece`, `cache`, `rendered` or
+/// `failed`.
+pub fn on_demand_segment(source: &'static str, waited: Duration) {
+    counter!(ON_DEMAND_SEGMENTS, "source" => source).increment(1);
+    histogram!(ON_DEMAND_WAIT).record(waited);
+}
+
+/// Bucket bounds for the wait for an on-demand segment, in seconds. The target is 3.
+const ON_DEMAND_BUCKETS: [f64; 9] = [0.01, 0.1, 0.5, 1.0, 2.0, 3.0, 5.0, 10.0, 30.0];
+
 /// Bucket bounds for the duration of HTTP requests, in seconds.
 const HTTP_BUCKETS: [f64; 10] = [0.001, 0.002, 0.005, 0.01, 0.05, 0.2, 1.0, 5.0, 30.0, 300.0];
 
@@ -143,6 +155,7 @@ pub fn install() -> Result<PrometheusHandle, BuildError> {
         .set_buckets_for_metric(Matcher::Full(HTTP_DURATION.to_owned()), &HTTP_BUCKETS)?
         .set_buckets_for_metric(Matcher::Full(PUBLISH_DURATION.to_owned()), &PUBLISH_BUCKETS)?
         .set_buckets_for_metric(Matcher::Full(ORIGIN_DURATION.to_owned()), &ORIGIN_BUCKETS)?
+        .set_buckets_for_metric(Matcher::Full(ON_DEMAND_WAIT.to_owned()), &ON_DEMAND_BUCKETS)?
         .install_recorder()?;
     describe();
     Ok(handle)
@@ -199,6 +212,15 @@ fn describe() {
         NODE_MEMORY_USED,
         Unit::Bytes,
         "Memory in use on the machine."
+    );
+    describe_counter!(
+        ON_DEMAND_SEGMENTS,
+        "Requests for segments of full playlists, by source: piece (cut from the video's own render), cache (an earlier on-demand render), rendered or failed."
+    );
+    describe_histogram!(
+        ON_DEMAND_WAIT,
+        Unit::Seconds,
+        "Time that requests for segments of full playlists waited for a response."
     );
     describe_counter!(
         ORIGIN_FAILURES,
@@ -289,11 +311,17 @@ fn describe() {
         WORKER_SLOTS,
         "Maximum number of jobs that this node runs at once."
     );
-    describe_gauge!(WORKER_SLOTS_BUSY, "Jobs running on this node.");
+    describe_gauge!(
+        WORKER_SLOTS_BUSY,
+        "Jobs running on this node, except on-demand renders."
+    );
     gauge!(BUILD_INFO, "version" => env!("CARGO_PKG_VERSION")).set(1);
     gauge!(BACKUP_TIME).set(0);
     // Initialise the counters to zero: `rate` and `increase` miss the first event of a series that
     // starts at 1.
+    for source in ["piece", "cache", "rendered", "failed"] {
+        counter!(ON_DEMAND_SEGMENTS, "source" => source).absolute(0);
+    }
     for work in [
         Work::Probe,
         Work::Piece,
@@ -485,5 +513,22 @@ mod tests {
         };
         assert!(scrape(&[pool]).contains("reelmesh_pool_workers_wanted{pool=\"night\"} 7\n"));
         assert!(scrape(&[]).contains("reelmesh_pool_workers_wanted{pool=\"night\"} 0\n"));
+    }
+
+    #[test]
+    fn on_demand_segments_are_counted_by_source() {
+        let recorder = PrometheusBuilder::new().build_recorder();
+        metrics::with_local_recorder(&recorder, || {
+            describe();
+            on_demand_segment("rendered", Duration::from_millis(1500));
+        });
+        let text = recorder.handle().render();
+        for line in [
+            "reelmesh_on_demand_segments_total{source=\"rendered\"} 1\n",
+            "reelmesh_on_demand_segments_total{source=\"failed\"} 0\n",
+            "reelmesh_on_demand_wait_seconds_sum 1.5\n",
+        ] {
+            assert!(text.contains(line), "{line}");
+        }
     }
 }
