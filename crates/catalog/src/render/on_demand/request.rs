@@ -54,7 +54,8 @@ pub struct RequestSegment {
     pub viewer: Viewer,
     /// Number of following segments to render too; capped at [`PREFETCH_MAX`].
     pub prefetch: u8,
-    /// Segments of the same stream that the viewer has stopped waiting for.
+    /// Segments that the viewer has stopped waiting for. Those of a video stream count for all video
+    /// renditions, because the player may have switched.
     pub abandoned: Vec<u32>,
 }
 
@@ -233,12 +234,13 @@ impl<'a> Planner<'a> {
         let retired = &mut self.changes.retired;
         self.unfinished.retain(|it| {
             let Range { start, end } = it.source.segments;
-            let is_of_stream =
-                (it.source.parent, it.source.stream) == (request.generation, request.stream);
+            let is_of_kind = it.source.parent == request.generation
+                && (it.source.stream == Stream::Audio) == (request.stream == Stream::Audio);
+            let is_of_stream = is_of_kind && it.source.stream == request.stream;
             let is_wanted = is_of_stream && start < window.end && window.start < end;
             let reach = if it.is_prefetch() { PREFETCH_MAX } else { 0 };
             let mut abandoned = request.abandoned.iter().take(PER_VIEWER_MAX);
-            let is_abandoned = is_of_stream
+            let is_abandoned = is_of_kind
                 && it.source.viewer == request.viewer
                 && !it.source.is_shared
                 && abandoned.any(|at| *at < end && start <= at.saturating_add(reach.into()));

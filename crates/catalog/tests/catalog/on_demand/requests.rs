@@ -88,6 +88,22 @@ fn a_seek_cancels_only_what_no_other_viewer_needs() {
 }
 
 #[test]
+fn a_switch_cancels_the_abandoned_segments_of_the_previous_rendition() {
+    let mut farm = Farm::new(1);
+    farm.load(1, TOP, 10, 2);
+    farm.load(1, Stream::Audio, 10, 0);
+    let switch = RequestSegment {
+        abandoned: vec![10],
+        ..farm.request(1, Stream::Video(1), 10, 0)
+    };
+    farm.send(switch).unwrap();
+    assert!(farm.renders(TOP).is_empty());
+    assert_eq!(farm.renders(Stream::Video(1)), [(10, 10)]);
+    assert_eq!(farm.renders(Stream::Audio), [(10, 10)]);
+    farm.world.assert_invariants();
+}
+
+#[test]
 fn a_flooding_viewer_loses_its_prefetches_and_is_then_refused() {
     let mut farm = Farm::new(1);
     for number in (0..).take(PER_VIEWER_MAX) {
