@@ -28,7 +28,6 @@ use protocol::worker::{
 
 use super::colour_transform;
 use super::outbox::Durability;
-use worker::ladder::pipeline::KeyframeInterval;
 
 /// Widths of the posters in pixels.
 pub const STILL_WIDTHS: [u32; 3] = [320, 640, 1280];
@@ -325,8 +324,11 @@ pub(super) fn ladder(
     let first_segment = generation.cuts.partition_point(|cut| *cut < frames.start);
     let cuts = generation.cuts.iter().skip(first_segment);
     let cuts = cuts.take_while(|cut| **cut < frames.end).copied().collect();
-    let apart = KeyframeInterval::min_distance(generation.gop_frames);
-    let keys = generation.keys(probe, *frames, apart.into());
+    let keys = if generation.keeps_top() {
+        on_demand::keyframes(generation, probe, *frames)
+    } else {
+        Vec::new()
+    };
     Ok(LadderTask {
         probe: probe.clone(),
         frames: *frames,
@@ -382,33 +384,35 @@ fn audio_range(
     let cuts: Vec<u64> = (generation.cuts.iter())
         .map(|cut| rate.frame_to_ns(*cut))
         .collect();
-    let segment_ns = rate.frame_to_ns(u64::from(generation.segment_frames));
-    let frames_in_all = worker::audio::pipeline::frames(rate.frame_to_ns(probe.video.frames));
-    // Must match the worker's segment boundaries to the nanosecond.
-    let boundary = |frame: u64| {
-        let at_ns = if generation.cuts.is_empty() {
-            (frame / u64::from(generation.segment_frames.max(1))).saturating_mul(segment_ns)
-        } else {
-            rate.frame_to_ns(frame)
-        };
-        worker::audio::pipeline::first_frame(at_ns).min(frames_in_all)
-    };
-    let end = if range.end == probe.video.frames {
-        frames_in_all
-    } else {
-        boundary(range.end)
-    };
+    let boundary = |frame| aac_frame(generation, probe, frame);
     Ok(AudioTask {
         probe: probe.clone(),
         outputs,
         kbps: generation.audio_kbps,
         cuts_ns: cuts,
-        segment_ns,
-        frames: boundary(range.start)..end,
-        frames_in_all,
+        segment_ns: rate.frame_to_ns(generation.segment_frames.into()),
+        frames: boundary(range.start)..boundary(range.end),
+        frames_in_all: boundary(probe.video.frames),
         is_independent,
         urgency,
     })
+}
+
+/// The AAC frame at which the worker cuts the audio, for a segment boundary at source frame `frame`.
+pub fn aac_frame(generation: &Generation, probe: &Probe, frame: u64) -> u64 {
+    let rate = probe.video.frame_rate;
+    let all = worker::audio::pipeline::frames(rate.frame_to_ns(probe.video.frames));
+    if frame >= probe.video.frames {
+        return all;
+    }
+    let at_ns = if generation.keeps_top() {
+        rate.frame_to_ns(frame)
+    } else {
+        // The worker multiplies the rounded duration of one segment.
+        let length = u64::from(generation.segment_frames.max(1));
+        (frame / length).saturating_mul(rate.frame_to_ns(length))
+    };
+    worker::audio::pipeline::first_frame(at_ns).min(all)
 }
 
 /// Returns the failure for a missing catalogue record. It is an internal error, because these

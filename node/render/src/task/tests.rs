@@ -192,3 +192,17 @@ async fn requested_audio_is_independent_and_has_no_waveform() {
     assert!(task.is_independent);
     assert_eq!(task.waveform_samples(), None);
 }
+
+#[tokio::test]
+async fn the_keyframes_of_a_copy_are_as_close_as_the_encoder_allows() {
+    let mut probe = source();
+    probe.web.entries = (0..600).collect();
+    let library = Library::new(source(), Lazy::Never).await;
+    let read = |c: &Catalog| (**c.generation(library.generation).unwrap()).clone();
+    let mut generation = library.catalog.read(read);
+    generation.cuts = vec![0, 300];
+    let frames = FrameRange { start: 0, end: 300 };
+    let keys = on_demand::keyframes(&generation, &probe, frames);
+    let least = worker::ladder::pipeline::KeyframeInterval::min_distance(generation.gop_frames);
+    assert_eq!(keys[..2], [0, u64::from(least)]);
+}

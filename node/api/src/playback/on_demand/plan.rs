@@ -6,6 +6,7 @@ use catalog::render::generation::Generation;
 use catalog::render::on_demand::{self, Stream};
 use media::hls::full::{Plan, Timeline};
 use node_core::playlists::{self, Building};
+use node_render::task::aac_frame;
 use protocol::media::manifest::TrackKind;
 use protocol::media::probe::Probe;
 use protocol::worker::{AudioOutput, AudioTask};
@@ -69,21 +70,4 @@ fn build(generation: &Generation, probe: &Probe) -> Plan {
         audio_timeline: Timeline::new(audio::SAMPLE_RATE, &segments(Stream::Audio), audio_tick),
         target_s: playlists::target_duration(generation, rate),
     }
-}
-
-/// The AAC frame at which the worker cuts the audio, for a segment boundary at source frame `frame`.
-fn aac_frame(generation: &Generation, probe: &Probe, frame: u64) -> u64 {
-    let rate = probe.video.frame_rate;
-    let all = audio::frames(rate.frame_to_ns(probe.video.frames));
-    if frame >= probe.video.frames {
-        return all;
-    }
-    let at_ns = if generation.keeps_top() {
-        rate.frame_to_ns(frame)
-    } else {
-        // The worker multiplies the rounded duration of one segment.
-        let length = u64::from(generation.segment_frames.max(1));
-        (frame / length).saturating_mul(rate.frame_to_ns(length))
-    };
-    audio::first_frame(at_ns).min(all)
 }
