@@ -18,13 +18,11 @@ impl Catalog {
         (set.into_iter().flatten()).filter_map(|id| self.generations.get(id))
     }
 
-    /// An evenly spaced sample of at most `most` generations in one stage. The others are not
-    /// loaded.
+    /// An evenly spaced sample of at most `most` generations in one stage. It leaves out on-demand
+    /// renders, which are a cache and can outnumber the others.
     pub fn sample_of(&self, stage: Stage, most: usize) -> impl Iterator<Item = &Arc<Generation>> {
-        let set = self.index.generations.by_stage.get(&stage);
-        let step = set.map_or(0, |set| set.len().div_ceil(most.max(1)));
-        let ids = set.into_iter().flatten().step_by(step.max(1));
-        ids.filter_map(|id| self.generations.get(id))
+        let all = move || self.generations_in(stage).filter(|it| !it.is_on_demand());
+        all().step_by(all().count().div_ceil(most.max(1)).max(1))
     }
 
     /// Generations with finished units that only `node` has.

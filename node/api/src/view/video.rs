@@ -284,6 +284,7 @@ fn at_work(catalog: &Catalog, video: &Video) -> Vec<String> {
         }
         Status::Probing | Status::Rendering => catalog
             .jobs_of_video(video.id)
+            .filter(|job| !job.is_on_demand())
             .flat_map(|job| job.attempt_nodes())
             .map(|node| node_name(catalog, node))
             .collect(),

@@ -203,13 +203,17 @@ impl Reader {
 
 impl Work {
     fn add(&mut self, catalog: &Catalog, video: &Video, me: NodeId) {
-        let mut jobs = catalog.jobs_of_video(video.id);
-        let is_busy = jobs.any(|job| matches!(job.state.phase(), Phase::Waiting | Phase::Running));
+        let unfinished = || {
+            let jobs = catalog.jobs_of_video(video.id);
+            jobs.filter(|job| matches!(job.state.phase(), Phase::Waiting | Phase::Running))
+        };
+        // On-demand renders don't hold up the next files, but may be reading this node's copy.
+        let is_busy = unfinished().any(|job| !job.is_on_demand());
         let is_done = !is_busy && matches!(video.status, Status::Ready | Status::Failed);
         if let Some(blob) = video.blob.filter(|_| video.copies.contains(&me)) {
             if !is_done {
                 self.ahead += 1;
-            } else if catalog.copies_wanted(video) == 0 {
+            } else if catalog.copies_wanted(video) == 0 && unfinished().next().is_none() {
                 self.to_drop.push((video.id, blob));
             }
         }

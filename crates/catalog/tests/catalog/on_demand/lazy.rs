@@ -2,6 +2,7 @@
 
 use catalog::library::video::Status;
 use catalog::playback::DeliveryCommand;
+use catalog::render::generation::Stage;
 use catalog::render::on_demand::Stream;
 use catalog::render::scheduler::estimate;
 use catalog::snapshot::Record;
@@ -52,6 +53,8 @@ fn a_ready_video_renders_on_demand_after_its_jobs_were_pruned() {
         ["720p"]
     );
     farm.finish(&farm.job(TOP, 100));
+    let sample = farm.catalog().sample_of(Stage::Published, 10);
+    assert_eq!(sample.map(|it| it.id).collect::<Vec<_>>(), [farm.parent]);
     farm.world.assert_invariants();
 }
 
