@@ -72,6 +72,8 @@ struct Missing {
     request: Option<RequestSegment>,
     /// Why its latest render gave up.
     failure: Option<Error>,
+    /// Whether it has a render.
+    is_covered: bool,
     /// Whether its render only has to be published, which needs neither the original nor a slot.
     is_rendered: bool,
 }
@@ -148,6 +150,7 @@ impl<'a> Fetch<'a> {
         let mut reports = api.live.vitals.clone();
         let mut hold: Option<Hold<'a>> = None;
         let mut proposed_at: Option<Instant> = None;
+        let mut is_stored = false;
         let mut has_lost_render = false;
         loop {
             changes.mark_unchanged();
@@ -191,14 +194,15 @@ impl<'a> Fetch<'a> {
             }
             let now = Instant::now();
             let due = proposed_at.map_or(now, |at| at + PROPOSAL_INTERVAL);
-            let is_postponed = missing.request.is_some() && now < due;
-            if let Some(request) = missing.request.filter(|_| !is_postponed) {
-                let is_stored = self.propose(request).await?;
+            // Only a lost render is requested again. Viewers compete for the next background piece,
+            // so their requests would otherwise keep changing something.
+            let is_settled = is_stored && missing.is_covered;
+            let request = missing.request.filter(|_| !is_settled);
+            let is_postponed = request.is_some() && now < due;
+            if let Some(request) = request.filter(|_| !is_postponed) {
+                is_stored = self.propose(request).await?;
                 proposed_at = Some(Instant::now());
-                if is_stored {
-                    continue;
-                }
-                changes.mark_unchanged();
+                continue;
             }
             tokio::select! {
                 Ok(()) = changes.changed() => {}
@@ -256,6 +260,7 @@ impl<'a> Fetch<'a> {
         Ok(Lookup::Missing(Missing {
             request: Some(self.request(number)).filter(|request| catalog.request_changes(request)),
             failure: failure.map(failed),
+            is_covered: render.is_some(),
             is_rendered,
         }))
     }

@@ -270,6 +270,23 @@ async fn waiting_is_limited_in_time_and_number() {
 }
 
 #[tokio::test]
+async fn waiting_requests_do_not_keep_proposing() {
+    let it = Probed::new().await;
+    tokio::time::pause();
+    let names = [1, 5, 9, 12].map(|number| format!("720p/part-{number:06}.m4s"));
+    let requests = futures::future::join_all(names.iter().map(|name| it.get(name)));
+    let has_changed = async {
+        tokio::time::sleep(std::time::Duration::from_secs(2)).await;
+        let mut changes = it.node.catalog.changes();
+        changes.mark_unchanged();
+        tokio::time::sleep(std::time::Duration::from_secs(20)).await;
+        changes.has_changed().unwrap()
+    };
+    assert!(!tokio::join!(requests, has_changed).1);
+    assert_eq!(it.renders(HD).len(), 8);
+}
+
+#[tokio::test]
 async fn a_failed_render_is_reported_with_its_reason() {
     let it = Probed::new().await;
     let name = "720p/part-000014.m4s";
