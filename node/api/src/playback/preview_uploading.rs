@@ -98,7 +98,7 @@ fn overtaken_by(catalog: &Catalog, early: &Arc<EarlyRender>) -> Option<Generatio
 
 /// Redirects a player to the same file in another generation. The location is relative, to preserve
 /// a grant in the path.
-fn moved(to: GenerationId, name: &str) -> Response {
+pub(super) fn moved(to: GenerationId, name: &str) -> Response {
     let up = "../".repeat(name.matches('/').count() + 1);
     let mut response = StatusCode::TEMPORARY_REDIRECT.into_response();
     let headers = response.headers_mut();

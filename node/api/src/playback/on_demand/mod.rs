@@ -9,7 +9,7 @@ mod segment;
 
 use std::sync::Arc;
 
-use axum::http::HeaderMap;
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use bytes::Bytes;
 use catalog::Catalog;
@@ -20,6 +20,7 @@ use protocol::id::GenerationId;
 use quick_cache::sync::Cache;
 use tokio::sync::Semaphore;
 
+use super::preview_uploading::moved;
 use crate::error::Error;
 use crate::state::Api;
 pub(crate) use client::Client;
@@ -79,6 +80,33 @@ pub(super) fn is_full_playback_file(name: &str) -> bool {
 
 /// Serves the file `name`; `None` if it has nothing to do with on-demand playback.
 pub(super) async fn file(
+    api: &Api,
+    generation: &Generation,
+    name: &str,
+    client: Client,
+    headers: &HeaderMap,
+) -> Result<Option<Response>, Error> {
+    let result = own_file(api, generation, name, client, headers).await;
+    let is_gone = |error: &Error| error.status() == StatusCode::NOT_FOUND;
+    if result.as_ref().is_err_and(is_gone)
+        && let Some(id) = api.catalog.read(|catalog| successor(catalog, generation))
+    {
+        return Ok(Some(moved(id, name)));
+    }
+    result
+}
+
+/// The generation that has replaced the lazy generation `old`, if it has the same segments. A player
+/// that has loaded the old playlists can continue with it.
+fn successor(catalog: &Catalog, old: &Generation) -> Option<GenerationId> {
+    let new = catalog.generation(catalog.video(old.video)?.published?)?;
+    let has_same_segments = new.renditions == old.renditions
+        && (new.gop_frames, new.segment_frames) == (old.gop_frames, old.segment_frames)
+        && new.cuts == old.cuts;
+    (*old.is_lazy && new.id != old.id && has_same_segments).then_some(new.id)
+}
+
+async fn own_file(
     api: &Api,
     generation: &Generation,
     name: &str,

@@ -1,6 +1,7 @@
 //! Tests of full playlists, and of segments that are rendered when they are requested.
 
 use std::ops::Range;
+use std::sync::Arc;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
@@ -9,7 +10,7 @@ use catalog::command::FailJob;
 use catalog::playback::{AddKey, DeliveryCommand, Secret};
 use catalog::render::on_demand::Stream;
 use futures::FutureExt as _;
-use protocol::cluster::format_level::Since;
+use protocol::cluster::format_level::{Only, Since};
 use protocol::failure::{Failure, FailureClass};
 use protocol::http::library::video::Video;
 use protocol::http::playback::Grant;
@@ -375,6 +376,34 @@ async fn a_lazy_video_renders_its_larger_renditions_when_they_are_watched() {
     assert_eq!(text(&it.get("720p/media.m3u8").await), text(&full));
     check_segment(&it.get("360p/part-000004.m4s").await, 4);
     check_segment(&it.get_rendered("720p/part-000004.m4s", HD, 4).await, 4);
+}
+
+#[tokio::test]
+async fn a_viewer_continues_when_all_renditions_of_a_lazy_video_are_rendered() {
+    let mut settings = Settings::default();
+    settings.ladder.lazy = Since(Lazy::Always);
+    let it = Probed::with(settings).await;
+    it.finish_video().await;
+    let all = DeliveryCommand::RenderAllRenditions(Only(it.id));
+    it.propose(Command::Delivery(all)).await;
+    let video = |c: &Catalog| Arc::clone(c.video(it.id).unwrap());
+    let new = it.node.catalog.read(video).building.unwrap();
+    let name = "720p/part-000004.m4s";
+    let finish = async {
+        it.until_queued(HD, 4).await;
+        cmaf::render(&it.node, it.id, |of, _| of.id == new).await;
+        let stills = |unit| unit == Unit::Stills;
+        fixture::render_some(&it.node.catalog, it.id, &it.node.outbox(), stills).await;
+        let is_replaced = |c: &Catalog| video(c).published == Some(new);
+        it.node.publish_until(is_replaced).await;
+    };
+    let (held, ()) = tokio::join!(it.get(name), Box::pin(finish));
+    for answer in [held, it.get(name).await] {
+        assert_eq!(answer.status, StatusCode::TEMPORARY_REDIRECT);
+        assert_eq!(answer.header("location"), format!("../../{new}/{name}"));
+    }
+    let url = format!("/hls/{}/{new}/{name}", it.id);
+    check_segment(&it.node.get(&url).await, 4);
 }
 
 #[tokio::test]
