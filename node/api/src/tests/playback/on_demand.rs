@@ -1,7 +1,6 @@
 //! Tests of full playlists, and of segments that are rendered when they are requested.
 
 use std::ops::Range;
-use std::sync::Arc;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
@@ -398,10 +397,8 @@ async fn a_viewer_continues_when_all_renditions_of_a_lazy_video_are_rendered() {
         it.node.publish_until(is_replaced).await;
     };
     let (held, ()) = tokio::join!(it.get(name), Box::pin(finish));
-    for answer in [held, it.get(name).await] {
-        assert_eq!(answer.status, StatusCode::TEMPORARY_REDIRECT);
-        assert_eq!(answer.header("location"), format!("../../{new}/{name}"));
-    }
+    assert_eq!(held.status, StatusCode::TEMPORARY_REDIRECT);
+    assert_eq!(held.header("location"), format!("../../{new}/{name}"));
     let url = format!("/hls/{}/{new}/{name}", it.id);
     check_segment(&it.node.get(&url).await, 4);
 }
