@@ -276,7 +276,7 @@ async fn the_first_of_two_deliveries_stays() {
         generation,
         Unit::Stills,
         1,
-        crate::outbox::Durability::Full,
+        outbox::Durability::Full,
     );
     let totals = delivery.unwrap().totals;
 

@@ -470,10 +470,10 @@ impl ExitReason {
         if matches!(self, Self::Silent) && ended.as_ref().is_ok_and(was_killed) {
             tokio::time::sleep(KILLED_DELAY).await;
         }
-        self.end(ended, clocks, stderr.text().await)
+        self.end(&ended, clocks, stderr.text().await)
     }
 
-    fn end(self, ended: io::Result<Ended>, clocks: TimeLimits, stderr: String) -> End {
+    fn end(self, ended: &io::Result<Ended>, clocks: TimeLimits, stderr: String) -> End {
         let crashed = |code, message: String| {
             End::Failed(Failure::new(
                 FailureClass::Crashed,
@@ -482,7 +482,7 @@ impl ExitReason {
                 stderr.clone(),
             ))
         };
-        if let Err(error) = &ended {
+        if let Err(error) = ended {
             warn!(%error, "cannot reap the worker process");
         }
         match self {

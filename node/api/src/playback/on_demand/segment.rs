@@ -232,12 +232,11 @@ impl<'a> Fetch<'a> {
         let frames = frames.transpose()?.map(|span| span.frames);
         let is_in_pieces = !super::is_lazy_rendition(parent, self.rendition);
         let piece = is_in_pieces.then(|| self.source(parent, frames)).flatten();
-        let source = piece.or_else(|| match self.segment {
-            Some(number) => {
+        let source = piece.or_else(|| {
+            if let Some(number) = self.segment {
                 let render = catalog.on_demand_render(parent.id, self.stream, number)?;
                 self.source(render, frames)
-            }
-            None => {
+            } else {
                 let mut renders = catalog.on_demand_renders(parent.id, self.stream);
                 renders.find_map(|render| self.source(render, None))
             }
