@@ -276,10 +276,10 @@ async fn waiting_requests_do_not_keep_proposing() {
     let names = [1, 5, 9, 12].map(|number| format!("720p/part-{number:06}.m4s"));
     let requests = futures::future::join_all(names.iter().map(|name| it.get(name)));
     let has_changed = async {
-        tokio::time::sleep(std::time::Duration::from_secs(2)).await;
+        tokio::time::sleep(Duration::from_secs(2)).await;
         let mut changes = it.node.catalog.changes();
         changes.mark_unchanged();
-        tokio::time::sleep(std::time::Duration::from_secs(20)).await;
+        tokio::time::sleep(Duration::from_secs(20)).await;
         changes.has_changed().unwrap()
     };
     assert!(!tokio::join!(requests, has_changed).1);
