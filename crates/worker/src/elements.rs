@@ -161,7 +161,7 @@ pub(crate) fn audio_decoder(codec: &str) -> Result<&'static str, Error> {
         "amr_wb" | "AMR-WB" => "amrparse ! avdec_amrwb",
         "alaw" | "pcm_alaw" => "alawdec",
         "mulaw" | "pcm_mulaw" => "mulawdec",
-        "private1-lpcm" => "dvdlpcmdec",
+        "private1-lpcm" | "private-ts-lpcm" => "dvdlpcmdec",
         "adpcm_ms" => "avdec_adpcm_ms",
         "adpcm_ima_wav" => "avdec_adpcm_ima_wav",
         "adpcm_ima_qt" => "avdec_adpcm_ima_qt",

@@ -13,6 +13,7 @@ use super::input::fed;
 use crate::container::mp4::demux_patch::{self, Patch};
 use crate::container::mp4::layout::Layout;
 use crate::container::mp4::moov::Moov;
+use crate::input::audio_reader::PacketFeed;
 use crate::input::original::Original;
 use crate::input::pcm_reader::PcmFeed;
 use crate::input::sample_reader::SampleFeed;
@@ -119,6 +120,7 @@ pub(super) struct Running {
 enum Feed {
     Samples(SampleFeed),
     Pcm(PcmFeed),
+    Packets(PacketFeed),
 }
 
 /// Links the selected pads of a demuxer.
@@ -200,6 +202,17 @@ impl Running {
         let sources: Vec<gst::Element> = feed.sources().map(|it| it.clone().upcast()).collect();
         let running = Self::with_sources(description, &sources)?;
         *lock(&running.feed) = Some(Feed::Pcm(feed));
+        Ok(running)
+    }
+
+    /// Like [`Self::with_pcm_feed`], for audio packets that an index locates.
+    pub(super) fn with_packet_feed(
+        description: &Pipeline,
+        feed: PacketFeed,
+    ) -> Result<Self, Failure> {
+        let sources: Vec<gst::Element> = feed.sources().map(|it| it.clone().upcast()).collect();
+        let running = Self::with_sources(description, &sources)?;
+        *lock(&running.feed) = Some(Feed::Packets(feed));
         Ok(running)
     }
 
@@ -349,6 +362,7 @@ impl Running {
         match lock(&self.feed).take() {
             Some(Feed::Samples(feed)) => feed.start(self),
             Some(Feed::Pcm(feed)) => feed.start(self.failure_slot()),
+            Some(Feed::Packets(feed)) => feed.start(self.failure_slot()),
             None => Ok(()),
         }
     }

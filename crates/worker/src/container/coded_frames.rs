@@ -110,13 +110,21 @@ pub struct Fields {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Field {
-    bottom: bool,
+pub(super) struct Field {
+    pub(super) bottom: bool,
     /// Both fields of a pair have the same frame number.
-    number: u32,
+    pub(super) number: u32,
 }
 
 impl Fields {
+    /// The number of frames that start with `field`, or with a whole frame if it is `None`.
+    pub(super) fn count(&mut self, field: Option<Field>) -> u32 {
+        match field {
+            Some(field) => self.field(field),
+            None => self.frame(),
+        }
+    }
+
     fn frame(&mut self) -> u32 {
         self.waiting = None;
         1
@@ -155,7 +163,7 @@ fn mpeg2(fields: &mut Fields, buffer: &[u8]) -> u32 {
 }
 
 /// Splits `buffer` at start codes (`00 00 01`).
-fn units(buffer: &[u8]) -> impl Iterator<Item = &[u8]> {
+pub(super) fn units(buffer: &[u8]) -> impl Iterator<Item = &[u8]> {
     let mut rest = next_unit(buffer);
     std::iter::from_fn(move || {
         let unit = rest?;
@@ -228,6 +236,18 @@ struct Sequence {
     frame_number_bits: u32,
     frames_only: bool,
     separate_planes: bool,
+    /// Size of `pic_order_cnt_lsb`, if slices have it.
+    order_count_bits: Option<u32>,
+}
+
+/// The header of the first slice of a frame or field.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Slice {
+    pub(super) is_intra: bool,
+    pub(super) is_bidirectional: bool,
+    pub(super) field: Option<Field>,
+    /// `pic_order_cnt_lsb`, and its size in bits.
+    pub(super) order_count: Option<(u32, u32)>,
 }
 
 impl H264 {
@@ -238,12 +258,12 @@ impl H264 {
                 continue;
             };
             match header & 31 {
-                7 => self.sequence(&unescape(payload, 4096)).unwrap_or(()),
+                7 => self.sequence(&unescape(payload, 4096)).map_or((), drop),
                 8 => self.picture(&unescape(payload, 64)).unwrap_or(()),
-                1 | 2 | 5 => {
-                    if let Some(count) = self.slice(&unescape(payload, 32)) {
+                kind @ (1 | 2 | 5) => {
+                    if let Some(slice) = self.slice(&unescape(payload, 32), kind == 5) {
                         // Skip the remaining slices of this frame, which can be large.
-                        return count;
+                        return self.fields.count(slice.field);
                     }
                 }
                 _ => {}
@@ -252,19 +272,20 @@ impl H264 {
         0
     }
 
-    /// Parses a sequence parameter set (7.3.2.1.1).
-    fn sequence(&mut self, payload: &[u8]) -> Option<()> {
+    /// Parses a sequence parameter set (7.3.2.1.1), and returns the fields that describe the frame
+    /// size and format.
+    pub(super) fn sequence(&mut self, payload: &[u8]) -> Option<[u32; 5]> {
         let mut bits = Bits::new(payload);
         let profile = bits.read(8)?;
         bits.read(16)?;
         let id = bits.unsigned()?;
-        let mut separate_planes = false;
+        let (mut separate_planes, mut chroma, mut depth) = (false, 1, 0);
         if [100, 110, 122, 244, 44, 83, 86, 118, 128, 138, 139, 134, 135].contains(&profile) {
-            let chroma = bits.unsigned()?;
+            chroma = bits.unsigned()?;
             if chroma == 3 {
                 separate_planes = bits.read(1)? == 1;
             }
-            bits.unsigned()?;
+            depth = bits.unsigned()?;
             bits.unsigned()?;
             bits.read(1)?;
             if bits.read(1)? == 1 {
@@ -276,10 +297,9 @@ impl H264 {
             }
         }
         let frame_number_bits = bits.unsigned()?.checked_add(4)?;
+        let mut order_count_bits = None;
         match bits.unsigned()? {
-            0 => {
-                bits.unsigned()?;
-            }
+            0 => order_count_bits = Some(bits.unsigned()?.min(12) + 4),
             1 => {
                 bits.read(1)?;
                 bits.unsigned()?;
@@ -290,25 +310,25 @@ impl H264 {
             }
             _ => {}
         }
-        // Skip the number of reference frames, the gaps flag, the width and the height.
+        // Skip the number of reference frames and the gaps flag.
         bits.unsigned()?;
         bits.read(1)?;
-        bits.unsigned()?;
-        bits.unsigned()?;
+        let (width, height) = (bits.unsigned()?, bits.unsigned()?);
         let frames_only = bits.read(1)? == 1;
         if id < 32 && frame_number_bits <= 16 {
             let sequence = Sequence {
                 frame_number_bits,
                 frames_only,
                 separate_planes,
+                order_count_bits,
             };
             self.sequences.insert(id, sequence);
         }
-        Some(())
+        Some([width, height, frames_only.into(), chroma, depth])
     }
 
     /// Parses a PPS (7.3.2.2).
-    fn picture(&mut self, payload: &[u8]) -> Option<()> {
+    pub(super) fn picture(&mut self, payload: &[u8]) -> Option<()> {
         let mut bits = Bits::new(payload);
         let (id, sequence) = (bits.unsigned()?, bits.unsigned()?);
         if id < 256 {
@@ -318,35 +338,42 @@ impl H264 {
     }
 
     /// Parses a slice header (7.3.3). Only the first slice of a frame or field counts.
-    fn slice(&mut self, payload: &[u8]) -> Option<u32> {
+    pub(super) fn slice(&self, payload: &[u8], is_idr: bool) -> Option<Slice> {
         let mut bits = Bits::new(payload);
         if bits.unsigned()? != 0 {
             return None;
         }
-        bits.unsigned()?;
-        let picture = bits.unsigned()?;
-        let sequence = self
-            .pictures
-            .get(&picture)
-            .and_then(|id| self.sequences.get(id))
-            .copied();
-        let Some(sequence) = sequence.filter(|sequence| !sequence.frames_only) else {
-            return Some(self.fields.frame());
+        let kind = bits.unsigned()? % 5;
+        let mut slice = Slice {
+            is_intra: kind == 2,
+            is_bidirectional: kind == 1,
+            field: None,
+            order_count: None,
+        };
+        let sequence = self.pictures.get(&bits.unsigned()?);
+        let Some(sequence) = sequence.and_then(|id| self.sequences.get(id)) else {
+            return Some(slice);
         };
         if sequence.separate_planes {
             bits.read(2)?;
         }
         let number = bits.read(sequence.frame_number_bits)?;
-        if bits.read(1)? == 0 {
-            return Some(self.fields.frame());
+        if !sequence.frames_only && bits.read(1)? == 1 {
+            let bottom = bits.read(1)? == 1;
+            slice.field = Some(Field { bottom, number });
         }
-        let bottom = bits.read(1)? == 1;
-        Some(self.fields.field(Field { bottom, number }))
+        if let Some(size) = sequence.order_count_bits {
+            if is_idr {
+                bits.unsigned()?;
+            }
+            slice.order_count = Some((bits.read(size)?, size));
+        }
+        Some(slice)
     }
 }
 
 /// At most `limit` bytes of the payload, without emulation prevention (7.3.1).
-fn unescape(payload: &[u8], limit: usize) -> Vec<u8> {
+pub(super) fn unescape(payload: &[u8], limit: usize) -> Vec<u8> {
     let mut plain = Vec::with_capacity(limit.min(payload.len()));
     let mut zeros = 0;
     for byte in payload.iter().take(limit) {

@@ -16,6 +16,8 @@ use super::mp4::random_access::FrameIndex;
 use super::mp4::samples::{MAX_FRAMES, Presentation};
 use super::mp4::timed_text;
 use super::mp4::write::{Brand, FileLayout, Start};
+use super::pictures::Parser;
+use super::seek::{SeekIndex, Track, mxf, mxf_tables, ts};
 use super::timing::Timing;
 
 /// Parses a file as the probe does. Returns the number of frames, so that the work is not optimised
@@ -295,11 +297,155 @@ fn a_small_index_that_claims_a_lot_costs_little() {
     }
 }
 
+/// An MPEG-2 I-frame that starts a closed GOP.
+const KEYFRAME: [u8; 30] = [
+    0, 0, 1, 0xb3, 8, 0, 64, 0x13, 0, 0, 1, 0xb8, 0, 8, 0, 0x40, 0, 0, 1, 0, 0, 8, 255, 0, 0, 1, 1,
+    9, 9, 9,
+];
+
+/// Three frames of MPEG-2 with PID 1, each followed by a frame of AAC with PID 2.
+fn transport_stream() -> Vec<u8> {
+    let packet = |pid: u8, number: u8, ticks: u16, data: &[u8]| {
+        let [high, low] = (ticks * u16::from(number) * 2 + 1).to_be_bytes();
+        let header = [
+            0x47,
+            0x40,
+            pid,
+            0x10 | number,
+            0,
+            0,
+            1,
+            0xe0,
+            0,
+            0,
+            0x80,
+            0x80,
+            5,
+        ];
+        let mut packet = [&header[..], &[0x21, 0, 1, high, low], data].concat();
+        packet.resize(188, 9);
+        packet
+    };
+    let adts = [0xff, 0xf1, 0x4c, 0x80, 21, 0x5f, 0xfc];
+    let pair = |number| {
+        [
+            packet(1, number, 3600, &KEYFRAME),
+            packet(2, number, 1920, &adts),
+        ]
+    };
+    (0..3).flat_map(pair).flatten().collect()
+}
+
+/// A partition with an index table, three frames with their audio, and a random index pack.
+fn mxf_file() -> Vec<u8> {
+    let klv = |start: &[u8], end: &[u8], value: &[u8]| {
+        [
+            start,
+            end,
+            &[u8::try_from(value.len()).expect("small")],
+            value,
+        ]
+        .concat()
+    };
+    let essence =
+        |number: u8, value: &[u8]| klv(&super::mxf_op_atom::ESSENCE[0], &[0, 0, 0, number], value);
+    let package = [essence(1, &KEYFRAME), essence(2, &[0; 4])].concat();
+    let size = u32::try_from(package.len()).expect("small");
+    let index = words(&[0x3f0b_0008, 1, 1, 0x3f05_0004, size]);
+    [
+        klv(&super::mxf::PARTITION, &[2, 4, 0], &[0; 88]),
+        klv(&super::mxf_op_atom::INDEX, &[0], &index),
+        package.repeat(3),
+        klv(
+            &super::mxf::PARTITION,
+            &[0x11, 1, 0],
+            &words(&[1, 0, 0, 33]),
+        ),
+    ]
+    .concat()
+}
+
+/// Parses `file` as a transport stream, as MXF by its packets and by its tables, and as a seek
+/// index. Returns the number of seek points that each finds.
+fn parse_seekable(file: &[u8]) -> [usize; 4] {
+    let (size, rate) = (file.len() as u64, FrameRate::new(1, 1).expect("not zero"));
+    let mut stream = None;
+    for (video_codec, audio_codec) in [
+        ("h264", "ac3"),
+        ("hevc", "mp2"),
+        ("dv", "private-ts-lpcm"),
+        ("mpeg2", "aac"),
+    ] {
+        let streams = ts::Streams {
+            packet_bytes: 188,
+            video_pid: 1,
+            video_codec,
+            audio: vec![(2, audio_codec, Some(0))],
+        };
+        stream = ts::window(&mut Cursor::new(file), 0..size, &streams).expect("memory can be read");
+        for record in [None, Some(file)] {
+            std::hint::black_box(Parser::new(video_codec, record).parse(file));
+        }
+    }
+    std::hint::black_box((ts::payload(file, 192, 1), super::mxf::facts(file)));
+    let tracks = mxf::Tracks {
+        rate,
+        video_number: 1,
+        video_codec: "mpeg2",
+        audio: vec![mxf::PcmTrack {
+            number: 2,
+            rate: 2,
+            sample_bytes: 2,
+        }],
+    };
+    let walked =
+        mxf::window(&mut Cursor::new(file), 0..size, 0, &tracks).expect("memory can be read");
+    let listed =
+        mxf_tables::points(&mut Cursor::new(file), size, 3, &tracks).expect("memory can be read");
+    let index = SeekIndex::decode(file).inspect(|index| {
+        std::hint::black_box(index.around(FrameRange { start: 1, end: 2 }, 2));
+    });
+    let with_audio =
+        |window: super::seek::Window| window.points(rate).filter(|_| window.audio[0].is_some());
+    [
+        stream.and_then(with_audio),
+        walked.and_then(|(window, _)| with_audio(window)),
+        listed.map(|(points, _)| points),
+        index.map(|index| index.points),
+    ]
+    .map(|points| points.map_or(0, |points| points.len()))
+}
+
+#[test]
+fn changed_or_truncated_seekable_files_do_no_harm() {
+    let index = SeekIndex {
+        audio: vec![Track::default()],
+        points: vec![super::seek::Point::default()],
+        ..SeekIndex::default()
+    };
+    for (file, points) in [
+        (transport_stream(), [3, 0, 0, 0]),
+        (mxf_file(), [0, 3, 3, 0]),
+        (index.encode().expect("small"), [0, 0, 0, 1]),
+    ] {
+        assert_eq!(parse_seekable(&file), points);
+        for at in 0..file.len() {
+            parse_seekable(&file[..at]);
+            for (byte, length) in [(0, 1), (1, 1), (0x88, 1), (0xff, 1), (0xff, 8)] {
+                let mut changed = file.clone();
+                changed[at..file.len().min(at + length)].fill(byte);
+                parse_seekable(&changed);
+            }
+        }
+    }
+}
+
 proptest! {
     #[test]
     fn any_bytes_are_a_file(bytes in prop::collection::vec(any::<u8>(), 0..600)) {
         parse_file(&bytes);
         parse_index(&bytes);
+        parse_seekable(&bytes);
     }
 
     #[test]

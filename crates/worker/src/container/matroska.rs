@@ -11,6 +11,8 @@ use super::mp4::samples::{MAX_FRAMES, Sample};
 
 const EBML: u32 = 0x1a45_dfa3;
 const SEGMENT: u32 = 0x1853_8067;
+const INFO: u32 = 0x1549_a966;
+const TIMESTAMP_SCALE: u32 = 0x2a_d7b1;
 const TRACKS: u32 = 0x1654_ae6b;
 const TRACK: u32 = 0xae;
 const TRACK_NUMBER: u32 = 0xd7;
@@ -52,18 +54,18 @@ pub fn frames(mut file: impl Read + Seek, size_bytes: u64) -> io::Result<Option<
     Ok(samples.map(FrameIndex::of_all))
 }
 
-/// Returns the frames in decoding order.
+/// Returns the frames in decoding order, with their times in nanoseconds.
 fn samples<F: Read + Seek>(mut file: Elements<F>) -> io::Result<Option<Vec<Sample>>> {
     let mut samples: Vec<Sample> = Vec::new();
     let mut video = None;
-    let mut cluster_time = 0;
+    let (mut cluster_time, mut tick_ns) = (0, 1_000_000);
     // State of the current block group.
     let (mut has_reference, mut is_in_group) = (false, false);
     while let Some(element) = file.next()? {
         let Element { id, start, end } = element;
         match id {
             // Descend into master elements: their children come next, followed by their siblings.
-            SEGMENT | CLUSTER => continue,
+            SEGMENT | INFO | CLUSTER => continue,
             BLOCK_GROUP => {
                 (has_reference, is_in_group) = (false, false);
                 continue;
@@ -80,11 +82,16 @@ fn samples<F: Read + Seek>(mut file: Elements<F>) -> io::Result<Option<Vec<Sampl
                     return Ok(None);
                 }
             }
-            TIMESTAMP => {
+            TIMESTAMP | TIMESTAMP_SCALE => {
                 let Some(time) = number(&file.bytes((end - start).min(9))?) else {
                     return Ok(None);
                 };
-                cluster_time = i64::try_from(time).unwrap_or(i64::MAX);
+                let field = if id == TIMESTAMP {
+                    &mut cluster_time
+                } else {
+                    &mut tick_ns
+                };
+                *field = i64::try_from(time).unwrap_or(i64::MAX);
             }
             REFERENCE => {
                 has_reference = true;
@@ -109,7 +116,9 @@ fn samples<F: Read + Seek>(mut file: Elements<F>) -> io::Result<Option<Vec<Sampl
                     is_in_group = id == BLOCK;
                     samples.push(Sample {
                         decode_time: i64::try_from(samples.len()).unwrap_or(i64::MAX),
-                        time: cluster_time.saturating_add(time.into()),
+                        time: cluster_time
+                            .saturating_add(time.into())
+                            .saturating_mul(tick_ns),
                         duration: 1,
                         offset: start + head_bytes,
                         size,

@@ -33,6 +33,8 @@ pub mod timing;
 
 pub mod coded_frames;
 pub mod mp4;
+pub mod pictures;
+pub mod seek;
 
 #[cfg(test)]
 mod fuzz;

@@ -1,8 +1,10 @@
-//! Pure: reads timecode and reel from the header metadata of an MXF file (SMPTE ST 377-1).
+//! Pure: reads timecode, reel and tracks from the header metadata of an MXF file (SMPTE ST 377-1).
 
 use std::collections::BTreeMap;
 
 use protocol::media::isobmff::Reader;
+
+use super::mxf_op_atom::VIDEO;
 
 /// Start timecode and reel of a file.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -12,6 +14,17 @@ pub struct HeaderMetadata {
     pub reel: Option<String>,
     /// Whether the file is OP-Atom (ST 390), with a single video or audio track, as Avid writes it.
     pub is_atom: bool,
+    /// Set if the file plays all of its essence once, from the start.
+    pub essence: Option<Essence>,
+}
+
+/// The video and audio tracks of a file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Essence {
+    /// Duration of the video in frames.
+    pub frames: u64,
+    /// The number in the keys of each track's elements, by its id in the material package.
+    pub track_numbers: BTreeMap<u32, u32>,
 }
 
 /// A timecode as a count of frames.
@@ -114,7 +127,48 @@ pub fn facts(head: &[u8]) -> Option<HeaderMetadata> {
         .timecode
         .or_else(|| start_of(material?, &sets))
         .or_else(|| packages(SOURCE_PACKAGE).find_map(|package| start_of(package, &sets)));
+    facts.essence = material.and_then(|material| essence(material, &sets));
     Some(facts)
+}
+
+/// Follows the tracks of the material package to those of the file package. Returns `None` if they
+/// play several clips or packages, or skip frames at the start, such as the pre-charge of a GOP.
+fn essence(material: &Set<'_>, sets: &BTreeMap<Uid, Set<'_>>) -> Option<Essence> {
+    let is_zero = |set: &Set<'_>, tag| set.bytes::<8>(tag).is_none_or(|bytes| bytes == [0; 8]);
+    let tracks = |package: &Set<'_>| {
+        package
+            .references(0x4403)
+            .into_iter()
+            .filter_map(|it| sets.get(&it))
+    };
+    let (mut frames, mut file_package) = (None, None);
+    let mut track_numbers = BTreeMap::new();
+    for track in tracks(material) {
+        let sequence = sets.get(&track.bytes::<16>(0x4803)?)?;
+        let parts = sequence.references(0x1001);
+        let mut clips = parts.iter().filter_map(|part| sets.get(part));
+        let Some(clip) = clips.find(|part| part.kind == SOURCE_CLIP) else {
+            continue;
+        };
+        let id = clip.bytes::<32>(0x1101)?;
+        let mut packages = sets.values().filter(|set| set.kind == SOURCE_PACKAGE);
+        let package = packages.find(|set| set.bytes(0x4401) == Some(id))?;
+        let source = tracks(package).find(|it| it.bytes::<4>(0x4801) == clip.bytes(0x1102))?;
+        let is_whole = is_zero(track, 0x4b02) && is_zero(source, 0x4b02) && is_zero(clip, 0x1201);
+        if parts.len() > 1 || !is_whole || *file_package.get_or_insert(id) != id {
+            return None;
+        }
+        let number = source.bytes::<4>(0x4804)?;
+        if VIDEO.contains(&number[0]) {
+            frames = clip.bytes(0x0202).map(u64::from_be_bytes);
+        }
+        let id = u32::from_be_bytes(track.bytes(0x4801)?);
+        track_numbers.insert(id, u32::from_be_bytes(number));
+    }
+    Some(Essence {
+        frames: frames?,
+        track_numbers,
+    })
 }
 
 /// Splits a KLV packet into key, value and the remaining bytes.

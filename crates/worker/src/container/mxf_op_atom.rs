@@ -3,7 +3,7 @@
 //! Avid and P2 cards use this format, which mxfdemux 1.22 cannot read. All frames are stored
 //! consecutively in one KLV packet, and an index table gives the offset of each.
 
-use std::io::{self, Read, Seek, SeekFrom};
+use std::io::{self, Read, Seek};
 use std::ops::Range;
 
 use protocol::media::FrameRate;
@@ -12,6 +12,7 @@ use protocol::media::isobmff::Reader;
 use super::mp4::random_access::FrameIndex;
 use super::mp4::samples::{MAX_FRAMES, Sample};
 use super::mxf::{PARTITION, Set, length};
+use super::seek::bytes;
 use super::timing::Timing;
 
 /// The video track of an OP-Atom file.
@@ -24,24 +25,24 @@ pub struct Atom {
 }
 
 /// Key prefix of an essence element, in the standard form and in Avid's.
-const ESSENCE: [[u8; 12]; 2] = [
+pub(super) const ESSENCE: [[u8; 12]; 2] = [
     [6, 14, 43, 52, 1, 2, 1, 1, 13, 1, 3, 1],
     [6, 14, 43, 52, 1, 2, 1, 1, 14, 4, 3, 1],
 ];
 /// Values of the key's next byte that mean video. 0x18 is video with embedded audio, as in DV.
-const VIDEO: [u8; 3] = [0x05, 0x15, 0x18];
+pub(super) const VIDEO: [u8; 3] = [0x05, 0x15, 0x18];
 /// Key of an index table segment, without its last byte, which varies.
-const INDEX: [u8; 15] = [6, 14, 43, 52, 2, 83, 1, 1, 13, 1, 2, 1, 1, 16, 1];
+pub(super) const INDEX: [u8; 15] = [6, 14, 43, 52, 2, 83, 1, 1, 13, 1, 2, 1, 1, 16, 1];
 /// Maximum number of packets and of index bytes to read. A day at 60 frames per second takes 100
 /// MB.
-const PACKETS_MAX: usize = 100_000;
-const INDEX_MAX_BYTES: u64 = 128 << 20;
+pub(super) const PACKETS_MAX: usize = 100_000;
+pub(super) const INDEX_MAX_BYTES: u64 = 128 << 20;
 /// Number of bytes at the start of the first frame that identify the codec.
 const HEAD_BYTES: usize = 64;
 
 /// An index table segment (ST 377-1, 11.1).
 #[derive(Debug, Clone, Default)]
-struct Segment {
+pub(super) struct Segment {
     /// Number of its first frame.
     start: u64,
     rate: Option<FrameRate>,
@@ -57,6 +58,8 @@ struct Entry {
     /// position in stored order.
     shown_to_stored: i8,
     sync: bool,
+    /// Whether it is an I-frame with a sequence header, which can start an open GOP.
+    has_header: bool,
     offset: u64,
 }
 
@@ -114,7 +117,7 @@ impl Atom {
 
 /// Returns the key of the packet at `at` and the byte range of its value; `None` after the last
 /// packet. A truncated value ends at the end of the file.
-fn packet(
+pub(super) fn packet(
     file: &mut (impl Read + Seek),
     at: u64,
     size_bytes: u64,
@@ -131,16 +134,8 @@ fn packet(
     Ok(Some((*key, start..end)))
 }
 
-fn bytes(file: &mut (impl Read + Seek), range: Range<u64>) -> io::Result<Vec<u8>> {
-    let mut bytes = Vec::new();
-    file.seek(SeekFrom::Start(range.start))?;
-    file.take(range.end.saturating_sub(range.start))
-        .read_to_end(&mut bytes)?;
-    Ok(bytes)
-}
-
 impl Segment {
-    fn parse(value: &[u8]) -> Option<Self> {
+    pub(super) fn parse(value: &[u8]) -> Option<Self> {
         let set = Set::parse(0, value);
         let [num, den] = set.bytes::<8>(0x3f0b).map(|rate| {
             let (halves, _) = rate.as_chunks::<4>();
@@ -166,10 +161,38 @@ fn entries(array: &[u8]) -> Option<Vec<Entry>> {
         Some(Entry {
             shown_to_stored: i8::from_be_bytes([shown]),
             sync: flags & 0x80 != 0,
+            has_header: flags & 0x70 == 0x40,
             offset: reader.u64()?,
         })
     };
     reader.rest().chunks(size.max(1)).map(entry).collect()
+}
+
+/// Returns the `count` content packages of an interleaved file of `size_bytes` bytes in stored order,
+/// with their offsets in the essence container.
+pub(super) fn interleaved(
+    mut segments: Vec<Segment>,
+    count: u64,
+    size_bytes: u64,
+) -> Option<Vec<Sample>> {
+    for entry in segments.iter_mut().flat_map(|it| &mut it.entries) {
+        entry.sync |= entry.has_header;
+    }
+    let length = match segments.first()?.frame_bytes {
+        0 => size_bytes,
+        size => count.saturating_mul(size.into()).min(size_bytes),
+    };
+    // The tables do not give the size of the last package.
+    let offsets = segments
+        .iter()
+        .flat_map(|it| &it.entries)
+        .map(|it| it.offset);
+    let length = offsets
+        .max()
+        .map_or(length, |last| length.min(last.saturating_add(1)));
+    let (_, mut samples) = frames(segments, &(0..length))?;
+    samples.truncate(usize::try_from(count).ok()?);
+    (samples.len() as u64 == count).then_some(samples)
 }
 
 /// Returns the frame rate and the samples in decoding order.
@@ -184,6 +207,7 @@ fn frames(mut segments: Vec<Segment>, essence: &Range<u64>) -> Option<(FrameRate
         let same = |number| Entry {
             shown_to_stored: 0,
             sync: true,
+            has_header: true,
             offset: number * size,
         };
         (0..count.min(MAX_FRAMES as u64)).map(same).collect()

@@ -3,18 +3,20 @@
 use std::ops::Range;
 use std::path::Path;
 
-use gst::prelude::*;
 use protocol::failure::Failure;
 
 use super::original::Original;
 use super::pcm_reader::PcmFeed;
 use super::sample_reader::unreadable;
+use super::window::{self, Seekable};
 use super::{Input, set_little_endian, video_start};
 use crate::audio::pipeline::SAMPLE_RATE;
 use crate::container::audio_clock::AudioClock;
 use crate::container::mp4::audio_packets::{Packet, Packets};
+use crate::container::mp4::demux_patch;
 use crate::container::mp4::movie::{Kind, Track};
-use crate::pipeline::{Pipeline, Running, internal};
+use crate::container::seek::ts;
+use crate::pipeline::{FailureSlot, Pipeline, Running, internal};
 use crate::probe;
 
 /// Maximum number of bytes queued for each track.
@@ -30,8 +32,33 @@ const ROUNDING_BIAS_NS: i64 = 4;
 pub(crate) struct AudioReader<'a> {
     input: Input<'a>,
     positions: &'a [u16],
-    /// The tracks of an MP4 or MOV file; `None` for WAV and AIFF.
-    indexed: Option<Vec<IndexedTrack>>,
+    source: Source<'a>,
+}
+
+#[derive(Debug)]
+enum Source<'a> {
+    /// A WAV or AIFF file.
+    Pcm,
+    /// The tracks of an MP4 or MOV file.
+    Indexed(Vec<IndexedTrack>),
+    /// An MXF file or a transport stream.
+    Seekable(Seekable<'a>),
+}
+
+/// Reads the packets of several tracks, once started.
+#[derive(Debug)]
+pub(crate) struct PacketFeed {
+    bytes: Bytes,
+    queue: Vec<QueuedPacket>,
+    sources: Vec<gst_app::AppSrc>,
+}
+
+/// What the offsets of packets refer to.
+#[derive(Debug)]
+enum Bytes {
+    File(Original),
+    /// The payload of a transport stream.
+    Memory(Vec<u8>),
 }
 
 #[derive(Debug)]
@@ -46,6 +73,7 @@ struct IndexedTrack {
 }
 
 /// A packet to read, and where and when it is played.
+#[derive(Debug)]
 struct QueuedPacket {
     packet: Packet,
     source: gst_app::AppSrc,
@@ -56,13 +84,16 @@ struct QueuedPacket {
 impl<'a> AudioReader<'a> {
     /// Opens the tracks at `positions`; `None` if any of them can only be decoded from its start.
     pub(crate) fn of(input: Input<'a>, positions: &'a [u16]) -> Result<Option<Self>, Failure> {
-        let reader = |indexed| Self {
+        let reader = |source| Self {
             input,
             positions,
-            indexed,
+            source,
         };
         if input.has_pcm() {
-            return Ok(Some(reader(None)));
+            return Ok(Some(reader(Source::Pcm)));
+        }
+        if input.probe.found.seeking.audio {
+            return Ok(Seekable::of(input)?.map(|it| reader(Source::Seekable(it))));
         }
         let Some(index) = input.index()?.filter(|index| index.moov.offset.is_some()) else {
             return Ok(None);
@@ -79,7 +110,8 @@ impl<'a> AudioReader<'a> {
             video_start(&movie)?
         };
         let ids: Vec<u32> = tracks.iter().map(|track| track.id).collect();
-        let caps = probe::audio_caps(Path::new(input.path), index.patches(Some(&ids)))?;
+        let patches = demux_patch::for_caps(&movie, index.moov.offset.unwrap_or(0), Some(&ids));
+        let caps = probe::audio_caps(Path::new(input.path), patches)?;
         let indexed = positions.iter().map(|position| {
             let track = tracks.get(usize::from(*position))?;
             let facts = input.probe.audio.get(usize::from(*position))?;
@@ -88,7 +120,7 @@ impl<'a> AudioReader<'a> {
             IndexedTrack::of(track, &facts.codec, caps.clone(), clock)
         });
         let indexed: Option<Vec<_>> = indexed.collect();
-        Ok(indexed.map(|tracks| reader(Some(tracks))))
+        Ok(indexed.map(|tracks| reader(Source::Indexed(tracks))))
     }
 
     /// Builds `description` and starts decoding at least the range `samples` of the video's
@@ -105,48 +137,149 @@ impl<'a> AudioReader<'a> {
             let ns = u128::from(sample) * 1_000_000_000 / u128::from(SAMPLE_RATE);
             i64::try_from(ns).unwrap_or(i64::MAX)
         };
-        let ns = ns(samples.start)..ns(samples.end);
-        let Some(tracks) = &self.indexed else {
-            let feed = PcmFeed::of(self.input.path, &self.input.probe.audio, self.positions)?;
-            let running = Running::with_pcm_feed(description, feed.covering(&ns)?)?;
-            connect(
-                &running,
-                vec![AudioClock::starting(0); self.positions.len()],
-            )?;
-            running.play()?;
-            return Ok(running);
+        let (running, clocks) = self.open(description, &(ns(samples.start)..ns(samples.end)))?;
+        connect(&running, clocks)?;
+        running.play()?;
+        Ok(running)
+    }
+
+    /// Builds `description` with at least the range `ns` of the video's timeline as its input. Also
+    /// returns the clock of each track.
+    pub(super) fn open(
+        &self,
+        description: &Pipeline,
+        ns: &Range<i64>,
+    ) -> Result<(Running, Vec<AudioClock>), Failure> {
+        let file = Original::open(self.input.path).map_err(|error| unreadable(&error))?;
+        let in_window;
+        let (tracks, bytes) = match &self.source {
+            Source::Pcm => {
+                let feed = PcmFeed::of(self.input.path, &self.input.probe.audio, self.positions)?;
+                let running = Running::with_pcm_feed(description, feed.covering(ns)?)?;
+                return Ok((running, vec![AudioClock::starting(0); self.positions.len()]));
+            }
+            Source::Indexed(tracks) => (tracks, Bytes::File(file)),
+            Source::Seekable(seekable) => {
+                let payload;
+                (in_window, payload) = self.in_window(seekable, ns)?;
+                (&in_window, payload.map_or(Bytes::File(file), Bytes::Memory))
+            }
         };
         let sources: Vec<_> = tracks.iter().map(IndexedTrack::source).collect();
         let queue = tracks.iter().zip(&sources);
-        let queue = queue.flat_map(|(track, source)| track.queue(&ns, source));
+        let queue = queue.flat_map(|(track, source)| track.queue(ns, source));
         let mut queue: Vec<QueuedPacket> = queue.collect();
         // Interleave the tracks, so that the mixer doesn't have to buffer any of them.
         queue.sort_by_key(|queued| queued.video_ns);
-        let file = Original::open(self.input.path).map_err(|error| unreadable(&error))?;
-        let ranges = queue.iter().map(|QueuedPacket { packet, .. }| {
-            packet.offset..packet.offset.saturating_add(packet.size.into())
-        });
-        file.announce(ranges).map_err(|error| unreadable(&error))?;
+        if let Bytes::File(file) = &bytes {
+            let ranges = queue.iter().map(|QueuedPacket { packet, .. }| {
+                packet.offset..packet.offset.saturating_add(packet.size.into())
+            });
+            file.announce(ranges).map_err(|error| unreadable(&error))?;
+        }
+        let feed = PacketFeed {
+            bytes,
+            queue,
+            sources,
+        };
+        let clocks = tracks.iter().map(|it| it.clock.clone()).collect();
+        Ok((Running::with_packet_feed(description, feed)?, clocks))
+    }
 
-        let elements: Vec<gst::Element> = sources.iter().map(|it| it.clone().upcast()).collect();
-        let running = Running::with_sources(description, &elements)?;
-        connect(&running, tracks.iter().map(|it| it.clock.clone()).collect())?;
-        running.play()?;
-        let failure_slot = running.failure_slot();
+    /// The parts of the tracks around `ns`, and their payload if they are in a transport stream.
+    fn in_window(
+        &self,
+        seekable: &Seekable<'_>,
+        ns: &Range<i64>,
+    ) -> Result<(Vec<IndexedTrack>, Option<Vec<u8>>), Failure> {
+        let is_mxf = seekable.index.packet_bytes == 0;
+        let margins = self.input.probe.audio.iter().map(|track| {
+            let rate = track.sample_rate;
+            Packets::margins_ns(rate, period(rate).unwrap_or(1), is_mxf)
+        });
+        let (before, after) = margins.fold((0, 0), |(a, b), (c, d)| (c.max(a), d.max(b)));
+        let wider = ns.start.saturating_sub(before)..ns.end.saturating_add(after);
+        let window = seekable.audio(&wider, self.positions)?;
+        let start_ns = |pts: u64| ts::nanoseconds(pts.cast_signed());
+        let found = self
+            .positions
+            .iter()
+            .zip(window.audio)
+            .map(|(position, audio)| {
+                let (track, audio) = seekable
+                    .index
+                    .audio
+                    .get(usize::from(*position))
+                    .zip(audio)?;
+                let caps = window::caps(&track.caps).ok()?;
+                let pcm = window::pcm_track(track.id, &caps).filter(|_| is_mxf);
+                let media_start_ns =
+                    start_ns(seekable.index.video.first_pts) - start_ns(track.first_pts);
+                Some(IndexedTrack {
+                    packets: Packets::new(audio.packets, audio.rate, pcm.map(|it| it.sample_bytes)),
+                    caps,
+                    clock: AudioClock::starting(media_start_ns).from(-ROUNDING_BIAS_NS),
+                    media_start_ns,
+                    period: period(audio.rate).unwrap_or(1),
+                })
+            });
+        let tracks: Option<Vec<_>> = found.collect();
+        let tracks = tracks.ok_or_else(|| internal("an audio track is not in the seek index"))?;
+        Ok((tracks, (!is_mxf).then_some(window.audio_bytes)))
+    }
+}
+
+impl PacketFeed {
+    /// The sources of the tracks, in the order of their positions.
+    pub(crate) fn sources(&self) -> impl Iterator<Item = &gst_app::AppSrc> {
+        self.sources.iter()
+    }
+
+    /// Feeds the sources from a separate thread, which ends with the pipeline.
+    pub(crate) fn start(self, failure_slot: FailureSlot) -> Result<(), Failure> {
         let feed = move || {
-            if let Err(failure) = push_all(&file, &queue) {
+            if let Err(failure) = push_all(&self.bytes, &self.queue) {
                 let _ = failure_slot.set(failure);
             }
             // Send EOS after an error too: it stops the pipeline, which then reports the error.
-            for source in sources {
+            for source in self.sources {
                 let _ended = source.end_of_stream();
             }
         };
         let thread = std::thread::Builder::new().name("feed".to_owned());
         let spawned = thread.spawn(feed);
-        spawned.map_err(|error| internal(&error.to_string()))?;
-        Ok(running)
+        spawned
+            .map(drop)
+            .map_err(|error| internal(&error.to_string()))
     }
+}
+
+impl Bytes {
+    /// Reads `packet`; `None` if it is not in the file, as in a recording that was cut off.
+    fn read(&self, packet: &Packet) -> Result<Option<Vec<u8>>, Failure> {
+        let size = packet.size as usize;
+        match self {
+            Self::File(file) if packet.offset.saturating_add(size as u64) <= file.size_bytes() => {
+                let mut data = vec![0; size];
+                let read = file.read_exact_at(&mut data, packet.offset);
+                read.map(|()| Some(data))
+                    .map_err(|error| unreadable(&error))
+            }
+            Self::File(_) => Ok(None),
+            Self::Memory(bytes) => {
+                let from = usize::try_from(packet.offset).unwrap_or(usize::MAX);
+                Ok(bytes
+                    .get(from..from.saturating_add(size))
+                    .map(<[u8]>::to_vec))
+            }
+        }
+    }
+}
+
+/// Number of samples at `rate` after which the resampler's phase repeats.
+fn period(rate: u32) -> Option<u32> {
+    (1..=rate)
+        .find(|samples| (u64::from(*samples) * u64::from(SAMPLE_RATE)).is_multiple_of(rate.into()))
 }
 
 impl IndexedTrack {
@@ -170,15 +303,12 @@ impl IndexedTrack {
         } else {
             return None;
         };
-        let is_period = |samples: &u32| {
-            (u64::from(*samples) * u64::from(SAMPLE_RATE)).is_multiple_of(rate.into())
-        };
         Some(Self {
             packets,
             caps,
             media_start_ns: clock.media_start_ns()?,
             clock: clock.from(-ROUNDING_BIAS_NS),
-            period: (1..=rate).find(is_period)?,
+            period: period(rate)?,
         })
     }
 
@@ -213,21 +343,17 @@ impl IndexedTrack {
     }
 }
 
-fn push_all(file: &Original, queue: &[QueuedPacket]) -> Result<(), Failure> {
+fn push_all(bytes: &Bytes, queue: &[QueuedPacket]) -> Result<(), Failure> {
     for queued in queue {
-        let Packet { offset, size, .. } = queued.packet;
+        let size = queued.packet.size;
         if size > PACKET_MAX_BYTES {
             return Err(internal(&format!(
                 "an audio packet is too large ({size} bytes)"
             )));
         }
-        // A recording that was cut off can list packets that are not in the file.
-        if size == 0 || offset.saturating_add(size.into()) > file.size_bytes() {
+        let Some(data) = bytes.read(&queued.packet)?.filter(|data| !data.is_empty()) else {
             continue;
-        }
-        let mut data = vec![0; size as usize];
-        let read = file.read_exact_at(&mut data, offset);
-        read.map_err(|error| unreadable(&error))?;
+        };
         let mut buffer = gst::Buffer::from_mut_slice(data);
         if let Some(fields) = buffer.get_mut() {
             let Range { start, end } = queued.media_ns;

@@ -4,7 +4,8 @@
 //! instead of a demuxer: see [`SampleFeed`]. Its audio goes through qtdemux, which outputs all
 //! samples of the selected tracks, and the edit list is applied after decoding. Only an
 //! [`audio_reader`] reads audio through the index. Other files go through the demuxer for their
-//! container.
+//! container, except for ranges: those of MXF files and transport streams are located by a
+//! [`window`], and those of Matroska files by their block headers.
 
 pub(crate) mod audio_reader;
 pub(crate) mod camera_raw;
@@ -16,6 +17,7 @@ pub(crate) mod original;
 pub(crate) mod pcm_reader;
 pub(crate) mod sample_reader;
 pub(crate) mod short_audio;
+pub(crate) mod window;
 
 use std::io;
 use std::path::Path;
@@ -38,10 +40,13 @@ use crate::container::mp4::movie::{Error, Kind, Movie};
 use crate::container::mp4::random_access::FrameIndex;
 use crate::container::mp4::samples::Presentation;
 use crate::container::mxf_op_atom::Atom;
+use crate::video::frame_map::Starts;
 use crate::video::placeholder;
+use audio_reader::AudioReader;
 use original::Original;
 use pcm_reader::PcmFeed;
 use sample_reader::{SampleFeed, starts_ns_of, unreadable};
+use window::Seekable;
 
 /// A source file and its probe result.
 #[derive(Debug, Clone, Copy)]
@@ -94,6 +99,11 @@ impl<'a> Input<'a> {
         if camera_raw::is_raw(&self.probe.container) {
             return camera_raw::open_video(description, self.path, self.probe, frames);
         }
+        if let Some(frames) = frames
+            && let Some(seekable) = Seekable::of(self)?
+        {
+            return Running::with_feed(description, seekable.feed(frames)?);
+        }
         if let Some(index) = self.index()?
             && let Some(feed) = SampleFeed::of(self, &index, frames)?
         {
@@ -114,36 +124,57 @@ impl<'a> Input<'a> {
         self.demux(description, selection, Vec::new())
     }
 
-    /// Builds `description` with a range of frames from a Matroska or WebM file as its input.
-    fn open_blocks(self, description: &Pipeline, frames: FrameRange) -> Result<Running, Failure> {
+    /// The frames of a Matroska or WebM file.
+    fn blocks(self) -> Result<FrameIndex, Failure> {
         let found = Original::open(self.path).and_then(|file| {
             let size_bytes = file.size_bytes();
             matroska::frames(file, size_bytes)
         });
         let access = found.map_err(|error| unreadable(&error))?;
-        let access = access.ok_or_else(|| internal("the file has no seekable frame index"))?;
+        access.ok_or_else(|| internal("the file has no seekable frame index"))
+    }
+
+    /// Builds `description` with a range of frames from a Matroska or WebM file as its input.
+    fn open_blocks(self, description: &Pipeline, frames: FrameRange) -> Result<Running, Failure> {
+        let access = self.blocks()?;
         let caps = probe::track_caps(Path::new(self.path), "matroskademux", Vec::new())?;
         let caps = caps.ok_or_else(|| internal("the demuxer does not expose the video track"))?;
         let rate = self.probe.video.frame_rate;
-        let feed = SampleFeed::located(self.path, &access, Some(frames), rate, caps)?;
+        let mut feed = SampleFeed::located(self.path, &access, Some(frames), rate, caps)?;
+        let starts_ns = self
+            .probe
+            .video
+            .variable_frame_rate
+            .then(|| access.starts());
+        feed.first_frame(0, starts_ns.map(|ns| Starts { first: 0, ns }));
         Running::with_feed(description, feed)
     }
 
-    /// Start time of each displayed frame relative to the first, according to the file's index.
-    pub(super) fn starts_ns(self) -> Result<Vec<u64>, Failure> {
+    /// The start times of at least the source frames that the output frames `frames` show.
+    pub(super) fn starts(self, frames: FrameRange) -> Result<Starts, Failure> {
+        if let Some(seekable) = Seekable::of(self)? {
+            return seekable.starts(frames);
+        }
         let to_failure = |error: Error| internal(&error.to_string());
-        let index = self.index()?;
-        let index = index.ok_or_else(|| internal("the file has no frame index"))?;
+        let Some(index) = self.index()? else {
+            let ns = self.blocks()?.starts();
+            return Ok(Starts { first: 0, ns });
+        };
         let movie = index.movie().map_err(to_failure)?;
         let video = movie.video();
         let video = video.ok_or_else(|| internal("the file has no video track"))?;
-        starts_ns_of(video, movie.timescale).map_err(to_failure)
+        let ns = starts_ns_of(video, movie.timescale).map_err(to_failure)?;
+        Ok(Starts { first: 0, ns })
     }
 
     /// The keyframes in ascending order; `None` if the file has no usable frame index.
     pub(super) fn keyframes(self) -> Result<Option<Vec<u32>>, Failure> {
         if camera_raw::is_raw(&self.probe.container) {
             return Ok(Some(probe::camera_raw::keyframes(self.probe.video.frames)));
+        }
+        let found = &self.probe.found;
+        if !found.seeking.index.is_empty() && !self.probe.video.variable_frame_rate {
+            return Ok(Some(found.key_pictures.frames.clone()));
         }
         let to_failure = |error: Error| internal(&error.to_string());
         let Some(index) = self.index()? else {
@@ -182,6 +213,14 @@ impl<'a> Input<'a> {
                 .movie()
                 .map_err(|error| internal(&error.to_string()))?;
             let tracks: Vec<_> = movie.of_kind(Kind::Sound).collect();
+            let mut selected = positions
+                .iter()
+                .filter_map(|it| tracks.get(usize::from(*it)));
+            if selected.any(|track| demux_patch::is_too_long(track))
+                && let Some(reader) = AudioReader::of(self, positions)?
+            {
+                return reader.open(description, &(0..i64::MAX / 2));
+            }
             let origin_ns = if self.probe.is_audio() {
                 0
             } else {

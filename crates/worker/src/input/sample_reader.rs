@@ -5,6 +5,7 @@
 //! tables, the frame number of each sample is known, and only the needed samples are read.
 
 use std::borrow::Cow;
+use std::ops::Range;
 use std::sync::Arc;
 
 use gst::prelude::*;
@@ -13,10 +14,14 @@ use protocol::media::{FrameRange, FrameRate};
 
 use super::original::Original;
 use super::{Index, Input, video_caps};
+use crate::codec::VideoCodec;
 use crate::container::mp4::movie::{Error, Track};
 use crate::container::mp4::random_access::{FrameIndex, RankedSample};
 use crate::container::mp4::samples::{Presentation, Runs};
+use crate::container::pictures::{Entry, Parser};
+use crate::container::seek::ts;
 use crate::pipeline::{FailureSlot, Pipeline, Running, internal};
+use crate::video::frame_map::Starts;
 use crate::video::raw_rows;
 
 /// Largest coded frame. An uncompressed frame of 8192×4320 with 16 bits takes about half of this.
@@ -33,6 +38,8 @@ pub(crate) struct SampleFeed {
     rate: FrameRate,
     caps: gst::Caps,
     shown: ShownFrames,
+    /// The packet size and the PID, if the samples are in a transport stream.
+    packets: Option<(u8, u32)>,
 }
 
 /// Maps the synthetic timestamps given to the decoder to presentation times.
@@ -40,17 +47,24 @@ pub(crate) struct SampleFeed {
 struct ShownFrames {
     runs: Runs,
     rate: FrameRate,
-    /// Start of each frame, counted from the first, if the rate is variable.
+    /// The number in the video of the first frame of `runs`.
+    first: u64,
+    /// The frames of `runs` to decode.
+    wanted: Range<u64>,
+    /// Start of each frame of `runs`, if the rate is variable.
     starts_ns: Option<Arc<[u64]>>,
 }
 
 impl ShownFrames {
-    /// The time at which the frame is shown; `None` if it is hidden.
+    /// The time at which the frame is shown; `None` if it is hidden or before the range.
     fn time_of(&self, decoded_ns: u64) -> Option<u64> {
         let frame = self.runs.frame_of(self.rate.ns_to_frame(decoded_ns))?;
+        if frame < self.wanted.start {
+            return None;
+        }
         match &self.starts_ns {
             Some(starts) => starts.get(usize::try_from(frame).ok()?).copied(),
-            None => Some(self.rate.frame_to_ns(frame)),
+            None => Some(self.rate.frame_to_ns(self.first + frame)),
         }
     }
 }
@@ -94,14 +108,9 @@ impl SampleFeed {
         let starts_ns = starts_ns.then(|| starts_ns_of(video, movie.timescale));
         let starts_ns = starts_ns.transpose().map_err(|error| to_failure(&error))?;
         let caps = video_caps(input.path, index, video.id)?;
-        let feed = Self::located(input.path, &access, frames, facts.frame_rate, caps)?;
-        Ok(Some(Self {
-            shown: ShownFrames {
-                starts_ns: starts_ns.map(Arc::from),
-                ..feed.shown
-            },
-            ..feed
-        }))
+        let mut feed = Self::located(input.path, &access, frames, facts.frame_rate, caps)?;
+        feed.first_frame(0, starts_ns.map(|ns| Starts { first: 0, ns }));
+        Ok(Some(feed))
     }
 
     /// Like [`Self::of`], but uses already parsed sample tables and a constant `rate`.
@@ -112,12 +121,52 @@ impl SampleFeed {
         rate: FrameRate,
         caps: gst::Caps,
     ) -> Result<Self, Failure> {
-        let runs = access.runs().clone();
+        Self::unlocated(path, rate, caps)?.locate(access, frames)
+    }
+
+    /// Creates a feed without samples, for [`Self::locate`].
+    pub(super) fn unlocated(path: &str, rate: FrameRate, caps: gst::Caps) -> Result<Self, Failure> {
+        Ok(Self {
+            file: Original::open(path).map_err(|error| unreadable(&error))?,
+            pictures: Vec::new(),
+            rate,
+            caps,
+            shown: ShownFrames {
+                runs: Runs::default(),
+                rate,
+                first: 0,
+                wanted: 0..0,
+                starts_ns: None,
+            },
+            packets: None,
+        })
+    }
+
+    /// Sets the number in the video of the first frame of the sample tables, and the times of their
+    /// frames if the rate is variable.
+    pub(super) fn first_frame(&mut self, number: u64, starts: Option<Starts>) {
+        self.shown.first = number;
+        self.shown.starts_ns = starts.map(|starts| starts.ns.into());
+    }
+
+    /// Extracts the samples from the transport stream packets of `pid`.
+    pub(super) const fn in_packets(&mut self, packet_bytes: u8, pid: u32) {
+        self.packets = Some((packet_bytes, pid));
+    }
+
+    /// Selects the samples that decode to `frames` of `access`, or to all its frames.
+    pub(super) fn locate(
+        mut self,
+        access: &FrameIndex,
+        frames: Option<FrameRange>,
+    ) -> Result<Self, Failure> {
+        self.shown.runs = access.runs().clone();
         let all = FrameRange {
             start: 0,
-            end: runs.frames(),
+            end: self.shown.runs.frames(),
         };
         let frames = frames.unwrap_or(all);
+        self.shown.wanted = frames.start..frames.end;
         let pictures = |spare| {
             let span = access.span(frames, spare);
             let span = span.ok_or_else(|| {
@@ -125,24 +174,22 @@ impl SampleFeed {
             })?;
             Ok::<_, Failure>(span.pictures)
         };
-        let mut feed = Self {
-            file: Original::open(path).map_err(|error| unreadable(&error))?,
-            pictures: pictures(0)?,
-            rate,
-            caps,
-            shown: ShownFrames {
-                runs,
-                rate,
-                starts_ns: None,
-            },
-        };
-        if !feed.starts_with_idr()? {
-            feed.pictures = pictures(1)?;
+        self.pictures = pictures(0)?;
+        if !self.starts_with_idr()? {
+            self.pictures = pictures(1)?;
         }
-        let ranges = feed.pictures.iter().map(RankedSample::range);
-        let announced = feed.file.announce(ranges);
+        let ranges = self.pictures.iter().map(RankedSample::range);
+        let announced = self.file.announce(ranges);
         announced.map_err(|error| unreadable(&error))?;
-        Ok(feed)
+        Ok(self)
+    }
+
+    fn parser(&self) -> Parser {
+        let codec = VideoCodec::of(&self.caps).map_or("", |codec| codec.name);
+        let structure = self.caps.structure(0);
+        let record = structure.and_then(|it| it.get::<gst::Buffer>("codec_data").ok());
+        let record = record.and_then(|it| it.into_mapped_buffer_readable().ok());
+        Parser::new(codec, record.as_deref())
     }
 
     /// Whether the first sample is an IDR frame, or the codec has no such distinction. At any other
@@ -156,12 +203,17 @@ impl SampleFeed {
         let Some(first) = self.pictures.first() else {
             return Ok(true);
         };
-        let length_bytes = nal_length_bytes(&self.caps);
         let data = self.read_bytes(first)?;
-        Ok(has_idr(&data, length_bytes.unwrap_or(4)))
+        Ok(match nal_length_bytes(&self.caps) {
+            Some(length_bytes) => has_idr(&data, length_bytes),
+            None => self
+                .parser()
+                .parse(&data)
+                .is_some_and(|it| it.entry == Entry::Closed),
+        })
     }
 
-    /// Drops hidden frames after the decoder, and gives the others their presentation times,
+    /// Drops hidden frames and those before the range after the decoder, and gives the others their presentation times,
     /// relative to the first frame of the video.
     pub(crate) fn keep_shown_frames(&self, running: &Running) -> Result<(), Failure> {
         let pad = running.element(Pipeline::DECODED)?.static_pad("src");
@@ -209,9 +261,11 @@ impl SampleFeed {
     }
 
     fn push_all(self, source: &gst_app::AppSrc, failure_slot: &FailureSlot) {
+        let mut parser = self.parser();
         for coded_frame in &self.pictures {
-            let buffer = match self.read(coded_frame) {
-                Ok(buffer) => buffer,
+            let buffer = match self.read(coded_frame, &mut parser) {
+                Ok(Some(buffer)) => buffer,
+                Ok(None) => continue,
                 Err(failure) => {
                     let _ = failure_slot.set(failure);
                     break;
@@ -238,7 +292,10 @@ impl SampleFeed {
         self.file
             .read_exact_at(&mut data, coded_frame.offset)
             .map_err(|error| unreadable(&error))?;
-        Ok(data)
+        let Some((packet_bytes, pid)) = self.packets else {
+            return Ok(data);
+        };
+        ts::payload(&data, packet_bytes, pid).ok_or_else(|| internal("a frame's packets changed"))
     }
 
     /// Returns the row count and stride that GStreamer expects in an uncompressed frame; `None` for
@@ -250,8 +307,22 @@ impl SampleFeed {
         is_packed.then_some((usize::try_from(info.height()).ok()?, stride))
     }
 
-    fn read(&self, coded_frame: &RankedSample) -> Result<gst::Buffer, Failure> {
+    /// Reads a sample; `None` if it is outside the range and no other frame refers to it.
+    fn read(
+        &self,
+        coded_frame: &RankedSample,
+        parser: &mut Parser,
+    ) -> Result<Option<gst::Buffer>, Failure> {
         let mut data = self.read_bytes(coded_frame)?;
+        let frame = self.shown.runs.frame_of(coded_frame.rank);
+        let is_wanted = frame.is_some_and(|frame| self.shown.wanted.contains(&frame));
+        // Keyframes are always parsed, because they have the parameter sets.
+        if coded_frame.sync || !is_wanted {
+            let is_disposable = parser.parse(&data).is_some_and(|it| it.is_disposable);
+            if is_disposable && !coded_frame.sync {
+                return Ok(None);
+            }
+        }
         if let Some((rows, stride)) = self.raw_rows()
             && let Cow::Owned(aligned) = raw_rows::with_stride(&data, rows, stride)
         {
@@ -268,7 +339,7 @@ impl SampleFeed {
         if !coded_frame.sync {
             fields.set_flags(gst::BufferFlags::DELTA_UNIT);
         }
-        Ok(buffer)
+        Ok(Some(buffer))
     }
 }
 

@@ -29,7 +29,6 @@ use crate::thumbnails::sprites::SpriteCapture;
 use crate::verify::fingerprint::Fingerprint;
 use crate::verify::frame_check::FrameCheck;
 use crate::video::constant_rate;
-use crate::video::frame_map;
 use crate::video::frame_range::{self, FrameNumbering, Timing};
 use cmaf::{Coding, Colour, Media, Sample};
 
@@ -81,19 +80,8 @@ pub(super) fn run_pipeline(
     let video = &task.probe.video;
     let variable = video.variable_frame_rate;
     let source = Input::new(input, &task.probe);
-    let (frames, map) = if variable && task.by_index {
-        let starts_ns = source.starts_ns()?;
-        let frames = frame_map::sources(&starts_ns, video.frame_rate, task.frames);
-        (frames, Some(frame_map_of(task, starts_ns)))
-    } else {
-        (task.frames, None)
-    };
-    let running = source.open_video(pipeline, task.by_index.then_some(frames))?;
-    let numbering = if task.by_index {
-        FrameNumbering::Time
-    } else {
-        FrameNumbering::Arrival
-    };
+    let (frames, numbering, map) = source_frames(task, source)?;
+    let running = source.open_video(pipeline, frames)?;
     let clock = TrackClock::new(task);
     let gate_pad = pad(&running, Pipeline::GATE, "src")?;
     frame_range::install(
@@ -170,14 +158,35 @@ pub(super) fn run_pipeline(
     Ok((manifest, frame_check.fingerprints()))
 }
 
-/// The source frame that each frame of a piece shows.
-fn frame_map_of(task: &LadderTask, starts_ns: Vec<u64>) -> Vec<u32> {
+/// The source frames to decode for a task, or `None` for all; how the gate numbers them; and the
+/// source frame that each output frame shows, if an index gives that.
+type SourceFrames = (Option<FrameRange>, FrameNumbering, Option<Vec<u32>>);
+
+fn source_frames(task: &LadderTask, source: Input<'_>) -> Result<SourceFrames, Failure> {
+    /// Frames on either side that the deinterlacer needs to give the same result as in one pass.
+    const NEIGHBOURS: u64 = 2;
+    let video = &task.probe.video;
     let FrameRange { start, end } = task.frames;
-    let rate = task.probe.video.frame_rate;
-    let shown = frame_map::map(starts_ns.into_iter(), rate, end).into_iter();
-    shown
-        .skip(usize::try_from(start).unwrap_or(usize::MAX))
-        .collect()
+    if !task.by_index {
+        return Ok((None, FrameNumbering::Arrival, None));
+    }
+    if video.variable_frame_rate {
+        let (starts, rate) = (source.starts(task.frames)?, video.frame_rate);
+        let shown = |frame| u32::try_from(starts.source(rate, frame)).unwrap_or(u32::MAX);
+        let map = (start..end).map(shown).collect();
+        let frames = starts.sources(rate, task.frames);
+        return Ok((Some(frames), FrameNumbering::Time, Some(map)));
+    }
+    if pipeline::is_progressive(video) {
+        return Ok((Some(task.frames), FrameNumbering::Time, None));
+    }
+    // Count the frames, because the deinterlacer changes the first and last timestamp.
+    let first = start.saturating_sub(NEIGHBOURS);
+    let frames = FrameRange {
+        start: first,
+        end: end.saturating_add(NEIGHBOURS).min(video.frames),
+    };
+    Ok((Some(frames), FrameNumbering::ArrivalFrom(first), None))
 }
 
 /// The gate passes all frames of a variable-rate source; [`constant_rate`] then selects the range.

@@ -79,7 +79,7 @@ fn track(stream: Option<&Stream>, indexed: Option<&Sound>) -> AudioTrack {
         (None, Some(audio)) => audio.codec.to_lowercase(),
         // Use the container's codec name. The element that parses these streams also decodes them,
         // so the parsed caps would say PCM.
-        _ if audio_name(container).starts_with("private1-") => audio_name(container),
+        (Some(stream), _) if stream.is_lpcm() => audio_name(container),
         _ => audio_name(caps),
     };
     let span = stream.and_then(|stream| stream.span);

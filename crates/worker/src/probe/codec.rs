@@ -119,7 +119,7 @@ pub(super) fn audio_parser(caps: &gst::CapsRef, is_no_container: bool) -> Option
         "audio/x-vorbis" => Some("vorbisparse"),
         "audio/x-opus" => Some("opusparse"),
         // Every packet has a format header, which only the decoder reads.
-        "audio/x-private1-lpcm" => Some("dvdlpcmdec"),
+        "audio/x-private1-lpcm" | "audio/x-private-ts-lpcm" => Some("dvdlpcmdec"),
         _ => None,
     }
 }

@@ -28,7 +28,7 @@ use crate::probe::web;
 pub(super) struct Index {
     /// `mov` or `mp4`.
     pub(super) container: &'static str,
-    /// Patches that make the demuxer output all samples. Empty if the samples are in fragments or
+    /// Patches that make the demuxer expose all tracks. Empty if the samples are in fragments or
     /// the index is compressed.
     pub(super) patches: Vec<Patch>,
     /// Id of the rendered track, and its sample entry type.
@@ -144,7 +144,7 @@ impl Index {
             container: container(&layout),
             audio_only: None,
             patches: match moov.offset {
-                Some(offset) if !is_fragmented => demux_patch::patches(&moov.bytes, offset, None),
+                Some(offset) if !is_fragmented => demux_patch::for_caps(&movie, offset, None),
                 _ => Vec::new(),
             },
             video: video.id,
@@ -213,7 +213,7 @@ impl Index {
         Ok(Self {
             container: container(layout),
             patches: match offset {
-                Some(offset) if !is_fragmented => demux_patch::patches(movie.bytes(), offset, None),
+                Some(offset) if !is_fragmented => demux_patch::for_caps(movie, offset, None),
                 _ => Vec::new(),
             },
             video: 0,

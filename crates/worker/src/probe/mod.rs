@@ -13,6 +13,7 @@ mod lost_frames;
 pub(crate) mod raw;
 mod recording;
 mod scan;
+mod seeking;
 mod timestamps;
 mod typefind;
 mod video_format;
@@ -22,7 +23,9 @@ use std::path::Path;
 
 use protocol::cluster::format_level::Since;
 use protocol::failure::Failure;
-use protocol::media::probe::{Found, Keyframes, Probe, SubtitleTrack, VideoTrack};
+use protocol::media::probe::{
+    AudioTrack, Found, Keyframes, Probe, Seeking, SubtitleTrack, VideoTrack,
+};
 use protocol::media::{FrameRange, Resolution};
 use protocol::worker::Request;
 
@@ -31,6 +34,7 @@ use self::first_frame::first_frame;
 use self::index::Index;
 use self::lost_frames::lost_frame;
 use self::scan::{Depth, Kind, Scan, Stream};
+use self::seeking::Located;
 use crate::codec::VideoCodec;
 use crate::container::matroska;
 use crate::container::mp4::demux_patch::Patch;
@@ -52,6 +56,8 @@ const RANDOM_ACCESS_CODECS: [&str; 13] = [
     "cineform", "dnxhd", "dv", "ffv1", "h264", "hevc", "huffyuv", "jpeg2000", "mjpeg", "mpeg4",
     "png", "prores", "raw",
 ];
+/// More such codecs, in which workers at format level 2 do not seek.
+const LEVEL_3_CODECS: [&str; 4] = ["av1", "mpeg2", "vp8", "vp9"];
 /// Maximum keyframe interval for random access. Beyond it, decoding from the previous keyframe
 /// costs more than random access saves.
 const RANDOM_ACCESS_GOP_MS: u64 = 20_000;
@@ -91,27 +97,30 @@ fn probe_video(
     let longest_gop = headers.longest_gop();
     let blocks = headers.blocks.take();
     let Headers {
-        index, mxf, atom, ..
+        index,
+        mxf,
+        atom,
+        located,
+        ..
     } = headers;
     let (stream, codec) = select_video(scan, index.as_ref())?;
     let caps = stream.parsed.as_ref().unwrap_or(&stream.caps);
-    let sizes = [
-        video_format::size(&stream.caps),
-        video_format::size(caps),
-        stream.coded,
-    ];
-    for (width, height) in sizes.into_iter().flatten() {
-        check_dimensions(width, height)?;
-    }
+    check_sizes(stream, caps)?;
     let indexed = index.as_ref().and_then(|index| index.timing);
+    let indexed = indexed.or_else(|| {
+        located
+            .as_ref()
+            .map(|it| (it.frames.runs().frames(), it.timing))
+    });
     let (frames, timing) = match indexed.or_else(|| Some(atom.as_ref()?.timing())) {
         Some(found) => found,
         None => timestamps::timing(stream, scan, container)?,
     };
     check_time(timing.frame_rate, timing.duration_ns)?;
     let pictures = timing.variable.then_some(frames);
+    let longest_gop =
+        longest_gop.or_else(|| longest_gop_of(blocks.as_ref()?, scan, stream, frames));
     let (frames, duration_ns) = timestamps::displayed(frames, &timing);
-    let longest_gop = longest_gop.or_else(|| longest_gop_of(&blocks?, scan, stream, frames));
     // This is the first step that decodes, so files that were refused above never reach a decoder.
     let feed = access.as_ref();
     let feed = feed.map(|access| first_feed(&request.input, access, stream, &timing));
@@ -119,15 +128,7 @@ fn probe_video(
     let first_frame = first_frame.map_err(|why| undecodable(codec.name, &mxf, why))?;
     check_dimensions(first_frame.width, first_frame.height)?;
     let lost = access.and_then(|access| lost_frame(path, &access, codec, &stream.caps));
-    if let Some(frame) = lost {
-        if !timing.variable {
-            let at_ms = timing.frame_rate.frame_to_ns(frame) / 1_000_000;
-            return Err(Refusal::FramesLost { at_ms }.with_detail(format!("frame {frame}")));
-        }
-        // The conversion to a constant rate repeats the previous frame in place of each lost one.
-        let warning = "Some frames are missing. The previous frame is repeated in their place.";
-        remarks.push(warning.to_owned());
-    }
+    check_lost(lost, &timing, &mut remarks)?;
 
     let orientation = index.as_ref().map(|index| index.orientation);
     let orientation = orientation.unwrap_or_else(|| video_format::tagged_rotation(stream, scan));
@@ -156,16 +157,25 @@ fn probe_video(
         hdr: video_format::is_hdr(colour),
         colour,
         colorimetry,
-        random_access: supports_random_access(longest_gop, codec, &timing, has_index)
-            && field_order == "progressive",
+        random_access: supports_random_access(
+            longest_gop,
+            codec,
+            &timing,
+            field_order,
+            has_index || blocks.is_some() || located.is_some(),
+        ),
     };
     add_remarks(&mut remarks, &video, pictures, scan, stream);
     remarks.extend(corrections(orientation, pixel_aspect));
     let keys = match (&index, &atom) {
         (Some(index), _) if index.timing.is_some() => index.keys.clone(),
         (_, Some(atom)) => atom.frames.keys(),
-        _ => stream.keys(&timing),
+        _ => located
+            .as_ref()
+            .filter(|it| !it.timing.variable)
+            .map_or_else(|| stream.keys(&timing), |it| it.frames.keys()),
     };
+    let seeking = seeking(&video, has_index, located.as_ref());
     let timecode = index.as_ref().and_then(|index| index.timecode.clone());
     let timecode = timecode
         .or_else(|| recording::mxf_timecode(&mxf, timing.frame_rate))
@@ -174,11 +184,14 @@ fn probe_video(
         container: container.name.to_owned(),
         web: web::evaluate(index.as_ref().and_then(|index| index.web.clone()), &video),
         video,
-        audio: audio::tracks(scan, index.as_ref(), &mut remarks),
+        audio: with_durations(
+            audio::tracks(scan, index.as_ref(), &mut remarks),
+            located.filter(|_| !scan.is_at_end),
+        ),
         subtitles: subtitles(scan, index.as_ref(), &mut remarks),
         timecode,
         found: Found {
-            seeking: Since::default(),
+            seeking: Since(seeking),
             reel_source: recording::reel_source(index.as_ref(), &mxf),
             key_pictures: Keyframes::of(keys, frames),
             pictures,
@@ -187,6 +200,59 @@ fn probe_video(
         reel: index.and_then(|index| Some(index.reel?.0)).or(mxf.reel),
         remarks,
     })
+}
+
+fn check_sizes(stream: &Stream, parsed: &gst::Caps) -> Result<(), Failure> {
+    let sizes = [
+        video_format::size(&stream.caps),
+        video_format::size(parsed),
+        stream.coded,
+    ];
+    for (width, height) in sizes.into_iter().flatten() {
+        check_dimensions(width, height)?;
+    }
+    Ok(())
+}
+
+/// Refuses a video whose frame `lost` is missing, unless its frame rate is variable.
+fn check_lost(
+    lost: Option<u64>,
+    timing: &Timing,
+    remarks: &mut Vec<String>,
+) -> Result<(), Failure> {
+    if let Some(frame) = lost {
+        if !timing.variable {
+            let at_ms = timing.frame_rate.frame_to_ns(frame) / 1_000_000;
+            return Err(Refusal::FramesLost { at_ms }.with_detail(format!("frame {frame}")));
+        }
+        // The conversion to a constant rate repeats the previous frame in place of each lost one.
+        let warning = "Some frames are missing. The previous frame is repeated in their place.";
+        remarks.push(warning.to_owned());
+    }
+    Ok(())
+}
+
+/// Describes how workers seek in `video`. `has_index` is set for an MP4 or MOV file with an index.
+fn seeking(video: &VideoTrack, has_index: bool, located: Option<&Located>) -> Seeking {
+    let located = located.filter(|_| video.random_access);
+    let is_level_2 = located.is_none()
+        && RANDOM_ACCESS_CODECS.contains(&video.codec.as_str())
+        && video.field_order == "progressive"
+        && (has_index || !video.variable_frame_rate);
+    Seeking {
+        video: video.random_access && !is_level_2,
+        audio: located.is_some_and(|it| !it.index.audio.is_empty()),
+        index: located.and_then(|it| it.index.encode()).unwrap_or_default(),
+    }
+}
+
+/// Corrects the durations of `tracks`, of which the demuxer has read only the start.
+fn with_durations(mut tracks: Vec<AudioTrack>, located: Option<Located>) -> Vec<AudioTrack> {
+    let durations = located.into_iter().flat_map(|located| located.audio_ns);
+    for (track, duration_ns) in tracks.iter_mut().zip(durations) {
+        track.duration_ns = duration_ns.unwrap_or(track.duration_ns);
+    }
+    tracks
 }
 
 /// The metadata that our own parsers read before GStreamer opens the file.
@@ -201,6 +267,8 @@ struct Headers {
     pcm: Option<PcmFile>,
     /// The frames of a Matroska or WebM file.
     blocks: Option<FrameIndex>,
+    /// The frames of a regular MXF file or transport stream, once it has been scanned.
+    located: Option<Located>,
 }
 
 impl Headers {
@@ -218,6 +286,7 @@ impl Headers {
             atom: None,
             pcm: None,
             blocks: None,
+            located: None,
         };
         if matches!(headers.container.name, "wav" | "aiff") {
             let pcm = PcmFile::read(&mut file, size_bytes);
@@ -244,9 +313,12 @@ impl Headers {
         Ok(headers)
     }
 
-    fn scan(&self, path: &Path) -> Result<Scan, Failure> {
+    fn scan(&mut self, path: &Path) -> Result<Scan, Failure> {
         if let Some(atom) = &self.atom {
             return Ok(Scan::of_video(atom.caps));
+        }
+        if self.container.name == "ts" || self.mxf.essence.is_some() {
+            return self.scan_and_locate(path);
         }
         // The index of an MP4 file contains all timestamps; other files must be read to the end.
         let (depth, patches) = match &self.index {
@@ -254,6 +326,31 @@ impl Headers {
             _ => (Depth::Everything, Vec::new()),
         };
         scan::scan(path, self.container, depth, patches)
+    }
+
+    /// Scans the start of an MXF file or transport stream, and locates its frames with our own
+    /// parser. The demuxer reads the rest only if that leaves something unknown.
+    fn scan_and_locate(&mut self, path: &Path) -> Result<Scan, Failure> {
+        let mut scan = scan::scan(path, self.container, Depth::Start, Vec::new())?;
+        let located = Located::read(path, self.container, self.mxf.essence.as_ref(), &scan);
+        let located =
+            located.map_err(|error| Refusal::Unreadable.with_detail(error.to_string()))?;
+        let located = located.filter(|it| it.index.encode().is_some());
+        // Uneven timestamps can also mean that some packets hold several frames.
+        let is_certain = located
+            .as_ref()
+            .is_some_and(|it| !it.timing.variable && it.has_audio_durations());
+        if !is_certain && !scan.is_at_end && scan.error.is_none() {
+            scan = scan::scan(path, self.container, Depth::Everything, Vec::new())?;
+        }
+        let video = scan.of_kind(Kind::Video).next();
+        self.located = located.filter(|located| {
+            let is_counted =
+                |video: &Stream| !scan.is_at_end || video.shown == located.frames.runs().frames();
+            scan.error.is_none()
+                && video.is_some_and(|video| located.agrees_with(video) && is_counted(video))
+        });
+        Ok(scan)
     }
 
     /// Whether the file has an index with the offset and time of each frame.
@@ -270,7 +367,9 @@ impl Headers {
 
     fn longest_gop(&self) -> Option<u64> {
         let indexed = self.index.as_ref().and_then(|index| index.longest_gop);
-        indexed.or_else(|| Some(self.atom.as_ref()?.frames.longest_gop() as u64))
+        let atom = self.atom.as_ref().map(|atom| &atom.frames);
+        let frames = atom.or_else(|| Some(&self.located.as_ref()?.frames));
+        indexed.or_else(|| Some(frames?.longest_gop() as u64))
     }
 }
 
@@ -360,18 +459,18 @@ fn subtitles(scan: &Scan, index: Option<&Index>, remarks: &mut Vec<String>) -> V
 }
 
 /// Whether decoding can start at any keyframe. A variable frame rate requires an index with the
-/// time of each frame. The caller excludes interlaced video, because the deinterlacer needs
-/// neighbouring frames.
+/// time of each frame, and progressive frames, because the deinterlacer changes timestamps.
 fn supports_random_access(
     longest_gop: Option<u64>,
     codec: VideoCodec,
     timing: &Timing,
-    has_index: bool,
+    field_order: &str,
+    has_times: bool,
 ) -> bool {
     longest_gop.is_some_and(|gop| {
         gop <= timing.frame_rate.frames_in_ms(RANDOM_ACCESS_GOP_MS)
-            && RANDOM_ACCESS_CODECS.contains(&codec.name)
-            && (has_index || !timing.variable)
+            && (RANDOM_ACCESS_CODECS.contains(&codec.name) || LEVEL_3_CODECS.contains(&codec.name))
+            && (!timing.variable || has_times && field_order == "progressive")
     })
 }
 

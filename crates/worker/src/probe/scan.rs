@@ -17,7 +17,7 @@ use crate::container::mp4::samples::MAX_FRAMES;
 use crate::container::timing::Timing;
 use crate::input::check::{MAX_TRACKS, Refusal};
 use crate::input::original::set_location;
-use crate::pipeline::{patch, track_id, track_number};
+use crate::pipeline::{patch, track_id, track_number, wake};
 use crate::subtitles::text_format;
 
 /// How far to read.
@@ -25,9 +25,14 @@ use crate::subtitles::text_format;
 pub(super) enum Depth {
     /// Until the headers of all streams are known.
     Headers,
+    /// Until the video has [`START_FRAMES`] frames and all audio has been parsed.
+    Start,
     /// To the end, to count all frames.
     Everything,
 }
+
+/// Number of frames that [`Depth::Start`] reads.
+const START_FRAMES: u64 = 32;
 
 /// Result of a scan.
 #[derive(Debug, Default)]
@@ -38,6 +43,8 @@ pub(super) struct Scan {
     pub(super) tags: Vec<gst::TagList>,
     /// The error that ended the scan, if there was one. Everything found before it is kept.
     pub(super) error: Option<String>,
+    /// Whether the scan has reached the end of the file.
+    pub(super) is_at_end: bool,
     complete: bool,
 }
 
@@ -47,8 +54,8 @@ pub(super) struct Stream {
     pub(super) kind: Kind,
     /// Id of the track in an MP4 or MOV file.
     pub(super) track: Option<u32>,
-    /// Number at the end of the pad's name.
-    number: Option<u32>,
+    /// Number at the end of the pad's name: the track id in MXF, or the PID in a transport stream.
+    pub(super) number: Option<u32>,
     /// Caps from the container.
     pub(super) caps: gst::Caps,
     /// Caps from the stream's own headers.
@@ -107,11 +114,14 @@ impl Scan {
             .filter(move |stream| stream.kind == kind)
     }
 
-    fn has_headers(&self) -> bool {
-        self.complete
-            && self
-                .of_kind(Kind::Video)
-                .all(|stream| stream.codec.is_none() || stream.parsed_buffers > 0)
+    fn has_reached(&self, depth: Depth) -> bool {
+        let is_read = |stream: &Stream| match (depth, stream.kind) {
+            (Depth::Headers, Kind::Video) => stream.codec.is_none() || stream.parsed_buffers > 0,
+            (Depth::Start, Kind::Video) => stream.shown >= START_FRAMES,
+            (Depth::Start, Kind::Audio) => stream.parsed_buffers > 0,
+            _ => true,
+        };
+        depth != Depth::Everything && self.complete && self.streams.iter().all(is_read)
     }
 }
 
@@ -160,14 +170,9 @@ pub(super) fn scan(
         .0
         .bus()
         .ok_or_else(|| internal("the pipeline has no bus"))?;
-    let wake = bus.clone();
-    demuxer.connect_no_more_pads(move |_| {
+    demuxer.connect_no_more_pads(move |demuxer| {
         lock(&on_complete).complete = true;
-        drop(
-            wake.post(gst::message::Application::new(gst::Structure::new_empty(
-                "looked",
-            ))),
-        );
+        wake(demuxer);
     });
     // Ignore the result, because an error also arrives as a bus message with more details.
     let _started = pipeline.0.set_state(gst::State::Playing);
@@ -176,7 +181,10 @@ pub(super) fn scan(
     loop {
         let message = bus.timed_pop(gst::ClockTime::from_mseconds(100));
         match message.as_deref().map(gst::MessageRef::view) {
-            Some(gst::MessageView::Eos(_)) => break,
+            Some(gst::MessageView::Eos(_)) => {
+                lock(&shared).is_at_end = true;
+                break;
+            }
             Some(gst::MessageView::Error(error)) => {
                 check_readable(error)?;
                 let text = format!("{}: {}", error.error(), error.debug().unwrap_or_default());
@@ -198,7 +206,7 @@ pub(super) fn scan(
             if state.streams.iter().any(|s| s.starts.len() >= MAX_FRAMES) {
                 return Err(Refusal::TooLong.into());
             }
-            if depth == Depth::Headers && state.has_headers() {
+            if state.has_reached(depth) {
                 break;
             }
             state.streams.iter().map(|s| s.parsed_buffers).sum::<u64>() + state.streams.len() as u64
@@ -301,7 +309,11 @@ fn attach(
         let counter = counter(codec, container);
         scan.streams.push(Stream {
             track: track_id(pad),
-            number: track_number(pad),
+            number: if container.name == "ts" {
+                pid(pad)
+            } else {
+                track_number(pad)
+            },
             ..Stream::new(kind, caps.clone(), codec, counter)
         });
         scan.streams.len() - 1
@@ -314,7 +326,9 @@ fn attach(
         (Kind::Video, _) => codec
             .map(|codec| codec.parser)
             .filter(|name| !name.is_empty()),
-        (Kind::Audio, Depth::Everything) => audio_parser(&caps, container.demuxer == "parsebin"),
+        (Kind::Audio, Depth::Start | Depth::Everything) => {
+            audio_parser(&caps, container.demuxer == "parsebin")
+        }
         _ => None,
     };
     let sink = link_sink(pipeline, pad, parser, codec);
@@ -326,8 +340,10 @@ fn attach(
     let has_frames = container.is_packetised();
     let shared_scan = shared.clone();
     let mask = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_DOWNSTREAM;
-    sink.add_probe(mask, move |_, info| {
-        if let Some(stream) = lock(&shared_scan).streams.get_mut(index) {
+    sink.add_probe(mask, move |pad, info| {
+        let mut scan = lock(&shared_scan);
+        let had_reached = scan.has_reached(depth);
+        if let Some(stream) = scan.streams.get_mut(index) {
             match &info.data {
                 Some(gst::PadProbeData::Buffer(buffer)) => {
                     stream.parsed_buffers += 1;
@@ -338,6 +354,12 @@ fn attach(
                 Some(gst::PadProbeData::Event(event)) => stream.event(event),
                 _ => {}
             }
+        }
+        if !had_reached
+            && scan.has_reached(depth)
+            && let Some(sink) = pad.parent_element()
+        {
+            wake(&sink);
         }
         gst::PadProbeReturn::Ok
     });
@@ -360,6 +382,11 @@ fn attach(
         }
         gst::PadProbeReturn::Ok
     });
+}
+
+/// The PID of a pad of tsdemux, whose name ends with it in hexadecimal.
+fn pid(pad: &gst::Pad) -> Option<u32> {
+    u32::from_str_radix(pad.name().rsplit('_').next()?, 16).ok()
 }
 
 /// Links `pad` through `parser` to a sink that consumes buffers at once.
@@ -420,6 +447,12 @@ impl Stream {
             counter,
             outside: 0,
         }
+    }
+
+    /// Whether it is the linear PCM of a DVD or of AVCHD, whose parser also decodes it.
+    pub(super) fn is_lpcm(&self) -> bool {
+        let name = self.caps.structure(0).map(gst::StructureRef::name);
+        name.is_some_and(|name| name.starts_with("audio/x-private") && name.ends_with("lpcm"))
     }
 
     fn event(&mut self, event: &gst::Event) {

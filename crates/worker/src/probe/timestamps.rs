@@ -1,6 +1,7 @@
 //! Derives the frame count and frame rate from timestamps, for files without an index.
 
 use protocol::failure::Failure;
+use protocol::media::FrameRate;
 
 use super::codec::Container;
 use super::scan::{Scan, Stream};
@@ -25,13 +26,31 @@ pub(super) fn timing(
             None => Refusal::NoFrames.into(),
         });
     }
+    Ok((
+        frames,
+        of_starts(stream, frames, &stream.starts, container)?,
+    ))
+}
+
+/// The frame rate in the headers of the stream or the container.
+pub(super) fn declared(stream: &Stream) -> Option<FrameRate> {
     let parsed = stream.parsed.as_ref();
-    let declared = parsed
+    parsed
         .and_then(|caps| field_fraction(caps, "framerate"))
-        .or_else(|| field_fraction(&stream.caps, "framerate"));
-    let stamped = stream.starts.len() as u64;
-    let mut starts: Vec<i64> = stream
-        .starts
+        .or_else(|| field_fraction(&stream.caps, "framerate"))
+        .map(unrounded)
+}
+
+/// The timing of `frames` frames of `stream`. `starts_ns` has the timestamps of those that have one.
+pub(super) fn of_starts(
+    stream: &Stream,
+    frames: u64,
+    starts_ns: &[u64],
+    container: Container,
+) -> Result<Timing, Failure> {
+    let declared = declared(stream);
+    let stamped = starts_ns.len() as u64;
+    let mut starts: Vec<i64> = starts_ns
         .iter()
         .map(|start| i64::try_from(*start).unwrap_or(i64::MAX))
         .collect();
@@ -40,7 +59,6 @@ pub(super) fn timing(
     // are missing or duplicated. qtdemux 1.22 outputs duplicates when fragments differ in their
     // composition offset.
     let has_grid = matches!(container.name, "avi" | "mxf");
-    let declared = declared.map(unrounded);
     let repeated = starts.windows(2).any(|pair| pair[0] == pair[1]);
     let (first, last) = (starts.first().copied(), starts.last().copied());
     let span_ns = last
@@ -57,11 +75,11 @@ pub(super) fn timing(
                 variable: true,
                 duration_ns: span_ns + frame_ns,
             };
-            return Ok((frames, timing));
+            return Ok(timing);
         }
     }
     if let Some(frame_rate) = declared.filter(|_| has_grid || stamped < frames || repeated) {
-        return Ok((frames, Timing::constant(frame_rate, frames)));
+        return Ok(Timing::constant(frame_rate, frames));
     }
     let gaps = i64::try_from(starts.len()).unwrap_or(i64::MAX).max(2) - 1;
     let mean = last.unwrap_or(0).saturating_sub(first.unwrap_or(0)) / gaps;
@@ -80,9 +98,7 @@ pub(super) fn timing(
     let tick_ns = 1_000_000_000 / i64::from(ticks);
     let to_ticks = |ns: i64| ns.saturating_add(tick_ns / 2) / tick_ns;
     let in_ticks: Vec<i64> = starts.iter().map(|ns| to_ticks(*ns)).collect();
-    let timing = Timing::of(&in_ticks, to_ticks(end), ticks, declared)
-        .ok_or_else(|| Failure::from(Refusal::NoFrames))?;
-    Ok((frames, timing))
+    Timing::of(&in_ticks, to_ticks(end), ticks, declared).ok_or_else(|| Refusal::NoFrames.into())
 }
 
 /// Returns the number of displayed frames and their total duration in nanoseconds. For a variable

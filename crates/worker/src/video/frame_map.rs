@@ -55,13 +55,27 @@ pub(crate) fn map(starts_ns: impl Iterator<Item = u64>, rate: FrameRate, frames:
     map
 }
 
-/// The source frames that are shown in `frames` of the constant `rate`. `starts_ns` are the start times
-/// of all source frames, counted from the first.
-pub(crate) fn sources(starts_ns: &[u64], rate: FrameRate, frames: FrameRange) -> FrameRange {
-    let begun = |frame| starts_ns.partition_point(|at_ns| rate.ns_to_frame(*at_ns) <= frame);
-    FrameRange {
-        start: (begun(frames.start) as u64).saturating_sub(1),
-        end: begun(frames.end.saturating_sub(1)) as u64,
+/// The start times of consecutive source frames, counted from the start of the video.
+#[derive(Debug, Clone)]
+pub(crate) struct Starts {
+    /// The number of the first of these frames.
+    pub(crate) first: u64,
+    pub(crate) ns: Vec<u64>,
+}
+
+impl Starts {
+    /// The source frame that the output frame `frame` of the constant `rate` shows.
+    pub(crate) fn source(&self, rate: FrameRate, frame: u64) -> u64 {
+        let begun = self.ns.partition_point(|ns| rate.ns_to_frame(*ns) <= frame);
+        self.first + (begun as u64).saturating_sub(1)
+    }
+
+    /// The source frames that the output frames `frames` show.
+    pub(crate) fn sources(&self, rate: FrameRate, frames: FrameRange) -> FrameRange {
+        FrameRange {
+            start: self.source(rate, frames.start),
+            end: self.source(rate, frames.end.saturating_sub(1)) + 1,
+        }
     }
 }
 
@@ -106,7 +120,11 @@ mod tests {
                         start: shown[0].into(),
                         end: u64::from(shown[shown.len() - 1]) + 1,
                     };
-                    assert_eq!(sources(&starts, rate, range), expected, "{starts_ms:?}");
+                    let starts = Starts {
+                        first: 0,
+                        ns: starts.clone(),
+                    };
+                    assert_eq!(starts.sources(rate, range), expected, "{starts_ms:?}");
                 }
             }
         }

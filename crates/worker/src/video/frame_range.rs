@@ -28,6 +28,8 @@ pub(crate) struct Timing {
 pub(crate) enum FrameNumbering {
     /// By counting, because all frames arrive in order, starting with the first.
     Arrival,
+    /// Like [`Self::Arrival`], but starting with this frame.
+    ArrivalFrom(u64),
     /// From its timestamp, which counts from frame 0.
     Time,
 }
@@ -39,7 +41,7 @@ struct FrameFilter {
     origin: Option<i64>,
     /// New timestamp of the last frame, in nanoseconds.
     last: Option<u64>,
-    /// Number of frames received.
+    /// The number of the next frame, if frames are counted.
     arrived: u64,
     passed: u64,
     ended: bool,
@@ -63,7 +65,13 @@ enum FrameAction {
 /// edit list.
 pub(crate) fn install(pad: &gst::Pad, timing: Timing) {
     drop_events_at_end(pad);
-    let gate = Mutex::new(FrameFilter::default());
+    let gate = Mutex::new(FrameFilter {
+        arrived: match timing.numbering {
+            FrameNumbering::ArrivalFrom(first) => first,
+            _ => 0,
+        },
+        ..FrameFilter::default()
+    });
     let types = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_DOWNSTREAM;
     pad.add_probe(types, move |pad, info| {
         let mut gate = gate.lock().unwrap_or_else(PoisonError::into_inner);
@@ -132,7 +140,7 @@ impl FrameFilter {
     fn decide(&mut self, pts: Option<gst::ClockTime>, timing: Timing) -> FrameAction {
         let (rate, range) = (timing.rate, timing.frames);
         let frame = match timing.numbering {
-            FrameNumbering::Arrival => {
+            FrameNumbering::Arrival | FrameNumbering::ArrivalFrom(_) => {
                 let frame = self.arrived;
                 self.arrived += 1;
                 if frame < range.start {

@@ -12,7 +12,7 @@ use protocol::worker::{AudioTask, Task};
 use worker::audio::pipeline::first_frame;
 
 use super::audio_files::made;
-use super::render::{audio, left_channel, probe, rendered};
+use super::render::{amplitude, audio, left_channel, probe, rendered};
 
 const VIDEO: &str = "-f lavfi -i color=s=64x36:r=25:d=14";
 /// Where pieces start, in seconds.
@@ -148,15 +148,71 @@ fn pieces_place_every_sample_where_a_single_pass_does() {
             format!("{VIDEO} {usual} -movflags frag_keyframe+empty_moov"),
         ),
     ] {
-        let (pieces, single) = pieces_and_single_pass(&made(folder.path(), name, &arguments));
-        assert!(largest(&single) > 0.3, "{name} is silent");
-        // A shift by a quarter of a sample is an error of 0.014 in every block. The median ignores
-        // the encoder's own errors in single blocks.
-        for (second, errors) in errors(&pieces, &single).chunks_mut(47).enumerate() {
-            errors.sort_by(f32::total_cmp);
-            let median = errors[errors.len() / 2];
-            assert!(median < 0.01, "{name} at {second} s: {median}");
-        }
+        check_placement(&made(folder.path(), name, &arguments), name);
+    }
+}
+
+fn check_placement(input: &Path, name: &str) {
+    let (pieces, single) = pieces_and_single_pass(input);
+    assert!(largest(&single) > 0.3, "{name} is silent");
+    // A shift by a quarter of a sample is an error of 0.014 in every block. The median ignores the
+    // encoder's own errors in single blocks.
+    for (second, errors) in errors(&pieces, &single).chunks_mut(47).enumerate() {
+        errors.sort_by(f32::total_cmp);
+        let median = errors[errors.len() / 2];
+        assert!(median < 0.01, "{name} at {second} s: {median}");
+    }
+}
+
+#[test]
+fn pieces_of_mxf_files_and_transport_streams_match_a_single_pass() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let video = "-f lavfi -i color=s=64x48:r=30000/1001:d=14";
+    let usual = signal(TONES, 48_000, 14);
+    // tsdemux cuts off audio before the video, which would change the resampler's phase.
+    let cd = format!("-itsoffset 0.1 {}", signal(TONES, 44_100, 14));
+    let late = format!("-itsoffset 4.5 {}", signal(TONES, 48_000, 2));
+    for (name, audio, codec, is_seeked) in [
+        ("pcm.mxf", &usual, "pcm_s24le", true),
+        ("aac.ts", &usual, "aac", true),
+        ("resampled.ts", &cd, "aac", true),
+        ("late.ts", &late, "aac", true),
+        ("mp2.ts", &usual, "mp2", true),
+        ("ac3.m2ts", &usual, "ac3", true),
+        (
+            "lpcm.m2ts",
+            &usual,
+            "pcm_bluray -ac 2 -pes_payload_size 0",
+            true,
+        ),
+        ("eac3.ts", &usual, "eac3", false),
+        ("flac.mkv", &usual, "flac", false),
+    ] {
+        let arguments = format!("{video} {audio} -c:v mpeg2video -c:a {codec}");
+        let input = made(folder.path(), name, &arguments);
+        let found = probe(&input).expect("readable");
+        assert_eq!(found.found.seeking.audio, is_seeked, "{name}");
+        check_placement(&input, name);
+    }
+}
+
+#[test]
+fn long_pcm_at_96_khz_in_a_mov_file_is_rendered() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = folder.path();
+    let sources = "-f lavfi -i color=s=64x36:r=1:d=72 -f lavfi -i sine=r=96000:d=72";
+    let input = made(folder, "in.mov", &format!("{sources} -c:a pcm_s16le"));
+    let whole = whole_task(&input);
+    for (second, is_independent) in [(0, false), (70, true)] {
+        let task = Task::Audio(AudioTask {
+            frames: first_frame(second * 1_000_000_000)..first_frame((second + 1) * 1_000_000_000),
+            is_independent,
+            ..whole.clone()
+        });
+        let own = folder.join(second.to_string());
+        let manifest = rendered(&input, &own, &task).expect("rendered");
+        let level = amplitude(&left_channel(&own, &manifest.tracks[0]), 440.0);
+        assert!((level - 0.125).abs() < 0.01, "{level} at {second} s");
     }
 }
 

@@ -14,4 +14,5 @@ mod numbered;
 mod probe;
 mod pull;
 mod render;
+mod seeking;
 mod subclips;

@@ -39,6 +39,26 @@ pub struct Packets {
 }
 
 impl Packets {
+    /// Takes consecutive packets from a track without gaps.
+    pub const fn new(all: Vec<Packet>, rate: u32, pcm_bytes: Option<u32>) -> Self {
+        Self {
+            all,
+            rate,
+            pcm_bytes,
+        }
+    }
+
+    /// How much earlier and later than a range the packets for [`Self::covering`] can be, in
+    /// nanoseconds. `period` is as for that function.
+    pub fn margins_ns(rate: u32, period: u32, is_pcm: bool) -> (i64, i64) {
+        /// The longest frame of AAC, AC-3 and MPEG audio, and about a video frame of PCM.
+        const SAMPLES: i64 = 2048;
+        let ns = |packets: i64| packets * SAMPLES * 1000 / i64::from(rate.max(1)) * 1_000_000;
+        let spare = i64::try_from(SPARE_PACKETS).unwrap_or(0) + 1;
+        let aligning = if is_pcm { 1 } else { period.min(1000).into() };
+        (LEAD_IN_MS * 1_000_000 + ns(spare + aligning), ns(spare))
+    }
+
     /// Lists the frames of an AAC track; `None` if they have an unusual length.
     ///
     /// Phones and screen recorders write timestamps with jitter, so times are counted in samples
@@ -116,7 +136,7 @@ impl Packets {
 
     /// Converts a media time from samples to nanoseconds.
     pub fn ns(&self, sample: i64) -> u64 {
-        let ns = i128::from(sample.max(0)) * 1_000_000_000 / i128::from(self.rate);
+        let ns = i128::from(sample.max(0)) * 1_000_000_000 / i128::from(self.rate.max(1));
         u64::try_from(ns).unwrap_or(u64::MAX / 2)
     }
 
@@ -125,6 +145,9 @@ impl Packets {
     /// The first one starts a multiple of `period` samples after the last gap, so that a resampler
     /// has the same phase wherever it starts.
     pub fn covering(&self, ns: &Range<i64>, period: u32) -> Vec<Packet> {
+        if self.all.is_empty() {
+            return Vec::new();
+        }
         let rate = i128::from(self.rate);
         let index = |ns: i64| {
             let sample = i128::from(ns) * rate / 1_000_000_000;
@@ -144,6 +167,9 @@ impl Packets {
             // PCM can start in the middle of a packet.
             if skipped == 0 || self.pcm_bytes.is_some() && skipped < packet.samples {
                 break skipped;
+            }
+            if first == 0 {
+                break 0;
             }
             first -= 1;
         };

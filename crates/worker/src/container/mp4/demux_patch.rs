@@ -6,7 +6,11 @@
 //! mark durations as unknown. They also pad the time table of PCM tracks. They are applied while
 //! the file is read, so the file itself does not change.
 
+use std::borrow::Cow;
+
 use protocol::media::isobmff::{Boxes, Reader, descend};
+
+use super::movie::{Movie, Track};
 
 /// Bytes to use in place of those at `offset` of the file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -17,6 +21,11 @@ pub struct Patch {
 
 /// Boxes of this kind are skipped (14496-12, 8.1.2).
 const SKIPPED: &[u8] = b"free";
+
+/// Maximum number of PCM samples that qtdemux is given to list.
+const SAMPLES_MAX: u32 = 1 << 20;
+/// The number of samples that a longer track is shortened to.
+const SHORTENED_SAMPLES: u32 = 1 << 10;
 
 /// Computes the patches for a `moov` box whose content `moov` starts at `moov_offset` in the file.
 /// `wanted` lists the ids of the tracks to keep; `None` keeps all.
@@ -80,6 +89,40 @@ pub fn patches(moov: &[u8], moov_offset: u64, wanted: Option<&[u32]>) -> Vec<Pat
         })
     }));
     patches
+}
+
+/// Whether qtdemux may refuse `track`, because it would need more than 200 MB to list its samples.
+/// That is reached after 68 seconds at 96 kHz.
+pub fn is_too_long(track: &Track<'_>) -> bool {
+    &track.codec == b"lpcm" && track.samples.count() > SAMPLES_MAX as usize
+}
+
+/// Like [`patches`], for a demuxer that reads only the caps. Tracks that are [`is_too_long`] are
+/// shortened.
+pub fn for_caps(movie: &Movie<'_>, moov_offset: u64, wanted: Option<&[u32]>) -> Vec<Patch> {
+    let original = movie.bytes();
+    let mut moov = Cow::Borrowed(original);
+    let mut counts = Vec::new();
+    let traks = Boxes::new(original).filter(|(kind, _)| kind == b"trak");
+    for (_, trak) in traks {
+        let id = Boxes::new(trak).find(*b"tkhd").and_then(track_id);
+        let mut tracks = movie.tracks.iter();
+        let stsz = descend(trak, &[*b"mdia", *b"minf", *b"stbl", *b"stsz"]);
+        if let Some(count) = stsz.and_then(|stsz| stsz.get(8..12))
+            && tracks.any(|track| Some(track.id) == id && is_too_long(track))
+        {
+            let at = count.as_ptr() as usize - original.as_ptr() as usize;
+            let bytes = SHORTENED_SAMPLES.to_be_bytes();
+            moov.to_mut()[at..at + 4].copy_from_slice(&bytes);
+            counts.push(Patch {
+                offset: moov_offset + at as u64,
+                bytes: bytes.to_vec(),
+            });
+        }
+    }
+    // Later patches replace earlier ones, and the padded table moves the count.
+    counts.extend(patches(&moov, moov_offset, wanted));
+    counts
 }
 
 /// The content of an audio track's `minf` box, with copies of the only `stts` entry after that

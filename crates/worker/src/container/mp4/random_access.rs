@@ -185,6 +185,18 @@ impl FrameIndex {
         Some(splits)
     }
 
+    /// The time of each frame in presentation order, counted from the first and including hidden
+    /// frames.
+    pub fn starts(&self) -> Vec<u64> {
+        let times = self
+            .shown
+            .iter()
+            .filter_map(|index| at(&self.samples, *index));
+        let mut times = times.map(|sample| sample.time).peekable();
+        let first = times.peek().copied().unwrap_or(0);
+        times.map(|time| time.abs_diff(first)).collect()
+    }
+
     /// Total size of all samples in bytes.
     pub fn bytes(&self) -> u64 {
         self.samples

@@ -1,0 +1,151 @@
+//! Pure: locates the frames and audio of a frame-wrapped MXF file (SMPTE ST 379-1).
+//!
+//! The presentation order comes from the frames' own headers, because the temporal offsets in
+//! index tables can be wrong, as in the long-GOP H.264 files of FFmpeg 5.1.
+
+use std::io::{self, Read, Seek};
+use std::ops::Range;
+
+use protocol::media::FrameRate;
+
+use super::{AudioPackets, Window, bytes, regular};
+use crate::container::mp4::audio_packets::Packet;
+use crate::container::mxf_op_atom::{ESSENCE, packet};
+use crate::container::pictures::{self, Parser, Picture};
+
+/// The first bytes of every key.
+const LABEL: [u8; 4] = [0x06, 0x0e, 0x2b, 0x34];
+/// The lengths of the start of a frame that are searched for its first slice header, in turn.
+const HEAD_BYTES: [u64; 3] = [512, 32 << 10, 1 << 20];
+/// Maximum size of a key and a length.
+pub(super) const HEADER_MAX_BYTES: u64 = 16 + 9;
+
+/// The tracks to locate.
+#[derive(Debug)]
+pub struct Tracks<'a> {
+    pub rate: FrameRate,
+    pub video_number: u32,
+    pub video_codec: &'a str,
+    pub audio: Vec<PcmTrack>,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub struct PcmTrack {
+    pub number: u32,
+    pub rate: u32,
+    /// Bytes per sample of all channels.
+    pub sample_bytes: u32,
+}
+
+/// The track number in the key of an essence element.
+pub(super) fn track_number(key: &[u8; 16]) -> Option<u32> {
+    // The eighth byte is the version of the registry.
+    let is_essence = key[..7] == ESSENCE[0][..7] && key[8..12] == ESSENCE[0][8..];
+    let number = key.last_chunk().filter(|_| is_essence)?;
+    Some(u32::from_be_bytes(*number))
+}
+
+/// Parses the headers of the frame in `value`.
+pub(super) fn picture(
+    file: &mut (impl Read + Seek),
+    value: &Range<u64>,
+    parser: &mut Parser,
+) -> io::Result<Option<Picture>> {
+    for length in HEAD_BYTES {
+        let head = bytes(file, value.start..value.end.min(value.start + length))?;
+        if let Some(picture) = parser.parse(&head) {
+            return Ok(Some(picture).filter(|picture| !picture.is_second_field));
+        }
+    }
+    Ok(None)
+}
+
+/// Parses the packets in `range`, whose first frame has the number `first_frame`. Also returns the
+/// offset of each frame's key.
+pub fn window(
+    file: &mut (impl Read + Seek),
+    range: Range<u64>,
+    first_frame: u64,
+    tracks: &Tracks<'_>,
+) -> io::Result<Option<(Window, Vec<u64>)>> {
+    let mut parser = Parser::new(tracks.video_codec, None);
+    let mut window = Window::default();
+    let (mut orders, mut offsets) = (Vec::new(), Vec::new());
+    // The elements of each audio track, with the number of frames before each.
+    let mut elements = vec![Vec::new(); tracks.audio.len()];
+    let mut at = range.start;
+    while at < range.end {
+        let (key, value) = regular!(packet(file, at, u64::MAX / 2)?);
+        regular!((key.starts_with(&LABEL) && value.end <= range.end).then_some(()));
+        let number = track_number(&key);
+        if number == Some(tracks.video_number) {
+            let picture = regular!(picture(file, &value, &mut parser)?);
+            regular!(window.push(&picture, value.clone(), 0));
+            orders.push(picture.order);
+            offsets.push(at);
+        } else if let Some(track) = tracks.audio.iter().position(|it| Some(it.number) == number) {
+            elements[track].push((orders.len(), value.clone()));
+        }
+        at = value.end;
+    }
+    let times = regular!(pictures::times(&orders));
+    for (sample, time) in window.samples.iter_mut().zip(times) {
+        sample.time = time;
+    }
+    let audio = tracks.audio.iter().zip(&elements);
+    window.audio = audio
+        .map(|(track, elements)| track.packets(elements, first_frame, tracks.rate))
+        .collect();
+    Ok(Some((window, offsets)))
+}
+
+impl PcmTrack {
+    /// Times the `elements` of this track. Returns `None` unless one follows each frame, with the
+    /// samples of that frame.
+    fn packets(
+        self,
+        elements: &[(usize, Range<u64>)],
+        first_frame: u64,
+        rate: FrameRate,
+    ) -> Option<AudioPackets> {
+        /// Maximum difference between the counted and the nominal time, in samples.
+        const DRIFT_MAX: u64 = 48;
+        let num = u128::from(rate.num());
+        let scaled =
+            |frame: u64| u128::from(frame) * u128::from(rate.den()) * u128::from(self.rate);
+        let nominal = |frame: u64| i64::try_from((scaled(frame) + num / 2) / num).ok();
+        let mut packets = Vec::new();
+        let mut start = nominal(first_frame)?;
+        let mut correction = None;
+        for (frame, (frames_before, value)) in (first_frame..).zip(elements) {
+            let size = u32::try_from(value.end - value.start).ok()?;
+            let samples = size.checked_div(self.sample_bytes)?;
+            let error = nominal(frame)? - start;
+            // The last element can be shorter or longer.
+            if *frames_before != packets.len() + 1 || error.unsigned_abs() > DRIFT_MAX {
+                return None;
+            }
+            // At NTSC rates, writers distribute the samples differently among five frames. They
+            // agree where a frame starts exactly at a sample.
+            if scaled(frame).is_multiple_of(num) {
+                correction.get_or_insert(error);
+            }
+            packets.push(Packet {
+                start,
+                samples,
+                offset: value.start,
+                size: samples * self.sample_bytes,
+                follows_gap: false,
+            });
+            start = start.checked_add(samples.into())?;
+        }
+        for packet in &mut packets {
+            packet.start += correction.unwrap_or(0);
+        }
+        Some(AudioPackets {
+            packets,
+            rate: self.rate,
+            first_pts: 0,
+        })
+    }
+}

@@ -1,0 +1,121 @@
+//! Pure: finds the seek points of an MXF file in its index tables (SMPTE ST 377-1, 11).
+//!
+//! Apart from the tables, only the start of the frame at each point is read, to verify it.
+
+use std::io::{self, Read, Seek};
+
+use protocol::media::isobmff::Reader;
+
+use super::mxf::{self, HEADER_MAX_BYTES, Tracks, track_number};
+use super::{Point, bytes, regular, spacing};
+use crate::container::mp4::random_access::FrameIndex;
+use crate::container::mxf::PARTITION;
+use crate::container::mxf_op_atom::{self, INDEX, INDEX_MAX_BYTES, PACKETS_MAX, Segment, packet};
+use crate::container::pictures::{Entry, Parser};
+
+/// The last but two bytes of the key of the random index pack, which lists the partitions.
+const RANDOM_INDEX: u8 = 0x11;
+/// The bytes of a key that identify an element of a system item.
+const SYSTEM_ITEM: [u8; 4] = [0x0d, 0x01, 0x03, 0x01];
+/// Maximum number of packets before the video in a content package.
+const ELEMENTS_MAX: usize = 16;
+
+/// A partition with essence.
+#[derive(Debug, Clone, Copy)]
+struct Body {
+    /// The offset of its essence in the essence container, and in the file.
+    stream_offset: u64,
+    offset: u64,
+}
+
+/// Returns the seek points of a file with `frames` frames, and all its frames without their
+/// offsets. Returns `None` if the tables are missing, or disagree with the essence.
+pub fn points(
+    file: &mut (impl Read + Seek),
+    size_bytes: u64,
+    frames: u64,
+    tracks: &Tracks<'_>,
+) -> io::Result<Option<(Vec<Point>, FrameIndex)>> {
+    let (bodies, segments) = regular!(partitions(file, size_bytes)?);
+    let samples = regular!(mxf_op_atom::interleaved(segments, frames, size_bytes));
+    let spacing = spacing(frames, tracks.rate);
+    let mut points: Vec<Point> = Vec::new();
+    let mut first_format = None;
+    for (frame, sample) in (0..).zip(&samples) {
+        if !sample.sync || points.last().is_some_and(|it| frame < it.frame + spacing) {
+            continue;
+        }
+        let before = bodies.partition_point(|body| body.stream_offset <= sample.offset);
+        let body = regular!(bodies[..before].last());
+        let mut at = body
+            .offset
+            .saturating_add(sample.offset - body.stream_offset);
+        let mut elements = 0..ELEMENTS_MAX;
+        let value = loop {
+            regular!(elements.next());
+            let (key, value) = regular!(packet(file, at, size_bytes)?);
+            match track_number(&key) {
+                Some(number) if number == tracks.video_number => break value,
+                Some(_) => return Ok(None),
+                None => at = value.end,
+            }
+        };
+        let mut parser = Parser::new(tracks.video_codec, None);
+        let picture = regular!(mxf::picture(file, &value, &mut parser)?);
+        let is_same = *first_format.get_or_insert(picture.format) == picture.format;
+        regular!((is_same && picture.entry != Entry::No).then_some(()));
+        points.push(Point {
+            frame,
+            offset: at,
+            time_ns: 0,
+            is_closed: picture.entry == Entry::Closed,
+        });
+    }
+    let starts_at_zero = points.first().is_some_and(|point| point.frame == 0);
+    Ok(starts_at_zero.then(|| (points, FrameIndex::of_all(samples))))
+}
+
+/// Reads the start of every partition, up to its essence.
+fn partitions(
+    file: &mut (impl Read + Seek),
+    size_bytes: u64,
+) -> io::Result<Option<(Vec<Body>, Vec<Segment>)>> {
+    let length = bytes(file, size_bytes.saturating_sub(4)..size_bytes)?;
+    let length = u64::from(regular!(Reader::new(&length).u32()));
+    let (key, value) = regular!(packet(file, size_bytes.saturating_sub(length), size_bytes)?);
+    let is_list = key.starts_with(&PARTITION) && key[13] == RANDOM_INDEX;
+    regular!((is_list && length <= INDEX_MAX_BYTES).then_some(()));
+    let list = bytes(file, value)?;
+    let (mut bodies, mut segments) = (Vec::new(), Vec::new());
+    let mut at = 0;
+    // Each entry has a stream id and an offset.
+    for entry in list.as_chunks::<12>().0.iter().take(PACKETS_MAX) {
+        let start = regular!(Reader::new(&entry[4..]).u64()).max(at);
+        let (key, value) = regular!(packet(file, start, size_bytes)?);
+        regular!(is_partition(&key).then_some(()));
+        // `BodyOffset`, in table 5 of the standard.
+        let field = bytes(file, value.start + 52..value.start + 60)?;
+        let stream_offset = regular!(Reader::new(&field).u64());
+        at = value.end;
+        while at + HEADER_MAX_BYTES <= size_bytes {
+            let (key, value) = regular!(packet(file, at, size_bytes)?);
+            if key[8..12] == SYSTEM_ITEM {
+                bodies.push(Body {
+                    stream_offset,
+                    offset: at,
+                });
+                break;
+            } else if is_partition(&key) {
+                break;
+            } else if key.starts_with(&INDEX) && value.end - value.start <= INDEX_MAX_BYTES {
+                segments.extend(Segment::parse(&bytes(file, value.clone())?));
+            }
+            at = value.end;
+        }
+    }
+    Ok(Some((bodies, segments)))
+}
+
+fn is_partition(key: &[u8; 16]) -> bool {
+    key.starts_with(&PARTITION) && matches!(key[13], 2..=4)
+}

@@ -1,0 +1,248 @@
+//! Pure: locates the frames of an MPEG transport stream (ISO/IEC 13818-1, 2.4.3).
+//!
+//! Each PES packet of the video must hold one frame or field. Only its first bytes are parsed, so
+//! a scan is about as fast as reading the file.
+
+use std::collections::BTreeMap;
+use std::io::{self, Read, Seek, SeekFrom};
+use std::ops::Range;
+
+use super::ts_audio::AudioStream;
+use super::{Window, regular};
+use crate::container::pictures::{Parser, Picture};
+
+/// Size of a packet. AVCHD and Blu-ray put an arrival time of four bytes before each.
+const PACKET_BYTES: usize = 188;
+const SYNC: u8 = 0x47;
+/// Number of packets that are read at once. They fit into the CPU's cache.
+const BLOCK_PACKETS: usize = 1024;
+/// Maximum size of the headers before the first slice of a frame.
+const HEAD_MAX_BYTES: usize = 1 << 20;
+/// Maximum difference between the timestamps of consecutive frames. A larger one is a
+/// discontinuity, or the wrap of the 33-bit clock.
+const STEP_MAX_TICKS: u64 = 20 * 90_000;
+
+/// The streams to locate.
+#[derive(Debug)]
+pub struct Streams<'a> {
+    pub packet_bytes: u8,
+    pub video_pid: u32,
+    pub video_codec: &'a str,
+    /// The PID and codec of each audio track, and its first timestamp if that is known. The payload
+    /// is kept only if it is known.
+    pub audio: Vec<(u32, &'a str, Option<u64>)>,
+}
+
+/// Detects the packet size from the first bytes of a file.
+pub fn packet_bytes(head: &[u8]) -> Option<u8> {
+    [188, 192].into_iter().find(|size| {
+        let mut packets = head.chunks_exact(usize::from(*size));
+        packets.len() >= 4 && packets.all(|packet| packet[packet.len() - PACKET_BYTES] == SYNC)
+    })
+}
+
+/// Converts a timestamp to nanoseconds, rounded as tsdemux does it.
+pub const fn nanoseconds(ticks: i64) -> i64 {
+    ticks * 100_000 / 9
+}
+
+/// Parses the packets in `range`, which starts at a frame or at the start of the file.
+pub fn window(
+    file: &mut (impl Read + Seek),
+    range: Range<u64>,
+    streams: &Streams<'_>,
+) -> io::Result<Option<Window>> {
+    let size = usize::from(streams.packet_bytes).max(PACKET_BYTES);
+    let audio = streams.audio.iter();
+    let audio = audio.map(|(pid, codec, first_pts)| AudioStream::new(*pid, codec, *first_pts));
+    let mut scanner = Scanner {
+        video_pid: streams.video_pid,
+        parser: Parser::new(streams.video_codec, None),
+        counter: None,
+        pes: None,
+        head: Vec::new(),
+        audio: audio.collect(),
+        tables: BTreeMap::new(),
+        window: Window::default(),
+    };
+    let mut block = vec![0; size * BLOCK_PACKETS];
+    let mut at = range.start;
+    file.seek(SeekFrom::Start(at))?;
+    // A recording that was cut off can end with a partial packet, which is ignored.
+    while let left @ 1.. = range.end.saturating_sub(at) / size as u64 {
+        let count = usize::try_from(left).map_or(BLOCK_PACKETS, |it| it.min(BLOCK_PACKETS));
+        let block = &mut block[..count * size];
+        file.read_exact(block)?;
+        for packet in block.chunks_exact(size) {
+            regular!(scanner.packet(&regular!(Packet::parse(packet)), at));
+            at += size as u64;
+        }
+    }
+    Ok(scanner.finish(at))
+}
+
+/// Extracts the video of `pid` from the packets of a frame.
+pub fn payload(packets: &[u8], packet_bytes: u8, pid: u32) -> Option<Vec<u8>> {
+    let mut frame = Vec::with_capacity(packets.len());
+    for packet in packets.chunks_exact(usize::from(packet_bytes).max(PACKET_BYTES)) {
+        let packet = Packet::parse(packet)?;
+        match packet.payload {
+            Some(_) if packet.pid != pid => {}
+            Some(payload) if packet.is_start => frame.extend_from_slice(pes(payload)?.1),
+            Some(payload) => frame.extend_from_slice(payload),
+            None => {}
+        }
+    }
+    Some(frame)
+}
+
+/// A transport stream packet.
+#[derive(Debug)]
+pub(super) struct Packet<'a> {
+    pub(super) pid: u32,
+    /// Whether a PES packet or a table starts in it.
+    pub(super) is_start: bool,
+    counter: u8,
+    /// Whether it is flagged as damaged or scrambled.
+    is_unreadable: bool,
+    pub(super) payload: Option<&'a [u8]>,
+}
+
+impl<'a> Packet<'a> {
+    #[inline]
+    fn parse(bytes: &'a [u8]) -> Option<Self> {
+        let [SYNC, high, low, flags, rest @ ..] = bytes.last_chunk::<PACKET_BYTES>()? else {
+            return None;
+        };
+        Some(Self {
+            pid: u32::from(high & 0x1f) << 8 | u32::from(*low),
+            is_start: high & 0x40 != 0,
+            counter: flags & 15,
+            is_unreadable: high & 0x80 != 0 || flags & 0xc0 != 0,
+            payload: match flags >> 4 & 3 {
+                1 => Some(rest),
+                3 => Some(rest.get(usize::from(rest[0]) + 1..)?),
+                _ => None,
+            },
+        })
+    }
+
+    /// Checks that no packet is lost after the one with the continuity counter `previous`.
+    #[inline]
+    pub(super) fn follows(&self, previous: &mut Option<u8>) -> Option<()> {
+        let previous = previous.replace(self.counter);
+        let is_next = previous.is_none_or(|previous| (previous + 1) & 15 == self.counter);
+        (is_next && !self.is_unreadable).then_some(())
+    }
+}
+
+/// Splits the start of a PES packet into its presentation timestamp and its data (2.4.3.6).
+pub(super) fn pes(payload: &[u8]) -> Option<(Option<i64>, &[u8])> {
+    let [0, 0, 1, _, _, _, _, flags, length, rest @ ..] = payload else {
+        return None;
+    };
+    let (header, data) = rest.split_at_checked(usize::from(*length))?;
+    let stamp = header.first_chunk::<5>().filter(|_| flags & 0x80 != 0);
+    let pts = stamp.map(|stamp| {
+        let [a, b, c, d, e] = stamp.map(i64::from);
+        (a >> 1 & 7) << 30 | b << 22 | (c >> 1) << 15 | d << 7 | e >> 1
+    });
+    Some((pts, data))
+}
+
+struct Scanner {
+    video_pid: u32,
+    parser: Parser,
+    counter: Option<u8>,
+    /// The current PES packet of the video, and its data up to the first slice header.
+    pes: Option<Pes>,
+    head: Vec<u8>,
+    audio: Vec<AudioStream>,
+    /// The version of each program map table, by PID and program number.
+    tables: BTreeMap<(u32, [u8; 2]), u8>,
+    window: Window,
+}
+
+struct Pes {
+    offset: u64,
+    pts: Option<i64>,
+    picture: Option<Picture>,
+    /// The length of the data at which it is parsed again.
+    due_bytes: usize,
+}
+
+impl Scanner {
+    #[inline]
+    fn packet(&mut self, packet: &Packet<'_>, offset: u64) -> Option<()> {
+        let Some(mut payload) = packet.payload else {
+            return Some(());
+        };
+        if packet.pid != self.video_pid {
+            return self.other(packet, payload);
+        }
+        packet.follows(&mut self.counter)?;
+        if packet.is_start {
+            self.end_pes(offset)?;
+            let pts;
+            (pts, payload) = pes(payload)?;
+            self.head.clear();
+            self.pes = Some(Pes {
+                offset,
+                pts,
+                picture: None,
+                due_bytes: 128,
+            });
+        }
+        let pes = self.pes.as_mut()?;
+        if pes.picture.is_none() {
+            self.head.extend_from_slice(payload);
+            if self.head.len() >= pes.due_bytes {
+                pes.picture = self.parser.parse(&self.head);
+                pes.due_bytes *= 4;
+            }
+        }
+        (self.head.len() <= HEAD_MAX_BYTES).then_some(())
+    }
+
+    fn other(&mut self, packet: &Packet<'_>, payload: &[u8]) -> Option<()> {
+        if let Some(audio) = self.audio.iter_mut().find(|it| it.pid == packet.pid) {
+            audio.push(packet, &mut self.window.audio_bytes);
+        } else if packet.is_start
+            && let [0, 2, _, _, high, low, version, ..] = *payload
+        {
+            // A new version of the table can add streams or change their codecs.
+            let known = self.tables.entry((packet.pid, [high, low]));
+            return (*known.or_insert(version) == version).then_some(());
+        }
+        Some(())
+    }
+
+    fn end_pes(&mut self, end: u64) -> Option<()> {
+        let Some(pes) = self.pes.take() else {
+            return Some(());
+        };
+        let picture = pes.picture.or_else(|| self.parser.parse(&self.head))?;
+        if picture.is_second_field {
+            let frame = self.window.samples.last_mut()?;
+            frame.size = u32::try_from(end - frame.offset).ok()?;
+            return Some(());
+        }
+        let pts = pes.pts?;
+        let previous = self.window.samples.last().map_or(pts, |frame| frame.time);
+        if pts.abs_diff(previous) > STEP_MAX_TICKS {
+            return None;
+        }
+        for audio in &mut self.audio {
+            let skew = audio.take_times().map(|time| time.abs_diff(pts)).max();
+            let skew_ns = nanoseconds(skew.unwrap_or(0).cast_signed()).unsigned_abs();
+            self.window.skew_ns = self.window.skew_ns.max(skew_ns);
+        }
+        self.window.push(&picture, pes.offset..end, pts)
+    }
+
+    fn finish(mut self, end: u64) -> Option<Window> {
+        self.end_pes(end)?;
+        self.window.audio = self.audio.into_iter().map(AudioStream::finish).collect();
+        Some(self.window)
+    }
+}

@@ -1,0 +1,186 @@
+//! Reads the part of an MXF file or transport stream around a range, starting at a seek point.
+
+use std::io;
+use std::ops::Range;
+
+use protocol::failure::Failure;
+use protocol::media::FrameRange;
+
+use super::Input;
+use super::check::Refusal;
+use super::original::Original;
+use super::sample_reader::{SampleFeed, unreadable};
+use crate::container::mp4::random_access::FrameIndex;
+use crate::container::seek::mxf::{self, PcmTrack};
+use crate::container::seek::{Point, SeekIndex, Window, ts};
+use crate::pipeline::internal;
+use crate::video::frame_map::Starts;
+
+/// A source whose probe result has seek points.
+#[derive(Debug)]
+pub(crate) struct Seekable<'a> {
+    input: Input<'a>,
+    pub(super) index: SeekIndex,
+}
+
+impl<'a> Seekable<'a> {
+    pub(super) fn of(input: Input<'a>) -> Result<Option<Self>, Failure> {
+        let bytes = &input.probe.found.seeking.index;
+        if bytes.is_empty() {
+            return Ok(None);
+        }
+        let index = SeekIndex::decode(bytes);
+        let index = index.ok_or_else(|| internal("the seek index cannot be decoded"))?;
+        Ok(Some(Self { input, index }))
+    }
+
+    /// Locates the samples that decode to the source frames `frames`.
+    pub(super) fn feed(&self, frames: FrameRange) -> Result<SampleFeed, Failure> {
+        let video = &self.input.probe.video;
+        // H.264 is decoded from one keyframe earlier than other codecs; see `SampleFeed::located`.
+        let open_gops = if video.codec == "h264" { 2 } else { 1 };
+        let (first, end) = self.index.around(frames, open_gops);
+        let window = self.read(first, end, &[])?;
+        let starts = video.variable_frame_rate;
+        let starts = starts.then(|| self.starts_in(first, &window));
+        let mut feed = SampleFeed::unlocated(
+            self.input.path,
+            video.frame_rate,
+            caps(&self.index.video.caps)?,
+        )?;
+        feed.first_frame(first.frame, starts);
+        if self.index.packet_bytes > 0 {
+            feed.in_packets(self.index.packet_bytes, self.index.video.id);
+        }
+        let frames = FrameRange {
+            start: frames.start - first.frame,
+            end: frames.end.saturating_sub(first.frame),
+        };
+        feed.locate(&FrameIndex::of_all(window.samples), Some(frames))
+    }
+
+    /// The start times of at least the source frames that the output frames `frames` show.
+    pub(super) fn starts(&self, frames: FrameRange) -> Result<Starts, Failure> {
+        let (first, end) = self.index.around(self.sources(frames), 0);
+        Ok(self.starts_in(first, &self.read(first, end, &[])?))
+    }
+
+    /// Reads the audio tracks at `positions` for at least the range `ns` of the video's timeline.
+    pub(super) fn audio(&self, ns: &Range<i64>, positions: &[u16]) -> Result<Window, Failure> {
+        let rate = self.input.probe.video.frame_rate;
+        let frame = |ns: i64| rate.ns_to_frame(u64::try_from(ns).unwrap_or(0));
+        let frames = FrameRange {
+            start: frame(ns.start.saturating_sub_unsigned(self.index.skew_ns)),
+            end: frame(ns.end.saturating_add_unsigned(self.index.skew_ns)).saturating_add(1),
+        };
+        let (first, end) = self.index.around(self.sources(frames), 0);
+        self.read(first, end, positions)
+    }
+
+    /// A range of source frames that contains those that the output frames `frames` show.
+    fn sources(&self, frames: FrameRange) -> FrameRange {
+        let video = &self.input.probe.video;
+        if !video.variable_frame_rate {
+            return frames;
+        }
+        let output = |point: &Point| video.frame_rate.ns_to_frame(point.time_ns);
+        let points = || self.index.points.iter();
+        let first = points().rfind(|point| output(point) <= frames.start);
+        let end = points().find(|point| output(point) >= frames.end);
+        FrameRange {
+            start: first.map_or(0, |point| point.frame),
+            end: end.map_or(u64::MAX, |point| point.frame),
+        }
+    }
+
+    fn starts_in(&self, first: Point, window: &Window) -> Starts {
+        let origin = ts::nanoseconds(self.index.video.first_pts.cast_signed());
+        let times = window.times().unwrap_or_default().into_iter();
+        Starts {
+            first: first.frame,
+            ns: times
+                .map(|pts| ts::nanoseconds(pts).abs_diff(origin))
+                .collect(),
+        }
+    }
+
+    /// Parses the file from `first` to `end`, with the audio tracks at `positions`.
+    fn read(&self, first: Point, end: Option<Point>, positions: &[u16]) -> Result<Window, Failure> {
+        let probe = self.input.probe;
+        let mut file = Original::open(self.input.path).map_err(|error| unreadable(&error))?;
+        // Audio can be stored before the first frame.
+        let start = if first.frame == 0 && self.index.packet_bytes > 0 {
+            0
+        } else {
+            first.offset
+        };
+        let range = start
+            ..end
+                .map_or(u64::MAX, |end| end.offset)
+                .min(file.size_bytes());
+        let window = self.parse(&mut file, range, first.frame, positions);
+        let frames = end.map_or_else(|| probe.pictures(), |end| end.frame);
+        let is_complete = |window: &Window| {
+            first.frame + window.samples.len() as u64 == frames
+                && window.times().is_some()
+                && window.audio.len() == positions.len()
+                && window.audio.iter().all(Option::is_some)
+        };
+        let window = window.map_err(|error| unreadable(&error))?;
+        window.filter(is_complete).ok_or_else(|| {
+            let at_ms = probe.video.frame_rate.frame_to_ns(first.frame) / 1_000_000;
+            let detail = format!("frames {} to {frames} do not match the index", first.frame);
+            Refusal::FramesLost { at_ms }.with_detail(detail)
+        })
+    }
+
+    fn parse(
+        &self,
+        file: &mut Original,
+        range: Range<u64>,
+        first_frame: u64,
+        positions: &[u16],
+    ) -> io::Result<Option<Window>> {
+        let (probe, index) = (self.input.probe, &self.index);
+        file.announce(std::iter::once(range.clone()))?;
+        let audio = positions.iter().filter_map(|position| {
+            let position = usize::from(*position);
+            index.audio.get(position).zip(probe.audio.get(position))
+        });
+        if index.packet_bytes > 0 {
+            let audio =
+                audio.map(|(track, facts)| (track.id, &*facts.codec, Some(track.first_pts)));
+            let streams = ts::Streams {
+                packet_bytes: index.packet_bytes,
+                video_pid: index.video.id,
+                video_codec: &probe.video.codec,
+                audio: audio.collect(),
+            };
+            return ts::window(file, range, &streams);
+        }
+        let audio = audio.filter_map(|(track, _)| pcm_track(track.id, &caps(&track.caps).ok()?));
+        let tracks = mxf::Tracks {
+            rate: probe.video.frame_rate,
+            video_number: index.video.id,
+            video_codec: &probe.video.codec,
+            audio: audio.collect(),
+        };
+        Ok(mxf::window(file, range, first_frame, &tracks)?.map(|(window, _)| window))
+    }
+}
+
+pub(super) fn caps(text: &str) -> Result<gst::Caps, Failure> {
+    let caps = text.parse().ok().filter(|caps: &gst::Caps| caps.is_fixed());
+    caps.ok_or_else(|| internal("the caps in the seek index are not valid"))
+}
+
+/// The MXF track `number`, if it is frame-wrapped PCM (SMPTE ST 382, 6.5) with these `caps`.
+pub(crate) fn pcm_track(number: u32, caps: &gst::Caps) -> Option<PcmTrack> {
+    let info = gst_audio::AudioInfo::from_caps(caps).ok()?;
+    let is_raw = caps.structure(0)?.name() == "audio/x-raw";
+    (is_raw && matches!(number.to_be_bytes(), [0x16, _, 1 | 3, _])).then(|| PcmTrack {
+        number,
+        rate: info.rate(),
+        sample_bytes: info.bpf(),
+    })
+}

@@ -1,0 +1,241 @@
+//! Renders ranges of MXF, MPEG-TS, interlaced and variable-rate files, and compares them with the
+//! whole video.
+
+use std::fs;
+use std::os::unix::fs::FileExt as _;
+use std::path::{Path, PathBuf};
+
+use protocol::cluster::format_level::FormatLevel;
+use protocol::media::FrameRange;
+use protocol::media::probe::Probe;
+use protocol::worker::{LadderTask, Task, Urgency};
+
+use super::audio_files::made;
+use super::render::{joined, ladder, probe, rendered};
+
+/// Eight bars that show the frame number in binary.
+const NUMBERED: &str = "geq=lum=40+160*mod(floor(N/pow(2\\,floor(X/16)))\\,2):cb=128:cr=128";
+/// Drops some frames and keeps the timestamps of the others.
+const UNEVEN: &str = ",select=not(between(n\\,20\\,40)*mod(n\\,3)+eq(n\\,59)) -fps_mode vfr";
+const X264: &str = "-c:v libx264 -preset veryfast -x264-params keyint=15:scenecut=0:b-adapt=0";
+const X265: &str = "-c:v libx265 -x265-params log-level=none:keyint=15:scenecut=0:b-adapt=0";
+const MPEG2: &str = "-c:v mpeg2video -g 15 -bf 2 -q:v 2 -sc_threshold 1000000000";
+const INTERLACED: &str = "-flags +ildct+ilme -top 1";
+
+/// Makes a video of `frames` numbered frames. `rest` continues its filters.
+fn numbered(folder: &Path, name: &str, frames: u32, rest: &str) -> PathBuf {
+    let source = format!("-f lavfi -i color=s=128x64:r=25,trim=end_frame={frames}");
+    made(folder, name, &format!("{source} -vf {NUMBERED}{rest}"))
+}
+
+/// An on-demand render of `frames`, or a render of the whole video by its demuxer.
+fn task(probe: &Probe, frames: Option<FrameRange>) -> LadderTask {
+    let end = probe.video.frames;
+    let mut task = ladder(probe, frames.unwrap_or(FrameRange { start: 0, end }));
+    task.renditions.truncate(1);
+    task.renditions[0].resolution.width = 128;
+    task.renditions[0].resolution.height = 64;
+    (task.cells, task.urgency) = (None, Urgency::Requested);
+    if let Some(frames) = frames {
+        (task.cuts, task.keys) = (vec![frames.start], vec![frames.start]);
+        task.first_segment = frames.start / 12;
+    }
+    task
+}
+
+/// Renders `task`, and returns the numbers in the frames of its first track, and its frame map.
+fn numbers(input: &Path, task: LadderTask) -> Result<(Vec<u8>, Vec<u32>), String> {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let manifest = rendered(input, folder.path(), &Task::Ladder(task))?;
+    let file = joined(folder.path(), &manifest.tracks[0]);
+    let bars = "-vf scale=8:1:flags=area -fps_mode passthrough -pix_fmt gray -f rawvideo";
+    let arguments = format!("-i {} {bars}", file.display());
+    let bars = fs::read(made(folder.path(), "bars", &arguments)).expect("decoded");
+    let number = |bars: &[u8]| {
+        bars.iter()
+            .rfold(0, |sum, bar| sum << 1 | u8::from(*bar > 120))
+    };
+    let numbers = bars.chunks(8).map(number).collect();
+    Ok((numbers, manifest.frame_map.unwrap_or_default()))
+}
+
+/// Checks that ranges at the start, within GOPs and at the end show the frames of the whole video.
+fn check_ranges(input: &Path) -> Probe {
+    let name = input.file_name().expect("a file").display();
+    let found = probe(input).unwrap_or_else(|error| panic!("{name}: {error}"));
+    assert!(found.video.random_access, "{name}");
+    let mut old = found.clone();
+    old.limit_to(FormatLevel::new(2));
+    assert!(!old.video.random_access, "{name}");
+    let whole = numbers(input, task(&old, None));
+    let (whole, map) = whole.unwrap_or_else(|error| panic!("{name}: {error}"));
+    assert_eq!(whole.len(), 84, "{name}");
+    assert!(
+        found.video.variable_frame_rate || whole.iter().copied().eq(0..84),
+        "{name}"
+    );
+    for range in [0..12_usize, 29..41, 59..71, 72..84] {
+        let (start, end) = (range.start as u64, range.end as u64);
+        let piece = numbers(input, task(&found, Some(FrameRange { start, end })));
+        let map = map.get(range.clone()).unwrap_or_default().to_vec();
+        assert_eq!(piece, Ok((whole[range].to_vec(), map)), "{name}");
+    }
+    found
+}
+
+fn check_all(cases: &[(&str, String)]) {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    for (name, rest) in cases {
+        let found = check_ranges(&numbered(folder.path(), name, 84, rest));
+        let is_interlaced = found.video.field_order != "progressive";
+        assert_eq!(is_interlaced, name.contains("interlaced"), "{name}");
+        let is_variable = found.video.variable_frame_rate;
+        assert_eq!(is_variable, name.contains("variable"), "{name}");
+    }
+}
+
+#[test]
+fn ranges_of_long_gop_mxf_files_match_the_whole() {
+    check_all(&[
+        ("h264.mxf", format!(" {X264}")),
+        ("open.mxf", format!(" {X264}:open-gop=1")),
+        ("mpeg2.mxf", format!(" {MPEG2}")),
+        (
+            "interlaced.mxf",
+            format!(" {MPEG2} {INTERLACED} -pix_fmt yuv422p"),
+        ),
+    ]);
+}
+
+#[test]
+fn ranges_of_intra_frame_mxf_files_match_the_whole() {
+    check_all(&[
+        (
+            "h264.mxf",
+            " -c:v libx264 -g 1 -pix_fmt yuv422p10le".to_owned(),
+        ),
+        (
+            "dnxhr.mxf",
+            ",scale=256:128 -c:v dnxhd -profile:v dnxhr_lb -pix_fmt yuv422p".to_owned(),
+        ),
+        ("prores.mxf", " -c:v prores".to_owned()),
+        ("jpeg2000.mxf", " -c:v jpeg2000 -format j2k".to_owned()),
+        (
+            "interlaced-dv.mxf",
+            ",scale=720:576:flags=neighbor -c:v dvvideo".to_owned(),
+        ),
+    ]);
+}
+
+#[test]
+fn ranges_of_transport_streams_match_the_whole() {
+    check_all(&[
+        ("h264.ts", format!(" {X264}")),
+        ("open.ts", format!(" {X264}:open-gop=1")),
+        (
+            "interlaced.m2ts",
+            format!(" {X264}:open-gop=1 {INTERLACED}"),
+        ),
+        ("hevc.ts", format!(" {X265}")),
+        ("mpeg2.ts", format!(" {MPEG2}")),
+        ("variable.ts", format!("{UNEVEN} {X264}")),
+    ]);
+}
+
+#[test]
+fn ranges_of_interlaced_and_variable_rate_files_match_the_whole() {
+    check_all(&[
+        ("interlaced.mp4", format!(" {X264} {INTERLACED}")),
+        ("interlaced.mkv", format!(" {X264} {INTERLACED}")),
+        ("mpeg2.mov", format!(" {MPEG2}")),
+        ("variable.mkv", format!("{UNEVEN} {X264}")),
+        ("vp8.webm", " -c:v libvpx -g 15".to_owned()),
+        (
+            "variable-vp9.webm",
+            format!("{UNEVEN} -c:v libvpx-vp9 -g 15"),
+        ),
+        ("av1.mp4", " -c:v libaom-av1 -cpu-used 8 -g 15".to_owned()),
+    ]);
+}
+
+#[test]
+fn a_range_of_a_long_file_needs_only_its_own_bytes() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = folder.path();
+    for (name, codec) in [
+        ("h264.mxf", X264),
+        ("mpeg2.mxf", MPEG2),
+        ("prores.mxf", "-c:v prores"),
+        ("h264.ts", X264),
+    ] {
+        let clip = numbered(folder, &format!("clip-{name}"), 256, &format!(" {codec}"));
+        let looped = format!("-stream_loop 12 -i {} -c copy", clip.display());
+        let input = made(folder, name, &looped);
+        let found = probe(&input).expect("readable");
+        assert_eq!(found.video.frames, 13 * 256, "{name}");
+        let file = fs::File::options().write(true).open(&input).expect("made");
+        let third = file.metadata().expect("a file").len() / 3;
+        let zeros = vec![0; usize::try_from(third).expect("small")];
+        for offset in [0, 2 * third] {
+            file.write_all_at(&zeros, offset).expect("written");
+        }
+        let range = |start| {
+            Some(FrameRange {
+                start,
+                end: start + 12,
+            })
+        };
+        let (piece, _) = numbers(&input, task(&found, range(6 * 256 + 100))).expect(name);
+        assert!(piece.iter().copied().eq(100..112), "{name}: {piece:?}");
+        let lost = numbers(&input, task(&found, range(256))).expect_err(name);
+        assert!(lost.contains("do not match the index"), "{name}: {lost}");
+    }
+}
+
+#[test]
+fn irregular_files_are_left_to_the_demuxer() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = folder.path();
+    let make = |name, rest: &str| fs::read(numbered(folder, name, 84, rest)).expect("made");
+    let (ts, mxf) = (
+        make("in.ts", &format!(" {X264}")),
+        make("in.mxf", &format!(" {MPEG2}")),
+    );
+    let middle = ts.len() / 188 / 2 * 188;
+    let larger = format!(",scale=256:128 {X264} -output_ts_offset 3.36");
+    for (name, bytes) in [
+        ("repeated.ts", ts.repeat(2)),
+        ("lost.ts", [&ts[..middle], &ts[middle + 5 * 188..]].concat()),
+        (
+            "resized.ts",
+            [ts.clone(), make("larger.ts", &larger)].concat(),
+        ),
+        (
+            "wrap.ts",
+            make("wrap.ts", &format!(" {X264} -output_ts_offset 95441")),
+        ),
+        ("truncated.mxf", mxf[..mxf.len() * 2 / 3].to_vec()),
+    ] {
+        let input = folder.join(name);
+        fs::write(&input, bytes).expect("written");
+        let found = probe(&input).expect(name);
+        assert!(
+            !found.video.random_access && !found.is_read_in_parts(),
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn a_single_gop_of_the_copied_rendition_is_rendered() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let input = numbered(folder.path(), "in.mp4", 84, &format!(" {X264}"));
+    let found = probe(&input).expect("readable");
+    assert!(!found.found.seeking.video);
+    let mut task = task(&found, Some(FrameRange { start: 30, end: 45 }));
+    let mut kept = task.renditions[0].clone();
+    kept.name = "copy".to_owned();
+    task.kept = Some(kept);
+    let (piece, _) = numbers(&input, task).expect("rendered");
+    assert!(piece.iter().copied().eq(30..45), "{piece:?}");
+}
