@@ -93,26 +93,20 @@ fn probe_video(
     let path = Path::new(&request.input);
     let container = headers.container;
     let has_index = headers.has_index();
+    let (indexed_timing, indexed_keys) = (headers.timing(), headers.keys());
     let access = headers.access();
     let longest_gop = headers.longest_gop();
     let blocks = headers.blocks.take();
     let Headers {
         index,
         mxf,
-        atom,
         located,
         ..
     } = headers;
     let (stream, codec) = select_video(scan, index.as_ref())?;
     let caps = stream.parsed.as_ref().unwrap_or(&stream.caps);
     check_sizes(stream, caps)?;
-    let indexed = index.as_ref().and_then(|index| index.timing);
-    let indexed = indexed.or_else(|| {
-        located
-            .as_ref()
-            .map(|it| (it.frames.runs().frames(), it.timing))
-    });
-    let (frames, timing) = match indexed.or_else(|| Some(atom.as_ref()?.timing())) {
+    let (frames, timing) = match indexed_timing {
         Some(found) => found,
         None => timestamps::timing(stream, scan, container)?,
     };
@@ -167,14 +161,7 @@ fn probe_video(
     };
     add_remarks(&mut remarks, &video, pictures, scan, stream);
     remarks.extend(corrections(orientation, pixel_aspect));
-    let keys = match (&index, &atom) {
-        (Some(index), _) if index.timing.is_some() => index.keys.clone(),
-        (_, Some(atom)) => atom.frames.keys(),
-        _ => located
-            .as_ref()
-            .filter(|it| !it.timing.variable)
-            .map_or_else(|| stream.keys(&timing), |it| it.frames.keys()),
-    };
+    let keys = indexed_keys.unwrap_or_else(|| stream.keys(&timing));
     let seeking = seeking(&video, has_index, located.as_ref());
     let timecode = index.as_ref().and_then(|index| index.timecode.clone());
     let timecode = timecode
@@ -250,7 +237,7 @@ fn seeking(video: &VideoTrack, has_index: bool, located: Option<&Located>) -> Se
 fn with_durations(mut tracks: Vec<AudioTrack>, located: Option<Located>) -> Vec<AudioTrack> {
     let durations = located.into_iter().flat_map(|located| located.audio_ns);
     for (track, duration_ns) in tracks.iter_mut().zip(durations) {
-        track.duration_ns = duration_ns.unwrap_or(track.duration_ns);
+        track.duration_ns = duration_ns;
     }
     tracks
 }
@@ -337,9 +324,7 @@ impl Headers {
             located.map_err(|error| Refusal::Unreadable.with_detail(error.to_string()))?;
         let located = located.filter(|it| it.index.encode().is_some());
         // Uneven timestamps can also mean that some packets hold several frames.
-        let is_certain = located
-            .as_ref()
-            .is_some_and(|it| !it.timing.variable && it.has_audio_durations());
+        let is_certain = located.as_ref().is_some_and(|it| !it.timing.variable);
         if !is_certain && !scan.is_at_end && scan.error.is_none() {
             scan = scan::scan(path, self.container, Depth::Everything, Vec::new())?;
         }
@@ -363,6 +348,32 @@ impl Headers {
     fn access(&mut self) -> Option<FrameIndex> {
         let access = self.index.as_mut().and_then(|index| index.access.take());
         access.or_else(|| Some(self.atom.as_ref()?.frames.clone()))
+    }
+
+    /// The frames of an MXF file or transport stream, if they have a constant rate.
+    fn constant(&self) -> Option<(&FrameIndex, Timing)> {
+        let atom = self
+            .atom
+            .as_ref()
+            .map(|atom| (&atom.frames, atom.timing().1));
+        let located = self.located.as_ref().filter(|it| !it.timing.variable);
+        atom.or_else(|| located.map(|it| (&it.frames, it.timing)))
+    }
+
+    /// The number of frames and their timing, unless only the demuxer can determine them.
+    fn timing(&self) -> Option<(u64, Timing)> {
+        let indexed = self.index.as_ref().and_then(|index| index.timing);
+        indexed.or_else(|| {
+            self.constant()
+                .map(|(all, timing)| (all.runs().frames(), timing))
+        })
+    }
+
+    /// The keyframes, unless only the demuxer can determine them.
+    fn keys(&self) -> Option<Vec<u32>> {
+        let index = self.index.as_ref().filter(|index| index.timing.is_some());
+        let indexed = index.map(|index| index.keys.clone());
+        indexed.or_else(|| Some(self.constant()?.0.keys()))
     }
 
     fn longest_gop(&self) -> Option<u64> {

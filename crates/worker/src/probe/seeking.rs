@@ -32,8 +32,8 @@ pub(super) struct Located {
     pub(super) timing: Timing,
     /// The start of each frame of a transport stream in decoding order, in nanoseconds.
     starts_ns: Vec<u64>,
-    /// The duration of each audio track, where it is known.
-    pub(super) audio_ns: Vec<Option<u64>>,
+    /// The duration of each audio track.
+    pub(super) audio_ns: Vec<u64>,
 }
 
 impl Located {
@@ -76,11 +76,6 @@ impl Located {
         video.shown <= self.frames.runs().frames()
             && (ours.is_empty()
                 || theirs.len() as u64 == video.shown && (0..theirs.len()).all(is_near))
-    }
-
-    /// Whether the durations of all audio tracks are known.
-    pub(super) fn has_audio_durations(&self) -> bool {
-        self.audio_ns.iter().all(Option::is_some)
     }
 }
 
@@ -142,7 +137,7 @@ fn of_ts(
             .map(|it| it.as_ref().filter(|it| it.rate > 0));
         let tracks = audio
             .iter()
-            .zip(found.clone())
+            .zip(found)
             .map(|(stream, packets)| Some(track(stream, stream.number?, packets?.first_pts)));
         let tracks: Option<Vec<Track>> = tracks.collect();
         Some(Located {
@@ -155,19 +150,13 @@ fn of_ts(
                 skew_ns: window.skew_ns,
                 points,
             },
-            audio_ns: found.map(|packets| duration_ns(packets?)).collect(),
+            audio_ns: window.audio_ns,
             frames: FrameIndex::of_all(window.samples),
             timing,
             starts_ns,
         })
     });
     Ok(located)
-}
-
-fn duration_ns(audio: &AudioPackets) -> Option<u64> {
-    let last = audio.packets.last()?;
-    let samples = u128::try_from(last.start).ok()? + u128::from(last.samples);
-    u64::try_from((samples * 1_000_000_000).checked_div(audio.rate.into())?).ok()
 }
 
 fn of_mxf(
@@ -216,8 +205,12 @@ fn of_mxf(
         timing,
         starts_ns: Vec::new(),
         // All tracks of an OP1a file have the same duration.
-        audio_ns: vec![Some(timing.duration_ns); audio.len()],
+        audio_ns: vec![timing.duration_ns; audio.len()],
     }))
+}
+
+fn is_gapless(audio: &AudioPackets) -> bool {
+    audio.packets.iter().all(|packet| !packet.follows_gap)
 }
 
 /// The seek points and frames of an MXF file, and whether its audio is regular.
@@ -244,7 +237,11 @@ fn by_tables(
     let is_verified = head.points(tracks.rate).is_some()
         && head.samples.len() as u64 == second.frame
         && tail.samples.len() as u64 == frames - last.frame;
-    let is_audio_regular = head.audio.iter().chain(&tail.audio).all(Option::is_some);
+    let is_audio_regular = head
+        .audio
+        .iter()
+        .chain(&tail.audio)
+        .all(|it| it.as_ref().is_some_and(is_gapless));
     Ok(is_verified.then_some((points, index, is_audio_regular)))
 }
 
@@ -262,7 +259,10 @@ fn by_walking(
         for point in &mut points {
             point.offset = *offsets.get(usize::try_from(point.frame).ok()?)?;
         }
-        let is_audio_regular = window.audio.iter().all(Option::is_some);
+        let is_audio_regular = window
+            .audio
+            .iter()
+            .all(|it| it.as_ref().is_some_and(is_gapless));
         Some((points, FrameIndex::of_all(window.samples), is_audio_regular))
     }))
 }

@@ -95,8 +95,10 @@ pub(super) fn of_starts(
         "ts" | "ps" => 90_000,
         _ => 1_000_000_000,
     };
-    let tick_ns = 1_000_000_000 / i64::from(ticks);
-    let to_ticks = |ns: i64| ns.saturating_add(tick_ns / 2) / tick_ns;
+    let to_ticks = |ns: i64| {
+        let ticks = (i128::from(ns) * i128::from(ticks) + 500_000_000) / 1_000_000_000;
+        i64::try_from(ticks).unwrap_or(i64::MAX)
+    };
     let in_ticks: Vec<i64> = starts.iter().map(|ns| to_ticks(*ns)).collect();
     Timing::of(&in_ticks, to_ticks(end), ticks, declared).ok_or_else(|| Refusal::NoFrames.into())
 }

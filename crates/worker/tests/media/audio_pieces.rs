@@ -169,8 +169,9 @@ fn pieces_of_mxf_files_and_transport_streams_match_a_single_pass() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let video = "-f lavfi -i color=s=64x48:r=30000/1001:d=14";
     let usual = signal(TONES, 48_000, 14);
-    // tsdemux cuts off audio before the video, which would change the resampler's phase.
-    let cd = format!("-itsoffset 0.1 {}", signal(TONES, 44_100, 14));
+    // tsdemux cuts off audio before the video, which can shift a single pass by a sample.
+    let delayed = |rate| format!("-itsoffset 0.1 {}", signal(TONES, rate, 14));
+    let (cd, delayed) = (delayed(44_100), delayed(48_000));
     let late = format!("-itsoffset 4.5 {}", signal(TONES, 48_000, 2));
     for (name, audio, codec, is_seeked) in [
         ("pcm.mxf", &usual, "pcm_s24le", true),
@@ -178,7 +179,7 @@ fn pieces_of_mxf_files_and_transport_streams_match_a_single_pass() {
         ("resampled.ts", &cd, "aac", true),
         ("late.ts", &late, "aac", true),
         ("mp2.ts", &usual, "mp2", true),
-        ("ac3.m2ts", &usual, "ac3", true),
+        ("ac3.m2ts", &delayed, "ac3", true),
         (
             "lpcm.m2ts",
             &usual,
@@ -194,6 +195,21 @@ fn pieces_of_mxf_files_and_transport_streams_match_a_single_pass() {
         assert_eq!(found.found.seeking.audio, is_seeked, "{name}");
         check_placement(&input, name);
     }
+}
+
+#[test]
+fn pieces_of_a_transport_stream_are_in_sync_to_the_sample() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let (folder, tones) = (folder.path(), signal(TONES, 48_000, 14));
+    let input = made(folder, "in.m2ts", &format!("{VIDEO} {tones} -c:a ac3"));
+    let source = fs::read(made(folder, "in.raw", &format!("{tones} -f f32le"))).expect("made");
+    let source = source.as_chunks().0.iter().copied();
+    let source: Vec<f32> = source.map(f32::from_le_bytes).collect();
+    let pieces = played(folder, &render_pieces(&input, folder, &SEAMS));
+    let errors = errors(&pieces, &source);
+    // A shift by one sample is an error of 0.057.
+    let largest = largest(&errors[2..errors.len() - 2]);
+    assert!(largest < 0.04, "{largest}");
 }
 
 #[test]

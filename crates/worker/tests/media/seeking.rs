@@ -119,7 +119,10 @@ fn ranges_of_intra_frame_mxf_files_match_the_whole() {
             ",scale=256:128 -c:v dnxhd -profile:v dnxhr_lb -pix_fmt yuv422p".to_owned(),
         ),
         ("prores.mxf", " -c:v prores".to_owned()),
-        ("jpeg2000.mxf", " -c:v jpeg2000 -format j2k".to_owned()),
+        (
+            "jpeg2000.mxf",
+            " -c:v jpeg2000 -pix_fmt yuv422p10le".to_owned(),
+        ),
         (
             "interlaced-dv.mxf",
             ",scale=720:576:flags=neighbor -c:v dvvideo".to_owned(),
@@ -156,6 +159,81 @@ fn ranges_of_interlaced_and_variable_rate_files_match_the_whole() {
         ),
         ("av1.mp4", " -c:v libaom-av1 -cpu-used 8 -g 15".to_owned()),
     ]);
+}
+
+/// Encodes 84 numbered frames as pairs of H.264 fields, which x264 cannot write. All macroblocks are
+/// uncompressed (ITU-T H.264, 7.3).
+fn field_coded() -> Vec<u8> {
+    let golomb = |value: u32| {
+        format!(
+            "{}{:b}",
+            "0".repeat((value + 1).ilog2() as usize),
+            value + 1
+        )
+    };
+    let aligned = |bits: String| format!("{bits}{}", "0".repeat(bits.len().wrapping_neg() % 8));
+    let mut stream = Vec::new();
+    let mut unit = |header: u8, bits: String| {
+        stream.extend([0, 0, 0, 1, header]);
+        for byte in aligned(bits + "1").as_bytes().chunks(8) {
+            let byte = byte.iter().fold(0, |sum, bit| sum << 1 | bit & 1);
+            if byte < 4 && stream.ends_with(&[0, 0]) {
+                stream.push(3);
+            }
+            stream.push(byte);
+        }
+    };
+    for (frame, bottom) in (0..84).flat_map(|frame| [(frame, 0), (frame, 1)]) {
+        let number = frame % 15;
+        let is_idr = number == 0 && bottom == 0;
+        if is_idr {
+            // Main profile, 8 by 2 pairs of macroblocks, and 50 fields per second.
+            let (size, timing) = (golomb(7) + &golomb(1), format!("{:032b}{:032b}", 1, 50));
+            let header = format!("{:08b}{:016b}111{}{}0", 77, 30, golomb(4), golomb(2));
+            unit(0x67, format!("{header}{size}0010100001{timing}10000"));
+            unit(0x68, "1100111000111000".to_owned());
+        }
+        let (id, marking) = if is_idr {
+            (golomb(frame), "00")
+        } else {
+            (String::new(), "0")
+        };
+        let order = 2 * number + bottom;
+        let mut bits = format!(
+            "1{}1{number:04b}1{bottom}{id}{order:08b}{marking}1",
+            golomb(7)
+        );
+        for block in 0..16 {
+            let luma = format!("{:08b}", 40 + 160 * (frame >> (block % 8) & 1));
+            bits = aligned(bits + &golomb(25)) + &luma.repeat(256) + &"10000000".repeat(128);
+        }
+        unit(if is_idr { 0x65 } else { 0x61 }, bits);
+    }
+    stream
+}
+
+#[test]
+fn ranges_of_field_coded_avchd_match_the_whole() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let stream = folder.path().join("fields.h264");
+    fs::write(&stream, field_coded()).expect("written");
+    let arguments = format!("-i {} -c copy -bsf:v setts=ts=N*1800", stream.display());
+    let found = check_ranges(&made(folder.path(), "fields.m2ts", &arguments));
+    assert_eq!(found.video.field_order, "tff");
+}
+
+#[test]
+fn a_long_transport_stream_keeps_its_exact_frame_rate() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let source = "-f lavfi -i color=s=16x16:r=25:d=600 -c:v mpeg2video";
+    let video = probe(&made(folder.path(), "in.ts", source))
+        .expect("readable")
+        .video;
+    let rate = (video.frame_rate.num(), video.frame_rate.den());
+    assert_eq!(
+        (rate, video.frames, video.random_access),
+        ((25, 1), 15_000, true)
+    );
 }
 
 #[test]

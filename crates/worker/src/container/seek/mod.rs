@@ -75,6 +75,8 @@ pub struct Window {
     pub format: Option<u64>,
     /// The requested audio tracks, with `None` for an irregular one.
     pub audio: Vec<Option<AudioPackets>>,
+    /// The duration of each of those tracks in a transport stream.
+    pub audio_ns: Vec<u64>,
     /// The payload of the audio in a transport stream, to which its packets refer.
     pub audio_bytes: Vec<u8>,
     /// See [`SeekIndex::skew_ns`].

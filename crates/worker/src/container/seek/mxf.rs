@@ -100,8 +100,8 @@ pub fn window(
 }
 
 impl PcmTrack {
-    /// Times the `elements` of this track. Returns `None` unless one follows each frame, with the
-    /// samples of that frame.
+    /// Times the `elements` of this track. Each belongs to the frame before it. Returns `None` if one
+    /// comes before the first frame.
     fn packets(
         self,
         elements: &[(usize, Range<u64>)],
@@ -117,25 +117,26 @@ impl PcmTrack {
         let mut packets = Vec::new();
         let mut start = nominal(first_frame)?;
         let mut correction = None;
-        for (frame, (frames_before, value)) in (first_frame..).zip(elements) {
+        for (frames_before, value) in elements {
+            let frame = first_frame + frames_before.checked_sub(1)? as u64;
             let size = u32::try_from(value.end - value.start).ok()?;
             let samples = size.checked_div(self.sample_bytes)?;
-            let error = nominal(frame)? - start;
-            // The last element can be shorter or longer.
-            if *frames_before != packets.len() + 1 || error.unsigned_abs() > DRIFT_MAX {
-                return None;
+            let due = nominal(frame)?;
+            let follows_gap = due.abs_diff(start) > DRIFT_MAX;
+            if follows_gap {
+                start = due;
             }
             // At NTSC rates, writers distribute the samples differently among five frames. They
             // agree where a frame starts exactly at a sample.
             if scaled(frame).is_multiple_of(num) {
-                correction.get_or_insert(error);
+                correction.get_or_insert(due - start);
             }
             packets.push(Packet {
                 start,
                 samples,
                 offset: value.start,
                 size: samples * self.sample_bytes,
-                follows_gap: false,
+                follows_gap,
             });
             start = start.checked_add(samples.into())?;
         }

@@ -144,8 +144,9 @@ pub(super) fn pes(payload: &[u8]) -> Option<(Option<i64>, &[u8])> {
     let (header, data) = rest.split_at_checked(usize::from(*length))?;
     let stamp = header.first_chunk::<5>().filter(|_| flags & 0x80 != 0);
     let pts = stamp.map(|stamp| {
-        let [a, b, c, d, e] = stamp.map(i64::from);
-        (a >> 1 & 7) << 30 | b << 22 | (c >> 1) << 15 | d << 7 | e >> 1
+        let bytes = stamp.map(i64::from);
+        let high = (bytes[0] >> 1 & 7) << 30 | bytes[1] << 22;
+        high | (bytes[2] >> 1) << 15 | bytes[3] << 7 | bytes[4] >> 1
     });
     Some((pts, data))
 }
@@ -242,6 +243,7 @@ impl Scanner {
 
     fn finish(mut self, end: u64) -> Option<Window> {
         self.end_pes(end)?;
+        self.window.audio_ns = self.audio.iter().map(AudioStream::duration_ns).collect();
         self.window.audio = self.audio.into_iter().map(AudioStream::finish).collect();
         Some(self.window)
     }

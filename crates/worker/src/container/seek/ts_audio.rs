@@ -35,6 +35,8 @@ pub(super) struct AudioStream {
     pts: Option<i64>,
     /// The first and last timestamp since [`Self::take_times`].
     times: Option<[i64; 2]>,
+    /// The timestamps of the first, the last but one and the last PES packet.
+    stamps: Option<[i64; 3]>,
     first: Option<Header>,
     packets: Vec<Packet>,
 }
@@ -56,6 +58,7 @@ impl AudioStream {
             pending: None,
             pts: None,
             times: None,
+            stamps: None,
             first: None,
             packets: Vec::new(),
         }
@@ -63,6 +66,13 @@ impl AudioStream {
 
     /// Adds a packet of this stream, and appends the frames that it completes to `payload`.
     pub(super) fn push(&mut self, packet: &ts::Packet<'_>, payload: &mut Vec<u8>) {
+        let start = packet.payload.filter(|_| packet.is_start);
+        if let Some((Some(pts), _)) = start.and_then(pes) {
+            self.stamps = Some(
+                self.stamps
+                    .map_or([pts; 3], |[first, _, last]| [first, last, pts]),
+            );
+        }
         if self.split(packet, payload).is_none() {
             self.parse = None;
         }
@@ -127,6 +137,16 @@ impl AudioStream {
     /// The timestamps of the first and the last frame since the previous call.
     pub(super) fn take_times(&mut self) -> impl Iterator<Item = i64> {
         self.times.take().into_iter().flatten()
+    }
+
+    /// The duration of the frames, or else an estimate from the timestamps.
+    pub(super) fn duration_ns(&self) -> u64 {
+        if let (Some(_), Some(first), Some(last)) = (self.parse, self.first, self.packets.last()) {
+            let samples = last.start.unsigned_abs() + u64::from(last.samples);
+            return samples.saturating_mul(1_000_000_000) / u64::from(first.rate);
+        }
+        let [first, previous, last] = self.stamps.unwrap_or_default();
+        ts::nanoseconds((2 * last - previous - first).max(0)).unsigned_abs()
     }
 
     pub(super) fn finish(self) -> Option<AudioPackets> {
