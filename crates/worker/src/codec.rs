@@ -57,7 +57,13 @@ const CODECS: &[VideoCodec] = &[
     codec("mjpeg", "jpegparse", "avdec_mjpeg", false),
     codec("jpeg2000", "jpeg2000parse", "avdec_jpeg2000", true),
     codec("png", "pngparse", "pngdec", false),
-    codec("dv", "", "avdec_dvvideo", true),
+    // mxfdemux marks DV frames as a system stream, which the decoder refuses.
+    codec(
+        "dv",
+        renamed!("video/x-dv,systemstream=false"),
+        "avdec_dvvideo",
+        true,
+    ),
     codec("ffv1", "", "avdec_ffv1", true),
     codec("huffyuv", "", "avdec_huffyuv", true),
     codec("lagarith", "", "avdec_lagarith", true),

@@ -77,6 +77,10 @@ fn track(stream: Option<&Stream>, indexed: Option<&Sound>) -> AudioTrack {
     });
     let codec = match (stream, indexed) {
         (None, Some(audio)) => audio.codec.to_lowercase(),
+        // dvdlpcmdec turns these samples into noise, so use a name that has no decoder.
+        _ if audio_name(container) == "private-ts-lpcm" && sample_bits(caps) != 16 => {
+            "private-ts-lpcm24".to_owned()
+        }
         // Use the container's codec name. The element that parses these streams also decodes them,
         // so the parsed caps would say PCM.
         (Some(stream), _) if stream.is_lpcm() => audio_name(container),

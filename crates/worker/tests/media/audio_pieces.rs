@@ -183,7 +183,7 @@ fn pieces_of_mxf_files_and_transport_streams_match_a_single_pass() {
         (
             "lpcm.m2ts",
             &usual,
-            "pcm_bluray -ac 2 -pes_payload_size 0",
+            "pcm_bluray -ac 2 -sample_fmt s16 -pes_payload_size 0",
             true,
         ),
         ("eac3.ts", &usual, "eac3", false),
@@ -210,6 +210,15 @@ fn pieces_of_a_transport_stream_are_in_sync_to_the_sample() {
     // A shift by one sample is an error of 0.057.
     let largest = largest(&errors[2..errors.len() - 2]);
     assert!(largest < 0.04, "{largest}");
+}
+
+#[test]
+fn lpcm_with_24_bits_in_avchd_is_skipped_instead_of_played_as_noise() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let audio = "-c:a pcm_bluray -ac 2 -sample_fmt s32 -pes_payload_size 0";
+    let arguments = format!("{VIDEO} {} {audio} -t 1", signal(TONES, 48_000, 1));
+    let found = probe(&made(folder.path(), "in.m2ts", &arguments)).expect("readable");
+    assert!(!worker::elements::is_audio_decodable(&found.audio[0].codec));
 }
 
 #[test]

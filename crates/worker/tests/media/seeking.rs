@@ -119,10 +119,7 @@ fn ranges_of_intra_frame_mxf_files_match_the_whole() {
             ",scale=256:128 -c:v dnxhd -profile:v dnxhr_lb -pix_fmt yuv422p".to_owned(),
         ),
         ("prores.mxf", " -c:v prores".to_owned()),
-        (
-            "jpeg2000.mxf",
-            " -c:v jpeg2000 -pix_fmt yuv422p10le".to_owned(),
-        ),
+        ("jpeg2000.mxf", " -c:v jpeg2000 -pix_fmt yuv422p".to_owned()),
         (
             "interlaced-dv.mxf",
             ",scale=720:576:flags=neighbor -c:v dvvideo".to_owned(),
