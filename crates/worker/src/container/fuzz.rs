@@ -9,6 +9,7 @@ use proptest::prelude::*;
 use protocol::media::timecode::{Counting, Timecode};
 use protocol::media::{FrameRange, FrameRate};
 
+use super::frame_header::Parser;
 use super::mp4::cut::Cut;
 use super::mp4::layout::Layout;
 use super::mp4::movie::{Kind, Movie};
@@ -16,7 +17,6 @@ use super::mp4::random_access::FrameIndex;
 use super::mp4::samples::{MAX_FRAMES, Presentation};
 use super::mp4::timed_text;
 use super::mp4::write::{Brand, FileLayout, Start};
-use super::pictures::Parser;
 use super::seek::{SeekIndex, Track, mxf, mxf_tables, ts};
 use super::timing::Timing;
 

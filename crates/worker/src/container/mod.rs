@@ -32,8 +32,8 @@ pub mod audio_clock;
 pub mod timing;
 
 pub mod coded_frames;
+pub mod frame_header;
 pub mod mp4;
-pub mod pictures;
 pub mod seek;
 
 #[cfg(test)]

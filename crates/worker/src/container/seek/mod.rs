@@ -16,9 +16,9 @@ use protocol::media::isobmff::Reader;
 use protocol::media::probe::Seeking;
 use protocol::media::{FrameRange, FrameRate};
 
+use super::frame_header::{Entry, FrameHeader};
 use super::mp4::audio_packets::Packet;
 use super::mp4::samples::{MAX_FRAMES, Sample};
-use super::pictures::{Entry, Picture};
 
 /// The version of the encoding of a [`SeekIndex`].
 const VERSION: u64 = 1;
@@ -94,9 +94,9 @@ pub struct AudioPackets {
 
 impl Window {
     /// Appends a frame; `None` if its format differs or there are too many.
-    fn push(&mut self, picture: &Picture, bytes: Range<u64>, time: i64) -> Option<()> {
+    fn push(&mut self, header: &FrameHeader, bytes: Range<u64>, time: i64) -> Option<()> {
         let differs = |format| *self.format.get_or_insert(format) != format;
-        if picture.format.is_some_and(differs) || self.samples.len() >= MAX_FRAMES {
+        if header.format.is_some_and(differs) || self.samples.len() >= MAX_FRAMES {
             return None;
         }
         self.samples.push(Sample {
@@ -105,9 +105,9 @@ impl Window {
             duration: 1,
             offset: bytes.start,
             size: u32::try_from(bytes.end - bytes.start).ok()?,
-            sync: picture.entry != Entry::No,
+            sync: header.entry != Entry::No,
         });
-        self.entries.push(picture.entry);
+        self.entries.push(header.entry);
         Some(())
     }
 

@@ -9,9 +9,9 @@ use std::ops::Range;
 use protocol::media::FrameRate;
 
 use super::{AudioPackets, Window, bytes, regular};
+use crate::container::frame_header::{self, FrameHeader, Parser};
 use crate::container::mp4::audio_packets::Packet;
 use crate::container::mxf_op_atom::{ESSENCE, packet};
-use crate::container::pictures::{self, Parser, Picture};
 
 /// The first bytes of every key.
 const LABEL: [u8; 4] = [0x06, 0x0e, 0x2b, 0x34];
@@ -46,15 +46,15 @@ pub(super) fn track_number(key: &[u8; 16]) -> Option<u32> {
 }
 
 /// Parses the headers of the frame in `value`.
-pub(super) fn picture(
+pub(super) fn frame_header(
     file: &mut (impl Read + Seek),
     value: &Range<u64>,
     parser: &mut Parser,
-) -> io::Result<Option<Picture>> {
+) -> io::Result<Option<FrameHeader>> {
     for length in HEAD_BYTES {
         let head = bytes(file, value.start..value.end.min(value.start + length))?;
-        if let Some(picture) = parser.parse(&head) {
-            return Ok(Some(picture).filter(|picture| !picture.is_second_field));
+        if let Some(header) = parser.parse(&head) {
+            return Ok(Some(header).filter(|header| !header.is_second_field));
         }
     }
     Ok(None)
@@ -79,16 +79,16 @@ pub fn window(
         regular!((key.starts_with(&LABEL) && value.end <= range.end).then_some(()));
         let number = track_number(&key);
         if number == Some(tracks.video_number) {
-            let picture = regular!(picture(file, &value, &mut parser)?);
-            regular!(window.push(&picture, value.clone(), 0));
-            orders.push(picture.order);
+            let header = regular!(frame_header(file, &value, &mut parser)?);
+            regular!(window.push(&header, value.clone(), 0));
+            orders.push(header.order);
             offsets.push(at);
         } else if let Some(track) = tracks.audio.iter().position(|it| Some(it.number) == number) {
             elements[track].push((orders.len(), value.clone()));
         }
         at = value.end;
     }
-    let times = regular!(pictures::times(&orders));
+    let times = regular!(frame_header::times(&orders));
     for (sample, time) in window.samples.iter_mut().zip(times) {
         sample.time = time;
     }

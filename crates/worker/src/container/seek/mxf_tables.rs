@@ -8,10 +8,10 @@ use protocol::media::isobmff::Reader;
 
 use super::mxf::{self, HEADER_MAX_BYTES, Tracks, track_number};
 use super::{Point, bytes, regular, spacing};
+use crate::container::frame_header::{Entry, Parser};
 use crate::container::mp4::random_access::FrameIndex;
 use crate::container::mxf::PARTITION;
 use crate::container::mxf_op_atom::{self, INDEX, INDEX_MAX_BYTES, PACKETS_MAX, Segment, packet};
-use crate::container::pictures::{Entry, Parser};
 
 /// The last but two bytes of the key of the random index pack, which lists the partitions.
 const RANDOM_INDEX: u8 = 0x11;
@@ -61,14 +61,14 @@ pub fn points(
             }
         };
         let mut parser = Parser::new(tracks.video_codec, None);
-        let picture = regular!(mxf::picture(file, &value, &mut parser)?);
-        let is_same = *first_format.get_or_insert(picture.format) == picture.format;
-        regular!((is_same && picture.entry != Entry::No).then_some(()));
+        let header = regular!(mxf::frame_header(file, &value, &mut parser)?);
+        let is_same = *first_format.get_or_insert(header.format) == header.format;
+        regular!((is_same && header.entry != Entry::No).then_some(()));
         points.push(Point {
             frame,
             offset: at,
             time_ns: 0,
-            is_closed: picture.entry == Entry::Closed,
+            is_closed: header.entry == Entry::Closed,
         });
     }
     let starts_at_zero = points.first().is_some_and(|point| point.frame == 0);

@@ -9,7 +9,7 @@ use std::ops::Range;
 
 use super::ts_audio::AudioStream;
 use super::{Window, regular};
-use crate::container::pictures::{Parser, Picture};
+use crate::container::frame_header::{FrameHeader, Parser};
 
 /// Size of a packet. AVCHD and Blu-ray put an arrival time of four bytes before each.
 const PACKET_BYTES: usize = 188;
@@ -167,7 +167,7 @@ struct Scanner {
 struct Pes {
     offset: u64,
     pts: Option<i64>,
-    picture: Option<Picture>,
+    header: Option<FrameHeader>,
     /// The length of the data at which it is parsed again.
     due_bytes: usize,
 }
@@ -190,15 +190,15 @@ impl Scanner {
             self.pes = Some(Pes {
                 offset,
                 pts,
-                picture: None,
+                header: None,
                 due_bytes: 128,
             });
         }
         let pes = self.pes.as_mut()?;
-        if pes.picture.is_none() {
+        if pes.header.is_none() {
             self.head.extend_from_slice(payload);
             if self.head.len() >= pes.due_bytes {
-                pes.picture = self.parser.parse(&self.head);
+                pes.header = self.parser.parse(&self.head);
                 pes.due_bytes *= 4;
             }
         }
@@ -222,8 +222,8 @@ impl Scanner {
         let Some(pes) = self.pes.take() else {
             return Some(());
         };
-        let picture = pes.picture.or_else(|| self.parser.parse(&self.head))?;
-        if picture.is_second_field {
+        let header = pes.header.or_else(|| self.parser.parse(&self.head))?;
+        if header.is_second_field {
             let frame = self.window.samples.last_mut()?;
             frame.size = u32::try_from(end - frame.offset).ok()?;
             return Some(());
@@ -238,7 +238,7 @@ impl Scanner {
             let skew_ns = nanoseconds(skew.unwrap_or(0).cast_signed()).unsigned_abs();
             self.window.skew_ns = self.window.skew_ns.max(skew_ns);
         }
-        self.window.push(&picture, pes.offset..end, pts)
+        self.window.push(&header, pes.offset..end, pts)
     }
 
     fn finish(mut self, end: u64) -> Option<Window> {

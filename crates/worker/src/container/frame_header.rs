@@ -4,7 +4,7 @@ use super::coded_frames::{self, Field, Fields, H264, Slice, unescape, units};
 
 /// The properties of a coded frame or field.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Picture {
+pub struct FrameHeader {
     pub entry: Entry,
     /// Whether no other frame refers to it or needs its headers.
     pub is_disposable: bool,
@@ -73,12 +73,12 @@ impl Parser {
 
     /// Parses the start of a frame. Returns `None` if `head` ends before the first slice header, or
     /// if the codec is not supported.
-    pub fn parse(&mut self, head: &[u8]) -> Option<Picture> {
+    pub fn parse(&mut self, head: &[u8]) -> Option<FrameHeader> {
         match self.codec.as_str() {
             "h264" => self.h264(head),
             "hevc" => self.hevc(head),
             "mpeg2" => self.mpeg2(head),
-            codec if INTRA_CODECS.contains(&codec) => Some(Picture {
+            codec if INTRA_CODECS.contains(&codec) => Some(FrameHeader {
                 entry: Entry::Closed,
                 is_disposable: true,
                 is_second_field: false,
@@ -89,7 +89,7 @@ impl Parser {
         }
     }
 
-    fn h264(&mut self, head: &[u8]) -> Option<Picture> {
+    fn h264(&mut self, head: &[u8]) -> Option<FrameHeader> {
         let (mut format, mut has_sps, mut has_pps) = (None, false, false);
         for unit in nal_units(head, self.length_bytes) {
             let (header, payload) = unit.split_first()?;
@@ -102,7 +102,7 @@ impl Parser {
                 kind @ (1 | 2 | 5) => {
                     let (is_idr, is_reference) = (kind == 5, header & 0x60 != 0);
                     let slice = self.h264.slice(&unescape(payload, 32), is_idr)?;
-                    return Some(Picture {
+                    return Some(FrameHeader {
                         entry: match (has_sps && has_pps && slice.is_intra, is_idr) {
                             (false, _) => Entry::No,
                             (true, false) => Entry::Open,
@@ -144,7 +144,7 @@ impl Parser {
     }
 
     /// The types of NAL units are those of ITU-T H.265, table 7-1.
-    fn hevc(&mut self, head: &[u8]) -> Option<Picture> {
+    fn hevc(&mut self, head: &[u8]) -> Option<FrameHeader> {
         let (mut format, mut has_sps, mut has_pps) = (None, false, false);
         for unit in nal_units(head, self.length_bytes) {
             let [first, second, payload] = *unit.first_chunk()?;
@@ -159,7 +159,7 @@ impl Parser {
                 kind @ 0..=21 => {
                     let is_top = (second & 7).checked_sub(1) == self.top_layer;
                     let is_first_slice = payload >> 7 == 1;
-                    return is_first_slice.then_some(Picture {
+                    return is_first_slice.then_some(FrameHeader {
                         entry: match (has_sps && has_pps, kind) {
                             (true, 19 | 20) => Entry::Closed,
                             (true, 21) => Entry::Open,
@@ -178,7 +178,7 @@ impl Parser {
     }
 
     /// The headers are those of ISO/IEC 13818-2, 6.2.
-    fn mpeg2(&mut self, head: &[u8]) -> Option<Picture> {
+    fn mpeg2(&mut self, head: &[u8]) -> Option<FrameHeader> {
         const INTRA: u8 = 1;
         const BIDIRECTIONAL: u8 = 3;
         let (mut format, mut kind, mut field) = (None, None, None);
@@ -195,7 +195,7 @@ impl Parser {
                 }
                 [0x01..=0xaf, ..] => {
                     let kind = kind?;
-                    return Some(Picture {
+                    return Some(FrameHeader {
                         entry: match (format.is_some() && kind == INTRA, is_closed) {
                             (false, _) => Entry::No,
                             (true, false) => Entry::Open,
@@ -259,8 +259,8 @@ mod tests {
     use super::*;
 
     fn is_disposable(codec: &str, record: Option<&[u8]>, frame: &[u8]) -> bool {
-        let picture = Parser::new(codec, record).parse(frame);
-        picture.expect("a frame").is_disposable
+        let header = Parser::new(codec, record).parse(frame);
+        header.expect("a frame").is_disposable
     }
 
     #[test]
