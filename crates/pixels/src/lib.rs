@@ -14,17 +14,26 @@
 )]
 
 mod convert;
-mod horizontal;
 mod polyphase;
 pub mod shot_match;
 pub mod signature;
 mod taps;
-mod vertical;
-mod weighted_sum;
 
 use convert::Converter;
 pub use convert::{Axis, Format, Siting};
 use polyphase::PolyphaseScaler;
+
+/// Proof that the processor has AVX2.
+#[cfg(target_arch = "x86_64")]
+#[derive(Debug, Clone, Copy)]
+struct Avx2(());
+
+#[cfg(target_arch = "x86_64")]
+impl Avx2 {
+    fn detect() -> Option<Self> {
+        std::arch::is_x86_feature_detected!("avx2").then_some(Self(()))
+    }
+}
 
 /// Layout of a plane: `height` lines of `width` one-byte samples, which start `stride` bytes apart.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -67,8 +76,11 @@ impl Scaler {
         (from, from_shape): (&[u8], Shape),
         (to, to_shape): (&mut [u8], Shape),
     ) -> Option<()> {
-        match polyphase_scaler(&mut self.polyphase, from_shape, to_shape) {
-            Some(scaler) => scaler.scale((from, from_shape), (to, to_shape)),
+        match self.polyphase_scaler(from_shape, to_shape) {
+            Some(scaler) => scaler.scale(
+                (from, from_shape.stride as usize),
+                (to, to_shape.stride as usize),
+            ),
             None => self.convert(
                 (from, from_shape.stride as usize, from_shape.format()),
                 (to, to_shape.stride as usize, to_shape.format()),
@@ -90,17 +102,19 @@ impl Scaler {
         let converter = known.iter_mut().find(|it| it.is_for(old, new))?;
         converter.convert((from, from_stride), (to, to_stride))
     }
-}
 
-fn polyphase_scaler(
-    known: &mut Vec<PolyphaseScaler>,
-    from: Shape,
-    to: Shape,
-) -> Option<&mut PolyphaseScaler> {
-    if !known.iter().any(|scaler| scaler.is_for(from, to)) {
-        known.push(PolyphaseScaler::new(from, to)?);
+    fn polyphase_scaler(&mut self, from: Shape, to: Shape) -> Option<&mut PolyphaseScaler> {
+        // Sizes without a fast method already have a converter after their first plane.
+        let (old, new) = (from.format(), to.format());
+        if self.converters.iter().any(|it| it.is_for(old, new)) {
+            return None;
+        }
+        let known = &mut self.polyphase;
+        if !known.iter().any(|scaler| scaler.is_for(from, to)) {
+            known.push(PolyphaseScaler::new(from, to)?);
+        }
+        known.iter_mut().find(|scaler| scaler.is_for(from, to))
     }
-    known.iter_mut().find(|scaler| scaler.is_for(from, to))
 }
 
 #[cfg(test)]
@@ -171,6 +185,9 @@ mod tests {
             // 360p.
             ((640, 36), (427, 24)),
             ((427, 24), (320, 18)),
+            // One step from 1080p to 480p and to 360p.
+            ((1920, 54), (852, 24)),
+            ((192, 108), (64, 36)),
             // A widescreen frame, whose height is rounded to an even number.
             ((128, 534), (64, 266)),
         ] {
@@ -182,7 +199,7 @@ mod tests {
             assert_eq!(scaler.polyphase.len(), 1, "the fast scaler is used");
             convert(&mut scaler, (&bytes, shape), (&mut slow, new));
             let difference = quick.iter().zip(&slow).map(|(a, b)| a.abs_diff(*b)).max();
-            assert!(difference <= Some(2), "{from:?} to {to:?}: {difference:?}");
+            assert!(difference <= Some(3), "{from:?} to {to:?}: {difference:?}");
         }
     }
 

@@ -1,34 +1,7 @@
 //! Pure: taps of the cubic filter that scales a row of samples.
 
-/// Maximum input samples per output sample, as needed for a ratio of 2:1.
-pub(super) const TAPS: usize = 8;
 /// Fractional bits of a weight.
 pub(super) const WEIGHT_BITS: i32 = 14;
-
-/// A filter tap: the position of an input sample, which can be outside the row, and its weight.
-#[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Tap {
-    pub(super) sample: i64,
-    pub(super) weight: i16,
-}
-
-/// The taps of output sample `at` for scaling `old` samples to `new`; `None` if there are too many.
-#[expect(clippy::cast_possible_truncation, reason = "small numbers")]
-pub(super) fn taps(at: u32, old: u32, new: u32) -> Option<[Tap; TAPS]> {
-    let ratio = f64::from(old) / f64::from(new);
-    let centre = (f64::from(at) + 0.5) * ratio - 0.5;
-    let (first, weights) = weights(centre, ratio);
-    let middle = Tap {
-        sample: centre as i64,
-        weight: 0,
-    };
-    let mut taps = [middle; TAPS];
-    let mut free = taps.iter_mut();
-    for (sample, weight) in (first..).zip(weights).filter(|(_, weight)| *weight != 0) {
-        *free.next()? = Tap { sample, weight };
-    }
-    Some(taps)
-}
 
 /// The first input sample, and the weights from there on, of a filter at `centre` that is stretched
 /// by `ratio`.

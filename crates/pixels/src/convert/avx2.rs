@@ -18,20 +18,13 @@ use safe_unaligned_simd::x86_64::{
 
 use super::portable::Portable;
 use super::{BLOCK, Converter, Kernels, LINE_BITS};
+use crate::Avx2;
 use crate::taps::WEIGHT_BITS;
 
 /// Samples in a vector.
 const LANES: usize = 16;
 
-/// Proof that the processor has AVX2.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Avx2(());
-
 impl Avx2 {
-    pub(super) fn detect() -> Option<Self> {
-        std::arch::is_x86_feature_detected!("avx2").then_some(Self(()))
-    }
-
     /// Runs `converter`, with its portable parts compiled for AVX2 too.
     pub(super) fn convert(
         self,

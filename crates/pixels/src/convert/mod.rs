@@ -130,7 +130,7 @@ impl Converter {
     /// if a buffer is too short.
     pub(super) fn convert(&mut self, from: (&[u8], usize), to: (&mut [u8], usize)) -> Option<()> {
         #[cfg(target_arch = "x86_64")]
-        if let Some(avx2) = avx2::Avx2::detect() {
+        if let Some(avx2) = crate::Avx2::detect() {
             return avx2.convert(self, from, to);
         }
         self.convert_with(portable::Portable, from, to)
