@@ -322,7 +322,7 @@ impl FrameStats {
     }
 }
 
-/// Encodes `frame` as an image of `resolution`.
+/// Encodes the I420 `frame` as an image of `resolution`.
 pub(crate) fn encode(
     frame: &gst::Sample,
     resolution: Resolution,
@@ -331,8 +331,9 @@ pub(crate) fn encode(
     // Scaling first leaves fewer pixels to convert.
     let description = Pipeline {
         text: format!(
-            "appsrc name={} format=time ! videoscale method=lanczos add-borders=false ! video/x-raw,width={},height={},pixel-aspect-ratio=1/1 ! videoconvert ! {} ! appsink name={} sync=false async=false",
+            "appsrc name={} format=time ! {} ! video/x-raw,width={},height={},pixel-aspect-ratio=1/1 ! videoconvert ! {} ! appsink name={} sync=false async=false",
             Pipeline::SOURCE,
+            Pipeline::SCALE,
             resolution.width,
             resolution.height,
             format.element(),
