@@ -4,6 +4,7 @@
 //! - `worker_bench ladder FILE`: a ladder with one small rendition
 //! - `worker_bench cells FILE`: the same ladder with its scrubbing thumbnails
 //! - `worker_bench full FILE`: the default ladder of a 16:9 video, with its scrubbing thumbnails
+//! - `worker_bench requested FILE`: the first GOP in 1080p, as for a viewer who is waiting for it
 //!
 //! The rendered files are kept if a third argument names an empty folder.
 
@@ -31,7 +32,7 @@ const SEGMENT_MS: u64 = 4000;
 fn main() -> anyhow::Result<()> {
     let mut arguments = std::env::args().skip(1);
     let (Some(what), Some(file)) = (arguments.next(), arguments.next()) else {
-        bail!("usage: worker_bench stills|ladder|cells|full FILE [FOLDER]");
+        bail!("usage: worker_bench stills|ladder|cells|full|requested FILE [FOLDER]");
     };
     let temporary = tempfile::tempdir()?;
     let folder = arguments.next();
@@ -81,7 +82,11 @@ fn task(what: &str, probe: &Probe) -> Task {
     }
     let rate = probe.video.frame_rate;
     let in_ms = |ms| u32::try_from(rate.frames_in_ms(ms)).unwrap_or(u32::MAX);
-    let first = if what == "full" { 0 } else { LADDER.len() - 1 };
+    let sizes = match what {
+        "full" => &LADDER[..],
+        "requested" => &LADDER[..1],
+        _ => &LADDER[LADDER.len() - 1..],
+    };
     let rendition = |&(width, height, video_kbps): &(u32, u32, u32)| Rendition {
         name: format!("{height}p"),
         resolution: Resolution { width, height },
@@ -89,9 +94,9 @@ fn task(what: &str, probe: &Probe) -> Task {
         skipped: Since(0),
         codec: Since::default(),
     };
-    let renditions = LADDER[first..].iter().map(rendition).collect();
+    let renditions = sizes.iter().map(rendition).collect();
     let gop_frames = in_ms(GOP_MS);
-    Task::Ladder(LadderTask {
+    let mut task = LadderTask {
         probe: probe.clone(),
         frames: FrameRange {
             start: 0,
@@ -108,7 +113,13 @@ fn task(what: &str, probe: &Probe) -> Task {
         cells: (what != "ladder").then(|| worker::thumbnails::sprites::pipeline::plan(probe)),
         by_index: false,
         urgency: Urgency::Background,
-    })
+    };
+    if what == "requested" {
+        task.frames.end = task.frames.end.min(gop_frames.into());
+        (task.cuts, task.keys) = (vec![0], vec![0]);
+        (task.cells, task.by_index, task.urgency) = (None, true, Urgency::Requested);
+    }
+    Task::Ladder(task)
 }
 
 /// Processor time of this process, in milliseconds.

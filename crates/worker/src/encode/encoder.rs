@@ -41,12 +41,24 @@ pub(crate) enum RateControl {
 /// the caps.
 ///
 /// IDR frames are inserted only where the worker requests them, at the same positions in every
-/// rendition.
-pub(crate) fn software(index: usize, rendition: &Rendition, keys: KeyframeInterval) -> String {
+/// rendition. Only x264 uses more than one of `threads`, which doesn't change its parameter sets.
+pub(crate) fn software(
+    index: usize,
+    rendition: &Rendition,
+    keys: KeyframeInterval,
+    threads: u16,
+) -> String {
     match *rendition.codec {
-        VideoCodec::H264 => x264(index, rendition, keys),
+        VideoCodec::H264 => x264(index, rendition, keys, threads),
         VideoCodec::Av1 => svt_av1(index, rendition, keys),
     }
+}
+
+/// The most threads with which x264 outputs a keyframe before the next one is requested, `frames`
+/// later. Each thread holds back one frame, and a request that comes earlier is lost.
+pub(crate) fn threads_max(frames: u64) -> u16 {
+    let spare = frames.saturating_sub((LOOK_AHEAD + ENCODER_DELAY + THREADED_DELAY).into());
+    u16::try_from(spare).unwrap_or(u16::MAX).max(1)
 }
 
 /// Like [`software`], for a hardware encoder and NV12 frames. If the encoder cannot follow keyframe
@@ -118,6 +130,8 @@ pub(crate) fn supports_size(size: Resolution) -> bool {
 /// Maximum look-ahead of the encoder, and the number of frames that it holds back in addition.
 pub(crate) const LOOK_AHEAD: u32 = 20;
 pub(crate) const ENCODER_DELAY: u32 = 8;
+/// Frames that x264 holds back for its look-ahead thread, which it has only with frame threads.
+const THREADED_DELAY: u32 = 4;
 /// Size limits in pixels: frames up to the first limit count as small, and frames above the second
 /// as large.
 const SMALL_PIXELS: u64 = 640 * 480;
@@ -161,7 +175,7 @@ pub(crate) fn at_fixed_rate(text: &str) -> String {
 ///
 /// IDR frames are inserted only where the worker requests them, at the same positions in every
 /// rendition, because `key-int-max` and `min-keyint` exceed the requested interval.
-fn x264(index: usize, rendition: &Rendition, keys: KeyframeInterval) -> String {
+fn x264(index: usize, rendition: &Rendition, keys: KeyframeInterval, threads: u16) -> String {
     let keyint_max = keys.max.saturating_mul(4).max(8);
     let keyint_min = keyint_max / 2 + 1;
     let size = size_class(rendition);
@@ -178,7 +192,7 @@ fn x264(index: usize, rendition: &Rendition, keys: KeyframeInterval) -> String {
         .max(keys.min.saturating_sub(ENCODER_DELAY))
         .clamp(1, LOOK_AHEAD);
     format!(
-        "x264enc name={}{RATE_CONTROL}{} bitrate={kbps} vbv-buf-capacity=2000 speed-preset=superfast threads=1 key-int-max={keyint_max} aud=false option-string=\"mbtree=1:rc-lookahead={ahead}:b-adapt=0:{bframes}:{search}:vbv-init=0.4:scenecut=0:aq-mode=2:aq-strength=0.7:deblock=1,1:deadzone-inter=16:deadzone-intra=11:dct-decimate=0:min-keyint={keyint_min}:open-gop=0\" ! video/x-h264,profile=high,stream-format=avc,alignment=au",
+        "x264enc name={}{RATE_CONTROL}{} bitrate={kbps} vbv-buf-capacity=2000 speed-preset=superfast threads={threads} key-int-max={keyint_max} aud=false option-string=\"mbtree=1:rc-lookahead={ahead}:b-adapt=0:{bframes}:{search}:vbv-init=0.4:scenecut=0:aq-mode=2:aq-strength=0.7:deblock=1,1:deadzone-inter=16:deadzone-intra=11:dct-decimate=0:min-keyint={keyint_min}:open-gop=0\" ! video/x-h264,profile=high,stream-format=avc,alignment=au",
         Pipeline::encoder(index),
         QUALITY[size],
     )

@@ -22,7 +22,7 @@ use super::elements::{
 use super::plan::{LadderPlan, fixed_interval, needs_colour_conversion};
 use crate::elements::{Error, entry, source, turned, upright, video_decoder};
 use crate::encode::encoder::{self, RateControl};
-use crate::ladder::pipeline::{self as software, KeyframeInterval, QUEUE};
+use crate::ladder::pipeline::{self as software, KeyframeInterval, QUEUE, Threads};
 use crate::pipeline::Pipeline;
 use crate::thumbnails::sprites::pipeline as sprites;
 use crate::video::colour;
@@ -76,7 +76,10 @@ pub(crate) fn describe(
                 };
                 convert + &encoder::hardware(hardware, index, rendition, keys, rate_control)
             }
-            None => encoder::software(index, rendition, keys.every(rendition.step())),
+            None => {
+                let keys = keys.every(rendition.step());
+                encoder::software(index, rendition, keys, Threads::of(task).encoder)
+            }
         };
         let tee = graph.tee(memory, step);
         let _ = write!(

@@ -115,7 +115,8 @@ impl Trial<'_> {
             Encoder::SvtAv1 => VideoCodec::Av1,
             _ => VideoCodec::H264,
         };
-        let elements = encoder::software(0, &rendition(codec), KeyframeInterval::fixed(GOP_FRAMES));
+        let elements =
+            encoder::software(0, &rendition(codec), KeyframeInterval::fixed(GOP_FRAMES), 1);
         let result = self.encode("I420", &elements, codec);
         let failed = |error: &String| crate::log(&format!("{element} failed its test: {error}"));
         result.inspect_err(failed).is_ok()

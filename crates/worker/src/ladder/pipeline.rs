@@ -15,7 +15,7 @@ use gst_video::VideoFormat;
 use protocol::gpu::{Gpu, Stages};
 use protocol::media::Rendition;
 use protocol::media::probe::{Probe, VideoTrack};
-use protocol::worker::LadderTask;
+use protocol::worker::{LadderTask, Urgency};
 
 use crate::elements::{Error, entry, reducing_decoder, source, turned, upright, video_decoder};
 use crate::encode::encoder::{self, ENCODER_DELAY, LOOK_AHEAD, RateControl};
@@ -34,7 +34,13 @@ pub struct KeyframeInterval {
 impl KeyframeInterval {
     /// The interval between the IDR frames of `task`.
     pub(crate) fn of(task: &LadderTask) -> Self {
-        if task.keys.is_empty() {
+        // On-demand tasks always list their keyframes. If those are regular, the encoder needs the
+        // settings of the regular pieces, so that the parameter sets are the same.
+        let is_on_demand = matches!(task.urgency, Urgency::Prefetch | Urgency::Requested);
+        let gop = u64::from(task.gop_frames.max(1));
+        let gops = task.frames.start / gop..task.frames.end.div_ceil(gop);
+        let regular = gops.map(|number| number * gop);
+        if task.keys.is_empty() || (is_on_demand && task.keys.iter().copied().eq(regular)) {
             Self::fixed(task.gop_frames)
         } else {
             Self::between(&task.keys, task.frames.end, task.gop_frames)
@@ -78,6 +84,55 @@ impl KeyframeInterval {
     }
 }
 
+/// Number of threads of the software decoder, and of each software encoder.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Threads {
+    decoder: u16,
+    pub(crate) encoder: u16,
+}
+
+impl Threads {
+    pub(crate) fn of(task: &LadderTask) -> Self {
+        let mut threads = Self::new(task.threads, task.urgency);
+        if let Some(frames) = shortest_followed_gop(task) {
+            threads.encoder = threads.encoder.min(encoder::threads_max(frames));
+        }
+        threads
+    }
+
+    /// Frame threads often wait for each other's reference frames, so it takes three to keep two
+    /// cores busy. The decoder must never have only one, because libav 5.1 then outputs garbage
+    /// when H.264 decoding starts at a non-IDR keyframe.
+    fn new(cores: u16, urgency: Urgency) -> Self {
+        if urgency == Urgency::Requested {
+            // A single GOP has too few frames for more threads.
+            let all = cores.saturating_add(cores / 2).clamp(1, 8);
+            Self {
+                decoder: all.max(3),
+                encoder: all,
+            }
+        } else {
+            // Decoding is about a third of the work. The renditions are encoded in parallel, and
+            // x264 is most efficient with one thread.
+            Self {
+                decoder: (cores / 3).clamp(3, 16),
+                encoder: 1,
+            }
+        }
+    }
+}
+
+/// The number of encoded frames in the shortest GOP of `task` that another one follows.
+fn shortest_followed_gop(task: &LadderTask) -> Option<u64> {
+    let frames = if task.keys.is_empty() {
+        task.gop_frames.into()
+    } else {
+        task.keys.windows(2).map(|pair| pair[1] - pair[0]).min()?
+    };
+    let step = task.renditions.iter().map(Rendition::step).max()?;
+    Some(frames / u64::from(step))
+}
+
 /// Four frames are enough for the encoders to run in parallel. x264 buffers its own look-ahead, and
 /// the branches never join again, so they cannot deadlock.
 pub(crate) const QUEUE: &str = "queue max-size-buffers=4 max-size-bytes=0 max-size-time=0";
@@ -101,7 +156,7 @@ pub(crate) fn of(
         return gpu::ladder::describe(task, ladder, &plan, rate_control);
     }
     let (renditions, keys) = (&task.renditions, KeyframeInterval::of(task));
-    let mut pipeline = in_software(&task.probe, ladder, renditions, keys, task.threads)?;
+    let mut pipeline = in_software(&task.probe, ladder, renditions, keys, Threads::of(task))?;
     if let Some(cells) = &task.cells {
         pipeline.text += &sprites::branch(renditions.len(), cells);
     }
@@ -114,12 +169,11 @@ fn in_software(
     ladder: &[Rendition],
     renditions: &[Rendition],
     keys: KeyframeInterval,
-    threads: u16,
+    threads: Threads,
 ) -> Result<Pipeline, Error> {
     let top = ladder.first().ok_or(Error::NoRenditions)?;
     let video = &probe.video;
     source(&probe.container)?;
-    let threads = decoder_threads(threads);
     let is_cropped = !crop_to_even(video, top).is_empty();
     let (decoder, before_gate, after_gate) = if converts_while_scaling(video) && !is_cropped {
         let format = if needs_tone_mapping(video) {
@@ -127,10 +181,10 @@ fn in_software(
         } else {
             VideoFormat::I420
         };
-        let decoder = reducing_decoder(video, top.resolution, format, threads)?;
+        let decoder = reducing_decoder(video, top.resolution, format, threads.decoder)?;
         (decoder, tag(video), convert_to_top(video, top, format))
     } else {
-        let decoder = video_decoder(&video.codec, threads)?;
+        let decoder = video_decoder(&video.codec, threads.decoder)?;
         (decoder, normalise(video), to_top(video, top))
     };
     let mut text = format!(
@@ -155,7 +209,12 @@ fn in_software(
             text,
             "tee name=tee{index} tee{index}. ! {QUEUE} ! {}{} ! appsink name={} sync=false async=false max-buffers=8",
             fewer_frames(index, rendition, video),
-            encoder::software(index, rendition, keys.every(rendition.step())),
+            encoder::software(
+                index,
+                rendition,
+                keys.every(rendition.step()),
+                threads.encoder
+            ),
             Pipeline::sink(index),
         );
     }
@@ -335,18 +394,11 @@ pub(crate) fn scale(rendition: &Rendition, is_8_bit: bool) -> String {
     )
 }
 
-/// Number of decoder threads. Decoding is about a third of the work. The minimum is two, because
-/// without frame threading libav 5.1 outputs garbage when H.264 decoding starts at a non-IDR
-/// keyframe.
-fn decoder_threads(threads: u16) -> u16 {
-    (threads / 3).clamp(2, 16)
-}
-
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
     use protocol::cluster::format_level::Since;
-    use protocol::media::Resolution;
+    use protocol::media::{FrameRange, Resolution};
     use testkit::probe::ProbeBuilder;
 
     pub(crate) fn probe() -> Probe {
@@ -367,6 +419,7 @@ pub(crate) mod tests {
 
     fn text(probe: &Probe, renditions: &[Rendition], threads: u16) -> String {
         let keys = KeyframeInterval::fixed(60);
+        let threads = Threads::new(threads, Urgency::Background);
         in_software(probe, renditions, renditions, keys, threads)
             .expect("offered")
             .text
@@ -386,7 +439,7 @@ pub(crate) mod tests {
         };
         let expected = format!(
             "queue name=entry max-size-buffers=0 max-size-bytes=8388608 max-size-time=0 ! \
-             h264parse ! avdec_h264 max-threads=2 output-corrupt=true ! \
+             h264parse ! avdec_h264 max-threads=3 output-corrupt=true ! \
              identity name=decoded silent=true ! \
              capssetter caps=\"video/x-raw,framerate=30000/1001,colorimetry=(string)2:3:5:1\" ! videoconvert ! {caps} ! \
              identity name=gate silent=true ! \
@@ -421,7 +474,8 @@ pub(crate) mod tests {
             rendition("360p", 640, 360, 800),
         ];
         let keys = KeyframeInterval::fixed(60);
-        let part = in_software(&probe(), &ladder, &ladder[2..], keys, 2);
+        let threads = Threads::new(2, Urgency::Opening);
+        let part = in_software(&probe(), &ladder, &ladder[2..], keys, threads);
         let text = part.expect("offered").text;
         let steps = ["height=1080", "height=720", "height=360", "name=encoder0"];
         let places: Vec<_> = steps.iter().map(|step| text.find(step)).collect();
@@ -563,7 +617,36 @@ pub(crate) mod tests {
         ];
         let text = text(&probe(), &renditions, 16);
         assert!(text.contains("avdec_h264 max-threads=5"), "{text}");
-        // With more than one thread, x264enc puts forced IDR frames in the wrong positions.
         assert_eq!(text.matches("threads=1 key-int").count(), 3, "{text}");
+    }
+
+    #[test]
+    fn an_on_demand_task_has_the_regular_interval_only_if_all_its_gops_do() {
+        let interval = |end, keys: &[u64]| {
+            KeyframeInterval::of(&LadderTask {
+                probe: probe(),
+                frames: FrameRange { start: 60, end },
+                renditions: Vec::new(),
+                kept: None,
+                cuts: vec![60],
+                first_segment: 1,
+                keys: keys.to_vec(),
+                gop_frames: 60,
+                segment_frames: 180,
+                threads: 2,
+                cells: None,
+                by_index: true,
+                urgency: Urgency::Prefetch,
+            })
+        };
+        assert_eq!(interval(130, &[60, 120]), KeyframeInterval::fixed(60));
+        assert_eq!(interval(310, &[60]), KeyframeInterval { min: 28, max: 250 });
+    }
+
+    #[test]
+    fn a_requested_task_encodes_on_all_cores() {
+        let threads = [1, 2, 4, u16::MAX].map(|cores| Threads::new(cores, Urgency::Requested));
+        let threads = threads.map(|threads| (threads.decoder, threads.encoder));
+        assert_eq!(threads, [(3, 1), (3, 3), (6, 6), (8, 8)]);
     }
 }

@@ -14,5 +14,6 @@ mod numbered;
 mod probe;
 mod pull;
 mod render;
+mod requested;
 mod seeking;
 mod subclips;
