@@ -3,7 +3,8 @@
 //
 //   node bench/scripts/render.mjs PROGRAM CLIP [--sources NAME,NAME] [--rounds 3] [--no-floor] [--no-quality]
 //
-// The sources are h264, prores and hevc, and h264-60, prores-60 and hevc-60, which last 60 s.
+// The sources are h264, prores and hevc, and h264-60, prores-60 and hevc-60, which last 60 s. The H.264 sources
+// get a second row for `render.lazy = "always"`, which renders only the smallest rendition in advance.
 //
 // @setup bench footage
 // @build release
@@ -19,7 +20,7 @@ import { TestNode } from "../../tests/support/node.mjs";
 import { run, temporaryFolder } from "../../tests/support/process.mjs";
 import { median, sum } from "../../tests/support/statistics.mjs";
 import { SOURCES, sourceFile } from "../support/render-sources.mjs";
-import { floor, RENDITIONS, render } from "../support/tuned-ffmpeg.mjs";
+import { floor, lazyFloor, RENDITIONS, render } from "../support/tuned-ffmpeg.mjs";
 
 /** The source that should be ready within `TARGET_SECONDS`. */
 const TIMED_SOURCE = "h264-60";
@@ -39,18 +40,21 @@ const ffprobe = async (file, entries) => {
   return JSON.parse((await run("ffprobe", words)).stdout);
 };
 
-/** Uploads `source` to a new node with the setting `keep_top`. Returns the time, and the renditions as `files`. */
-async function reelmesh(source, keepTop) {
-  const node = await TestNode.create(program, "bench", { settings: `[render]\nkeep_top = "${keepTop}"` });
+/** Uploads `source` to a new node with these `render` settings. Returns the time, and `files` by rendition name. */
+async function reelmesh(source, { keepTop = "never", isLazy = false } = {}) {
+  const settings = `[render]\nkeep_top = "${keepTop}"${isLazy ? '\nlazy = "always"' : ""}`;
+  const node = await TestNode.create(program, "bench", { settings });
   await node.start();
   await node.encoders();
   const start = performance.now();
   await run(program, ["upload", "--json", "--wait", "--to", node.url, source]);
   const wall = (performance.now() - start) / 1000;
   const [video] = (await fetchJson(`${node.url}/api/v1/videos`)).items;
-  const files = RENDITIONS.map(({ name }) => join(folder, `${keepTop}-${name}.mp4`));
-  for (const [at, { name }] of RENDITIONS.entries())
-    await downloadRendition(new URL(video.hls_url, node.url), name, files[at]);
+  const files = {};
+  for (const { name } of isLazy ? RENDITIONS.slice(-1) : RENDITIONS) {
+    files[name] = join(folder, `${isLazy ? "lazy" : keepTop}-${name}.mp4`);
+    await downloadRendition(new URL(video.hls_url, node.url), name, files[name]);
+  }
   await node.remove();
   return { wall, files, isCopied: video.renditions[0].copy };
 }
@@ -58,15 +62,17 @@ async function reelmesh(source, keepTop) {
 /** Measures each program once per round. The order alternates, because the speed of a machine drifts. */
 async function measure(name, source) {
   const programs = [
-    ["ours", () => reelmesh(source, "never")],
+    ["ours", () => reelmesh(source)],
     ["ffmpeg", () => render(source, join(folder, name))],
   ];
-  if (name === TIMED_SOURCE) programs.push(["copied", () => reelmesh(source, "auto")]);
+  if (name === TIMED_SOURCE) programs.push(["copied", () => reelmesh(source, { keepTop: "auto" })]);
+  if (SOURCES[name].lazyTarget) programs.push(["lazy", () => reelmesh(source, { isLazy: true })]);
   const rounds = [];
   while (rounds.length < options.rounds) {
     const round = {};
     for (const [key, start] of rounds.length % 2 ? programs.toReversed() : programs) round[key] = await start();
     if (!options["no-floor"]) round.floor = await floor(source, round.ffmpeg);
+    if (!options["no-floor"] && round.lazy) round.lazyFloor = await lazyFloor(source);
     rounds.push(round);
     const [ours, ffmpeg] = [round.ours.wall.toFixed(1), round.ffmpeg.wall.toFixed(1)];
     console.log(`${name}, round ${rounds.length}: Reelmesh ${ours} s, ffmpeg ${ffmpeg} s`);
@@ -110,19 +116,27 @@ for (const [name, source] of sources) {
   const rounds = await measure(name, source);
   const time = (key) => `${median(rounds.map((round) => round[key].wall)).toFixed(1)} s`;
   const ratio = (of) => median(rounds.map((round) => of(round) / round.ffmpeg.wall)).toFixed(2);
-  const ratios = [ratio(({ ours }) => ours.wall), options["no-floor"] ? "" : ratio((round) => round.floor)];
-  times.push([title, time("ours"), time("ffmpeg"), ...ratios, SOURCES[name].target.toFixed(2)]);
-  const { ours, ffmpeg, copied } = rounds.at(-1);
+  const row = (label, key, floorKey, target) => {
+    const ratios = [ratio((round) => round[key].wall), options["no-floor"] ? "" : ratio((round) => round[floorKey])];
+    return [label, time(key), time("ffmpeg"), ...ratios, target.toFixed(2)];
+  };
+  const { ours, ffmpeg, copied, lazy } = rounds.at(-1);
+  const lazyTitle = `${title}, lazy`;
+  times.push(row(title, "ours", "floor", SOURCES[name].target));
+  if (lazy) times.push(row(lazyTitle, "lazy", "lazyFloor", SOURCES[name].lazyTarget));
   if (copied) {
     const top = copied.isCopied ? "the source as the top rendition" : "the default settings, which did not copy it";
     notes.push(`${title}: ${time("ours")}, or ${time("copied")} with ${top}. Target: under ${TARGET_SECONDS} s.`);
   }
   if (options["no-quality"]) continue;
-  for (const [at, rendition] of RENDITIONS.entries()) {
-    const files = [ours.files[at], ffmpeg.files[at]];
+  const compare = async (label, rendered, at) => {
+    const rendition = RENDITIONS[at];
+    const files = [rendered.files[rendition.name], ffmpeg.files[at]];
     const rates = await Promise.all(files.map((file) => kbps(file, seconds)));
-    qualities.push([title, rendition.name, ...(await ssim(source, rendition.size, files)), ...rates]);
-  }
+    qualities.push([label, rendition.name, ...(await ssim(source, rendition.size, files)), ...rates]);
+  };
+  for (const at of RENDITIONS.keys()) await compare(title, ours, at);
+  if (lazy) await compare(lazyTitle, lazy, RENDITIONS.length - 1);
 }
 
 printTable(["Source", "Reelmesh", "Tuned ffmpeg", "Ratio", "Floor", "Target"], times);

@@ -18,8 +18,11 @@ const repeated = (name) => async (clip) => [
 const X264 = "-c:v libx264 -preset veryfast -b:v 14M -maxrate 20M -bufsize 28M -g 60 -bf 2";
 const X265 = "-c:v libx265 -preset ultrafast -b:v 50M -x265-params keyint=60:open-gop=0:log-level=error -tag:v hvc1";
 
-/** `target` is the highest acceptable ratio to ffmpeg's time, and `make` returns ffmpeg's arguments. */
-const H264 = { title: "H.264 1080p30, 14 Mbit/s", target: 0.98, extension: "mp4" };
+/**
+ * `target` is the highest acceptable ratio to ffmpeg's time, and `lazyTarget` the same with `render.lazy = "always"`.
+ * `make` returns ffmpeg's arguments.
+ */
+const H264 = { title: "H.264 1080p30, 14 Mbit/s", target: 0.98, lazyTarget: 0.25, extension: "mp4" };
 const PRORES = { title: "ProRes 422 2160p30", target: 0.7, extension: "mov" };
 const HEVC = { title: "HEVC 10-bit 2160p30, 50 Mbit/s", target: 0.92, extension: "mp4" };
 

@@ -35,6 +35,12 @@ async function timed(source, outputs) {
   return { wall: (performance.now() - start) / 1000, cpu: Number(user) + Number(system) };
 }
 
+// ffmpeg chooses the number of threads. With one per encoder, as in Reelmesh, version 5.1 would leave cores idle.
+const encoder = ({ crf, maxKbps, x264 }) => [
+  ...`-c:v libx264 -preset superfast -profile:v high -crf ${crf} -g ${GOP_FRAMES}`.split(" "),
+  ...`-maxrate ${maxKbps}k -bufsize ${2 * maxKbps}k -x264-params ${X264}:${x264}`.split(" "),
+];
+
 /** Renders `source` as HLS into `folder`. Returns the times, and the playlist of each rendition as `files`. */
 export async function render(source, folder) {
   const playlist = (name) => {
@@ -42,12 +48,7 @@ export async function render(source, folder) {
     return join(folder, name, "media.m3u8");
   };
   const files = RENDITIONS.map(({ name }) => playlist(name));
-  // ffmpeg chooses the number of threads. With one per encoder, as in Reelmesh, version 5.1 would leave cores idle.
-  const videos = RENDITIONS.flatMap(({ crf, maxKbps, x264 }, at) => [
-    ...`-map [v${at}] -c:v libx264 -preset superfast -profile:v high -crf ${crf} -g ${GOP_FRAMES}`.split(" "),
-    ...`-maxrate ${maxKbps}k -bufsize ${2 * maxKbps}k -x264-params ${X264}:${x264}`.split(" "),
-    ...[...HLS, files[at]],
-  ]);
+  const videos = RENDITIONS.flatMap((rendition, at) => ["-map", `[v${at}]`, ...encoder(rendition), ...HLS, files[at]]);
   const times = await timed(source, ["-filter_complex", CASCADE, ...videos, ...AUDIO, ...HLS, playlist("audio")]);
   return { ...times, files };
 }
@@ -61,4 +62,14 @@ export async function floor(source, rendered) {
   const videos = RENDITIONS.flatMap((_, at) => ["-map", `[v${at}]`, ...DISCARD]);
   const scaled = await timed(source, ["-filter_complex", CASCADE, ...videos, ...AUDIO, ...DISCARD]);
   return (decoded.cpu + rendered.cpu - scaled.cpu) / availableParallelism();
+}
+
+/** Like `floor`, for the smallest rendition alone. */
+export async function lazyFloor(source) {
+  const smallest = RENDITIONS.at(-1);
+  const scale = ["-map", "0:v", "-vf", `scale=${smallest.size},format=yuv420p`];
+  const decoded = await timed(source, ["-map", "0:v", ...DISCARD]);
+  const scaled = await timed(source, [...scale, ...DISCARD]);
+  const encoded = await timed(source, [...scale, ...encoder(smallest), ...DISCARD]);
+  return (decoded.cpu + encoded.cpu - scaled.cpu) / availableParallelism();
 }
