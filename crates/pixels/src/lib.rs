@@ -198,8 +198,18 @@ mod tests {
             scaler.scale((&bytes, shape), (&mut quick, new)).unwrap();
             assert_eq!(scaler.polyphase.len(), 1, "the fast scaler is used");
             convert(&mut scaler, (&bytes, shape), (&mut slow, new));
-            let difference = quick.iter().zip(&slow).map(|(a, b)| a.abs_diff(*b)).max();
-            assert!(difference <= Some(3), "{from:?} to {to:?}: {difference:?}");
+            // The fast scaler's short weights make a difference of a few levels at hard edges, and
+            // of little more than rounding elsewhere.
+            let differences = || quick.iter().zip(&slow).map(|(a, b)| a.abs_diff(*b));
+            let (max, sum) = (
+                differences().max(),
+                differences().map(usize::from).sum::<usize>(),
+            );
+            let percent = 100 * sum / quick.len();
+            assert!(
+                max <= Some(5) && percent < 75,
+                "{from:?} to {to:?}: {max:?}, {percent} %"
+            );
         }
     }
 

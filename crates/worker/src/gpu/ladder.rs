@@ -64,22 +64,19 @@ pub(crate) fn describe(
             None => Memory::System,
         };
         let mut keys = KeyframeInterval::of(task);
-        let encoder = match hardware {
-            Some(hardware) => {
-                if let Some(interval) = fixed_interval(task) {
-                    keys = KeyframeInterval::fixed(interval);
-                }
-                let keys = keys.every(rendition.step());
-                let convert = match memory {
-                    Memory::Gpu => String::new(),
-                    Memory::System => format!("{} ! ", convert(NV12, scaler)),
-                };
-                convert + &encoder::hardware(hardware, index, rendition, keys, rate_control)
+        let encoder = if let Some(hardware) = hardware {
+            if let Some(interval) = fixed_interval(task) {
+                keys = KeyframeInterval::fixed(interval);
             }
-            None => {
-                let keys = keys.every(rendition.step());
-                encoder::software(index, rendition, keys, Threads::of(task).encoder)
-            }
+            let keys = keys.every(rendition.step());
+            let convert = match memory {
+                Memory::Gpu => String::new(),
+                Memory::System => format!("{} ! ", convert(NV12, scaler)),
+            };
+            convert + &encoder::hardware(hardware, index, rendition, keys, rate_control)
+        } else {
+            let keys = keys.every(rendition.step());
+            encoder::software(index, rendition, keys, Threads::of(task).encoder)
         };
         let tee = graph.tee(memory, step);
         let _ = write!(
