@@ -2,8 +2,10 @@
 // same file: wall time, CPU time, memory, size, and SSIM against the original.
 //
 //   node bench/scripts/edit.mjs PROGRAM CLIP [LONG_GOP_CLIP] [--only proxies,subclips,stills]
+//     [--sources h264,prores,hevc] [--presets NAME,NAME] [--rounds 3] [--no-quality]
 //
-// PROGRAM is target/release/reelmesh; target/release/examples/worker_bench must be next to it.
+// PROGRAM is target/release/reelmesh. The stills also need target/release/examples/worker_bench next to it.
+// `--sources` and `--presets` select the edit proxies. The sources are those of `render.mjs`, so two of them are 4K.
 //
 // @setup bench footage
 // @build bench
@@ -18,11 +20,33 @@ import { TestNode } from "../../tests/support/node.mjs";
 import { run } from "../../tests/support/process.mjs";
 import { median } from "../../tests/support/statistics.mjs";
 import { pause } from "../../tests/support/wait.mjs";
+import { SOURCES, sourceFile } from "../support/render-sources.mjs";
 
-const usage = "edit.mjs PROGRAM CLIP [LONG_GOP_CLIP] [--only proxies,subclips,stills]";
-const [{ only }, program, clip, longGop = clip] = readArguments(usage, { only: "proxies,subclips,stills" });
+/** For each preset, the ffmpeg options that write the same codec. */
+const PRESETS = {
+  "prores-proxy": "-c:v prores_ks -profile:v proxy -pix_fmt yuv422p10le",
+  "prores-lt": "-c:v prores_ks -profile:v lt -pix_fmt yuv422p10le",
+  "dnxhr-lb": "-c:v dnxhd -profile:v dnxhr_lb -pix_fmt yuv422p",
+  "h264-intra": "-c:v libx264 -preset ultrafast -crf 20 -g 1 -pix_fmt yuv420p",
+};
+/** The highest acceptable ratio of an edit proxy's time to ffmpeg's. */
+const PROXY_TARGET = 0.9;
 const TICKS = 100;
-const RUNS = Number(process.env.RUNS ?? 3);
+
+const [options, program, clip, longGop = clip] = readArguments("edit.mjs PROGRAM CLIP [LONG_GOP_CLIP] [OPTIONS]", {
+  only: "proxies,subclips,stills",
+  sources: "h264,prores,hevc",
+  presets: Object.keys(PRESETS).join(),
+  rounds: Number(process.env.RUNS ?? 3),
+  "no-quality": false,
+});
+const { only, rounds } = options;
+const [sources, presets] = Object.entries({ sources: SOURCES, presets: PRESETS }).map(([option, known]) => {
+  const names = options[option].split(",");
+  if (names.every((name) => Object.hasOwn(known, name))) return names;
+  console.error(`--${option} must be a list of: ${Object.keys(known).join(", ")}`);
+  process.exit(2);
+});
 
 const stat = (pid) => readFileSync(`/proc/${pid}/stat`, "latin1").split(") ")[1].split(" ");
 /** CPU seconds of a process and of its finished children. */
@@ -78,7 +102,7 @@ const ffmpeg = (output, ...args) =>
 /** For each of `jobs`, which take turns, the median of several runs with all their times. */
 const inTurns = async (...jobs) => {
   const all = jobs.map(() => []);
-  for (let n = 0; n < RUNS; n += 1) for (const [number, job] of jobs.entries()) all[number].push(await job(n));
+  for (let n = 0; n < rounds; n += 1) for (const [number, job] of jobs.entries()) all[number].push(await job(n));
   return all.map((results) => {
     const walls = results.map(({ wall }) => wall.toFixed(3)).join(", ");
     return { ...median(results, ({ wall }) => wall), walls };
@@ -88,7 +112,7 @@ const several = async (job) => (await inTurns(job))[0];
 
 const show = async (name, { file, wall, cpu, memory, walls }, source, first) => {
   const size = (statSync(file).size / (1 << 20)).toFixed(1);
-  const quality = source ? `  SSIM ${(await ssim(file, source, first)).toFixed(5)}` : "";
+  const quality = source && !options["no-quality"] ? `  SSIM ${(await ssim(file, source, first)).toFixed(5)}` : "";
   console.log(
     `  ${name.padEnd(42)} ${wall.toFixed(3).padStart(7)} s wall ${cpu.toFixed(2).padStart(6)} s processor ` +
       `${memory.toFixed(0).padStart(5)} MiB memory ${size.padStart(6)} MiB${quality}${walls ? `  (${walls})` : ""}`,
@@ -98,7 +122,9 @@ const show = async (name, { file, wall, cpu, memory, walls }, source, first) => 
 const ratio = (name, ours, theirs, most) =>
   console.log(`  ${name.padEnd(42)} ${(ours / theirs).toFixed(3)} of ffmpeg's wall time${most ? `, at most ${most}` : ""}`);
 
-const node = await TestNode.create(program, "bench");
+// Edit proxies don't use the renditions, so a small one saves time after each upload.
+const settings = only.includes("subclips") ? "" : "[render]\nladder = [{ height = 360, video_kbps = 800 }]";
+const node = await TestNode.create(program, "bench", { settings });
 const { url, folder: work } = node;
 const json = (path, body) => {
   const headers = { "content-type": "application/json" };
@@ -115,7 +141,7 @@ const made = async (name, ask, path) => {
       await pause(Math.max(2, (performance.now() - start) / 50));
       thing = await json(`/${path}/${thing.id}`);
     }
-    return { id: thing.id };
+    return { id: thing.id, resolution: thing.resolution };
   });
   const file = join(work, name);
   const bytes = await (await fetch(`${url}/api/v1/${path}/${result.id}/download`)).arrayBuffer();
@@ -130,24 +156,24 @@ const upload = async (file) => {
 };
 
 const proxies = async (video, source) => {
-  const size = `scale=${video.width / 2}:${video.height / 2}:flags=lanczos`;
-  const theirs = {
-    "prores-proxy": ["-c:v", "prores_ks", "-profile:v", "proxy", "-pix_fmt", "yuv422p10le", "-c:a", "pcm_s16le"],
-    "prores-lt": ["-c:v", "prores_ks", "-profile:v", "lt", "-pix_fmt", "yuv422p10le", "-c:a", "pcm_s16le"],
-    "dnxhr-lb": ["-c:v", "dnxhd", "-profile:v", "dnxhr_lb", "-pix_fmt", "yuv422p", "-c:a", "pcm_s16le"],
-    "h264-intra": ["-c:v", "libx264", "-preset", "ultrafast", "-crf", "20", "-g", "1", "-pix_fmt", "yuv420p", "-c:a", "pcm_s16le"],
-  };
-  for (const [preset, args] of Object.entries(theirs)) {
+  for (const preset of presets) {
+    let size;
     const ours = async () => {
       const ask = () => json(`/videos/${video.id}/proxies`, { preset });
       const result = await made(`${preset}.mov`, ask, "proxies");
       // Otherwise the next round would get the same one.
       await fetch(`${url}/api/v1/proxies/${result.id}`, { method: "DELETE" });
+      size = result.resolution;
       return result;
     };
-    const other = () => ffmpeg(join(work, `ffmpeg-${preset}.mov`), "-i", source, "-fps_mode", "passthrough", "-vf", size, ...args);
+    const other = () => {
+      const scale = `-fps_mode passthrough -vf scale=${size.width}:${size.height}:flags=lanczos`;
+      const args = `${scale} ${PRESETS[preset]} -c:a pcm_s16le`.split(" ");
+      return ffmpeg(join(work, `ffmpeg-${preset}.mov`), "-i", source, ...args);
+    };
     const [one, two] = await inTurns(ours, other);
-    ratio(preset, await show(`proxy ${preset}, proof included`, one, source), await show(`ffmpeg ${preset}`, two, source), 1);
+    const wall = await show(`proxy ${preset}, verification included`, one, source);
+    ratio(preset, wall, await show(`ffmpeg ${preset}`, two, source), PROXY_TARGET);
   }
 };
 
@@ -219,10 +245,13 @@ const stills = async (source, name) => {
 console.log(`${cpus().length} cores, load ${loadavg()[0].toFixed(2)}`);
 await node.start();
 if (only.includes("proxies")) {
-  const part = join(work, "part-0.mp4");
-  await run("ffmpeg", ["-v", "error", "-i", clip, "-c", "copy", "-f", "segment", "-segment_times", "20", join(work, "part-%d.mp4")]);
-  console.log(`The first 20 s of ${basename(clip)}`);
-  await proxies(await upload(part), part);
+  for (const name of sources) {
+    const source = await sourceFile(name, clip);
+    const video = await upload(source);
+    const seconds = (video.duration_frames * video.frame_rate.den) / video.frame_rate.num;
+    console.log(`${SOURCES[name].title}, ${Math.round(seconds)} s`);
+    await proxies(video, source);
+  }
 }
 if (only.includes("subclips")) {
   for (const source of new Set([clip, longGop])) await subclips(await upload(source), source, basename(source));
