@@ -1,4 +1,4 @@
-//! Creates an edit proxy, and verifies it by reading it back.
+//! Creates an edit proxy, and verifies it by decoding every frame.
 
 mod effects;
 mod encoder;
@@ -72,8 +72,18 @@ pub(super) fn run(
             steps.end(Steps::sound(task));
         }
     }
-    let object = write(task, &encoded, map.as_deref(), &sound, output)?;
-    let comparison = verify::run(task, &encoded, &mut |done| steps.report(done))?;
+    let object = write(
+        task,
+        &encoded,
+        map.as_deref(),
+        &sound,
+        output,
+        &mut |done, total| {
+            steps.report(Steps::writing(task).saturating_mul(done) / total.max(1));
+        },
+    )?;
+    steps.end(Steps::writing(task));
+    let comparison = encoded.comparison;
     drop((encoded, sound));
     scratch.remove()?;
     let facts = probe_proxy(output, &object, filename)?;
@@ -107,7 +117,7 @@ impl<'a> Steps<'a> {
         let sound = Self::sound(task).saturating_mul(tracks);
         Self {
             before: 0,
-            total: Self::pictures(task) + sound + Self::pictures(task),
+            total: Self::pictures(task) + sound + Self::writing(task),
             report,
         }
     }
@@ -120,6 +130,10 @@ impl<'a> Steps<'a> {
         Self::pictures(task) / 32 + 1
     }
 
+    fn writing(task: &Plan) -> u64 {
+        Self::pictures(task) / 16 + 1
+    }
+
     fn report(&mut self, done: u64) {
         (self.report)(self.before.saturating_add(done), self.total);
     }
@@ -130,13 +144,15 @@ impl<'a> Steps<'a> {
     }
 }
 
-/// Writes the file: the index, the timecode, then video and audio interleaved.
+/// Writes the file: the index, the timecode, then video and audio interleaved. Reports the
+/// bytes written and their total.
 fn write(
     task: &Plan,
     encoded: &EncodedVideo,
     map: Option<&[u32]>,
     sound: &ExportAudio,
     output: &Output,
+    progress: &mut dyn FnMut(u64, u64),
 ) -> Result<Object, Failure> {
     let rate = task.probe.video.frame_rate;
     let index = mov_tracks::index(
@@ -204,7 +220,7 @@ fn write(
     });
     let layout = FileLayout::of(&cut, Brand::Mov, start).map_err(|error| to_failure(&error))?;
     let mut writer = output.stream()?;
-    copy::write(&layout, &files, &mut writer, &mut |_, _| ())?;
+    copy::write(&layout, &files, &mut writer, progress)?;
     writer.finish("proxy", "mov")
 }
 

@@ -31,6 +31,8 @@ use crate::video::colour;
 
 /// Maximum number of encoders. With more, the single decoder is the bottleneck.
 const LANES_MAX: u16 = 16;
+/// Maximum number of threads of a decoder. Each holds a frame in memory.
+const DECODER_THREADS_MAX: u16 = 16;
 
 /// A task, and the pipelines for it.
 #[derive(Debug, Clone)]
@@ -127,14 +129,16 @@ pub(crate) fn plan(task: &ProxyTask, gpu: Option<&Gpu>) -> Result<Plan, Error> {
             None => Vec::new(),
         },
         recording: recording.clone(),
-        readback: readback(preset.codec),
+        readback: readback(preset.codec, *threads),
     })
 }
 
 fn video(task: &ProxyTask, gpu: Option<&ProxyPlan<'_>>, lanes: u16) -> Result<Pipeline, Error> {
     let (probe, preset, size, threads) = (&task.probe, &task.preset, task.size, task.threads);
     let video = &probe.video;
-    let decoder_threads = (threads / 2).clamp(2, 16);
+    // Decoding is most of the work. Its threads wait for each other's reference frames, so one more
+    // than there are cores keeps the cores busy.
+    let decoder_threads = threads.saturating_add(1).min(DECODER_THREADS_MAX);
     let (decoder, scaler) = match gpu.and_then(|gpu| proxy_decoder(gpu, video, size)) {
         // The frames have their final size, so this scaler passes them through.
         Some(decoder) if gpu.is_some_and(|gpu| gpu.scale.is_some()) || size == video.coded => {
@@ -318,14 +322,15 @@ fn sound(probe: &Probe, number: u16, track: &AudioTrack) -> Result<PcmTrackPlan,
 }
 
 /// Decodes encoded frames, one in each buffer.
-fn readback(codec: EditCodec) -> Pipeline {
+pub(super) fn readback(codec: EditCodec, threads: u16) -> Pipeline {
     let decoder = match codec {
-        EditCodec::ProresProxy | EditCodec::ProresLt => "avdec_prores max-threads=0",
-        EditCodec::DnxhrLb => "avdec_dnxhd max-threads=0",
-        EditCodec::H264Intra => "h264parse ! avdec_h264 max-threads=2",
+        EditCodec::ProresProxy | EditCodec::ProresLt => "avdec_prores",
+        EditCodec::DnxhrLb => "avdec_dnxhd",
+        EditCodec::H264Intra => "avdec_h264",
     };
+    let threads = (threads / 2).clamp(1, DECODER_THREADS_MAX);
     let text = format!(
-        "appsrc name={} format=time block=true max-bytes=8388608 ! {decoder} ! appsink name={} sync=false async=false max-buffers=8",
+        "appsrc name={} format=time block=true max-bytes=8388608 ! {decoder} max-threads={threads} ! appsink name={} sync=false async=false max-buffers=8",
         Pipeline::SOURCE,
         Pipeline::sink(0),
     );

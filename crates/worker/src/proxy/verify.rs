@@ -1,21 +1,19 @@
 //! Decodes the encoded frames, and compares each with the frame that went into the encoder.
+//!
+//! Decoding runs alongside encoding, so it uses the cores that the source's decoder leaves idle.
 
-use std::os::unix::fs::FileExt as _;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
-use crate::pipeline::Pipeline;
-use crate::proxy::pipeline::Plan;
 use gst::prelude::*;
 use protocol::failure::Failure;
+use protocol::media::FrameRate;
 
-use super::video::EncodedVideo;
 use crate::audio::lock;
-use crate::pipeline::{Running, internal, sample_time};
+use crate::pipeline::{Pipeline, Running, internal, sample_time};
 use crate::verify::fingerprint::Fingerprint;
 
 /// Result of the comparison.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Comparison {
     pub(super) encoded: u64,
     pub(super) decoded: u64,
@@ -24,107 +22,162 @@ pub(super) struct Comparison {
     pub(super) first_mismatch: Option<u64>,
 }
 
-/// Decodes and compares all frames of `video`, and reports the number of frames done.
-pub(super) fn run(
-    task: &Plan,
-    video: &EncodedVideo,
-    report: &mut dyn FnMut(u64),
-) -> Result<Comparison, Failure> {
-    let running = Running::build(&task.readback)?;
-    let source = running.element(Pipeline::SOURCE)?;
-    let source = source
-        .downcast::<gst_app::AppSrc>()
-        .map_err(|_| internal("the decoder has no appsrc"))?;
-    source.set_caps(Some(&video.caps));
-    let rate = task.probe.video.frame_rate;
-    let fingerprints = Arc::new(video.fingerprints.clone());
-    let comparison = Arc::new(Mutex::new(Comparison {
-        encoded: video.frames.len() as u64,
-        ..Comparison::default()
-    }));
-    let done = Arc::new(AtomicU64::new(0));
-    let (found, count, failure_slot) = (
-        Arc::clone(&comparison),
-        Arc::clone(&done),
-        running.failure_slot(),
-    );
-    let callbacks = gst_app::AppSinkCallbacks::builder()
-        .new_sample(move |sink| {
-            let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
-            let fingerprint = fingerprint(&sample).map_err(|failure| failure_slot.set(failure))?;
-            let at = sample_time(&sample).and_then(|ns| u64::try_from(ns).ok());
-            let frame_number = at.map_or(u64::MAX, |at| rate.ns_to_frame(at));
-            let wanted = usize::try_from(frame_number)
-                .ok()
-                .and_then(|frame_number| fingerprints.get(frame_number));
-            let mut comparison = lock(&found);
-            comparison.decoded += 1;
-            if wanted.is_some_and(|wanted| wanted.is_similar_to(&fingerprint)) {
-                comparison.alike += 1;
-            } else {
-                comparison.first_mismatch = Some(
-                    comparison
-                        .first_mismatch
-                        .unwrap_or(frame_number)
-                        .min(frame_number),
-                );
-            }
-            count.fetch_add(1, Ordering::Relaxed);
-            Ok(gst::FlowSuccess::Ok)
-        })
-        .build();
-    running.sink(0)?.set_callbacks(callbacks);
-    let feeder = feed(task, video, source, &running)?;
-    running.run(|| {
-        report(done.load(Ordering::Relaxed));
-        true
-    })?;
-    drop(running);
-    // The thread ends with the pipeline.
-    let _ended = feeder.join();
-    let comparison = *lock(&comparison);
-    Ok(comparison)
+/// The fingerprint of a decoded frame, and the number that it was given in [`Feed::push`].
+pub(super) type Decoded = (u64, Fingerprint);
+
+/// Decodes and fingerprints the frames of its [`Feed`].
+#[derive(Debug)]
+pub(super) struct Readback {
+    running: Running,
+    feed: Feed,
+    decoded: Arc<Mutex<Vec<Decoded>>>,
 }
 
-/// Feeds all frames from a separate thread, with timestamps at the constant rate.
-fn feed(
-    task: &Plan,
-    video: &EncodedVideo,
+/// The input of a [`Readback`].
+#[derive(Debug, Clone)]
+pub(super) struct Feed {
     source: gst_app::AppSrc,
-    running: &Running,
-) -> Result<std::thread::JoinHandle<()>, Failure> {
-    let rate = task.probe.video.frame_rate;
-    let file = video.file.try_clone();
-    let file = file.map_err(|error| internal(&error.to_string()))?;
-    let frames = video.frames.clone();
-    let failure_slot = running.failure_slot();
-    std::thread::Builder::new()
-        .name("verify".to_owned())
-        .spawn(move || {
-            for (number, frame) in (0..).zip(frames) {
-                let mut data = vec![0; usize::try_from(frame.size).unwrap_or(0)];
-                if let Err(error) = file.read_exact_at(&mut data, frame.offset) {
-                    let _ = failure_slot.set(internal(&error.to_string()));
-                    break;
-                }
-                let mut buffer = gst::Buffer::from_mut_slice(data);
-                if let Some(fields) = buffer.get_mut() {
-                    let at = rate.frame_to_ns(number);
-                    let length = rate.frame_to_ns(number + 1) - at;
-                    fields.set_pts(gst::ClockTime::from_nseconds(at));
-                    fields.set_duration(gst::ClockTime::from_nseconds(length));
-                }
-                if source.push_buffer(buffer).is_err() {
-                    return;
-                }
-            }
-            // Send EOS after an error too: it stops the pipeline, which then reports the error.
-            let _ended = source.end_of_stream();
-        })
-        .map_err(|error| internal(&error.to_string()))
+    rate: FrameRate,
 }
 
-fn fingerprint(sample: &gst::Sample) -> Result<Fingerprint, Failure> {
-    let fingerprint = Fingerprint::of_sample(sample);
-    fingerprint.ok_or_else(|| internal("a decoded frame cannot be fingerprinted"))
+impl Readback {
+    /// Starts the pipeline `description`, for frames with the frame rate `rate`.
+    pub(super) fn start(description: &Pipeline, rate: FrameRate) -> Result<Self, Failure> {
+        let running = Running::build(description)?;
+        let source = running.element(Pipeline::SOURCE)?.downcast();
+        let source = source.map_err(|_| internal("the decoder has no appsrc"))?;
+        let decoded = Arc::new(Mutex::new(Vec::new()));
+        let (found, failure_slot) = (Arc::clone(&decoded), running.failure_slot());
+        let callbacks = gst_app::AppSinkCallbacks::builder()
+            .new_sample(move |sink| {
+                let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
+                let fingerprint = Fingerprint::of_sample(&sample).ok_or_else(|| {
+                    failure_slot.set(internal("a decoded frame cannot be fingerprinted"))
+                })?;
+                let at = sample_time(&sample).and_then(|ns| u64::try_from(ns).ok());
+                let number = at.map_or(u64::MAX, |at| rate.ns_to_frame(at));
+                lock(&found).push((number, fingerprint));
+                Ok(gst::FlowSuccess::Ok)
+            })
+            .build();
+        running.sink(0)?.set_callbacks(callbacks);
+        running.play()?;
+        Ok(Self {
+            running,
+            feed: Feed { source, rate },
+            decoded,
+        })
+    }
+
+    pub(super) fn feed(&self) -> Feed {
+        self.feed.clone()
+    }
+
+    /// Fails if the decoder has failed. The feed then blocks until this is dropped.
+    pub(super) fn check(&self) -> Result<(), Failure> {
+        self.running.drain_bus()
+    }
+
+    /// Waits until all frames are decoded.
+    pub(super) fn finish(self) -> Result<Vec<Decoded>, Failure> {
+        // If the decoder has stopped, `run` reports the reason.
+        let _ended = self.feed.source.end_of_stream();
+        self.running.run(|| true)?;
+        Ok(std::mem::take(&mut *lock(&self.decoded)))
+    }
+}
+
+impl Feed {
+    /// Sets the format of the frames. Must be called first.
+    pub(super) fn set_caps(&self, caps: &gst::Caps) {
+        self.source.set_caps(Some(caps));
+    }
+
+    /// Queues an encoded frame, and blocks while the queue is full. `number` counts the calls.
+    pub(super) fn push(&self, number: u64, data: Vec<u8>) -> Result<(), Failure> {
+        let mut buffer = gst::Buffer::from_mut_slice(data);
+        let (start, end) = (
+            self.rate.frame_to_ns(number),
+            self.rate.frame_to_ns(number + 1),
+        );
+        let fields = buffer.make_mut();
+        fields.set_pts(gst::ClockTime::from_nseconds(start));
+        fields.set_duration(gst::ClockTime::from_nseconds(end - start));
+        let pushed = self.source.push_buffer(buffer);
+        pushed
+            .map(drop)
+            .map_err(|error| internal(&format!("the decoder has stopped: {error}")))
+    }
+}
+
+/// Compares `decoded` with `inputs`, the fingerprints of the encoders' input. Parallel encoders
+/// finish their frames out of order, so `numbers` has the number in the feed of each input.
+pub(super) fn compare(inputs: &[Fingerprint], numbers: &[u64], decoded: &[Decoded]) -> Comparison {
+    let mut by_number = decoded.to_vec();
+    by_number.sort_unstable_by_key(|(number, _)| *number);
+    let mut comparison = Comparison {
+        encoded: numbers.len() as u64,
+        decoded: decoded.len() as u64,
+        ..Comparison::default()
+    };
+    for (position, (input, number)) in (0..).zip(inputs.iter().zip(numbers)) {
+        let found = by_number.binary_search_by_key(number, |(number, _)| *number);
+        if found.is_ok_and(|index| input.is_similar_to(&by_number[index].1)) {
+            comparison.alike += 1;
+        } else {
+            comparison.first_mismatch.get_or_insert(position);
+        }
+    }
+    comparison
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::preset::EditCodec;
+
+    use super::*;
+    use crate::proxy::pipeline::readback;
+
+    fn grey(level: u8) -> Fingerprint {
+        gst::init().unwrap();
+        let info = gst_video::VideoInfo::builder(gst_video::VideoFormat::I420, 64, 64);
+        let info = info.build().unwrap();
+        let buffer = gst::Buffer::from_mut_slice(vec![level; info.size()]);
+        let frame = gst_video::VideoFrameRef::from_buffer_ref_readable(&buffer, &info);
+        Fingerprint::of(&frame.unwrap()).unwrap()
+    }
+
+    #[test]
+    fn each_frame_is_compared_with_its_own_input() {
+        let inputs = [40, 80, 120].map(grey);
+        // The second frame was finished first.
+        let result = |decoded: &[(u64, u8)]| {
+            let decoded = decoded.iter().map(|&(number, level)| (number, grey(level)));
+            let found = compare(&inputs, &[1, 0, 2], &decoded.collect::<Vec<_>>());
+            assert_eq!(found.encoded, 3);
+            (found.decoded, found.alike, found.first_mismatch)
+        };
+        assert_eq!(result(&[(0, 81), (1, 40), (2, 118)]), (3, 3, None));
+        assert_eq!(result(&[(0, 40), (1, 80), (2, 120)]), (3, 1, Some(0)));
+        assert_eq!(result(&[(0, 80), (1, 40), (2, 16)]), (3, 2, Some(2)));
+        assert_eq!(result(&[(1, 40), (2, 120)]), (2, 2, Some(1)));
+        assert_eq!(result(&[(0, 80), (1, 40), (1, 40)]), (3, 2, Some(2)));
+    }
+
+    #[test]
+    fn a_failed_decoder_is_reported_and_releases_the_encoders() {
+        gst::init().unwrap();
+        let rate = FrameRate::new(25, 1).unwrap();
+        let readback = Readback::start(&readback(EditCodec::DnxhrLb, 2), rate).unwrap();
+        let feed = readback.feed();
+        feed.set_caps(&gst::Caps::new_empty_simple("video/x-prores"));
+        let encoder = std::thread::spawn(move || {
+            (0..1000).try_for_each(|number| feed.push(number, vec![0; 1 << 20]))
+        });
+        while readback.check().is_ok() {
+            std::thread::yield_now();
+        }
+        drop(readback);
+        assert!(encoder.join().unwrap().is_err());
+    }
 }

@@ -1,4 +1,4 @@
-//! Encodes the video of an edit proxy.
+//! Encodes and verifies the video of an edit proxy.
 //!
 //! Frames are decoded and scaled once, then distributed round-robin to several encoders.
 
@@ -18,6 +18,7 @@ use protocol::subclip::Clock;
 use super::effects;
 use super::encoder;
 use super::prores::Prores;
+use super::verify::{self, Comparison, Feed, Readback};
 use crate::audio::lock;
 use crate::input::Input;
 use crate::ladder::is_sync_sample;
@@ -34,15 +35,12 @@ pub(super) struct EncodedVideo {
     pub(super) file: File,
     /// The encoded frames, sorted by time.
     pub(super) frames: Vec<EncodedFrame>,
-    /// Caps of the encoder, for a decoder.
-    pub(super) caps: gst::Caps,
     /// The `avcC` record, for H.264.
     pub(super) avcc: Option<Vec<u8>>,
     /// The compression id, for `DNxHR`.
     pub(super) compression: u32,
     pub(super) colour: Colour,
-    /// Fingerprint of each frame before encoding.
-    pub(super) fingerprints: Vec<Fingerprint>,
+    pub(super) comparison: Comparison,
 }
 
 /// An encoded frame.
@@ -50,6 +48,8 @@ pub(super) struct EncodedVideo {
 pub(super) struct EncodedFrame {
     /// Presentation time, counted from the first frame.
     pub(super) at_ns: u64,
+    /// Position in the file, in frames.
+    number: u64,
     pub(super) offset: u64,
     pub(super) size: u32,
 }
@@ -57,6 +57,7 @@ pub(super) struct EncodedFrame {
 /// Output collected from the encoders' sinks.
 struct Received {
     stream: Option<Stream>,
+    readback: Feed,
     bytes: u64,
     frames: Vec<EncodedFrame>,
     caps: Option<gst::Caps>,
@@ -95,8 +96,12 @@ pub(super) fn run(
     let fingerprints = Arc::new(Mutex::new(Vec::new()));
     let colour = Arc::new(Mutex::new(None));
     install_timecode(task, &running, &fingerprints, &colour)?;
+    // Declared after `running`, so that an error drops it first. This releases encoders that are
+    // blocked on its queue.
+    let readback = Readback::start(&task.readback, video.frame_rate)?;
     let received = Arc::new(Mutex::new(Received {
         stream: Some(scratch.stream()?),
+        readback: readback.feed(),
         bytes: 0,
         frames: Vec::new(),
         caps: None,
@@ -124,7 +129,7 @@ pub(super) fn run(
                     None => encoded(&sample),
                 };
                 encoded
-                    .and_then(|(data, caps)| lock(&received).take(&sample, &data, caps, codec))
+                    .and_then(|(data, caps)| lock(&received).take(&sample, data, caps, codec))
                     .map_err(|failure| failure_slot.set(failure))?;
                 done.fetch_add(1, Ordering::Relaxed);
                 Ok(gst::FlowSuccess::Ok)
@@ -132,10 +137,13 @@ pub(super) fn run(
             .build();
         running.sink(lane.into())?.set_callbacks(callbacks);
     }
+    let mut decoding = Ok(());
     running.run(|| {
         report(done.load(Ordering::Relaxed));
-        true
+        decoding = readback.check();
+        decoding.is_ok()
     })?;
+    decoding?;
     drop(running);
     let mut received = lock(&received);
     let fingerprints = std::mem::take(&mut *lock(&fingerprints));
@@ -144,7 +152,7 @@ pub(super) fn run(
         check_not_black(&frame_check.fingerprints(), &fingerprints)?;
     }
     let colour = lock(&colour).unwrap_or_default();
-    received.finish(task, scratch, fingerprints, colour)
+    received.finish(task, scratch, &fingerprints, readback, colour)
 }
 
 /// Checks that no frame turned black on its way to the encoder.
@@ -267,11 +275,11 @@ fn encoded(sample: &gst::Sample) -> Result<(Vec<u8>, gst::Caps), Failure> {
 }
 
 impl Received {
-    /// Stores an encoded frame and the caps for its decoder. `sample` provides the timestamp.
+    /// Stores an encoded frame, and queues it for verification. `sample` provides the timestamp.
     fn take(
         &mut self,
         sample: &gst::Sample,
-        data: &[u8],
+        data: Vec<u8>,
         caps: gst::Caps,
         codec: EditCodec,
     ) -> Result<(), Failure> {
@@ -285,28 +293,32 @@ impl Received {
             ));
         }
         if self.caps.is_none() {
+            self.readback.set_caps(&caps);
             self.caps = Some(caps);
             if codec == EditCodec::DnxhrLb {
-                self.compression = compression_id(data)?;
+                self.compression = compression_id(&data)?;
             }
         }
         let stream = self.stream.as_mut();
         let stream = stream.ok_or_else(|| internal("a frame arrived after the end"))?;
-        stream.write(data)?;
+        stream.write(&data)?;
+        let number = self.frames.len() as u64;
         self.frames.push(EncodedFrame {
             at_ns,
+            number,
             offset: self.bytes,
             size,
         });
         self.bytes += u64::from(size);
-        Ok(())
+        self.readback.push(number, data)
     }
 
     fn finish(
         &mut self,
         task: &Plan,
         scratch: &Output,
-        fingerprints: Vec<Fingerprint>,
+        fingerprints: &[Fingerprint],
+        readback: Readback,
         colour: Colour,
     ) -> Result<EncodedVideo, Failure> {
         let stream = self.stream.take();
@@ -339,14 +351,14 @@ impl Received {
             .structure(0)
             .and_then(|caps| caps.get::<gst::Buffer>("codec_data").ok())
             .and_then(|record| record.map_readable().ok().map(|record| record.to_vec()));
+        let numbers: Vec<u64> = frames.iter().map(|frame| frame.number).collect();
         Ok(EncodedVideo {
             file: scratch.open(&object)?,
             frames,
-            caps,
             avcc,
             compression: self.compression,
             colour,
-            fingerprints,
+            comparison: verify::compare(fingerprints, &numbers, &readback.finish()?),
         })
     }
 }
