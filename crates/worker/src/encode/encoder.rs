@@ -170,6 +170,9 @@ pub(crate) fn at_fixed_rate(text: &str) -> String {
 ///   the bit rate.
 /// - Weaker adaptive quantisation, stronger deblocking, and keeping small coefficients cost nothing
 ///   and match the source better.
+/// - Large frames are searched for motion before a block is skipped (`fast-pskip=0`). Without that,
+///   film grain needs far more bits for the same quality. The search adds a few percent of bits to
+///   other content, which dropping isolated coefficients (`dct-decimate`) saves again.
 ///
 /// Figures: `docs/internals/performance.md`.
 ///
@@ -180,9 +183,12 @@ fn x264(index: usize, rendition: &Rendition, keys: KeyframeInterval, threads: u1
     let keyint_min = keyint_max / 2 + 1;
     let size = size_class(rendition);
     let (bframes, search) = [
-        ("bframes=3", "partitions=i8x8:subme=2"),
-        ("bframes=2:b-pyramid=none", "partitions=i8x8"),
-        ("bframes=2:b-pyramid=none", "partitions=i8x8:subme=1"),
+        ("bframes=3", "partitions=i8x8:subme=2:dct-decimate=0"),
+        ("bframes=2:b-pyramid=none", "partitions=i8x8:dct-decimate=0"),
+        (
+            "bframes=2:b-pyramid=none",
+            "partitions=i8x8:subme=1:fast-pskip=0:dct-decimate=1",
+        ),
     ][size];
     let bframes = if keys.min < 12 { "bframes=0" } else { bframes };
     let kbps = u64::from(rendition.video_kbps) * u64::from(MAX_BIT_RATE_PERCENT[size]) / 100;
@@ -192,7 +198,7 @@ fn x264(index: usize, rendition: &Rendition, keys: KeyframeInterval, threads: u1
         .max(keys.min.saturating_sub(ENCODER_DELAY))
         .clamp(1, LOOK_AHEAD);
     format!(
-        "x264enc name={}{RATE_CONTROL}{} bitrate={kbps} vbv-buf-capacity=2000 speed-preset=superfast threads={threads} key-int-max={keyint_max} aud=false option-string=\"mbtree=1:rc-lookahead={ahead}:b-adapt=0:{bframes}:{search}:vbv-init=0.4:scenecut=0:aq-mode=2:aq-strength=0.7:deblock=1,1:deadzone-inter=16:deadzone-intra=11:dct-decimate=0:min-keyint={keyint_min}:open-gop=0\" ! video/x-h264,profile=high,stream-format=avc,alignment=au",
+        "x264enc name={}{RATE_CONTROL}{} bitrate={kbps} vbv-buf-capacity=2000 speed-preset=superfast threads={threads} key-int-max={keyint_max} aud=false option-string=\"mbtree=1:rc-lookahead={ahead}:b-adapt=0:{bframes}:{search}:vbv-init=0.4:scenecut=0:aq-mode=2:aq-strength=0.7:deblock=1,1:deadzone-inter=16:deadzone-intra=11:min-keyint={keyint_min}:open-gop=0\" ! video/x-h264,profile=high,stream-format=avc,alignment=au",
         Pipeline::encoder(index),
         QUALITY[size],
     )

@@ -434,7 +434,7 @@ pub(crate) mod tests {
         let caps = raw_caps(&probe().video);
         let x264 = |index: usize, rate: &str, structure: &str| {
             format!(
-                "x264enc name=encoder{index} pass=qual {rate} vbv-buf-capacity=2000 speed-preset=superfast threads=1 key-int-max=240 aud=false option-string=\"mbtree=1:rc-lookahead=20:b-adapt=0:{structure}:vbv-init=0.4:scenecut=0:aq-mode=2:aq-strength=0.7:deblock=1,1:deadzone-inter=16:deadzone-intra=11:dct-decimate=0:min-keyint=121:open-gop=0\" ! video/x-h264,profile=high,stream-format=avc,alignment=au"
+                "x264enc name=encoder{index} pass=qual {rate} vbv-buf-capacity=2000 speed-preset=superfast threads=1 key-int-max=240 aud=false option-string=\"mbtree=1:rc-lookahead=20:b-adapt=0:{structure}:vbv-init=0.4:scenecut=0:aq-mode=2:aq-strength=0.7:deblock=1,1:deadzone-inter=16:deadzone-intra=11:min-keyint=121:open-gop=0\" ! video/x-h264,profile=high,stream-format=avc,alignment=au"
             )
         };
         let expected = format!(
@@ -455,12 +455,12 @@ pub(crate) mod tests {
             x264(
                 0,
                 "quantizer=21 bitrate=4850",
-                "bframes=2:b-pyramid=none:partitions=i8x8:subme=1"
+                "bframes=2:b-pyramid=none:partitions=i8x8:subme=1:fast-pskip=0:dct-decimate=1"
             ),
             x264(
                 1,
                 "quantizer=18 bitrate=720",
-                "bframes=3:partitions=i8x8:subme=2"
+                "bframes=3:partitions=i8x8:subme=2:dct-decimate=0"
             ),
         );
         assert_eq!(text(&probe(), &renditions, 2), expected);
