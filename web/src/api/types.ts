@@ -26,6 +26,7 @@ export type FrameRate = Body<"FrameRate">;
 export type Thumbnail = Body<"Thumbnail">;
 export type AudioTrack = Body<"AudioTrack">;
 export type Rendition = Body<"Rendition">;
+export type RenderAgain = Partial<Request<"RenderAgain">>;
 /** What is rendered again. */
 export type RenderedAgain = Body<"RenderedAgain">;
 

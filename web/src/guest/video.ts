@@ -37,7 +37,8 @@ export function filmOf(video: ReviewVideo): Film {
     aspect: { width: video.width ?? 16, height: video.height ?? 9 },
     url,
     isCut: clip !== null && (url?.includes("/clips/") ?? false),
-    hasSound: video.peaks_url !== null,
+    // The waveform is missing until all audio is rendered.
+    hasSound: video.peaks_url !== null || video.status === "rendering",
     thumbnails: video.thumbnails,
     look: look?.look === "off" ? null : look,
   };

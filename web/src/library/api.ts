@@ -3,15 +3,18 @@
 import { BASE, encode, request, send } from "../api/client";
 import { at } from "../api/endpoint";
 import { downloadPosted } from "../lib/download";
-import type { ArchiveSummary, RenderedAgain, Video } from "../api/types";
+import type { ArchiveSummary, RenderAgain, RenderedAgain, Video } from "../api/types";
 
 export function fetchVideo(id: string, signal?: AbortSignal) {
   return request<Video>("GET", `/videos/${encode(id)}`, { signal });
 }
 
-/** Renders all renditions of a finished video again, or with `missing` only the files that the origin lacks. */
-export function renderVideo(id: string, missing: boolean) {
-  return request<RenderedAgain>("POST", `/videos/${encode(id)}/render`, { body: { missing } });
+/**
+ * Renders a finished video again. `missing` renders only the files that the origin lacks, and `all_renditions` the
+ * renditions that a lazy video has only on demand.
+ */
+export function renderVideo(id: string, body: RenderAgain) {
+  return request<RenderedAgain>("POST", `/videos/${encode(id)}/render`, { body });
 }
 
 export function originalUrl(id: string): string {

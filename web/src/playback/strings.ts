@@ -8,6 +8,7 @@ export const PLAYER = texts("PLAYER", {
   play: "Play",
   pause: "Pause",
   buffering: "Buffering",
+  rendering: "Rendering this part…",
   tryAgain: "Try again",
   previousFrame: "Previous frame",
   nextFrame: "Next frame",

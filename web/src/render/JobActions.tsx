@@ -12,6 +12,8 @@ const JobLog = lazy(() => import("./JobLog"));
 const PRIORITIES: readonly Priority[] = ["high", "normal", "low"];
 
 export function JobActions({ job }: { job: Job }) {
+  // It ends within seconds, and the player would only request it again.
+  if (job.on_demand) return null;
   return (
     <>
       <MainAction job={job} />
@@ -25,7 +27,7 @@ function MainAction({ job }: { job: Job }) {
   const retry = useRetryJobs();
   const cancel = useCancelJob();
   const onError = (error: Error) => notify(error.message, { tone: "bad" });
-  const what = jobName(job.kind);
+  const what = jobName(job);
   if (isRetryable(job)) {
     return (
       <button
@@ -58,7 +60,7 @@ function MainAction({ job }: { job: Job }) {
 function JobMenu({ job }: { job: Job }) {
   const prioritise = usePrioritiseJob();
   const [logOpen, setLogOpen] = useState(false);
-  const what = jobName(job.kind);
+  const what = jobName(job);
   const isOpen = job.state === "waiting" || job.state === "running";
   const priorities = PRIORITIES.filter((priority) => priority !== job.priority).map((priority) => ({
     key: priority,

@@ -21,7 +21,7 @@ export default function JobLog({ job, onClose }: { job: Job; onClose: () => void
     if (isAtEnd.current && list.current) list.current.scrollTop = list.current.scrollHeight;
   }, [log]);
   return (
-    <Dialog title={JOBS.logTitle(jobName(job.kind), job.filename)} onClose={onClose} wide>
+    <Dialog title={JOBS.logTitle(jobName(job), job.filename)} onClose={onClose} wide>
       {log ? (
         <>
           {log.missing_because && <p className="hint">{log.missing_because}</p>}

@@ -13,7 +13,7 @@ import { JobChip } from "../ui/StateChip";
 
 export function JobRow({ job }: { job: Job }) {
   const now = useNow(5000);
-  const what = jobName(job.kind);
+  const what = jobName(job);
   return (
     <li className="job">
       <div className="job-head">

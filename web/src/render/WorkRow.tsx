@@ -25,7 +25,7 @@ export function WorkRow({ group }: { group: Group }) {
   const first = jobs.find((job) => job.state === state);
   const isActive = state === "running" || state === "waiting";
   const facts = [
-    jobs.length > 1 ? JOBS.parts(done, jobs.length) : jobName(jobs[0]?.kind ?? ""),
+    jobs.length > 1 ? JOBS.parts(done, jobs.length) : jobs[0] && jobName(jobs[0]),
     secondsLeft !== null && JOBS.left(span(secondsLeft)),
     nodes.length > 0 && JOBS.on(nodes),
   ];
@@ -70,7 +70,9 @@ function Actions({ group: { filename, jobs } }: { group: Group }) {
   const prioritise = usePrioritiseJob();
   const onError = (error: Error) => notify(error.message, { tone: "bad" });
   const retryable = jobs.filter(isRetryable);
-  const open = jobs.filter(({ state }) => state === "waiting" || state === "running");
+  const open = jobs.filter(
+    ({ state, on_demand }) => !on_demand && (state === "waiting" || state === "running"),
+  );
   const [next] = open;
   return (
     <>

@@ -21,6 +21,7 @@ const job = (video: string, part: Partial<Job>): Job => ({
   placed_because: null,
   failure: null,
   priority: "normal",
+  on_demand: false,
   ...part,
 });
 

@@ -5,10 +5,10 @@ import { usePolling } from "../api/queries";
 import { useRecheck } from "../api/useRecheck";
 import { isWaiting } from "./waiting";
 import { cancelJob, fetchJobLog, listJobs, prioritiseJob, retryJob, type JobFilter } from "./api";
-import type { Priority } from "../api/types";
+import type { Job, Priority, RenderAgain } from "../api/types";
 import { renderVideo } from "../library/api";
 
-/** How often a video's page asks for its unfinished jobs: it gets no events of them. */
+/** Polling interval for jobs without events: on-demand jobs, and all unfinished jobs on a video's page. */
 const UNFINISHED_MS = 2000;
 
 export function useJobs(filter: JobFilter, enabled = true) {
@@ -21,8 +21,10 @@ export function useJobs(filter: JobFilter, enabled = true) {
     getNextPageParam: (last) => last.next_cursor,
     placeholderData: (old) => old,
     refetchInterval: ({ state }) => {
-      const jobs = (filter.video && state.data?.pages[0]?.items) || [];
-      return jobs.some((job) => job.state === "waiting" || job.state === "running") ? UNFINISHED_MS : polling;
+      const jobs = state.data?.pages.flatMap(({ items }) => items) ?? [];
+      const isUnfinished = (job: Job) => job.state === "waiting" || job.state === "running";
+      const hasNoEvents = (job: Job) => job.on_demand || (Boolean(filter.video) && isUnfinished(job));
+      return jobs.some(hasNoEvents) ? UNFINISHED_MS : polling;
     },
   });
   useRecheck(query, enabled && (query.data?.pages.some(({ items }) => items.some(isWaiting)) ?? false));
@@ -47,7 +49,7 @@ export function useRetryJobs() {
 }
 
 export function useRenderVideo() {
-  return useJobMutation(({ id, missing }: { id: string; missing: boolean }) => renderVideo(id, missing));
+  return useJobMutation(({ id, ...options }: RenderAgain & { id: string }) => renderVideo(id, options));
 }
 
 export function usePrioritiseJob() {

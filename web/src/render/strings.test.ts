@@ -2,11 +2,19 @@ import { expect, it } from "vitest";
 import { jobName } from "./strings";
 
 it("names jobs by their kind", () => {
-  expect(["probe", "piece-0003", "audio-0000", "stills", "other"].map(jobName)).toEqual([
+  const kinds = ["probe", "piece-0003", "audio-0000", "stills", "other"];
+  expect(kinds.map((kind) => jobName({ kind, on_demand: false }))).toEqual([
     "Analyse",
     "Encode video, part 4",
     "Encode audio, part 1",
     "Create thumbnails",
     "other",
+  ]);
+});
+
+it("labels on-demand jobs, which have no part number", () => {
+  expect(["piece-0000", "audio-0000"].map((kind) => jobName({ kind, on_demand: true }))).toEqual([
+    "Encode video on demand",
+    "Encode audio on demand",
   ]);
 });

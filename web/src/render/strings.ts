@@ -1,7 +1,7 @@
 // Texts about jobs.
 
 import { texts } from "../i18n/language";
-import type { Failure, Priority } from "../api/types";
+import type { Failure, Job, Priority } from "../api/types";
 import { count, grouped } from "../lib/format";
 import { JOB_WORDS } from "../ui/statusStrings";
 
@@ -82,12 +82,15 @@ export const JOB_NAMES = texts("JOB_NAMES", {
   subtitles: "Extract subtitles",
   proxy: "Render proxy",
   clip: "Render subclip",
+  audioOnDemand: "Encode audio on demand",
+  videoOnDemand: "Encode video on demand",
   audio: (part: number) => `Encode audio, part ${part}`,
   video: (part: number) => `Encode video, part ${part}`,
 } as const);
 
 /** The name of a job, by its kind. */
-export function jobName(kind: string): string {
+export function jobName({ kind, on_demand }: Pick<Job, "kind" | "on_demand">): string {
+  if (on_demand) return kind.startsWith("audio") ? JOB_NAMES.audioOnDemand : JOB_NAMES.videoOnDemand;
   const part = /^(piece|audio)-(\d+)$/.exec(kind);
   if (part) return JOB_NAMES[part[1] === "audio" ? "audio" : "video"](Number(part[2]) + 1);
   if (kind.startsWith("clip")) return JOB_NAMES.clip;

@@ -6,8 +6,10 @@ import { fetchMedia } from "../../playback/streaming/api";
 import type { FrameRate, Video } from "../../api/types";
 import type { Mixer } from "../../playback/audio/mixer";
 import { firstSound } from "../../playback/audio/segments";
-import { middleOf, timecodeAt } from "../../playback/timecode";
+import { timecodeAt } from "../../playback/timecode";
+import { sourceOf, type StreamSource } from "../../playback/streaming/source";
 import { useHls } from "../../playback/streaming/useHls";
+import { useSeek } from "../../playback/player/useSeek";
 import { play } from "../../playback/player/useShuttle";
 import { useVideoState } from "../../playback/player/useVideoState";
 import { AUDIO_SYNC as S } from "./strings";
@@ -23,20 +25,21 @@ interface PreviewProps {
 }
 
 export function Preview({ video, recording, startNs }: PreviewProps) {
-  const { hls_url: url, duration_frames: frames, frame_rate: rate } = video;
-  if (url === null || frames === null || rate === null || recording.hls_url === null)
+  const { duration_frames: frames, frame_rate: rate } = video;
+  const [source, soundUrl] = [sourceOf(video), sourceOf(recording)?.url];
+  if (source === null || frames === null || rate === null || soundUrl === undefined)
     return <p className="preview-silent">{S.notReady}</p>;
-  return <Playing {...{ video, url, frames, rate, recording, startNs }} soundUrl={recording.hls_url} />;
+  return <Playing {...{ video, source, frames, rate, recording, soundUrl, startNs }} />;
 }
 
 interface PlayingProps extends PreviewProps {
-  url: string;
+  source: StreamSource;
   soundUrl: string;
   frames: number;
   rate: FrameRate;
 }
 
-function Playing({ video, url, frames, rate, recording, soundUrl, startNs }: PlayingProps) {
+function Playing({ video, source, frames, rate, recording, soundUrl, startNs }: PlayingProps) {
   const element = useRef<HTMLVideoElement>(null);
   const accept = useRef(() => true);
   const [sound, setSound] = useState<Sound>("recording");
@@ -46,8 +49,9 @@ function Playing({ video, url, frames, rate, recording, soundUrl, startNs }: Pla
     element.current.currentTime = Math.max(0, startNs / 1e9);
     void play(element.current);
   }, [startNs]);
-  const stream = useHls(element, url, video.renditions, video.private ? video.id : null, true);
-  const { frame, paused } = useVideoState(element, rate, frames, accept);
+  const stream = useHls(element, source, true);
+  const { frame, paused, show } = useVideoState(element, rate, frames, accept);
+  const { seek } = useSeek(element, rate, frames, show, source);
   const isSilent = useRecording(
     element,
     soundUrl,
@@ -83,10 +87,7 @@ function Playing({ video, url, frames, rate, recording, soundUrl, startNs }: Pla
           value={frame}
           aria-label={S.position}
           aria-valuetext={timecodeAt(frame, rate, video.start_timecode)}
-          onChange={(event) => {
-            const to = middleOf(Number(event.currentTarget.value), rate);
-            if (element.current) element.current.currentTime = to / 1_000_000;
-          }}
+          onChange={(event) => seek(Number(event.currentTarget.value))}
         />
         <fieldset className="segments" aria-label={S.source}>
           {SOUNDS.map((each) => (

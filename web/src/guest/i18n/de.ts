@@ -7,6 +7,7 @@ export default {
   play: "Abspielen",
   pause: "Pause",
   buffering: "Wird geladen",
+  renderingSegment: "Dieser Abschnitt wird gerendert…",
   previousFrame: "Vorheriger Frame",
   nextFrame: "Nächster Frame",
   position: "Position",

@@ -5,6 +5,7 @@ export const en = {
   play: "Play",
   pause: "Pause",
   buffering: "Loading",
+  renderingSegment: "Rendering this part…",
   previousFrame: "Previous frame",
   nextFrame: "Next frame",
   position: "Position",

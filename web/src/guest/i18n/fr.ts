@@ -7,6 +7,7 @@ export default {
   play: "Lire",
   pause: "Pause",
   buffering: "Chargement",
+  renderingSegment: "Rendu de ce passage…",
   previousFrame: "Image précédente",
   nextFrame: "Image suivante",
   position: "Position",

@@ -93,6 +93,11 @@ export function Player({ link, notes, board, onPlayed, ...options }: PlayerProps
           </button>
         )}
         {state.waiting && !problem && <span className="waiting" role="status" aria-label={W.buffering} />}
+        {player.isRenderingSegment && !problem && (
+          <span className="rendering" role="status">
+            {W.renderingSegment}
+          </span>
+        )}
         {player.speed !== 0 && (
           <span className="shuttle numeric" role="status">
             {`${player.speed < 0 ? "−" : ""}${Math.abs(player.speed)}×`}
@@ -100,7 +105,7 @@ export function Player({ link, notes, board, onPlayed, ...options }: PlayerProps
         )}
         {problem && (
           <div className="problem" role="alert">
-            <p>{W[problem]}</p>
+            <p>{problem}</p>
             <button className="button" type="button" onClick={player.retry}>
               {W.tryAgain}
             </button>

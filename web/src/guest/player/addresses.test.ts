@@ -22,3 +22,10 @@ test("films without a permission keep their address", () => {
     "https://a.test/hls/film/1/720p/3.m4s",
   );
 });
+
+test("on-demand segments stay on the node when a finished video moves to the CDN", () => {
+  const addresses = new Addresses("https://a.test/hls/video/1/master.m3u8");
+  expect(addresses.renew("https://cdn.test/hls/video/1/master.m3u8")).toBe(true);
+  const segment = "https://a.test/hls/video/1/720p/part-000003.m4s";
+  expect(addresses.valid(segment)).toBe(segment);
+});

@@ -14,9 +14,12 @@ export class Addresses {
 
   /** Takes a newer address. Returns false if it is not that of the same film. */
   renew(url: string): boolean {
-    const path = this.path;
+    const { prefix, path } = this;
     this.take(url);
-    return this.path === path;
+    if (this.path !== path) return false;
+    // A public video moves to the CDN when it is finished, but the CDN may not have its on-demand segments.
+    if ([prefix, this.prefix].every((each) => each.endsWith("/hls/"))) this.prefix = prefix;
+    return true;
   }
 
   valid(url: string): string {

@@ -1,6 +1,7 @@
 // Feeds a film to a video element: with hls.js where scripts can, else the browser plays the stream itself.
 
 import Hls from "hls.js";
+import { OnDemand, type OnDemandListener } from "../../playback/streaming/onDemand";
 import { Addresses } from "./addresses";
 
 export interface Engine {
@@ -9,7 +10,7 @@ export interface Engine {
   stop: () => void;
 }
 
-export interface Listener {
+export interface Listener extends OnDemandListener {
   onProblem: (problem: "network" | "decode" | null) => void;
   /** Where the playlist asks players to begin, in seconds: the in point of a subclip. */
   onStart: (seconds: number) => void;
@@ -28,12 +29,14 @@ export function feed(element: HTMLVideoElement, url: string, listener: Listener)
   return Hls.isSupported() ? withScript(element, url, listener) : natively(element, url, listener);
 }
 
-function withScript(element: HTMLVideoElement, url: string, { onProblem, onStart }: Listener): Engine {
+function withScript(element: HTMLVideoElement, url: string, listener: Listener): Engine {
+  const { onProblem, onStart } = listener;
   const { Events, ErrorTypes } = Hls;
   const addresses = new Addresses(absolute(url));
   let timer: ReturnType<typeof setTimeout> | undefined;
   let networkFailures = 0;
   let mediaFailures = 0;
+  let newest = absolute(url);
   // A seek from before the stream was there.
   const position = element.currentTime;
   const hls = new Hls({
@@ -45,7 +48,10 @@ function withScript(element: HTMLVideoElement, url: string, { onProblem, onStart
     contentSteeringController: undefined as never,
     xhrSetup: (xhr, plain) => xhr.open("GET", addresses.valid(absolute(plain)), true),
   });
-  hls.once(Events.LEVEL_LOADED, (_event, { details }) => onStart(details.startTimeOffset ?? 0));
+  const onDemand = new OnDemand(hls, element, listener);
+  const reportStart = () =>
+    hls.once(Events.LEVEL_LOADED, (_event, { details }) => onStart(details.startTimeOffset ?? 0));
+  reportStart();
   // The decoder shows none of the last frames before it knows that nothing follows them.
   const complete = new Set<string>();
   hls.on(Events.FRAG_BUFFERED, (_event, { frag }) => {
@@ -62,7 +68,7 @@ function withScript(element: HTMLVideoElement, url: string, { onProblem, onStart
     if (isNetwork) {
       if (networkFailures >= NETWORK_RETRIES) onProblem("network");
       const again = () =>
-        details.startsWith("manifest") ? hls.loadSource(addresses.valid(absolute(url))) : hls.startLoad();
+        details.startsWith("manifest") ? hls.loadSource(addresses.valid(newest)) : hls.startLoad();
       clearTimeout(timer);
       timer = setTimeout(again, 1000 * 2 ** Math.min(networkFailures, NETWORK_RETRIES));
       networkFailures += 1;
@@ -79,8 +85,17 @@ function withScript(element: HTMLVideoElement, url: string, { onProblem, onStart
   return {
     renew: (next) => {
       if (addresses.renew(absolute(next))) return;
-      // The film was rendered again.
-      hls.loadSource(absolute(next));
+      // The video was rendered again. Only the streams of a whole video share a timeline.
+      const { currentTime, paused } = element;
+      const keepsPosition = currentTime > 0 && ![newest, next].some((each) => each.includes("/clips/"));
+      newest = absolute(next);
+      complete.clear();
+      reportStart();
+      onDemand.cancelFallback();
+      hls.config.startPosition = keepsPosition ? currentTime : -1;
+      if (!paused) hls.once(Events.MANIFEST_PARSED, () => play(element));
+      hls.loadSource(newest);
+      if (keepsPosition) element.currentTime = currentTime;
     },
     stop: () => {
       clearTimeout(timer);

@@ -9,6 +9,7 @@ import { useSeek } from "../../playback/player/useSeek";
 import { useShuttle } from "../../playback/player/useShuttle";
 import { useVideoState } from "../../playback/player/useVideoState";
 import type { Cell } from "../cell";
+import { W } from "../i18n";
 import type { Engine } from "./engine";
 import type { Film } from "../video";
 
@@ -45,6 +46,9 @@ export function usePlayer({ film, root, handle, rest, onMoved, onAction }: Playe
   /** The frame of the film at which the stream begins. */
   const [offset, setOffset] = useState(isCut ? first : 0);
   const [problem, setProblem] = useState<"network" | "decode" | null>(null);
+  const [isOnDemand, setOnDemand] = useState(false);
+  const [isRenderingSegment, setRenderingSegment] = useState(false);
+  const [segmentFailure, setSegmentFailure] = useState<string | null>(null);
   const [attempt, setAttempt] = useState(0);
   const frames = Math.max(1, end - offset);
 
@@ -67,6 +71,9 @@ export function usePlayer({ film, root, handle, rest, onMoved, onAction }: Playe
           if (isStopped || !latestUrl.current) return;
           engine.current = feed(element, latestUrl.current, {
             onProblem: setProblem,
+            onPlaylist: setOnDemand,
+            onRendering: setRenderingSegment,
+            onFailure: setSegmentFailure,
             onStart: (seconds) => {
               if (isCut) setOffset(first - Math.round((seconds * rate.num) / rate.den));
             },
@@ -83,7 +90,7 @@ export function usePlayer({ film, root, handle, rest, onMoved, onAction }: Playe
 
   const accept = useRef<(frame: number) => boolean>(() => true);
   const state = useVideoState(video, rate, frames, accept);
-  const { seek: seekStream, ...seeker } = useSeek(video, rate, frames, state.show);
+  const { seek: seekStream, ...seeker } = useSeek(video, rate, frames, state.show, { isOnDemand });
   useLayoutEffect(() => {
     accept.current = seeker.accept;
   }, [seeker.accept]);
@@ -92,10 +99,20 @@ export function usePlayer({ film, root, handle, rest, onMoved, onAction }: Playe
 
   const shuttle = useShuttle(video, (direction) => act({ kind: "frames", by: direction }));
   const fullscreen = useFullscreen(root);
+  /** The target of a seek from before the stream had loaded. */
+  const earlyTarget = useRef<number | null>(null);
   const seek = useCallback(
-    (to: number) => seekStream(Math.max(first, Math.min(end - 1, to)) - offset),
+    (to: number) => {
+      earlyTarget.current = video.current?.readyState ? null : to;
+      seekStream(Math.max(first, Math.min(end - 1, to)) - offset);
+    },
     [seekStream, first, end, offset],
   );
+  // The offset of a subclip's stream is known only once its playlist is loaded.
+  // biome-ignore lint/correctness/useExhaustiveDependencies: only a new offset moves the target.
+  useLayoutEffect(() => {
+    if (earlyTarget.current !== null && !video.current?.readyState) seek(earlyTarget.current);
+  }, [offset]);
   const play = () => {
     const element = video.current;
     if (!element) return;
@@ -141,7 +158,7 @@ export function usePlayer({ film, root, handle, rest, onMoved, onAction }: Playe
   useEffect(() => {
     if (isCut && !paused && frame >= end - 1) video.current?.pause();
   }, [isCut, paused, frame, end]);
-  // Until it is finished, the stream of a part is that of the whole film.
+  // Until the video is seekable, a subclip plays from the stream of the whole video.
   const isBefore = !isCut && first > 0 && state.frame < first;
   useEffect(() => {
     if (isBefore && video.current?.readyState) seek(first);
@@ -195,7 +212,8 @@ export function usePlayer({ film, root, handle, rest, onMoved, onAction }: Playe
     video,
     state,
     frame,
-    problem,
+    problem: problem === null ? segmentFailure : W[problem],
+    isRenderingSegment,
     speed: shuttle.speed,
     fullscreen,
     act,

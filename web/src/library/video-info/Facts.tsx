@@ -55,13 +55,14 @@ export function Facts({ video }: { video: Video }) {
     facts.push([
       F.renditions,
       <ul className="plain" key="renditions">
-        {video.renditions.map(({ name, resolution, codec, video_kbps }) => (
+        {video.renditions.map(({ name, resolution, codec, video_kbps, on_demand }) => (
           <li key={name}>
             {name}
             <span className="hint">
               {" "}
               {resolution.width} × {resolution.height}, {formatBitRate(video_kbps)}
               {codec === "av1" && ", AV1"}
+              {on_demand && `, ${F.onDemand}`}
             </span>
           </li>
         ))}

@@ -27,6 +27,8 @@ const READINGS = 7;
 const FADE = 0.004;
 /** How often a playlist is loaded again that does not reach this far yet. */
 const RELOAD_MS = 3000;
+/** Delay after a segment has failed to load, for example because it can't be rendered yet. */
+const RETRY_MS = 2000;
 /** Decoded segments of each track. */
 const SEGMENTS_MAX = 4;
 
@@ -40,6 +42,7 @@ interface Decoded {
 class Track {
   private playlist: Playlist | null = null;
   private loadedAt = -Infinity;
+  private failedAt = -Infinity;
   private header: Promise<Uint8Array> | null = null;
   private readonly decoded = new Map<number, Promise<Decoded>>();
   private readonly ready = new Map<number, Decoded>();
@@ -80,12 +83,17 @@ class Track {
 
   private prepare(playlist: Playlist, index: number) {
     if (this.decoded.has(index) || !playlist.segments[index]) return;
+    if (performance.now() - this.failedAt < RETRY_MS) return;
     const decoding = this.decode(playlist, index);
     this.decoded.set(index, decoding);
     decoding.then(
       (decoded) => this.ready.set(index, decoded),
-      // The next tick tries again.
-      () => this.decoded.delete(index),
+      () => {
+        this.decoded.delete(index);
+        // It may be the header that has failed.
+        this.header = null;
+        this.failedAt = performance.now();
+      },
     );
     for (const old of this.decoded.keys()) {
       if (this.decoded.size <= SEGMENTS_MAX) break;

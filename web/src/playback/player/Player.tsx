@@ -151,6 +151,11 @@ export function Player(props: PlayerProps) {
         {state.waiting && !stream.problem && (
           <span className="player-waiting" role="status" aria-label={PLAYER.buffering} />
         )}
+        {stream.isRenderingSegment && !stream.problem && (
+          <span className="player-rendering" role="status">
+            {PLAYER.rendering}
+          </span>
+        )}
         {shuttleSpeed !== 0 && (
           <span className="player-shuttle numeric" role="status">
             {shuttleSpeed < 0 ? "−" : ""}
@@ -182,7 +187,7 @@ export function Player(props: PlayerProps) {
             rate={props.rate}
             spritesUrl={fullscreen.on ? null : props.spritesUrl}
             peaksUrl={fullscreen.on ? null : props.peaksUrl}
-            privateId={props.privateId}
+            privateId={props.stream.privateId}
             clips={editor.clips}
             markers={editor.markers}
             marks={playback.marks}
@@ -204,7 +209,7 @@ export function Player(props: PlayerProps) {
               frame={state.frame}
               rate={props.rate}
               peaksUrl={props.peaksUrl}
-              privateId={props.privateId}
+              privateId={props.stream.privateId}
               onSeek={playback.seek}
             />
           </Suspense>

@@ -1,7 +1,7 @@
 // Everything that the player does: playback, seeking, marks, and the action of each key and button.
 
 import { useCallback, useEffect, useLayoutEffect, useRef, useState, type RefObject } from "react";
-import type { FrameRate, Rendition } from "../../api/types";
+import type { FrameRate } from "../../api/types";
 import { prioritiseFrame } from "../../library/api";
 import { notify } from "../../ui/notify";
 import type { Footage } from "../../editing/luts/selection";
@@ -28,6 +28,7 @@ import type { TimelineHandle } from "../timeline/Timeline";
 import { framesPerSecond, middleOf, timecodeAt, typedFrame } from "../timecode";
 import { useAddress } from "../video-page/useAddress";
 import type { Editor } from "../video-page/useEditor";
+import type { StreamSource } from "../streaming/source";
 import { useHls } from "../streaming/useHls";
 import { useSeek } from "./useSeek";
 import { play, useShuttle } from "./useShuttle";
@@ -36,16 +37,11 @@ import { useVideoState } from "./useVideoState";
 
 export interface Source {
   id: string;
-  url: string;
+  stream: StreamSource;
   title: string;
   frames: number;
   rate: FrameRate;
   startTimecode: string | null;
-  renditions: readonly Rendition[];
-  /** Whether the video is still being rendered. */
-  growing: boolean;
-  /** The id of a private video, which needs a grant to play; otherwise `null`. */
-  privateId: string | null;
   /** What decides about the look; `null` if the video can have none. */
   footage: Footage | null;
   editor: Editor;
@@ -56,15 +52,22 @@ export interface Source {
 export type Playback = ReturnType<typeof usePlayback>;
 
 export function usePlayback(source: Source, root: RefObject<HTMLDivElement | null>) {
-  const { id, url, frames, rate, startTimecode, renditions, growing, editor } = source;
+  const { id, frames, rate, startTimecode, editor } = source;
+  const { isOnDemand, isRendering, privateId } = source.stream;
+  const growing = isRendering && !isOnDemand;
   const video = useRef<HTMLVideoElement>(null);
   const timeline = useRef<TimelineHandle>(null);
   /** A place that the address names is shown at once, without waiting for an interaction. */
-  const [isWanted] = useState(() => parsePlace(location.search, frames) !== null);
-  const stream = useHls(video, url, renditions, source.privateId, isWanted);
+  const [place] = useState(() => parsePlace(location.search, frames));
+  // The stream would start at position 0 while the frame of a comment is unknown.
+  const isStartKnown = place?.kind !== "comment" || editor.isLoaded;
+  const stream = useHls(video, isStartKnown ? source.stream : null, place !== null);
   const accept = useRef<(frame: number) => boolean>(() => true);
   const state = useVideoState(video, rate, frames, accept);
-  const { seek: seekWithin, ...seeker } = useSeek(video, rate, frames, state.show);
+  const { seek: seekWithin, ...seeker } = useSeek(video, rate, frames, state.show, {
+    isOnDemand,
+    onUnbuffered: (frame) => prioritiseFrame(id, frame),
+  });
   useLayoutEffect(() => {
     accept.current = seeker.accept;
   }, [seeker.accept]);
@@ -78,8 +81,10 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
     [seekWithin, growing, rate, id],
   );
   const look = useLook(source.footage);
-  const tracks = useTracks(video, stream, source.privateId, state);
-  const { frame, paused, playable } = state;
+  const tracks = useTracks(video, stream, privateId, state);
+  const { frame, paused } = state;
+  // The element still has the duration of the upload preview until the first segment arrives.
+  const playable = isOnDemand ? frames : state.playable;
   const { compared, isLoaded: hasComments } = editor;
   useAddress({ video: id, frames, frame, paused, open: source.onOpen, compared, hasComments });
   const { rest } = editor.playhead;
@@ -285,7 +290,7 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
     look,
     tracks,
     tracksOpen: tracksOpen && stream.audioTracks.length > 1,
-    state: { ...state, muted: tracks.muted },
+    state: { ...state, playable, muted: tracks.muted },
     marks,
     setMarks,
     range,

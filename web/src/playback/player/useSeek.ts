@@ -1,8 +1,9 @@
 // Frame-accurate seeking.
 
-import { useCallback, useEffect, useRef, type RefObject } from "react";
+import { useCallback, useEffect, useLayoutEffect, useRef, type RefObject } from "react";
 import type { FrameRate } from "../../api/types";
 import { middleOf } from "../timecode";
+import { planSeek, SCRUB_PAUSE_MS } from "./seekPlan";
 
 /** Retries if the browser stops at another frame. Each delay is longer than the one before by this. */
 const RETRIES_MAX = 8;
@@ -14,6 +15,13 @@ export interface Seeker {
   target: () => number | null;
   /** Whether to show the number of this frame. False for wrong frames, which are corrected. */
   accept: (frame: number) => boolean;
+}
+
+export interface SeekOptions {
+  /** Whether segments may have to be rendered first. */
+  isOnDemand: boolean;
+  /** Called with the target of a seek that may have to wait for a render. */
+  onUnbuffered?: (frame: number) => void;
 }
 
 /**
@@ -28,15 +36,30 @@ export function useSeek(
   rate: FrameRate,
   frames: number,
   show: (frame: number) => void,
+  options: SeekOptions,
 ): Seeker {
   const queued = useRef<number | null>(null);
   const target = useRef<number | null>(null);
   const retries = useRef(0);
   const timer = useRef<ReturnType<typeof setTimeout>>(undefined);
+  /** Set while the queued seek waits for the scrubbing to pause. */
+  const scrubTimer = useRef<ReturnType<typeof setTimeout>>(undefined);
+  const previousAt = useRef(-Infinity);
+  const latest = useRef(options);
+  useLayoutEffect(() => {
+    latest.current = options;
+  });
 
   const go = useCallback(
     (frame: number) => {
-      if (video.current) video.current.currentTime = middleOf(frame, rate) / 1_000_000;
+      const element = video.current;
+      if (!element) return;
+      const seconds = middleOf(frame, rate) / 1_000_000;
+      const { isOnDemand, onUnbuffered } = latest.current;
+      if (isOnDemand && !isBuffered(element, seconds)) onUnbuffered?.(frame);
+      element.currentTime = seconds;
+      // Browsers don't report a seek before the first segment, so hls.js would keep waiting for the old position.
+      if (element.readyState === HTMLMediaElement.HAVE_NOTHING) element.dispatchEvent(new Event("seeking"));
     },
     [video, rate],
   );
@@ -48,21 +71,40 @@ export function useSeek(
       target.current = element.paused ? to : null;
       retries.current = 0;
       show(to);
-      // Replaces a queued seek, which may still be waiting for the `seeked` event.
-      queued.current = element.seeking ? to : null;
-      if (!element.seeking) go(to);
+      const seconds = middleOf(to, rate) / 1_000_000;
+      const plan = planSeek({
+        isOnDemand: latest.current.isOnDemand,
+        isSeeking: element.seeking,
+        isPositionBuffered: isBuffered(element, element.currentTime),
+        isTargetBuffered: isBuffered(element, seconds),
+        distanceS: Math.abs(seconds - element.currentTime),
+        sincePreviousMs: performance.now() - previousAt.current,
+      });
+      previousAt.current = performance.now();
+      const start = () => {
+        queued.current = null;
+        scrubTimer.current = undefined;
+        show(to);
+        go(to);
+      };
+      // Replaces a queued seek.
+      clearTimeout(scrubTimer.current);
+      queued.current = to;
+      scrubTimer.current = plan === "after-pause" ? setTimeout(start, SCRUB_PAUSE_MS) : undefined;
+      if (plan === "now") start();
     },
-    [video, frames, show, go],
+    [video, rate, frames, show, go],
   );
   const accept = useCallback(
     (frame: number) => {
       const element = video.current;
       const to = target.current;
+      if (scrubTimer.current !== undefined) return false;
       if (!element?.paused || to === null || to === frame || retries.current >= RETRIES_MAX) return true;
       retries.current += 1;
       clearTimeout(timer.current);
       timer.current = setTimeout(() => {
-        if (element.paused && !element.seeking && target.current === to) go(to);
+        if (element.paused && !element.seeking && target.current === to && queued.current === null) go(to);
       }, RETRY_DELAY_MS * retries.current);
       return false;
     },
@@ -74,10 +116,11 @@ export function useSeek(
     if (!element) return;
     const onSeeked = () => {
       const to = queued.current;
-      queued.current = null;
       if (to === null) return;
       // The finished seek has just shown its own frame number.
       show(to);
+      if (scrubTimer.current !== undefined) return;
+      queued.current = null;
       go(to);
     };
     const onPlay = () => {
@@ -93,4 +136,10 @@ export function useSeek(
   }, [video, show, go]);
 
   return { seek, accept, target: useCallback(() => target.current ?? queued.current, []) };
+}
+
+function isBuffered({ buffered }: HTMLVideoElement, seconds: number): boolean {
+  for (let index = 0; index < buffered.length; index += 1)
+    if (buffered.start(index) <= seconds && seconds < buffered.end(index)) return true;
+  return false;
 }

@@ -57,7 +57,7 @@ export function useVideoState(
         ranges.push([toFrame(element.buffered.start(index)), toFrame(element.buffered.end(index))]);
       }
       setBuffered(ranges);
-      // During rendering, the playlist is still open, and only the listed part can be played.
+      // A growing playlist can be played only as far as it is listed.
       const end =
         Number.isFinite(element.duration) && element.duration > 0 ? toFrame(element.duration) + 1 : frames;
       setPlayable(Math.min(frames, Math.max(1, end)));

@@ -3,12 +3,15 @@
 import { useCallback, useEffect, useLayoutEffect, useRef, useState, type RefObject } from "react";
 import type Hls from "hls.js";
 import type { Level as HlsLevel } from "hls.js";
-import { at, currentOrigin, leave } from "../../api/endpoint";
+import { at, currentOrigin, fetchAnywhere, leave } from "../../api/endpoint";
 import type { Rendition } from "../../api/types";
 import { firstInteraction } from "../../lib/firstInteraction";
 import { PLAYER, PROBLEMS } from "../strings";
 import { play } from "../player/useShuttle";
+import { mediaUrl } from "./api";
 import { requestGrant, GrantRenewal } from "./grant";
+import type { OnDemand } from "./onDemand";
+import { countSubtitles, needsReload, type StreamSource } from "./source";
 
 export interface Level {
   index: number;
@@ -45,6 +48,8 @@ export interface Stream {
   /** The visible track; -1 for none. */
   subtitle: number;
   chooseSubtitle: (index: number) => void;
+  /** Whether playback has been waiting a while for a segment that is being rendered. */
+  isRenderingSegment: boolean;
   /** An error message if the video does not play. */
   problem: string | null;
   retry: () => void;
@@ -55,10 +60,8 @@ const NETWORK_RETRIES = 5;
 
 export function useHls(
   video: RefObject<HTMLVideoElement | null>,
-  url: string,
-  renditions: readonly Rendition[],
-  /** The id of a private video, which needs a grant to play; otherwise `null`. */
-  privateId: string | null,
+  /** Nothing is loaded while this is `null`. */
+  source: StreamSource | null,
   /** Loads the video at once instead of at the first interaction. */
   isWanted: boolean,
 ): Stream {
@@ -69,19 +72,26 @@ export function useHls(
   const [subtitles, setSubtitles] = useState<readonly Track[]>([]);
   const [subtitle, setSubtitle] = useState(-1);
   const [problem, setProblem] = useState<string | null>(null);
+  const [isRenderingSegment, setRenderingSegment] = useState(false);
+  const [segmentFailure, setSegmentFailure] = useState<string | null>(null);
   const [attempt, setAttempt] = useState(0);
   const engine = useRef<Hls | null>(null);
+  const onDemand = useRef<OnDemand | null>(null);
   /** Where the last stream was left: without one, the element starts over and pauses. */
   const left = useRef<{ position: number; isPlaying: boolean } | null>(null);
-  const latestRenditions = useRef(renditions);
+  const latest = useRef(source);
   useLayoutEffect(() => {
-    latestRenditions.current = renditions;
+    latest.current = source;
   });
+  const loaded = useRef(source);
+  if (needsReload(loaded.current, source)) loaded.current = source;
+  const loadedSource = loaded.current;
 
-  // biome-ignore lint/correctness/useExhaustiveDependencies: another attempt starts over.
+  // biome-ignore lint/correctness/useExhaustiveDependencies: another attempt or source starts over.
   useEffect(() => {
     const element = video.current;
-    if (!element) return;
+    if (!element || !latest.current) return;
+    const { url, privateId } = latest.current;
     let stopped = false;
     let timer: ReturnType<typeof setTimeout> | undefined;
     let hls: Hls | null = null;
@@ -90,19 +100,23 @@ export function useHls(
     grantRequest?.catch(() => undefined);
     // hls.js is the largest script of the page, so it is loaded only after the first interaction.
     const wish = isWanted ? Promise.resolve() : firstInteraction();
-    void Promise.all([wish.then(() => import("hls.js")), grantRequest]).then(
-      ([{ default: Engine }, grant]) => {
+    const scripts = wish.then(() => Promise.all([import("hls.js"), import("./onDemand")]));
+    void Promise.all([scripts, grantRequest]).then(
+      ([[{ default: Engine }, { OnDemand }], grant]) => {
         if (stopped) return;
         if (privateId !== null && grant) renewal = new GrantRenewal(privateId, grant);
         const signed = (plain: string) => renewal?.url(plain) ?? plain;
-        if (!Engine.isSupported()) {
-          if (element.canPlayType("application/vnd.apple.mpegurl")) element.src = at(signed(url));
-          else setProblem(PROBLEMS.noHls);
-          return;
-        }
         // Keeps the position when the URL changes, and applies a seek from before the first one. Otherwise, an open
         // playlist would start at its live edge.
         const position = element.currentTime || (left.current?.position ?? 0);
+        const resumes = !element.paused || left.current?.isPlaying;
+        if (!Engine.isSupported()) {
+          if (!element.canPlayType("application/vnd.apple.mpegurl")) return setProblem(PROBLEMS.noHls);
+          element.src = at(signed(url));
+          if (position > 0) element.currentTime = position;
+          if (resumes) void play(element);
+          return;
+        }
         hls = new Engine({
           startPosition: Math.max(position, 0),
           capLevelToPlayerSize: true,
@@ -111,6 +125,10 @@ export function useHls(
           xhrSetup: (xhr, plain) => xhr.open("GET", at(signed(plain)), true),
         });
         engine.current = hls;
+        onDemand.current = new OnDemand(hls, element, {
+          onRendering: setRenderingSegment,
+          onFailure: setSegmentFailure,
+        });
         let networkFailures = 0;
         let mediaFailures = 0;
         hls.on(Engine.Events.MANIFEST_PARSED, (_event, data) => {
@@ -119,7 +137,7 @@ export function useHls(
             data.levels.map((level, index) => ({
               index,
               height: level.height,
-              name: nameOf(level, latestRenditions.current),
+              name: nameOf(level, latest.current?.renditions ?? []),
             })),
           );
         });
@@ -181,10 +199,11 @@ export function useHls(
           }
         });
         // Play may have been pressed before the stream was ready.
-        if (!element.paused || left.current?.isPlaying)
-          hls.once(Engine.Events.MANIFEST_PARSED, () => void play(element));
+        if (resumes) hls.once(Engine.Events.MANIFEST_PARSED, () => void play(element));
         hls.loadSource(signed(url));
         hls.attachMedia(element);
+        // The first segment can take seconds. Until then, the element would report position 0.
+        if (position > 0) element.currentTime = position;
       },
       () => setProblem(PROBLEMS.player),
     );
@@ -198,6 +217,7 @@ export function useHls(
         left.current = { position: element.currentTime, isPlaying: !element.paused && !element.ended };
       hls?.destroy();
       engine.current = null;
+      onDemand.current = null;
       setLevels([]);
       setActive(null);
       setChosen(null);
@@ -205,10 +225,35 @@ export function useHls(
       setSubtitles([]);
       setSubtitle(-1);
     };
-  }, [video, url, privateId, attempt, isWanted]);
+  }, [video, loadedSource, attempt, isWanted]);
+
+  // Subtitles may be extracted after the playlist was loaded, and hls.js can't add tracks. Loading it again interrupts
+  // playback, so that waits for a pause.
+  const isRendering = source?.isRendering ?? false;
+  const wasRendering = useRef(isRendering);
+  useEffect(() => {
+    const hasFinished = wasRendering.current && !isRendering;
+    wasRendering.current = isRendering;
+    const [element, hls] = [video.current, engine.current];
+    if (!hasFinished || !element || !hls || !latest.current) return;
+    const stopped = new AbortController();
+    const { signal } = stopped;
+    const reload = () => engine.current === hls && setAttempt((count) => count + 1);
+    fetchSubtitleCount(latest.current, signal).then(
+      (count) => {
+        if (engine.current !== hls || count <= hls.allSubtitleTracks.length) return;
+        if (element.paused) reload();
+        else element.addEventListener("pause", reload, { once: true, signal });
+      },
+      // The video keeps playing without them.
+      () => undefined,
+    );
+    return () => stopped.abort();
+  }, [video, isRendering]);
 
   const choose = useCallback((level: number | null) => {
     setChosen(level);
+    onDemand.current?.cancelFallback();
     if (!engine.current) return;
     // A chosen level is shown at once, also while paused. Back to automatic, the next segment is soon enough.
     if (level === null) engine.current.nextLevel = -1;
@@ -241,9 +286,15 @@ export function useHls(
     subtitles,
     subtitle,
     chooseSubtitle,
-    problem,
+    isRenderingSegment,
+    problem: problem ?? segmentFailure,
     retry,
   };
+}
+
+async function fetchSubtitleCount({ url, privateId }: StreamSource, signal: AbortSignal): Promise<number> {
+  const response = await fetchAnywhere(await mediaUrl(url, privateId), { cache: "no-cache", signal });
+  return countSubtitles(await response.text());
 }
 
 /** Sound that was recorded apart is in a folder of its own. */

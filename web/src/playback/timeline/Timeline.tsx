@@ -27,7 +27,7 @@ interface TimelineProps {
   ref: Ref<TimelineHandle>;
   frame: number;
   frames: number;
-  /** Number of playable frames; fewer than `frames` during rendering. */
+  /** Number of playable frames; fewer than `frames` while the playlist is growing. */
   playable: number;
   /** Buffered ranges in frames. */
   buffered: readonly (readonly [start: number, end: number])[];

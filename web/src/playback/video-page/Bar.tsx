@@ -102,6 +102,15 @@ function Actions({ video, onRename, onLabels }: ActionsProps) {
         onError: (error: Error) => notify(error.message, { tone: "bad" }),
       },
     );
+  const renderLazy = () =>
+    render.mutate(
+      { id: video.id, all_renditions: true },
+      {
+        onSuccess: ({ renditions }) =>
+          notify(renditions ? RENDER_AGAIN.lazyStarted : RENDER_AGAIN.lazyAlready),
+        onError: (error: Error) => notify(error.message, { tone: "bad" }),
+      },
+    );
   const remove = () => {
     deleteWithUndo({
       ids: [video.id],
@@ -116,7 +125,7 @@ function Actions({ video, onRename, onLabels }: ActionsProps) {
   const mayEdit = useHasLevel(video.project, "editor");
   const me = useMe().data;
   const canRepair = me?.is_admin || me?.has_people === false;
-  const { missing, missingNote, all, allNote } = RENDER_AGAIN;
+  const { missing, missingNote, all, allNote, lazyNote } = RENDER_AGAIN;
   return (
     <ActionMenu
       label={VIDEO.more}
@@ -135,6 +144,9 @@ function Actions({ video, onRename, onLabels }: ActionsProps) {
           ? [
               ...(canRepair
                 ? [{ key: "missing", name: missing, note: missingNote, run: () => renderAgain(true) }]
+                : []),
+              ...(video.renditions.some(({ on_demand }) => on_demand)
+                ? [{ key: "lazy", name: RENDER_AGAIN.lazy, note: lazyNote, run: renderLazy }]
                 : []),
               { key: "all", name: all, note: allNote, run: () => renderAgain(false) },
             ]

@@ -12,6 +12,7 @@ import { isListed } from "../../library/inPlace";
 import { footageOf } from "../../editing/luts/selection";
 import type { Place } from "./deepLink";
 import { Player, type PlayerHandle } from "../player/Player";
+import { sourceOf } from "../streaming/source";
 import type { Editor } from "./useEditor";
 import { FACTS, VIDEO } from "./strings";
 import { Icon } from "../../ui/Icon";
@@ -27,15 +28,16 @@ export const isPlayable = ({ hls_url, duration_frames }: Video) =>
   hls_url !== null && duration_frames !== null;
 
 export function Stage({ video, editor, player, onOpen }: StageProps) {
-  const { hls_url, duration_frames, frame_rate, width, height } = video;
-  if (hls_url !== null && duration_frames !== null && frame_rate !== null) {
+  const { duration_frames, frame_rate, width, height } = video;
+  const stream = sourceOf(video);
+  if (stream !== null && duration_frames !== null && frame_rate !== null) {
     return (
       <Player
         ref={player}
         id={video.id}
         footage={footageOf(video)}
         editor={editor}
-        url={hls_url}
+        stream={stream}
         title={video.filename}
         frames={duration_frames}
         rate={frame_rate}
@@ -44,11 +46,8 @@ export function Stage({ video, editor, player, onOpen }: StageProps) {
         height={height ?? 9}
         thumbnails={video.thumbnails}
         hasAudio={video.audio_tracks.length > 0}
-        renditions={video.renditions}
         spritesUrl={video.sprites_url}
         peaksUrl={video.peaks_url}
-        growing={video.status === "rendering"}
-        privateId={video.private ? video.id : null}
         onOpen={onOpen}
       />
     );
@@ -67,7 +66,7 @@ function PendingNote({ video }: { video: Video }) {
   // Preloads hls.js, so that the player can start at once later.
   useEffect(() => {
     firstInteraction()
-      .then(() => import("hls.js"))
+      .then(() => import("../streaming/onDemand"))
       .catch(() => undefined);
   }, []);
   const { uploading, probing, rendering } = VIDEO.pending;

@@ -89,7 +89,11 @@ export const RENDER_AGAIN = texts("RENDER_AGAIN", {
   missing: "Repair playback",
   missingNote: "Re-renders missing files",
   all: "Re-render",
-  allNote: "All renditions",
+  allNote: "Replaces the existing renditions",
+  lazy: "Render all renditions",
+  lazyNote: "Includes those that are now rendered when watched",
+  lazyStarted: "Rendering all renditions.",
+  lazyAlready: "All renditions are already rendered or queued.",
   started: ({ renditions, clips, proxies }: RenderedAgain) => {
     const parts = [
       renditions && "the video",
@@ -120,6 +124,7 @@ export const FACTS = texts("FACTS", {
   none: "None",
   size: "Size",
   renditions: "Renditions",
+  onDemand: "rendered when watched",
   copies: "Stored on",
   site: (site: string) => `site ${site}`,
   storage: "Original",

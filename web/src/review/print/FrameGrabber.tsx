@@ -1,8 +1,10 @@
 // Plays the video in small, frame by frame, to take the pictures that are missing.
 
-import { useEffect, useRef, useState } from "react";
+import { useEffect, useLayoutEffect, useRef, useState } from "react";
 import type { FrameRate, Video } from "../../api/types";
+import { sourceOf } from "../../playback/streaming/source";
 import { useHls } from "../../playback/streaming/useHls";
+import { middleOf } from "../../playback/timecode";
 import { capture } from "./capture";
 
 /** Lines of the rendition from which pictures are taken: more than fits on paper costs only time. */
@@ -10,7 +12,6 @@ const LINES = 720;
 
 interface CameraProps {
   video: Video;
-  url: string;
   rate: FrameRate;
   frames: number;
   /** The frame to take. */
@@ -19,9 +20,14 @@ interface CameraProps {
   onPicture: (frame: number, picture: Blob | null) => void;
 }
 
-export function Camera({ video, url, rate, frames, wanted, onPicture }: CameraProps) {
+export function Camera({ video, rate, frames, wanted, onPicture }: CameraProps) {
   const element = useRef<HTMLVideoElement>(null);
-  const stream = useHls(element, url, video.renditions, video.private ? video.id : null, true);
+  // The stream starts at the first wanted frame, so that position 0 isn't rendered for nothing.
+  const [startS] = useState(() => middleOf(wanted, rate) / 1_000_000);
+  useLayoutEffect(() => {
+    if (element.current) element.current.currentTime = startS;
+  }, [startS]);
+  const stream = useHls(element, sourceOf(video), true);
   const { levels, choose, problem } = stream;
   const [isReady, setIsReady] = useState(false);
   const report = useRef(onPicture);

@@ -79,7 +79,6 @@ function Sheet({ video, notes, heading }: SheetProps) {
         {isTaking && pictures.next !== null && (
           <Camera
             video={video}
-            url={hls_url}
             rate={frame_rate}
             frames={duration_frames}
             wanted={pictures.next}

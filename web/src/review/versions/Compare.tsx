@@ -67,11 +67,12 @@ function Comparison({ here, other, frames, rate, main, isPlain, onChoose }: Comp
   const [view, setView] = useState<"side" | "wipe">("side");
   const [border, setBorder] = useState(50);
   const [offset, setOffset] = useState(0);
-  const { element, frame, problem } = useFollower(main, other, { rate, frames }, offset);
+  const { element, frame, problem, isRenderingSegment } = useFollower(main, other, { rate, frames }, offset);
   const look = useLook(footageOf(other));
   const style = { "--border": border / 100 } as CSSProperties;
   const versions = useVersions(here).data?.versions ?? [];
   const { isOther, listen } = useSound(main, element);
+  const status = isRenderingSegment ? PLAYER.rendering : PLAYER.frame(grouped(frame), grouped(frames));
   const nameOf = (video: Video) => (video.version > 0 ? V.short(video.version) : video.filename);
   return (
     <>
@@ -164,7 +165,7 @@ function Comparison({ here, other, frames, rate, main, isPlain, onChoose }: Comp
           <Step label={C.later} icon="plus" onPress={() => setOffset(offset + 1)} />
         </span>
         <span className="compare-frame hint numeric" data-testid="other-frame">
-          {problem ?? `${nameOf(other)}: ${PLAYER.frame(grouped(frame), grouped(frames))}`}
+          {problem ?? `${nameOf(other)}: ${status}`}
         </span>
         <Close onClose={() => onChoose(null)} />
       </section>

@@ -2,6 +2,7 @@
 
 import { useEffect, useLayoutEffect, useRef, type RefObject } from "react";
 import type { Video } from "../../api/types";
+import { sourceOf } from "../../playback/streaming/source";
 import { useHls } from "../../playback/streaming/useHls";
 import { useSeek } from "../../playback/player/useSeek";
 import { play } from "../../playback/player/useShuttle";
@@ -17,16 +18,11 @@ export interface Main extends Side {
 
 export function useFollower(main: Main, video: Video, own: Side, offset: number) {
   const element = useRef<HTMLVideoElement>(null);
-  const stream = useHls(
-    element,
-    video.hls_url ?? "",
-    video.renditions,
-    video.private ? video.id : null,
-    true,
-  );
+  const source = sourceOf(video);
+  const stream = useHls(element, source, true);
   const accept = useRef<(frame: number) => boolean>(() => true);
   const { frame, show } = useVideoState(element, own.rate, own.frames, accept);
-  const seeker = useSeek(element, own.rate, own.frames, show);
+  const seeker = useSeek(element, own.rate, own.frames, show, { isOnDemand: source?.isOnDemand ?? false });
   useLayoutEffect(() => {
     accept.current = seeker.accept;
   }, [seeker.accept]);
@@ -54,5 +50,5 @@ export function useFollower(main: Main, video: Video, own: Side, offset: number)
     if (follower.paused) void play(follower);
   }, [main.element, main.paused, target, offset, own.rate, own.frames, seek]);
 
-  return { element, frame, problem: stream.problem };
+  return { element, frame, problem: stream.problem, isRenderingSegment: stream.isRenderingSegment };
 }

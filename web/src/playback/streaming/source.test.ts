@@ -1,0 +1,54 @@
+import { expect, test } from "vitest";
+import type { Video } from "../../api/types";
+import { countSubtitles, needsReload, sourceOf } from "./source";
+
+const PATH = "/hls/v/g/master.m3u8";
+const CDN = `https://cdn.test${PATH}`;
+const READY = { status: "ready", generation: "g" };
+
+const source = (fields: object = {}) =>
+  sourceOf({
+    id: "v",
+    status: "rendering",
+    generation: null,
+    hls_url: PATH,
+    direct_hls_url: null,
+    seekable: true,
+    private: false,
+    renditions: [{ on_demand: false }],
+    ...fields,
+  } as Video);
+
+test("rendering and lazy videos are played on demand", () => {
+  expect(source()?.isOnDemand).toBe(true);
+  expect(source({ ...READY, renditions: [{ on_demand: true }] })?.isOnDemand).toBe(true);
+  expect(source(READY)?.isOnDemand).toBe(false);
+  expect(source({ seekable: false })?.isOnDemand).toBe(false);
+  expect(source({ hls_url: null })).toBe(null);
+});
+
+test("the player bypasses the CDN during rendering, and doesn't reload afterwards", () => {
+  const rendering = source({ hls_url: CDN, direct_hls_url: PATH });
+  expect(rendering?.url).toBe(PATH);
+  expect(needsReload(rendering, source({ ...READY, hls_url: CDN }))).toBe(false);
+  expect(needsReload(source({ seekable: false }), source(READY))).toBe(false);
+});
+
+test("the player reloads for another generation, for full playlists and for a grant", () => {
+  const preview = source({ seekable: false, hls_url: "/hls/v/early/master.m3u8" });
+  expect(needsReload(preview, source())).toBe(true);
+  expect(needsReload(source({ status: "failed", seekable: false }), source())).toBe(true);
+  expect(needsReload(source(), source({ private: true }))).toBe(true);
+  expect(needsReload(null, source())).toBe(true);
+  expect(needsReload(null, null)).toBe(false);
+});
+
+test("counts subtitle tracks, but not the variants that refer to them", () => {
+  const playlist = [
+    '#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID="audio",URI="audio/full.m3u8"',
+    '#EXT-X-MEDIA:TYPE=SUBTITLES,GROUP-ID="text",URI="text-1/full.m3u8"',
+    '#EXT-X-STREAM-INF:BANDWIDTH=1,SUBTITLES="text"',
+  ];
+  expect(countSubtitles(playlist.join("\n"))).toBe(1);
+  expect(countSubtitles("#EXTM3U")).toBe(0);
+});

@@ -1,0 +1,48 @@
+// Pure: which stream to play for a video, and when a player has to load it again.
+
+import type { Rendition, Video } from "../../api/types";
+
+export interface StreamSource {
+  /** The multivariant playlist. */
+  url: string;
+  renditions: readonly Rendition[];
+  /** The id of a private video, which needs a grant to play; otherwise `null`. */
+  privateId: string | null;
+  /** Whether the whole duration plays, but segments may have to be rendered first. */
+  isOnDemand: boolean;
+  isRendering: boolean;
+}
+
+/** `null` until the video is playable. */
+export function sourceOf(video: Video): StreamSource | null {
+  const { renditions } = video;
+  const url = video.direct_hls_url ?? video.hls_url;
+  if (url === null) return null;
+  const isComplete = video.generation !== null && !renditions.some(({ on_demand }) => on_demand);
+  return {
+    url,
+    renditions,
+    privateId: video.private ? video.id : null,
+    isOnDemand: video.seekable && !isComplete,
+    isRendering: video.status === "rendering",
+  };
+}
+
+/**
+ * Whether a player that has loaded `loaded` must switch to `next`. It stays on the node when a finished video moves to the
+ * CDN, because its on-demand segments remain available there.
+ */
+export function needsReload(loaded: StreamSource | null, next: StreamSource | null): boolean {
+  if (!loaded || !next) return loaded !== next;
+  const path = ({ url }: StreamSource) => url.slice(url.lastIndexOf("/hls/"));
+  return (
+    path(loaded) !== path(next) ||
+    loaded.privateId !== next.privateId ||
+    (next.isOnDemand && !loaded.isOnDemand)
+  );
+}
+
+/** The number of subtitle tracks in a multivariant playlist. */
+export function countSubtitles(playlist: string): number {
+  return playlist.match(/^#EXT-X-MEDIA:.*TYPE=SUBTITLES/gm)?.length ?? 0;
+}
