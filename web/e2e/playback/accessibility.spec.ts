@@ -33,7 +33,7 @@ inEachLayout(() => {
   });
 
   test("videos that can't be played are accessible", async ({ page, api, videos, errors }) => {
-    errors.allow(/404/);
+    errors.allow(/404|503.*\/hls\//);
     await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
     await api.post(`/videos/${videos.main.id}/render`, { missing: false });
     for (const [id, selector] of [

@@ -17,7 +17,9 @@ import {
 /** A draining node starts no jobs, so new jobs stay queued. */
 const drain = (api, draining = true) => api.post(`/nodes/${NODE_NAME}/drain`, { draining });
 
-test("renders a finished video again", { tag: "@long" }, async ({ page, api, videos }) => {
+test("renders a finished video again", { tag: "@long" }, async ({ page, api, videos, errors }) => {
+  // The player requests segments that the draining node can't render.
+  errors.allow(/503.*\/hls\//);
   await openVideo(page, videos.main);
   await chooseFromMenu(page, "More actions", /^Repair playback/);
   await expectText(page, "Nothing to repair: no files are missing.");

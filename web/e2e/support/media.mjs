@@ -1,6 +1,6 @@
 // Generates small test files with FFmpeg.
 
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { seeded } from "../../../tests/support/chance.mjs";
 import { run } from "../../../tests/support/process.mjs";
@@ -32,6 +32,17 @@ export async function makeVideo(file, options = {}) {
   for (const [key, value] of Object.entries({ title: basename(file), ...metadata }))
     output.push("-metadata", `${key}=${value}`);
   await ffmpeg(...inputs, ...output, "-movflags", "use_metadata_tags+faststart", file);
+  return file;
+}
+
+/** Repeats a video for `seconds` without encoding it, and adds silent audio. */
+export async function makeLoop(file, video, seconds) {
+  const silence = `${file}.aac`;
+  await ffmpeg(...words("-f lavfi -i anullsrc=r=48000:cl=stereo -t 1"), silence);
+  // ADTS frames have no timestamps, so copies join without gaps.
+  writeFileSync(silence, Buffer.concat(Array(seconds).fill(readFileSync(silence))));
+  const output = words(`-map 0:v -map 1 -c copy -t ${seconds} -movflags faststart`);
+  await ffmpeg("-stream_loop", "-1", "-i", video, "-i", silence, ...output, file);
   return file;
 }
 

@@ -8,6 +8,7 @@ import { choosePassword } from "../../../tests/support/people.mjs";
 import { until } from "../../../tests/support/wait.mjs";
 import { BINARY, Client } from "./client.mjs";
 import { makeRecording, makeSpeech, makeVideo } from "./media.mjs";
+import { makeNumbered } from "./numbered.mjs";
 
 export const NODE_NAME = "studio-1";
 export const PASSWORD = "correct horse battery";
@@ -29,10 +30,26 @@ const VIDEOS = {
   main: ["A003_C012.mov", { tracks: ["Mix"] }],
 };
 
-/** `build` returns data for the tests, which is merged with that of the seed named in `from`. */
+/**
+ * `build` returns data for the tests, which is merged with that of the seed named in `from`. `render` has more lines for
+ * that section of the settings, and `section` for the node's.
+ */
 const SEEDS = {
   /** No videos. The node has already tested its encoders. */
   empty: { build: (node) => node.encoders() },
+
+  /** No videos. The node encodes all renditions in one slot, so a long video stays in rendering for the whole test. */
+  slow: { render: 'keep_top = "never"', section: "slots = 1", build: (node) => node.encoders() },
+
+  /** One lazy video in 720p, whose frames show their numbers. */
+  lazy: {
+    render: 'lazy = "always"\nkeep_top = "never"',
+    async build(node, api) {
+      const file = join(node.folder, "numbered.mp4");
+      await makeNumbered(file, "25/1", 500, { times: 2, seconds: 20 });
+      return { videos: { main: await api.waitForVideo(await api.upload(file)) } };
+    },
+  },
 
   /** Newest first: the six `VIDEOS`, two files that failed, and unfinished uploads. There are no users. */
   library: {
@@ -114,18 +131,21 @@ export async function startSeeded(name, cache) {
   } finally {
     rmdirSync(lock);
   }
-  const node = await TestNode.create(BINARY, NODE_NAME, { settings: SETTINGS });
+  const node = await createNode(name);
   cpSync(join(folder, "data"), node.data, { recursive: true, preserveTimestamps: true });
   await node.start();
   node.seed = JSON.parse(readFileSync(join(folder, "seed.json"), "utf8"));
   return node;
 }
 
+function createNode(seed) {
+  const { render = "", section = "" } = SEEDS[seed];
+  return TestNode.create(BINARY, NODE_NAME, { settings: `${SETTINGS}\n${render}`, section });
+}
+
 async function buildSeed(name, cache) {
   const { from, build } = SEEDS[name];
-  const node = from
-    ? await startSeeded(from, cache)
-    : await TestNode.create(BINARY, NODE_NAME, { settings: SETTINGS });
+  const node = from ? await startSeeded(from, cache) : await createNode(name);
   try {
     if (!from) await node.start();
     const seed = { ...node.seed, ...(await build(node, new Client(node.url))) };

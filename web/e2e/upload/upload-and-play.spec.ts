@@ -23,7 +23,7 @@ test("uploads a file and plays it, during and after rendering", async ({ page, c
   await expect(heading(page, "reel.mp4")).toBeVisible();
 
   const video =
-    await test.step("playback starts with the first segments and grows to the full length", async () => {
+    await test.step("playback starts during rendering, and continues when the video is ready", async () => {
       await page.waitForFunction(() => document.querySelector("video")?.readyState >= 2, null, {
         timeout: 180_000,
       });

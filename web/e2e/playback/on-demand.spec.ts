@@ -1,0 +1,193 @@
+// Playback of segments that are rendered when they are requested. Each frame has its number painted into it.
+
+import { join } from "node:path";
+import { expect, poll, test } from "../support/fixtures.mjs";
+import { createLink, giveName, openLink } from "../support/guest.mjs";
+import { makeLoop } from "../support/media.mjs";
+import { makeNumbered, paintedNumber, SHAPE } from "../support/numbered.mjs";
+import { playable, shownFrame } from "../support/page.mjs";
+import { NODE_NAME } from "../support/seeds.mjs";
+import {
+  button,
+  chooseFromMenu,
+  comment,
+  enter,
+  expectText,
+  holdRequests,
+  openVideo,
+  pollVideo,
+  press,
+} from "../support/ui.mjs";
+
+/** One hour at 25 frames per second. The painted numbers repeat after `LOOP` frames. */
+const FRAMES = 90_000;
+const LOOP = 251;
+const SEGMENT = /\/part-\d+\.m4s$/;
+
+test.use({ viewport: { width: 1100, height: 700 } });
+
+const painted = (page) => page.evaluate(paintedNumber, SHAPE);
+const rendering = (page) => page.getByText("Rendering this part…");
+
+function expectExactFrame(page, frame, number = frame) {
+  const read = async () => ({ shown: await shownFrame(page), painted: await painted(page) });
+  return poll(read, `frame ${frame}`).toEqual({ shown: frame, painted: number });
+}
+
+/** Collects the numbers of the on-demand video segments that the page requests. */
+function watchSegments(page) {
+  const numbers = [];
+  page.on("request", (request) => {
+    const number = /\/\d+p\/part-(\d+)\.m4s$/.exec(request.url())?.[1];
+    if (number) numbers.push(Number(number));
+  });
+  return numbers;
+}
+
+async function chooseQuality(page, name) {
+  await button(page, /^Quality/).click();
+  await page.getByRole("menuitemradio", { name, exact: true }).click();
+}
+
+test.describe("a video that is still rendering", () => {
+  test.use({ seed: "slow" });
+
+  async function uploadHour(node, api) {
+    const loop = join(node.folder, "loop.mp4");
+    await makeNumbered(loop, "25/1", LOOP, { times: 2, bframes: 0, keys: 250 });
+    const id = await api.upload(await makeLoop(join(node.folder, "hour.mp4"), loop, FRAMES / 25));
+    await poll(() => api.get(`/videos/${id}`)).toMatchObject({ seekable: true, duration_frames: FRAMES });
+    return { id };
+  }
+
+  const expectRendering = async (api, { id }) =>
+    expect(await api.get(`/videos/${id}`)).toMatchObject({ status: "rendering" });
+
+  test("shows any frame, and takes a comment there", async ({ page, node, api }) => {
+    const video = await uploadHour(node, api);
+    const segments = watchSegments(page);
+
+    await test.step("a deep link loads only the segments at its frame", async () => {
+      await page.goto(`/videos/${video.id}?frame=75010`);
+      await expectExactFrame(page, 75_010, 75_010 % LOOP);
+      // A segment has 50 frames.
+      expect(segments[0]).toBe(1500);
+      expect(Math.max(...segments)).toBeLessThanOrEqual(1502);
+    });
+
+    await test.step("a slow seek says why, and a later seek doesn't wait for it", async () => {
+      const release = await holdRequests(page, SEGMENT, (request) => request.url().includes("part-000900"));
+      await press(page, "5");
+      await expect(rendering(page)).toBeVisible();
+      await press(page, "9");
+      await expectExactFrame(page, 81_000, 81_000 % LOOP);
+      await expect(rendering(page)).toBeHidden();
+      release();
+      await press(page, "ArrowLeft");
+      await expectExactFrame(page, 80_999, 80_999 % LOOP);
+    });
+
+    await press(page, "m");
+    await page.keyboard.type("Boom in shot");
+    await page.getByRole("textbox", { name: "Your name" }).fill("Ruth");
+    await press(page, "Enter");
+    await expect(comment(page, "Boom in shot")).toBeVisible();
+    const [marker] = await api.list(`/videos/${video.id}/markers`);
+    expect(marker).toMatchObject({ in_frame: 80_999 });
+
+    await test.step("a link to the comment starts at its frame", async () => {
+      await page.goto("about:blank");
+      segments.length = 0;
+      await page.goto(`/videos/${video.id}?comment=${marker.id}`);
+      await expectExactFrame(page, 80_999, 80_999 % LOOP);
+      expect(segments[0]).toBe(1619);
+    });
+    await expectRendering(api, video);
+  });
+
+  test("a guest seeks and comments, also in a subclip", async ({ page, node, api }) => {
+    const video = await uploadHour(node, api);
+    const expectPosition = async (frame, timecode) => {
+      await poll(() => painted(page), `frame ${frame}`).toBe(frame % LOOP);
+      await expect(page.getByRole("slider", { name: "Position" })).toHaveAttribute(
+        "aria-valuetext",
+        timecode,
+      );
+    };
+
+    await openLink(page, (await createLink(api, [video])).url);
+    await press(page, "8");
+    await expectPosition(72_000, "00:48:00:00");
+    await press(page, "m");
+    await enter(page, "Too dark");
+    await giveName(page, "Ann");
+    await poll(() => api.list(`/videos/${video.id}/markers`)).toMatchObject([{ in_frame: 72_000 }]);
+
+    const clip = await api.post(`/videos/${video.id}/clips`, {
+      name: "Late",
+      in_frame: 60_070,
+      out_frame: 60_170,
+    });
+    await openLink(page, (await createLink(api, [], { items: [{ clip: clip.id }] })).url);
+    await press(page, "5");
+    await expectPosition(60_120, "00:40:04:20");
+    await expectRendering(api, video);
+  });
+});
+
+test.describe("a lazy video", () => {
+  test.use({ seed: "lazy" });
+
+  test("plays its top rendition, and keeps the frame when all renditions are rendered", async ({
+    page,
+    api,
+    videos,
+    errors,
+  }) => {
+    // The old generation can be retired before the page has heard of the new one.
+    errors.allow(/404.*\/hls\//);
+    await openVideo(page, videos.main);
+    await chooseQuality(page, "720p");
+    await press(page, "7", "ArrowRight");
+    await expectExactFrame(page, 351);
+    await pollVideo(page, "videoHeight").toBe(720);
+
+    await page.getByRole("tab", { name: "Info" }).click();
+    const marked = page.getByRole("listitem").filter({ hasText: "rendered when watched" });
+    await expect(marked).toHaveText([/^720p/, /^480p/]);
+    const reloaded = page.waitForRequest(/master\.m3u8$/, { timeout: 90_000 });
+    await chooseFromMenu(page, "More actions", /^Render all renditions/);
+    await expectText(page, "Rendering all renditions.");
+    const request = await reloaded;
+    expect(request.url()).toContain((await api.get(`/videos/${videos.main.id}`)).generation);
+    await expect(marked).toHaveCount(0);
+    await playable(page);
+    await expectExactFrame(page, 351);
+  });
+
+  test("switches down if a rendition can't be rendered", async ({ page, api, videos, errors }) => {
+    errors.allow(/503.*\/hls\//);
+    await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
+    await openVideo(page, videos.main);
+    const refused = page.waitForResponse((response) => /720p\/part/.test(response.url()) && !response.ok());
+    await chooseQuality(page, "720p");
+    await press(page, "7");
+    expect((await refused).status()).toBe(503);
+    await expectExactFrame(page, 350);
+    await pollVideo(page, "videoHeight").toBe(360);
+    await expect(page.locator(".player-problem")).toBeHidden();
+  });
+
+  test("shows why no rendition can be rendered, and recovers", async ({ page, api, videos, errors }) => {
+    errors.allow(/503.*\/hls\//);
+    await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
+    await api.post(`/videos/${videos.main.id}/render`, { missing: false });
+    await page.goto(`/videos/${videos.main.id}?frame=400`);
+    await expect(page.locator(".player-problem")).toContainText(
+      "This part of the video can't be rendered now.",
+    );
+    await api.post(`/nodes/${NODE_NAME}/drain`, { draining: false });
+    await expectExactFrame(page, 400);
+    await expect(page.locator(".player-problem")).toBeHidden();
+  });
+});
