@@ -8,7 +8,8 @@ backend node {
   .host = "127.0.0.1";  # CHANGE
   .port = "8080";  # CHANGE
   .connect_timeout = 2s;
-  .first_byte_timeout = 25s;
+  # A node holds a request for up to 25 s while it renders the segment.
+  .first_byte_timeout = 30s;
   # Probe /healthz rather than /readyz, which also fails when the origin is down. A node can still
   # serve from its own cache in that case.
   .probe = { .url = "/healthz"; .interval = 2s; .timeout = 1s; .window = 4; .threshold = 2; .initial = 2; }
