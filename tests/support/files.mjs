@@ -20,6 +20,13 @@ export const makeFilm = async (file, picture, framesPerKeyframe) => {
   return file;
 };
 
+/** Loops `source` for `seconds`, which must be more than 20, as one GOP. Such a video has growing playlists. */
+export const withOneKeyframe = async (source, file, seconds) => {
+  const codecs = ["-c:v", "libx264", "-preset", "ultrafast", "-x264-params", "keyint=infinite", "-c:a", "aac"];
+  await run("ffmpeg", ["-v", "error", "-y", "-stream_loop", "-1", "-i", source, "-t", String(seconds), ...codecs, file]);
+  return file;
+};
+
 /** A box that players ignore. At the end of a clip it makes the file unique. */
 export const freeBox = (content) => {
   const header = Buffer.alloc(8);

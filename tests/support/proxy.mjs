@@ -1,7 +1,8 @@
 // Servers in front of a node, and their certificates.
 
+import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { start } from "./process.mjs";
 
@@ -41,4 +42,18 @@ export const startNginx = (folder, http) => {
      http { access_log off; ${temp} ${http} }`,
   );
   return start("nginx", ["-p", folder, "-c", join(folder, "nginx.conf")]);
+};
+
+/** The text of docs/cdn/nginx.conf for a cache on `port`, with its files in `folder`, in front of the node at `host`. */
+export const nginxCacheConfig = (folder, port, host) => {
+  const changes = [
+    ["/var/cache/nginx/reelmesh", join(folder, "cache")],
+    ["127.0.0.1:8080", host],
+    ["listen 80;", `listen 127.0.0.1:${port};`],
+    ["/etc/nginx/reelmesh-keys*.map", join(folder, "keys*.map")],
+  ];
+  return changes.reduce((text, [from, to]) => {
+    assert.ok(text.includes(from), from);
+    return text.replace(from, to);
+  }, readFileSync("docs/cdn/nginx.conf", "utf8"));
 };

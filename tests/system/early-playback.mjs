@@ -3,7 +3,7 @@
 //   node tests/system/early-playback.mjs PROGRAM [--seconds 60] [--upload 25] [--by command,page,whole]
 //
 // The film is sent slowly enough to take as many seconds as `upload` says: by the command, and from a page. That of the
-// command lacks some frames, as those of phones do. `whole` is another film, which plays while it is rendered in one go.
+// command lacks some frames, as those of phones do. `whole` is a video without random access, which plays while it renders.
 //
 // @setup test
 // @args --by page --seconds 30 --upload 40
@@ -30,11 +30,11 @@ await node.encoders();
 const browser = await openBrowser();
 
 /** The index is at the end of the file, as cameras write it. */
-const record = async (name, hertz, filter = "null") => {
+const record = async (name, hertz, filter = "null", gop = 50) => {
   const film = join(node.folder, name);
   const picture = `testsrc2=s=1280x720:r=25:d=${given.seconds},noise=alls=40:allf=t`;
   const sound = ["-f", "lavfi", "-i", `sine=f=${hertz}:d=${given.seconds}`, "-c:a", "aac"];
-  const coded = ["-c:v", "libx264", "-preset", "ultrafast", "-b:v", "20M", "-g", "50", "-pix_fmt", "yuv420p"];
+  const coded = ["-c:v", "libx264", "-preset", "ultrafast", "-b:v", "20M", "-g", String(gop), "-pix_fmt", "yuv420p"];
   const frames = ["-vf", filter, "-fps_mode", "vfr"];
   await run("ffmpeg", ["-v", "error", "-y", "-f", "lavfi", "-i", picture, ...sound, ...frames, ...coded, film]);
   return film;
@@ -124,18 +124,18 @@ const watch = async (by, upload, hertz, filter) => {
   await page.close();
 };
 
-/** A transport stream has no index, so it is rendered in one go; it plays meanwhile. */
+/** A video with a single keyframe is rendered as a whole, and plays meanwhile from growing playlists. */
 const whole = async () => {
-  const film = await record("whole.ts", 300);
+  const file = await record("whole.ts", 300, "null", given.seconds * 25);
   const began = Date.now();
-  const sent = run(program, ["upload", "--to", node.url, film]);
+  const sent = run(program, ["upload", "--to", node.url, file]);
   const early = await until("it plays", async () => {
     const found = await video("whole.ts");
     return found?.hls_url ? found : null;
   }, 120);
   const seconds = ((Date.now() - began) / 1000).toFixed(1);
-  console.log(`early-test: a transport stream plays after ${seconds} s, ${early.progress_permille / 10} % rendered`);
-  assert.equal(early.status, "rendering");
+  console.log(`early-test: a video with one keyframe plays after ${seconds} s, ${early.progress_permille / 10} % rendered`);
+  assert.deepEqual([early.status, early.seekable], ["rendering", false]);
   const page = await browser.newPage();
   await page.goto(`${node.url}/videos/${early.id}`);
   await page.mouse.move(5, 5);

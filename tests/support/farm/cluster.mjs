@@ -48,12 +48,18 @@ export class FarmCluster extends TestCluster {
     this.session = await choosePassword(await this.cli("users", "create", "ana", "--admin"), "correct horse battery");
   }
 
-  async api(path, node = this.entry) {
-    const headers = this.session ? { authorization: `Bearer ${this.session}` } : {};
-    const response = await fetch(`${node.url}/api/v1/${path}`, { headers, signal: AbortSignal.timeout(20_000) });
+  async api(path, node = this.entry, request = {}) {
+    const headers = { ...request.headers, ...(this.session && { authorization: `Bearer ${this.session}` }) };
+    const signal = AbortSignal.timeout(20_000);
+    const response = await fetch(`${node.url}/api/v1/${path}`, { ...request, headers, signal });
     const body = await response.json();
-    assert.ok(response.ok, `GET ${path}: ${JSON.stringify(body)}`);
+    assert.ok(response.ok, `${request.method ?? "GET"} ${path}: ${JSON.stringify(body)}`);
     return body;
+  }
+
+  post(path, body = {}) {
+    const headers = { "content-type": "application/json" };
+    return this.api(path, this.entry, { method: "POST", headers, body: JSON.stringify(body) });
   }
 
   cli(...words) {
@@ -90,12 +96,17 @@ export class FarmCluster extends TestCluster {
     return items.filter((job) => job.node === name || job.duplicate_node === name);
   }
 
+  /** Uploads a file, and returns the ID of its video. */
+  async send(file, ...options) {
+    return JSON.parse((await this.cli("upload", "--json", file, ...options)).split("\n").at(-1)).video;
+  }
+
   /** Uploads a new numbered video, and returns its ID. */
   async upload(seconds, ...options) {
     const number = this.#uploads.size + 1;
     const file = join(this.folder, `video-${number}.mp4`);
     await makeNumberedVideo(file, number, seconds);
-    const { video } = JSON.parse((await this.cli("upload", "--json", file, ...options)).split("\n").at(-1));
+    const video = await this.send(file, ...options);
     this.#uploads.set(video, { number, seconds });
     return video;
   }

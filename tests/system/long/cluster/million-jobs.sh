@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Simulates 300 workers and a million queued jobs; an urgent video must not wait behind them.
+# Simulates 300 workers and a million queued jobs; an urgent video must get a slot within a second.
 #
 # @setup nextest
 # @build none

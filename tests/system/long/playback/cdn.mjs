@@ -16,10 +16,10 @@ import { Agent, get as httpGet } from "node:http";
 import { join, resolve } from "node:path";
 import { fetchJson } from "../../../support/api.mjs";
 import { readArguments } from "../../../support/arguments.mjs";
-import { makeReel } from "../../../support/files.mjs";
+import { makeReel, withOneKeyframe } from "../../../support/files.mjs";
 import { TestNode } from "../../../support/node.mjs";
 import { freePort, run, start, stop, temporaryFolder } from "../../../support/process.mjs";
-import { createCertificate, startNginx } from "../../../support/proxy.mjs";
+import { createCertificate, nginxCacheConfig, startNginx } from "../../../support/proxy.mjs";
 import { pause, until } from "../../../support/wait.mjs";
 import { lint } from "../../../../scripts/hls/rules.mjs";
 
@@ -128,16 +128,7 @@ async function fetched(node) {
 async function nginx(node, isPrivate = false, edit = (site) => site) {
   const listen = await freePort();
   const folder = join(work, `nginx-${listen}`);
-  const change = (text, from, to) => {
-    assert.ok(text.includes(from), from);
-    return text.replace(from, to);
-  };
-  let site = readFileSync("docs/cdn/nginx.conf", "utf8");
-  site = change(site, "/var/cache/nginx/reelmesh", join(folder, "cache"));
-  site = change(site, "127.0.0.1:8080", node.host);
-  site = change(site, "listen 80;", `listen 127.0.0.1:${listen};`);
-  site = change(site, "/etc/nginx/reelmesh-keys*.map", join(folder, "keys*.map"));
-  const child = startNginx(folder, edit(site));
+  const child = startNginx(folder, edit(nginxCacheConfig(folder, listen, node.host)));
   const base = `http://127.0.0.1:${listen}`;
   await answered(`${base}/`, 404);
   // Like a cron job.
@@ -320,7 +311,7 @@ async function privatePlayback(reel) {
   return node.data;
 }
 
-/** Requests a video before it is complete: the cache must not keep serving that state. */
+/** Requests a video with growing playlists before it is complete: the cache must not keep serving that state. */
 async function growingPlayback(reel) {
   for (const open of [nginx, varnish]) {
     const node = await startNode(`growing-${open.name}`, "", null);
@@ -329,6 +320,7 @@ async function growingPlayback(reel) {
     const video = async () => (await fetchJson(`${node.url}/api/v1/videos`)).items[0];
     const growing = await until("it plays", async () => ((await video()).hls_url ? video() : null), 120);
     assert.notEqual(growing.status, "ready", "it is still rendered");
+    assert.equal(growing.seekable, false);
     const lists = [growing.hls_url, growing.hls_url.replace("master.m3u8", "720p/media.m3u8")];
     const early = await Promise.all(lists.map((list) => fetchRaw(front.base + list)));
     for (const { status, bytes } of early) assert.equal(status, 200, bytes.toString());
@@ -470,7 +462,7 @@ if (wanted.includes("folder")) {
   await publicPlayback(reel);
   await atTheEdge(await privatePlayback(reel));
 }
-if (wanted.includes("growing")) await growingPlayback(reel);
+if (wanted.includes("growing")) await growingPlayback(await withOneKeyframe(reel, join(work, "growing.mp4"), 60));
 if (wanted.includes("keys")) await rotation(reel);
 if (wanted.includes("tls")) await withCertificate(reel);
 if (wanted.includes("s3")) await elsewhere(s3, reel);

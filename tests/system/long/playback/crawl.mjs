@@ -6,7 +6,8 @@
 // uploaded and videos deleted continuously. Node and server are killed (SIGKILL) and restarted at random
 // moments; once, the server is down for a minute. The crawler reads the playlists directly from the bucket,
 // so it sees what a player or a CDN would, even while everything else is down. In the end every remaining
-// video must be ready, and all its files must exist.
+// video must be ready, and all its files must exist. Full playlists, whose segments are rendered on demand,
+// must never reach the bucket.
 //
 // @setup s3s
 // @build release
@@ -74,6 +75,7 @@ const crawl = async () => {
   seen.looks += 1;
   for (const file of await walk(bucket)) {
     if (!file.endsWith(".m3u8")) continue;
+    if (/\/full[^/]*$/.test(file)) complain(`${file.slice(bucket.length)} is a full playlist`);
     const text = await readFile(file, "utf8").catch(() => null);
     // The video was deleted between the listing and this check.
     if (text === null) continue;

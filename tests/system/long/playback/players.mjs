@@ -5,7 +5,7 @@
 //     node tests/system/long/playback/players.mjs target/release/reelmesh [quic,hlsjs,shaka,gstreamer,ffmpeg,subtitles]
 //
 // Each player plays a whole video with every frame counted, seeks, changes the rendition during playback, and
-// plays a video that is still being rendered.
+// plays two videos that are still being rendered: one on demand, and one from growing playlists.
 //
 // @setup players
 // @build release
@@ -40,8 +40,8 @@ const say = (text) => console.log(`players: ${text}`);
 const seconds = (frame) => (frame * RATE.den) / RATE.num;
 
 /** A clip of 720 lines with sound, so that there are two renditions. */
-const makeReel = (file, frames) =>
-  makeNumbered(file, `${RATE.num}/${RATE.den}`, frames, { times: 2, bframes: 0, seconds: seconds(frames) });
+const makeReel = (file, frames, keys = 60) =>
+  makeNumbered(file, `${RATE.num}/${RATE.den}`, frames, { times: 2, keys, bframes: 0, seconds: seconds(frames) });
 
 async function startNode() {
   createCertificate(work, "DNS:localhost,IP:127.0.0.1");
@@ -447,12 +447,12 @@ async function wholeVideo(base, file) {
   return { url: new URL(shown.hls_url, base).href };
 }
 
-/** Uploads a video and waits until some of it, but not all, can be played. */
-async function growingVideo(base, file) {
+/** Uploads a video and waits until it plays, which must be before it is rendered. */
+async function growingVideo(base, file, isSeekable) {
   const id = await upload(base, file);
   const shown = await until("the video can be watched", async () => {
     const shown = await video(base, id);
-    return shown.hls_url && shown;
+    return shown.status === "rendering" && shown.seekable === isSeekable && shown.hls_url && shown;
   }, 120);
   const url = new URL(shown.hls_url, base).href;
   const state = async () => {
@@ -469,20 +469,24 @@ const { url: base } = node;
 if (wanted.includes("quic")) await overQuic(node);
 const [reel, long] = [join(work, "reel.mp4"), join(work, "long.mp4")];
 await makeReel(reel, FRAMES);
-await makeReel(long, GROWING_FRAMES);
 const browsers = wanted.filter((kind) => ["hlsjs", "shaka"].includes(kind));
 const demuxers = wanted.includes("gstreamer") ? ["hlsdemux", "hlsdemux2"] : [];
 const pages = browsers.length > 0 ? await openPages() : null;
-const growing = await growingVideo(base, long);
-// Run all players in parallel, because the video keeps growing; the failure of one must not hide the
-// others.
-const joined = await Promise.allSettled([
-  ...browsers.map((kind) => growingInBrowser(pages, kind, growing)),
-  ...demuxers.map((demuxer) => growingInGstreamer(demuxer, growing)),
-  ...(wanted.includes("ffmpeg") ? [growingInFfmpeg(growing)] : []),
-]);
-const troubles = joined.filter(({ status }) => status === "rejected").map(({ reason }) => reason);
-if (troubles.length > 0) throw new AggregateError(troubles, "watching a growing video");
+for (const isSeekable of [true, false]) {
+  // A video with a single keyframe can't be rendered on demand.
+  await makeReel(long, GROWING_FRAMES, isSeekable ? 60 : GROWING_FRAMES);
+  const growing = await growingVideo(base, long, isSeekable);
+  const kind = isSeekable ? "a video that is rendered on demand" : "a video with growing playlists";
+  say(kind);
+  // Run all players in parallel, because the render continues; the failure of one must not hide the others.
+  const joined = await Promise.allSettled([
+    ...browsers.map((kind) => growingInBrowser(pages, kind, growing)),
+    ...demuxers.map((demuxer) => growingInGstreamer(demuxer, growing)),
+    ...(wanted.includes("ffmpeg") ? [growingInFfmpeg(growing)] : []),
+  ]);
+  const troubles = joined.filter(({ status }) => status === "rejected").map(({ reason }) => reason);
+  if (troubles.length > 0) throw new AggregateError(troubles, `watching ${kind}`);
+}
 const whole = await wholeVideo(base, reel);
 for (const kind of browsers) await inBrowser(pages, kind, whole);
 for (const demuxer of demuxers) await inGstreamer(demuxer, whole);
