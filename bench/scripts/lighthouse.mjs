@@ -1,5 +1,6 @@
 // Runs Lighthouse with its throttled phone profile on the library, a video and the page of a link of a new node. Prints the median of RUNS
 // runs (5) for each figure, and the score of each category. Run it on an idle machine.
+// Target: the largest contentful paint within 2 s, and within 1.6 s for guests.
 //
 // Lighthouse makes the CPU four times slower to imitate a phone. That is too much for a slow machine, so the factor follows
 // Lighthouse's own benchmark.

@@ -1,5 +1,5 @@
 // Opens 4000 pages' event streams at one node, sends 500 uploads at once to it, and measures how long health checks take
-// meanwhile. The page after the last one must be told to wait.
+// meanwhile. The page after the last one must be told to wait. Target: every health check within 100 ms.
 //
 //     node bench/scripts/pages.mjs [PROGRAM] [--pages 4000] [--uploads 500]
 //

@@ -95,7 +95,7 @@ const results = [];
 for (let count = 0; count < Number(rounds); count += 1) {
   results.push(await round(node.url, browser));
   const { probed, playable, first } = results.at(-1);
-  console.log(`  probed after ${probed} ms, first segment playable after ${playable} ms, first picture after ${first} ms`);
+  console.log(`  probed after ${probed} ms, playlist available after ${playable} ms, first picture after ${first} ms`);
 }
 const seconds = median(results.map(({ first }) => first)) / 1000;
 console.log(
