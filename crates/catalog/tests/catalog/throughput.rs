@@ -460,6 +460,7 @@ fn gpus_get_longer_pieces_from_format_level_3() {
     };
     let (usual, long) = (pieces(2), pieces(3));
     assert_eq!(long[..4], usual[..4]);
-    assert_eq!(long.last(), usual.last());
+    let last = long.last().unwrap();
+    assert_eq!((last.start, last.end), (19_950, 20_001));
     assert!(long.len() < usual.len());
 }

@@ -1,3 +1,5 @@
+//! Tests the kernels of the polyphase scaler against each other.
+
 use super::*;
 
 /// Scales a plane whose samples are `sample(index)`, with the portable kernels and with the best

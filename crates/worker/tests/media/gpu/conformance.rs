@@ -157,11 +157,12 @@ pub(super) fn decode(file: &Path) -> Vec<Frame> {
         let info = gst_video::VideoInfo::from_caps(sample.caps().expect("caps")).expect("video");
         let buffer = sample.buffer().expect("a buffer");
         let frame = gst_video::VideoFrameRef::from_buffer_ref_readable(buffer, &info).expect("raw");
-        // A few rows are enough, and keep the tests fast.
+        // Some rows keep the tests fast. With too few, one that lies on the edge of a rotated
+        // colour bar dominates the mean.
         let plane = |plane: u32| {
             let stride = usize::try_from(frame.comp_stride(plane)).expect("positive");
             let rows = frame.plane_data(plane).expect("a plane").chunks(stride);
-            let rows = rows.take(frame.comp_height(plane) as usize).step_by(23);
+            let rows = rows.take(frame.comp_height(plane) as usize).step_by(7);
             rows.map(|row| &row[..frame.comp_width(plane) as usize])
                 .collect::<Vec<_>>()
                 .concat()

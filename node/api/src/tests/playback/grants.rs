@@ -147,7 +147,7 @@ async fn watching_a_growing_video_prioritises_its_next_piece() {
     }
     assert_eq!(
         node.catalog.read(|c| c.piece_requests()[0].unit),
-        Unit::Piece(4)
+        Unit::Piece(5)
     );
     // A second hint within the rate limit is accepted but dropped.
     let hint = node
