@@ -61,6 +61,7 @@ const PROXIES = {
   "nginx-default-host": (config, [node]) =>
     nginx(config, [
       ["  proxy_set_header Host $http_host;\n", ""],
+      ["  proxy_set_header X-Forwarded-For $remote_addr;\n", ""],
       ["proxy_pass http://reelmesh;", `proxy_pass ${node.url};`],
     ]),
   caddy: async (config) => {
