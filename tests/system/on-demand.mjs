@@ -41,7 +41,7 @@ ${PATIENT}`;
 const cluster = await FarmCluster.create(process.argv[2], ["edge", "renderer"], settings);
 const [edge, renderer] = cluster.nodes;
 edge.section = "slots = 0";
-renderer.section = "slots = 1";
+renderer.section = 'slots = 1\nrole = "learner"';
 renderer.env = { REELMESH_PAUSE_DIR: join(cluster.folder, "pauses") };
 mkdirSync(renderer.env.REELMESH_PAUSE_DIR);
 await cluster.form();
