@@ -8,6 +8,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::access::caller::Caller;
+use catalog::library::in_place::Loss;
 use catalog::library::video::Status;
 use catalog::playback::DeliveryCommand;
 use catalog::render::generation::{Generation, Stage};
@@ -26,7 +27,7 @@ use crate::state::Api;
 /// Re-render a published video
 #[utoipa::path(post, path = "/api/v1/videos/{id}/render", tag = "videos",
     params(("id" = VideoId, Path)), request_body = RenderAgain,
-    responses((status = 200, body = RenderedAgain), (status = 400, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
+    responses((status = 200, body = RenderedAgain), (status = 400, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 503, body = Problem)))]
 pub(crate) async fn again(
     State(api): State<Api>,
     caller: Caller,
@@ -60,7 +61,10 @@ pub(crate) async fn again(
         gone.sort_by_key(|generation| !generation.is_on_demand());
         gone
     } else {
-        vec![renditions(&api, id)?]
+        let published = renditions(&api, id)?;
+        // The renditions are discarded first, and only the original can bring them back.
+        check_original(&api, id)?;
+        vec![published]
     };
     let mut done = RenderedAgain::default();
     for generation in chosen {
@@ -81,11 +85,45 @@ pub(crate) async fn again(
 
 /// Queues the renditions that a lazy video lacks. Does nothing for other videos.
 async fn all_renditions(api: &Api, caller: Caller, id: VideoId) -> Result<RenderedAgain, Error> {
+    if *renditions(api, id)?.is_lazy {
+        check_original(api, id)?;
+    }
     let command = Command::Delivery(DeliveryCommand::RenderAllRenditions(Only(id)));
     let reply = api.catalog.propose(caller, command).await?;
     Ok(RenderedAgain {
         renditions: !matches!(reply, Reply::Already),
         ..RenderedAgain::default()
+    })
+}
+
+/// Fails if no node has a copy of the original or can read it from external storage.
+fn check_original(api: &Api, id: VideoId) -> Result<(), Error> {
+    api.catalog.read(|catalog| {
+        let video = catalog
+            .video(id)
+            .ok_or_else(|| Error::video_not_found(id))?;
+        let footage = catalog.footage(video);
+        if !catalog.holders(footage).is_empty() {
+            return Ok(());
+        }
+        let place = footage.in_place.as_deref();
+        let (why, fix) = match place.map(|place| place.missing.map(|missing| missing.why)) {
+            Some(Some(Loss::Gone)) => (
+                "its original is missing from external storage",
+                "Restore the file",
+            ),
+            Some(Some(Loss::Replaced)) => (
+                "its original was replaced by another file",
+                "Restore the file",
+            ),
+            Some(None) => ("no node can read its external storage", "Mount the storage"),
+            None => ("no node has a copy of its original", "Upload the file again"),
+        };
+        let name = &video.filename;
+        let detail = format!(
+            "{name:?} can't be rendered, because {why}. Its renditions are unchanged. {fix}, then try again."
+        );
+        Err(Error::unavailable("original_away", detail))
     })
 }
 
@@ -111,11 +149,12 @@ fn renditions(api: &Api, id: VideoId) -> Result<Arc<Generation>, Error> {
         }
         let why = match video.status {
             Status::Failed => {
-                "This video could not be rendered. Retry its failed jobs with `reelmesh jobs retry`."
+                "could not be rendered. Retry its failed jobs with `reelmesh jobs retry`."
             }
-            Status::Kept => "This file is only stored and can't be rendered.",
-            _ => "This video's first render is still queued or running. Wait for it to finish.",
+            Status::Kept => "is only stored and can't be rendered.",
+            _ => "is still queued or rendering. Wait until it is ready, then try again.",
         };
-        Err(Error::conflict("not_finished", why))
+        let detail = format!("{:?} {why}", video.filename);
+        Err(Error::conflict("not_finished", detail))
     })
 }

@@ -2,6 +2,7 @@
 
 use catalog::Command;
 use catalog::access::caller::Caller;
+use catalog::cluster::membership::{ClusterCommand, DropCopy};
 use protocol::cluster::format_level::Since;
 use protocol::http::Page;
 use protocol::http::job::{Job, JobState, RenderedAgain};
@@ -183,4 +184,38 @@ async fn a_lazy_video_renders_on_demand_until_all_renditions_are_requested() {
     });
     assert_eq!(published, Some(parent));
     assert!(catalog.read(|c| !*c.generation(building.unwrap()).unwrap().is_lazy));
+}
+
+#[tokio::test]
+async fn a_video_without_an_original_keeps_its_renditions() {
+    let node = Node::new().await;
+    let catalog = &node.catalog;
+    let mut settings = catalog.read(|c| c.settings().clone());
+    settings.ladder.lazy = Since(Lazy::Always);
+    let lazy = Command::SetSettings { settings };
+    catalog.propose(Caller::Node, lazy).await.unwrap();
+    let (id, parent) =
+        fixture::probed_as(catalog, 1, "a.mov", ORIGINAL, fixture::long_probe()).await;
+    let path = format!("/api/v1/videos/{id}/render");
+    let bodies = ["{}", r#"{"all_renditions": true}"#];
+    for body in bodies {
+        let answer = node.json(Method::POST, &path, body).await;
+        answer.check_problem(409, "not_finished");
+        assert!(String::from_utf8_lossy(&answer.body).contains("a.mov"));
+    }
+
+    node.play(id).await;
+    let copy = DropCopy {
+        video: id,
+        blob: catalog.read(|c| c.video(id).unwrap().blob.unwrap()),
+        node: catalog.node(),
+    };
+    let lose = Command::Cluster(ClusterCommand::DropCopy(copy));
+    catalog.propose(Caller::Node, lose).await.unwrap();
+    for body in bodies {
+        let answer = node.json(Method::POST, &path, body).await;
+        answer.check_problem(503, "original_away");
+    }
+    let video = catalog.read(|c| std::sync::Arc::clone(c.video(id).unwrap()));
+    assert_eq!((video.published, video.building), (Some(parent), None));
 }

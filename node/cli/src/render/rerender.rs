@@ -31,12 +31,38 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         missing: args.missing,
         all_renditions: args.all_renditions,
     };
+    let mut skipped = 0;
     for name in &args.videos {
         let video = client.video(name).await?;
-        let done = again(&client, &video, options).await?;
-        print_summary(shared, &video, options, done);
+        match again(&client, &video, options).await {
+            Ok(done) => print_summary(shared, &video, options, done),
+            Err(error) if args.videos.len() > 1 && is_about_video(error.code()) => {
+                skipped += 1;
+                print_skipped(shared, &video, &error);
+            }
+            Err(error) => return Err(error),
+        }
+    }
+    if skipped > 0 {
+        let message = format!("skipped {}", table::count(skipped, "video"));
+        return Err(Error::new(Kind::Failed, message));
     }
     Ok(())
+}
+
+/// Whether an error with `code` concerns only one video, so that the others can still be rendered.
+fn is_about_video(code: &str) -> bool {
+    matches!(code, "original_away" | "not_finished")
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+fn print_skipped(shared: &Shared, video: &Video, error: &Error) {
+    if shared.json {
+        let line = serde_json::json!({ "video": video.id, "skipped": error.code() });
+        println!("{line}");
+    } else {
+        println!("{}: skipped. {error}", video.filename);
+    }
 }
 
 /// Checks the whole library, and renders what is missing from the origin.
