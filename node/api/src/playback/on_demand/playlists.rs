@@ -11,13 +11,13 @@ use node_core::playlists::is_published;
 use protocol::id::GenerationId;
 use protocol::job::Unit;
 
-use super::plan;
+use super::{plan, request};
 use crate::error::Error;
 use crate::playback::{hls, steering};
 use crate::state::Api;
 
-/// Cache policy for the multivariant playlist of a lazy video, which changes if the original goes
-/// missing or comes back.
+/// Cache policy for the multivariant playlist of a lazy video, which omits the on-demand renditions
+/// while no node can render them.
 const LAZY_CACHE: &str = "public, max-age=10";
 
 /// A playlist's name, and everything else that its text depends on.
@@ -66,7 +66,7 @@ pub(in crate::playback) async fn text(
     let needs_pieces = is_iframes || is_multivariant(name);
     let progress = if !needs_pieces || generation.stage != Stage::Published {
         Progress::Rendering
-    } else if has_original(api, generation) {
+    } else if request::obstacle(api, generation.video).is_none() {
         Progress::Finished
     } else {
         Progress::OriginalMissing
@@ -104,11 +104,4 @@ async fn write(api: &Api, generation: &Generation, plan: &Plan, key: &Key) -> Re
 
 fn is_multivariant(name: &str) -> bool {
     name.rsplit('/').next() == Some(names::MASTER)
-}
-
-fn has_original(api: &Api, generation: &Generation) -> bool {
-    api.catalog.read(|catalog| {
-        let video = catalog.video(generation.video);
-        video.is_some_and(|video| !catalog.holders(catalog.footage(video)).is_empty())
-    })
 }

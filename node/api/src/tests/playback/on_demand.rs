@@ -375,6 +375,15 @@ async fn a_lazy_video_renders_its_larger_renditions_when_they_are_watched() {
     assert_eq!(text(&it.get("720p/media.m3u8").await), text(&full));
     check_segment(&it.get("360p/part-000004.m4s").await, 4);
     check_segment(&it.get_rendered("720p/part-000004.m4s", HD, 4).await, 4);
+
+    // They are not listed while no node can render them.
+    let record = |c: &Catalog| Box::new((**c.node(cmaf::ME).unwrap()).clone());
+    let mut node = it.node.catalog.read(record);
+    node.slots = 0;
+    it.propose(Command::AnnounceNode { node }).await;
+    for name in ["master.m3u8", "clips/0-90/master.m3u8"] {
+        assert_eq!(uris(&it.get(name).await).len(), 1);
+    }
 }
 
 #[tokio::test]
