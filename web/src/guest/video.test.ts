@@ -23,12 +23,11 @@ test("a subclip keeps the timecode of its film", () => {
   const film = filmOf({ ...VIDEO, clip, hls_url: "/hls/s/x/1/2/clips/50-75/master.m3u8" });
   expect([film.title, film.first, film.end, film.isCut]).toEqual(["Harbour", 50, 75, true]);
   expect(placeOf(film, film.first)).toBe("01:00:02:00");
-  // Until the video is seekable, the stream has all of it.
-  expect(filmOf({ ...VIDEO, clip }).isCut).toBe(false);
 });
 
 test("a video is not called silent while its waveform is still being rendered", () => {
   expect(filmOf({ ...VIDEO, status: "rendering" }).hasSound).toBe(true);
+  expect(filmOf({ ...VIDEO, status: "failed" }).hasSound).toBe(true);
   expect(filmOf({ ...VIDEO, status: "ready" }).hasSound).toBe(false);
 });
 

@@ -36,9 +36,9 @@ export function filmOf(video: ReviewVideo): Film {
     startTimecode: video.start_timecode,
     aspect: { width: video.width ?? 16, height: video.height ?? 9 },
     url,
-    isCut: clip !== null && (url?.includes("/clips/") ?? false),
+    isCut: clip !== null,
     // The waveform is missing until all audio is rendered.
-    hasSound: video.peaks_url !== null || video.status === "rendering",
+    hasSound: video.peaks_url !== null || video.status !== "ready",
     thumbnails: video.thumbnails,
     look: look?.look === "off" ? null : look,
   };

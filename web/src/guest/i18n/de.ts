@@ -107,6 +107,7 @@ export default {
   failed: "Dieses Video kann nicht abgespielt werden. Bitten Sie den Absender, es erneut hochzuladen.",
   kept: "Für diese Datei gibt es keine Vorschau.",
   network: "Das Video konnte nicht geladen werden. Prüfen Sie Ihre Verbindung.",
+  unavailable: "Dieser Abschnitt ist zurzeit nicht verfügbar. Versuchen Sie es später erneut.",
   decode: "Dieser Browser kann das Video nicht abspielen. Verwenden Sie einen anderen Browser.",
   offline: "Sie sind offline. Ihre Kommentare werden gesendet, sobald die Verbindung wieder besteht.",
   refused: "Speichern fehlgeschlagen:",

@@ -110,6 +110,7 @@ export const en = {
   failed: "This video can’t be played. Ask the sender to upload it again.",
   kept: "This file has no preview.",
   network: "The video could not be loaded. Check your connection.",
+  unavailable: "This part of the video isn’t available right now. Try again later.",
   decode: "This browser can’t play the video. Try another browser.",
 
   offline: "You’re offline. Your comments will be sent when you reconnect.",

@@ -112,6 +112,7 @@ export default {
   failed: "Impossible de lire cette vidéo. Demandez à l’expéditeur de l’importer de nouveau.",
   kept: "Aucun aperçu n’est disponible pour ce fichier.",
   network: "Impossible de charger la vidéo. Vérifiez votre connexion.",
+  unavailable: "Ce passage n’est pas disponible pour le moment. Réessayez plus tard.",
   decode: "Ce navigateur ne peut pas lire la vidéo. Essayez un autre navigateur.",
 
   offline: "Vous êtes hors ligne. Vos commentaires seront envoyés dès que la connexion sera rétablie.",

@@ -48,7 +48,7 @@ export function usePlayer({ film, root, handle, rest, onMoved, onAction }: Playe
   const [problem, setProblem] = useState<"network" | "decode" | null>(null);
   const [isOnDemand, setOnDemand] = useState(false);
   const [isRenderingSegment, setRenderingSegment] = useState(false);
-  const [segmentFailure, setSegmentFailure] = useState<string | null>(null);
+  const [isUnavailable, setUnavailable] = useState(false);
   const [attempt, setAttempt] = useState(0);
   const frames = Math.max(1, end - offset);
 
@@ -73,7 +73,8 @@ export function usePlayer({ film, root, handle, rest, onMoved, onAction }: Playe
             onProblem: setProblem,
             onPlaylist: setOnDemand,
             onRendering: setRenderingSegment,
-            onFailure: setSegmentFailure,
+            // The reason describes the cluster, which means nothing to a guest.
+            onFailure: (reason) => setUnavailable(reason !== null),
             onStart: (seconds) => {
               if (isCut) setOffset(first - Math.round((seconds * rate.num) / rate.den));
             },
@@ -212,7 +213,7 @@ export function usePlayer({ film, root, handle, rest, onMoved, onAction }: Playe
     video,
     state,
     frame,
-    problem: problem === null ? segmentFailure : W[problem],
+    problem: problem === null ? (isUnavailable ? W.unavailable : null) : W[problem],
     isRenderingSegment,
     speed: shuttle.speed,
     fullscreen,

@@ -77,9 +77,10 @@ fn video(
         Some(grant) => grant.url(&url),
         None => format!("{}{url}", view::cdn_prefix(catalog, video)),
     };
-    let hls = |generation| match clip.filter(|_| seekable) {
-        Some(clip) => names::clip_master_url(id, generation, clip.frames),
-        None => master_url(catalog, id, generation),
+    let hls = |generation| match clip {
+        // The video's own playlist would show frames outside the subclip.
+        Some(clip) => seekable.then(|| names::clip_master_url(id, generation, clip.frames)),
+        None => Some(master_url(catalog, id, generation)),
     };
     let versions = catalog.versions(id);
     let version = versions.iter().position(|version| *version == id);
@@ -109,7 +110,7 @@ fn video(
         log: (probe.filter(|probe| !probe.video.hdr))
             .and_then(|probe| probe.found.recording.log.clone()),
         look: colour_transform::shown(catalog, video),
-        hls_url: plays.map(hls).map(url),
+        hls_url: plays.and_then(hls).map(url),
         seekable,
         sprites_url: stored.map(|generation| url(names::sprites_url(id, generation))),
         peaks_url: stored.and_then(peaks).map(url),
