@@ -22,7 +22,7 @@ use catalog::access::users::LIBRARY_NAME;
 use catalog::library::in_place::{
     AT_ONCE, FileState, FoundFile, FoundFiles, InPlaceCommand, Mount,
 };
-use catalog::render::job::Phase;
+use catalog::render::job::Class;
 use catalog::{Catalog, Command};
 use compare::{Changes, KnownFile, Listing, compare};
 use coordinator::raft::{self, Handle};
@@ -54,9 +54,9 @@ const STEP_EVERY: Duration = Duration::from_secs(2);
 const RETRY_AFTER: Duration = Duration::from_secs(5);
 /// How long a new cluster can take to finish forming.
 const SETTLED_WITHIN: Duration = Duration::from_mins(1);
-/// Videos are only queued for probing while the job queue is shorter than this, so that uploads and
-/// rules do not wait behind a whole archive.
-const WAITING_MAX: u64 = 200;
+/// Videos are only queued for probing while in-place media has fewer queued jobs than this, so that
+/// a whole archive doesn't fill the job queue.
+const WAITING_MAX: usize = 200;
 /// Maximum total size of the paths in one command. A Raft log entry is limited to 64 KiB.
 const PATHS_MAX_BYTES: usize = 40 << 10;
 /// Files to fetch per read of the catalogue. Limited because a read blocks changes to the
@@ -485,10 +485,9 @@ impl Service {
         }
     }
 
-    /// Queues the next videos for probing, newest first, if the job queue is short.
+    /// Queues the next videos for probing, newest first, if there is room for them.
     async fn render_next(&mut self) -> Result<(), Error> {
-        let waiting = self.catalog.read(|all| all.count_of_jobs(Phase::Waiting));
-        if self.waiting.is_empty() || waiting >= WAITING_MAX {
+        if self.waiting.is_empty() || self.catalog.read(is_queue_full) {
             return Ok(());
         }
         let rest = self.waiting.len().saturating_sub(AT_ONCE / 2);
@@ -498,6 +497,16 @@ impl Service {
             .await?;
         Ok(())
     }
+}
+
+/// Whether in-place media has [`WAITING_MAX`] queued jobs. The jobs of uploads don't count: they go
+/// first by priority, and a probe is enough to make a video playable on demand.
+fn is_queue_full(catalog: &Catalog) -> bool {
+    let classes = [Class::Interactive, Class::Sound, Class::Bulk].into_iter();
+    let jobs = classes.flat_map(|class| catalog.waiting_jobs(class, usize::MAX));
+    let videos = jobs.filter_map(|job| catalog.video(job.video));
+    let in_place = videos.filter(|video| video.in_place.is_some());
+    in_place.take(WAITING_MAX).count() == WAITING_MAX
 }
 
 /// Records in the catalogue whether this node can read `folder`, if that has changed.

@@ -23,7 +23,7 @@ use tracing::{debug, info, warn};
 use super::bucket::{Bucket, File, choose};
 use super::hash::HashRequests;
 use super::work_sharing::Sharding;
-use super::{PER_READ, WAITING_MAX};
+use super::{PER_READ, is_queue_full};
 
 /// Pause when there is nothing to read, or after an error.
 const IDLE: Duration = Duration::from_secs(20);
@@ -106,11 +106,10 @@ impl Reader {
             self.propose_change(in_place(InPlaceCommand::Render { videos }))
                 .await?;
         }
-        let waiting = self.catalog.read(|all| all.count_of_jobs(Phase::Waiting));
         let Some(share) = self.turn.share(now()) else {
             return Ok(false);
         };
-        if waiting >= WAITING_MAX || work.ahead >= AHEAD_MAX {
+        if work.ahead >= AHEAD_MAX || self.catalog.read(is_queue_full) {
             return Ok(false);
         }
         let (wanted, _) = choose(&work.files, self.bucket.read_at_most_bytes);
