@@ -27,7 +27,7 @@ use crate::state::Api;
 /// Re-render a published video
 #[utoipa::path(post, path = "/api/v1/videos/{id}/render", tag = "videos",
     params(("id" = VideoId, Path)), request_body = RenderAgain,
-    responses((status = 200, body = RenderedAgain), (status = 400, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 503, body = Problem)))]
+    responses((status = 200, body = RenderedAgain), (status = 400, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn again(
     State(api): State<Api>,
     caller: Caller,
@@ -123,7 +123,7 @@ fn check_original(api: &Api, id: VideoId) -> Result<(), Error> {
         let detail = format!(
             "{name:?} can't be rendered, because {why}. Its renditions are unchanged. {fix}, then try again."
         );
-        Err(Error::unavailable("original_away", detail))
+        Err(Error::new(StatusCode::NOT_FOUND, "original_not_found", detail))
     })
 }
 

@@ -52,7 +52,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 
 /// Whether an error with `code` concerns only one video, so that the others can still be rendered.
 fn is_about_video(code: &str) -> bool {
-    matches!(code, "original_away" | "not_finished")
+    matches!(code, "original_not_found" | "not_finished")
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
