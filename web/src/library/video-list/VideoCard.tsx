@@ -43,7 +43,7 @@ export function VideoCard({ video, nowMs, eager, tabIndex }: VideoCardProps) {
     >
       <span className="card-picture" onPointerMove={scrub} onPointerLeave={() => setPosition(null)}>
         <Poster video={video} sizes={CARD_SIZES} eager={eager} />
-        {position !== null && video.sprites_url && (
+        {position !== null && video.status === "ready" && video.sprites_url && (
           <Suspense fallback={null}>
             <Scrub
               url={video.sprites_url}

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { cellAt, cellNear } from "./sprites";
+import { cellAt, cellNear, hasFrame } from "./sprites";
 
 const cells = [12, 37, 62].map((frame, index) => ({
   frame,
@@ -22,4 +22,10 @@ it("finds the thumbnail nearest to a frame", () => {
     12, 12, 12, 37, 37, 62, 62,
   ]);
   expect(cellNear({ cells: [] }, 3)).toBeNull();
+});
+
+it("has no thumbnail for frames that are not rendered yet", () => {
+  const rate = { num: 25, den: 1 };
+  expect([0, 74, 75, 1000].map((at) => hasFrame({ cells }, at, rate))).toEqual([true, true, false, false]);
+  expect(hasFrame({ cells: [] }, 0, rate)).toBe(false);
 });

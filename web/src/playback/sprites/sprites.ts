@@ -1,9 +1,15 @@
 // Pure: finds thumbnails in sprite sheets.
 
 import type { components } from "../../api/generated";
+import type { FrameRate } from "../../api/types";
 
 export type Sprites = components["schemas"]["Sprites"];
 export type Sprite = components["schemas"]["Sprite"];
+
+/** Whether the thumbnails reach as far as `frame`. They end early while the video is rendering. */
+export function hasFrame({ cells }: Pick<Sprites, "cells">, frame: number, rate: FrameRate): boolean {
+  return frame * 1000 * rate.den < (cells.at(-1)?.end_ms ?? 0) * rate.num;
+}
 
 /** The thumbnail at a position from 0 to 1. */
 export function cellAt({ cells }: Pick<Sprites, "cells">, position: number): Sprite | null {

@@ -3,6 +3,7 @@
 import type { FrameRate } from "../../api/types";
 import { useSprites } from "../sprites/useSprites";
 import { SpritePicture } from "../sprites/SpritePicture";
+import { hasFrame } from "../sprites/sprites";
 import type { View } from "./zoom";
 import { Waveform } from "./Waveform";
 
@@ -36,7 +37,7 @@ interface PartProps extends Pick<TimelineMediaProps, "view" | "width" | "rate" |
   url: string;
 }
 
-function Filmstrip({ url, privateId, view, width, hovered }: PartProps) {
+function Filmstrip({ url, privateId, view, width, rate, hovered }: PartProps) {
   const { data } = useSprites(url, privateId);
   if (!data) return <div className="timeline-pictures" />;
   const pictureWidth = (FILMSTRIP_PX * data.width) / data.height;
@@ -44,15 +45,17 @@ function Filmstrip({ url, privateId, view, width, hovered }: PartProps) {
   const length = view.to - view.from;
   const middleOf = (index: number) =>
     Math.min(view.to - 1, Math.floor(view.from + ((index + 0.5) * pictureWidth * length) / width));
+  const frames = Array.from({ length: count }, (_, index) => middleOf(index));
+  const rendered = frames.filter((frame) => hasFrame(data, frame, rate));
   return (
     <>
       <div className="timeline-pictures">
-        {Array.from({ length: count }, (_, index) => (
+        {rendered.map((frame, index) => (
           // biome-ignore lint/suspicious/noArrayIndexKey: a picture is its place.
-          <SpritePicture key={index} sprites={data} frame={middleOf(index)} height={FILMSTRIP_PX} />
+          <SpritePicture key={index} sprites={data} frame={frame} height={FILMSTRIP_PX} />
         ))}
       </div>
-      {hovered !== null && (
+      {hovered !== null && hasFrame(data, hovered, rate) && (
         <span
           className="timeline-preview"
           style={{ left: `clamp(84px, ${((hovered - view.from) / length) * 100}%, 100% - 84px)` }}
