@@ -14,6 +14,9 @@ use crate::editing::{proxy, subclip};
 use crate::render::jobs;
 use crate::{Error, Shared, table};
 
+/// Number of queued jobs that a terminal lists.
+const QUEUED_SHOWN: usize = 3;
+
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// Name or ID of the video.
@@ -80,13 +83,24 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         println!("{:<12} {remark}", table::term("notice", "remark"));
     }
     let mut shown = video.waiting_because.clone();
-    for job in page.items.iter().filter(|job| job.state != JobState::Done) {
+    let open = page.items.iter().filter(|job| job.state != JobState::Done);
+    let mut queued = 0;
+    for job in open {
+        if job.state == JobState::Waiting && table::is_terminal() {
+            queued += 1;
+            if queued > QUEUED_SHOWN {
+                continue;
+            }
+        }
         let mut reasons = job.waiting_because.clone();
         if table::is_terminal() {
             reasons.retain(|reason| !shown.contains(reason));
             shown.extend_from_slice(&reasons);
         }
         println!("{:<12} {}", table::term("job", "work"), line(job, &reasons));
+    }
+    if queued > QUEUED_SHOWN {
+        println!("{:<12} More jobs are queued; see `reelmesh jobs`.", "job");
     }
     Ok(())
 }
