@@ -15,11 +15,13 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bincode::{Decode, Encode};
 use catalog::access::caller::Caller;
 use catalog::command::RenameVideo;
+use catalog::library::in_place::InPlaceCommand;
 use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
 use catalog::library::tags::TAGS_PER_VIDEO_MAX;
 use catalog::library::video::Status;
 use catalog::review::pending_approval::ReviewerFilter;
 use catalog::{Catalog, Command};
+use protocol::cluster::format_level::Only;
 use protocol::codec;
 use protocol::http::Page;
 use protocol::http::library::video::{Video, VideoChange, VideoStatus};
@@ -272,7 +274,31 @@ pub(crate) async fn one(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
 ) -> Result<axum::Json<Video>, Error> {
+    probe_in_place(&api, id);
     shown(&api, id).map(axum::Json)
+}
+
+/// Queues the probe of an in-place video that a user has opened, ahead of the rest of its folder.
+fn probe_in_place(api: &Api, id: VideoId) {
+    let unprobed = api.catalog.read(|catalog| {
+        let video = catalog.video(id)?;
+        let is_new = video.state_in_place().is_some()
+            && video.probe.is_none()
+            && video.failure.is_none()
+            && catalog.jobs_of_video(id).next().is_none();
+        video.blob.filter(|_| is_new)
+    });
+    // Files in a bucket are downloaded only within its read budget.
+    if unprobed.is_none_or(|blob| api.blobs.object(&blob).is_some()) {
+        return;
+    }
+    let catalog = api.catalog.clone();
+    let command = Command::InPlace(Only(InPlaceCommand::Render { videos: vec![id] }));
+    tokio::spawn(async move {
+        if let Err(error) = catalog.propose(Caller::Node, command).await {
+            tracing::debug!(video = %id, %error, "cannot queue the probe of an opened video");
+        }
+    });
 }
 
 /// Rename a video
