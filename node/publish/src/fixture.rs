@@ -121,11 +121,16 @@ pub async fn probed_as(
         node: ME,
     });
     catalog.propose(Caller::Node, command).await.unwrap();
+    (video, finish_probe(catalog, video, probe).await)
+}
+
+/// Finishes the queued probe of `video`, and returns the generation that it starts.
+pub async fn finish_probe(catalog: &Handle, video: VideoId, probe: Probe) -> GenerationId {
     for (job, _) in waiting(catalog, video) {
         finish(catalog, job, JobResult::Probe(Box::new(probe.clone()))).await;
     }
     let building = catalog.read(|c| c.video(video).unwrap().building);
-    (video, building.expect("a probed video has a generation"))
+    building.expect("a probed video has a generation")
 }
 
 /// Requests a segment of the top rendition, without prefetching. Returns its on-demand render.

@@ -395,6 +395,10 @@ impl Error {
         Self::new(StatusCode::CONFLICT, code, detail)
     }
 
+    pub(super) fn original_lost(detail: String) -> Self {
+        Self::new(StatusCode::NOT_FOUND, "original_not_found", detail)
+    }
+
     pub(super) fn route_not_found(path: &str) -> Self {
         let path: String = path.chars().take(200).collect();
         let detail = format!("No route matches {path}. See /api/v1/docs for the available routes.");

@@ -123,7 +123,7 @@ fn check_original(api: &Api, id: VideoId) -> Result<(), Error> {
         let detail = format!(
             "{name:?} can't be rendered, because {why}. Its renditions are unchanged. {fix}, then try again."
         );
-        Err(Error::new(StatusCode::NOT_FOUND, "original_not_found", detail))
+        Err(Error::original_lost(detail))
     })
 }
 

@@ -2,8 +2,8 @@
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::cluster::membership::{ClusterCommand, DropCopy};
-use protocol::cluster::format_level::Since;
+use catalog::library::in_place::{FileState, FoundFile, FoundFiles, InPlaceCommand, Mount};
+use protocol::cluster::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::job::{Job, JobState, RenderedAgain};
 use protocol::http::library::video::Video;
@@ -186,6 +186,39 @@ async fn a_lazy_video_renders_on_demand_until_all_renditions_are_requested() {
     assert!(catalog.read(|c| !*c.generation(building.unwrap()).unwrap().is_lazy));
 }
 
+/// Adds an in-place video, opens it, and waits for the probe that opening queues.
+async fn open_in_place(node: &Node) -> VideoId {
+    let catalog = &node.catalog;
+    let id = VideoId::from_uuid(uuid::Uuid::now_v7());
+    let mount = InPlaceCommand::Mount(Mount {
+        folder: "san".to_owned(),
+        node: catalog.node(),
+        is_mounted: true,
+    });
+    let found = InPlaceCommand::Found(FoundFiles {
+        folder: "san".to_owned(),
+        files: vec![FoundFile {
+            video: id,
+            path: "a.mov".to_owned(),
+            state: FileState {
+                size_bytes: 3,
+                modified_ns: 0,
+            },
+        }],
+    });
+    for command in [mount, found] {
+        let command = Command::InPlace(Only(command));
+        catalog.propose(Caller::Node, command).await.unwrap();
+    }
+    let mut changes = catalog.changes();
+    let opened = node.get(&format!("/api/v1/videos/{id}")).await;
+    assert_eq!(opened.status, StatusCode::OK);
+    while catalog.read(|c| c.jobs_of_video(id).next().is_none()) {
+        changes.changed().await.unwrap();
+    }
+    id
+}
+
 #[tokio::test]
 async fn a_video_without_an_original_keeps_its_renditions() {
     let node = Node::new().await;
@@ -194,8 +227,8 @@ async fn a_video_without_an_original_keeps_its_renditions() {
     settings.ladder.lazy = Since(Lazy::Always);
     let lazy = Command::SetSettings { settings };
     catalog.propose(Caller::Node, lazy).await.unwrap();
-    let (id, parent) =
-        fixture::probed_as(catalog, 1, "a.mov", ORIGINAL, fixture::long_probe()).await;
+    let id = open_in_place(&node).await;
+    let parent = fixture::finish_probe(catalog, id, fixture::long_probe()).await;
     let path = format!("/api/v1/videos/{id}/render");
     let bodies = ["{}", r#"{"all_renditions": true}"#];
     for body in bodies {
@@ -205,12 +238,10 @@ async fn a_video_without_an_original_keeps_its_renditions() {
     }
 
     node.play(id).await;
-    let copy = DropCopy {
-        video: id,
-        blob: catalog.read(|c| c.video(id).unwrap().blob.unwrap()),
-        node: catalog.node(),
-    };
-    let lose = Command::Cluster(ClusterCommand::DropCopy(copy));
+    let lose = Command::InPlace(Only(InPlaceCommand::Lost {
+        folder: "san".to_owned(),
+        videos: vec![id],
+    }));
     catalog.propose(Caller::Node, lose).await.unwrap();
     for body in bodies {
         let answer = node.json(Method::POST, &path, body).await;

@@ -4,13 +4,14 @@ use std::fs;
 use std::path::Path;
 
 use catalog::access::caller::Caller;
+use catalog::command::{CompleteUpload, OpenUpload};
 use catalog::library::in_place::Loss;
 use catalog::library::video::Video;
 use node_base::listing;
 use node_base::listing::deliveries::Deliveries;
 use node_core::blob::Fetcher;
 use node_core::origin::Origin;
-use protocol::id::{BlobHash, NodeId};
+use protocol::id::{BlobHash, NodeId, UploadId};
 
 use super::*;
 
@@ -365,4 +366,30 @@ async fn a_bucket_is_read_once_and_only_as_far_as_it_may_be() {
     assert_eq!(originals.read(hash, 3, 2).await.unwrap(), "ta");
     originals.ensure(hash).await.unwrap();
     assert!(blobs.stores(&hash));
+}
+
+#[tokio::test]
+async fn files_are_probed_while_uploads_fill_the_queue() {
+    let mut studio = Studio::new().await;
+    for _ in 0..WAITING_MAX {
+        let id = uuid::Uuid::now_v7();
+        let (upload, node) = (UploadId::from_uuid(id), NodeId(1));
+        let open = Command::OpenUpload(OpenUpload {
+            upload,
+            video: VideoId::from_uuid(id),
+            filename: format!("{id}.mov"),
+            size_bytes: 16,
+            node,
+        });
+        let blob = BlobHash::of(id.as_bytes());
+        let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });
+        for command in [open, complete] {
+            studio.catalog.propose(Caller::Node, command).await.unwrap();
+        }
+    }
+    assert_eq!(studio.catalog.read(|all| all.jobs().count()), WAITING_MAX);
+    studio.write("a.mov", "one");
+    studio.settle().await;
+    let id = studio.video("a.mov").id;
+    assert_eq!(studio.catalog.read(|all| all.jobs_of_video(id).count()), 1);
 }

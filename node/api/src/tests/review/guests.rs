@@ -414,3 +414,36 @@ async fn a_new_version_is_offered_by_its_name_and_stacked() {
     let apart: Versions = node.get(&onto).await.json();
     assert_eq!(apart.versions.len(), 1);
 }
+
+#[tokio::test]
+async fn a_link_to_a_subclip_plays_nothing_once_the_render_is_cancelled() {
+    use catalog::access::caller::Caller;
+    use catalog::render::job::Phase;
+    use protocol::job::Unit;
+
+    let node = Node::new().await;
+    let probe = fixture::long_probe();
+    let (video, _) = fixture::probed_as(&node.catalog, 1, "a.mov", ORIGINAL, probe).await;
+    let start = |unit| matches!(unit, Unit::Piece(0) | Unit::Audio(0));
+    fixture::render_some(&node.catalog, video, &node.outbox(), start).await;
+    node.publish_until(|c| crate::view::stored(c, c.video(video).unwrap()).is_some())
+        .await;
+    let path = format!("/api/v1/videos/{video}/clips");
+    let range = r#"{"in_frame":600,"out_frame":700}"#;
+    let clip: serde_json::Value = node.json(Method::POST, &path, range).await.json();
+    let items = serde_json::json!({ "items": [{ "clip": clip["id"] }] });
+    let guest = Browser::new(&node, &node.share(items).await);
+    let url = guest.review().await.videos.remove(0).hls_url.unwrap();
+    assert!(url.ends_with("/clips/600-700/master.m3u8"), "{url}");
+
+    let job = node.catalog.read(|c| {
+        let mut jobs = c.jobs_of_video(video);
+        let queued = jobs.find(|job| {
+            job.state.phase() == Phase::Waiting && job.class() == catalog::render::job::Class::Bulk
+        });
+        queued.unwrap().id
+    });
+    let cancel = catalog::Command::CancelJob { job };
+    node.catalog.propose(Caller::Node, cancel).await.unwrap();
+    assert_eq!(guest.review().await.videos[0].hls_url, None);
+}
