@@ -4,9 +4,10 @@ use std::fs;
 use std::path::Path;
 
 use catalog::access::caller::Caller;
-use catalog::command::{CompleteUpload, OpenUpload};
+use catalog::command::CompleteUpload;
 use catalog::library::in_place::Loss;
 use catalog::library::video::Video;
+use catalog::upload::OpenUpload;
 use node_base::listing;
 use node_base::listing::deliveries::Deliveries;
 use node_core::blob::Fetcher;

@@ -421,16 +421,16 @@ async fn a_link_to_a_subclip_plays_nothing_once_the_render_is_cancelled() {
     use catalog::render::job::Phase;
     use protocol::job::Unit;
 
-    let node = Node::new().await;
+    let (node, _) = Node::studio().await;
     let probe = fixture::long_probe();
-    let (video, _) = fixture::probed_as(&node.catalog, 1, "a.mov", ORIGINAL, probe).await;
+    let (video, _) = fixture::probed_as(&node.catalog, 99, "long.mov", b"long", probe).await;
     let start = |unit| matches!(unit, Unit::Piece(0) | Unit::Audio(0));
     fixture::render_some(&node.catalog, video, &node.outbox(), start).await;
     node.publish_until(|c| crate::view::stored(c, c.video(video).unwrap()).is_some())
         .await;
     let path = format!("/api/v1/videos/{video}/clips");
     let range = r#"{"in_frame":600,"out_frame":700}"#;
-    let clip: serde_json::Value = node.json(Method::POST, &path, range).await.json();
+    let clip: serde_json::Value = node.by("editor", "POST", &path, range).await.json();
     let items = serde_json::json!({ "items": [{ "clip": clip["id"] }] });
     let guest = Browser::new(&node, &node.share(items).await);
     let url = guest.review().await.videos.remove(0).hls_url.unwrap();
