@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { planSeek, type SeekContext } from "./seekPlan";
+import { leadIn, planSeek, type SeekContext } from "./seekPlan";
 
 const FAR: SeekContext = {
   isOnDemand: true,
@@ -36,4 +36,19 @@ test("a finished video seeks as fast as the browser can", () => {
   const scrub = { isOnDemand: false, sincePreviousMs: 16 };
   expect(planSeek({ ...FAR, ...scrub })).toBe("now");
   expect(planSeek({ ...WAITING, ...scrub })).toBe("after-seeked");
+});
+
+test("a frame just before the buffer is reached through an earlier position", () => {
+  expect(leadIn([[10, 14]], 9.98)).toBe(9.5);
+  expect(leadIn([[10, 14]], 9)).toBeNull();
+  expect(leadIn([[10, 14]], 10.02)).toBeNull();
+  expect(leadIn([[0.04, 6]], 0.02)).toBeNull();
+});
+
+test("a gap that remains after the earlier position has loaded causes no loop", () => {
+  const ranges = [
+    [8, 9.96],
+    [10, 14],
+  ] as const;
+  expect(leadIn(ranges, 9.98)).toBeNull();
 });

@@ -27,3 +27,17 @@ export function planSeek(context: SeekContext): SeekPlan {
   if (isOnDemand && isTargetBuffered && !isPositionBuffered) return "now";
   return isSeeking ? "after-seeked" : "now";
 }
+
+/** hls.js treats a position up to a quarter of a second before buffered media as buffered. */
+const LEAD_IN_S = 0.5;
+
+/**
+ * The position to visit before `seconds`, if that is just before one of the buffered `ranges`. Its segment would
+ * otherwise never be loaded, and the browser would show the first buffered frame instead.
+ */
+export function leadIn(ranges: readonly (readonly [number, number])[], seconds: number): number | null {
+  const next = ranges.find(([, end]) => seconds < end)?.[0];
+  if (next === undefined || next <= seconds || next - seconds >= LEAD_IN_S || next < LEAD_IN_S) return null;
+  const position = next - LEAD_IN_S;
+  return ranges.some(([start, end]) => start <= position && position < end) ? null : position;
+}

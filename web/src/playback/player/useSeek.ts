@@ -3,7 +3,7 @@
 import { useCallback, useEffect, useLayoutEffect, useRef, type RefObject } from "react";
 import type { FrameRate } from "../../api/types";
 import { middleOf } from "../timecode";
-import { planSeek, SCRUB_PAUSE_MS } from "./seekPlan";
+import { leadIn, planSeek, SCRUB_PAUSE_MS } from "./seekPlan";
 
 /** Retries if the browser stops at another frame. Each delay is longer than the one before by this. */
 const RETRIES_MAX = 8;
@@ -57,7 +57,9 @@ export function useSeek(
       const seconds = middleOf(frame, rate) / 1_000_000;
       const { isOnDemand, onUnbuffered } = latest.current;
       if (isOnDemand && !isBuffered(element, seconds)) onUnbuffered?.(frame);
-      element.currentTime = seconds;
+      const before = leadIn(bufferedRanges(element), seconds);
+      if (before !== null) queued.current = frame;
+      element.currentTime = before ?? seconds;
       // Browsers don't report a seek before the first segment, so hls.js would keep waiting for the old position.
       if (element.readyState === HTMLMediaElement.HAVE_NOTHING) element.dispatchEvent(new Event("seeking"));
     },
@@ -138,8 +140,10 @@ export function useSeek(
   return { seek, accept, target: useCallback(() => target.current ?? queued.current, []) };
 }
 
-function isBuffered({ buffered }: HTMLVideoElement, seconds: number): boolean {
-  for (let index = 0; index < buffered.length; index += 1)
-    if (buffered.start(index) <= seconds && seconds < buffered.end(index)) return true;
-  return false;
+function bufferedRanges({ buffered }: HTMLVideoElement): [number, number][] {
+  return Array.from({ length: buffered.length }, (_, index) => [buffered.start(index), buffered.end(index)]);
+}
+
+function isBuffered(element: HTMLVideoElement, seconds: number): boolean {
+  return bufferedRanges(element).some(([start, end]) => start <= seconds && seconds < end);
 }
