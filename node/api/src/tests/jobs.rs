@@ -247,6 +247,6 @@ async fn a_video_without_an_original_keeps_its_renditions() {
         let answer = node.json(Method::POST, &path, body).await;
         answer.check_problem(404, "original_not_found");
     }
-    let video = catalog.read(|c| std::sync::Arc::clone(c.video(id).unwrap()));
+    let video = catalog.read(|c| Arc::clone(c.video(id).unwrap()));
     assert_eq!((video.published, video.building), (Some(parent), None));
 }
