@@ -167,8 +167,14 @@ test.describe("a lazy video", () => {
 
   test("switches down if a rendition can't be rendered", async ({ page, api, videos, errors }) => {
     errors.allow(/503.*\/hls\//);
+    // The playlist lists the larger renditions only while a node can render them.
+    const release = await holdRequests(page, SEGMENT);
+    const requested = page.waitForRequest(SEGMENT);
+    await page.goto(`/videos/${videos.main.id}`);
+    await requested;
     await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
-    await openVideo(page, videos.main);
+    release();
+    await playable(page);
     const refused = page.waitForResponse((response) => /720p\/part/.test(response.url()) && !response.ok());
     await chooseQuality(page, "720p");
     await press(page, "7");
