@@ -138,6 +138,12 @@ test.describe("a video that is still rendering", () => {
 test.describe("a lazy video", () => {
   test.use({ seed: "lazy" });
 
+  // A node that has just started lists the larger renditions once it has tested its encoder.
+  test.beforeEach(async ({ node, videos }) => {
+    const playlist = async () => (await fetch(new URL(videos.main.hls_url, node.url))).text();
+    await poll(playlist).toContain("720p");
+  });
+
   test("plays its top rendition, and keeps the frame when all renditions are rendered", async ({
     page,
     api,

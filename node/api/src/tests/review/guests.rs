@@ -418,12 +418,16 @@ async fn a_new_version_is_offered_by_its_name_and_stacked() {
 #[tokio::test]
 async fn a_link_to_a_subclip_plays_nothing_once_the_render_is_cancelled() {
     use catalog::access::caller::Caller;
+    use catalog::access::users::{MoveVideos, UserCommand};
     use catalog::render::job::Phase;
     use protocol::job::Unit;
 
     let (node, _) = Node::studio().await;
     let probe = fixture::long_probe();
     let (video, _) = fixture::probed_as(&node.catalog, 99, "long.mov", b"long", probe).await;
+    let (videos, to) = (vec![video], access::users::film());
+    node.people(UserCommand::MoveVideos(MoveVideos { videos, to }))
+        .await;
     let start = |unit| matches!(unit, Unit::Piece(0) | Unit::Audio(0));
     fixture::render_some(&node.catalog, video, &node.outbox(), start).await;
     node.publish_until(|c| crate::view::stored(c, c.video(video).unwrap()).is_some())
