@@ -175,12 +175,12 @@ test.describe("a lazy video", () => {
     errors.allow(/503.*\/hls\//);
     // The playlist lists the larger renditions only while a node can render them.
     const release = await holdRequests(page, SEGMENT);
-    const requested = page.waitForRequest(SEGMENT);
-    await page.goto(`/videos/${videos.main.id}`);
-    await requested;
+    const listed = page.waitForResponse(/master\.m3u8$/);
+    const opened = openVideo(page, videos.main);
+    await listed;
     await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
     release();
-    await playable(page);
+    await opened;
     const refused = page.waitForResponse((response) => /720p\/part/.test(response.url()) && !response.ok());
     await chooseQuality(page, "720p");
     await press(page, "7");
