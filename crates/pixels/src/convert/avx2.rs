@@ -6,10 +6,12 @@
 )]
 
 use std::arch::x86_64::{
-    __m256i, _mm_cvtsi32_si128, _mm_packs_epi32, _mm256_add_epi16, _mm256_add_epi32,
-    _mm256_castsi256_si128, _mm256_cvtepu8_epi16, _mm256_extracti128_si256, _mm256_hadd_epi32,
-    _mm256_madd_epi16, _mm256_mulhrs_epi16, _mm256_set_m128i, _mm256_set1_epi16, _mm256_set1_epi32,
-    _mm256_setzero_si256, _mm256_sll_epi16, _mm256_srai_epi32,
+    __m256i, _MM_HINT_T1, _mm_cvtsi32_si128, _mm_packs_epi32, _mm_packus_epi16, _mm_prefetch,
+    _mm256_add_epi16, _mm256_add_epi32, _mm256_adds_epi16, _mm256_castsi256_si128,
+    _mm256_cvtepu8_epi16, _mm256_extracti128_si256, _mm256_hadd_epi32, _mm256_madd_epi16,
+    _mm256_max_epi16, _mm256_min_epi16, _mm256_mulhrs_epi16, _mm256_mullo_epi16, _mm256_set_m128i,
+    _mm256_set1_epi16, _mm256_set1_epi32, _mm256_setzero_si256, _mm256_sll_epi16, _mm256_sra_epi16,
+    _mm256_srai_epi32,
 };
 
 use safe_unaligned_simd::x86_64::{
@@ -45,6 +47,19 @@ impl Kernels for Avx2 {
     }
 
     #[inline(always)]
+    fn sum_symmetric(
+        self,
+        sums: &mut [i16],
+        rows: [&[u8]; 8],
+        weights: [i16; 4],
+        depth: u8,
+        upcoming: [&[u8]; 2],
+    ) {
+        // SAFETY: `detect` found AVX2, the only feature that the function requires.
+        unsafe { sum_symmetric(sums, rows, weights, depth, upcoming) }
+    }
+
+    #[inline(always)]
     fn halve(self, from: &[i16], weights: &[[i16; 2]], to: &mut [[i16; BLOCK]]) {
         // SAFETY: `detect` found AVX2, the only feature that the function requires.
         unsafe { halve(from, weights, to) }
@@ -60,6 +75,12 @@ impl Kernels for Avx2 {
     ) {
         // SAFETY: `detect` found AVX2, the only feature that the function requires.
         unsafe { resample(from, starts, weights, to) }
+    }
+
+    #[inline(always)]
+    fn quantise(self, samples: &[i16], rounding: &[i16; LANES], depth: u8, to: &mut [u8]) {
+        // SAFETY: `detect` found AVX2, the only feature that the function requires.
+        unsafe { quantise(samples, rounding, depth, to) }
     }
 }
 
@@ -115,6 +136,41 @@ fn add_blocks<const N: usize, const BYTES: usize>(
     sums.len() * BYTES
 }
 
+/// A 4K frame is larger than the caches, and the processor's own prefetcher stops at every page.
+#[target_feature(enable = "avx2")]
+fn sum_symmetric(
+    sums: &mut [i16],
+    rows: [&[u8]; 8],
+    weights: [i16; 4],
+    depth: u8,
+    upcoming: [&[u8]; 2],
+) {
+    const BYTES: usize = 2 * LANES;
+    let (blocks, rest) = sums.as_chunks_mut::<LANES>();
+    // A multiplication takes fewer instructions than a shift by a variable count.
+    let widen = _mm256_set1_epi16(1 << (LINE_BITS - depth));
+    let mut inputs = [(&[][..], &[][..], _mm256_setzero_si256()); 4];
+    for (tap, input) in inputs.iter_mut().enumerate() {
+        let row = |tap: usize| &rows[tap].as_chunks::<BYTES>().0[..blocks.len()];
+        *input = (row(tap), row(7 - tap), _mm256_set1_epi16(2 * weights[tap]));
+    }
+    for (index, block) in blocks.iter_mut().enumerate() {
+        // A cache line holds two vectors, so the rows take turns.
+        let ahead = upcoming[index % 2].as_ptr().wrapping_add(index * BYTES);
+        _mm_prefetch::<_MM_HINT_T1>(ahead.cast());
+        let mut sum = _mm256_setzero_si256();
+        for (upper, lower, weight) in &inputs {
+            let (upper, lower) = (&upper[index], &lower[index]);
+            let pair = _mm256_add_epi16(_mm256_loadu_si256(upper), _mm256_loadu_si256(lower));
+            let pair = _mm256_mullo_epi16(pair, widen);
+            sum = _mm256_add_epi16(sum, _mm256_mulhrs_epi16(pair, *weight));
+        }
+        _mm256_storeu_si256(block, sum);
+    }
+    let rows = rows.map(|row| &row[blocks.len() * BYTES..]);
+    Portable.sum_symmetric(rest, rows, weights, depth, upcoming);
+}
+
 /// At 2:1, the pairs of samples that `pmaddwd` multiplies are already side by side.
 #[target_feature(enable = "avx2")]
 fn halve(from: &[i16], weights: &[[i16; 2]], to: &mut [[i16; BLOCK]]) {
@@ -161,6 +217,31 @@ fn resample(from: &[i16], starts: &[usize], weights: &[[i16; 8]], to: &mut [[i16
         let second = _mm256_hadd_epi32(sums[2], sums[3]);
         store(_mm256_hadd_epi32(first, second), to);
     }
+}
+
+#[target_feature(enable = "avx2")]
+fn quantise(samples: &[i16], rounding: &[i16; LANES], depth: u8, to: &mut [u8]) {
+    let offsets = _mm256_loadu_si256(rounding);
+    let shift = _mm_cvtsi32_si128((LINE_BITS - depth).into());
+    let rounded = samples.as_chunks::<LANES>().0.iter().map(|block| {
+        _mm256_sra_epi16(_mm256_adds_epi16(_mm256_loadu_si256(block), offsets), shift)
+    });
+    let (done, rest) = if depth > 8 {
+        let (min, max) = (_mm256_setzero_si256(), _mm256_set1_epi16((1 << depth) - 1));
+        let (blocks, rest) = to.as_chunks_mut::<{ 2 * LANES }>();
+        for (to, block) in blocks.iter_mut().zip(rounded) {
+            _mm256_storeu_si256(to, _mm256_min_epi16(_mm256_max_epi16(block, min), max));
+        }
+        (blocks.len(), rest)
+    } else {
+        let (blocks, rest) = to.as_chunks_mut::<LANES>();
+        for (to, block) in blocks.iter_mut().zip(rounded) {
+            let second = _mm256_extracti128_si256::<1>(block);
+            _mm_storeu_si128(to, _mm_packus_epi16(_mm256_castsi256_si128(block), second));
+        }
+        (blocks.len(), rest)
+    };
+    Portable.quantise(&samples[done * LANES..], rounding, depth, rest);
 }
 
 /// Rounds `sums` to samples.

@@ -43,6 +43,12 @@ impl Filter {
         (0..).take(count).map(filter).collect()
     }
 
+    /// The first four weights, if four more mirror them. That is the case at exactly 2:1.
+    pub(super) fn symmetric_half(&self) -> Option<[i16; 4]> {
+        let (first, rest) = self.weights.split_first_chunk::<4>()?;
+        first.iter().eq(rest.iter().rev()).then_some(*first)
+    }
+
     /// The weights in `count` groups, padded with zeros.
     fn groups<const N: usize>(&self, count: usize) -> impl Iterator<Item = [i16; N]> {
         let weight = |tap: usize| self.weights.get(tap).copied().unwrap_or(0);

@@ -74,6 +74,16 @@ impl Format {
 trait Kernels: Copy {
     /// Adds the weighted samples of `rows`, which have `depth` bits, to `sums`.
     fn add_rows<const N: usize>(self, sums: &mut [i16], rows: [(&[u8], i16); N], depth: u8);
+    /// Sets `sums` to the weighted sum of eight `rows` of more than 8 bits. `weights` are those of
+    /// the first four, and the others mirror them. `upcoming` are the rows to prefetch.
+    fn sum_symmetric(
+        self,
+        sums: &mut [i16],
+        rows: [&[u8]; 8],
+        weights: [i16; 4],
+        depth: u8,
+        upcoming: [&[u8]; 2],
+    );
     /// Filters `from` with the same pairs of `weights` at every second sample.
     fn halve(self, from: &[i16], weights: &[[i16; 2]], to: &mut [[i16; BLOCK]]);
     /// Filters `from` at each of `starts`, which all have the same number of `weights`.
@@ -84,6 +94,8 @@ trait Kernels: Copy {
         weights: &[[i16; 8]],
         to: &mut [[i16; BLOCK]],
     );
+    /// Adds `rounding` to `samples`, and writes them to `to` with `depth` bits each.
+    fn quantise(self, samples: &[i16], rounding: &[i16; 16], depth: u8, to: &mut [u8]);
 }
 
 /// Converter for one pair of formats; reuses its buffers from one plane to the next.
@@ -150,20 +162,23 @@ impl Converter {
             let row = |tap: usize| {
                 // Beyond the edges the outermost line is repeated.
                 let line = tap.saturating_add_signed(filter.first).min(last_row);
-                (
-                    &from[line * from_stride..][..row_bytes],
-                    filter.weights[tap],
-                )
+                &from[line * from_stride..][..row_bytes]
             };
             let (left, rest) = self.line.split_at_mut(self.margin);
             let (sums, right) = rest.split_at_mut(width);
-            sums.fill(0);
-            let grouped = filter.weights.len() / 4 * 4;
-            for tap in (0..grouped).step_by(4) {
-                kernels.add_rows(sums, [0, 1, 2, 3].map(|next| row(tap + next)), depth);
-            }
-            for tap in grouped..filter.weights.len() {
-                kernels.add_rows(sums, [row(tap)], depth);
+            if let Some(weights) = filter.symmetric_half().filter(|_| depth > 8) {
+                let rows = std::array::from_fn(row);
+                kernels.sum_symmetric(sums, rows, weights, depth, [row(8), row(9)]);
+            } else {
+                let weighted = |tap: usize| (row(tap), filter.weights[tap]);
+                sums.fill(0);
+                let grouped = filter.weights.len() / 4 * 4;
+                for tap in (0..grouped).step_by(4) {
+                    kernels.add_rows(sums, [0, 1, 2, 3].map(|next| weighted(tap + next)), depth);
+                }
+                for tap in grouped..filter.weights.len() {
+                    kernels.add_rows(sums, [weighted(tap)], depth);
+                }
             }
             left.fill(sums[0]);
             right.fill(sums[width - 1]);
@@ -180,7 +195,7 @@ impl Converter {
             };
             let output = to.get_mut(at.checked_mul(to_stride)?..)?;
             let output = output.get_mut(..self.to.line_bytes())?;
-            quantise(samples, &self.rounding[at % 2], self.to.depth, output);
+            kernels.quantise(samples, &self.rounding[at % 2], self.to.depth, output);
         }
         Some(())
     }
@@ -194,36 +209,4 @@ fn rounding(from: Format, to: Format) -> [[i16; 16]; 2] {
         return [[step / 2; 16]; 2];
     }
     BAYER.map(|row| std::array::from_fn(|at| row[at % 2] * step / 8))
-}
-
-/// Writes `samples` to `to` with `depth` bits each.
-#[inline(always)]
-#[expect(clippy::cast_sign_loss, reason = "the values were clamped")]
-fn quantise(samples: &[i16], rounding: &[i16; 16], depth: u8, to: &mut [u8]) {
-    if depth > 8 {
-        let (shift, max) = (LINE_BITS - depth, (1 << depth) - 1);
-        each(samples, rounding, to.as_chunks_mut().0, |sum| {
-            (sum >> shift).max(0).min(max).to_le_bytes()
-        });
-    } else {
-        each(samples, rounding, to, |sum| {
-            (sum >> (LINE_BITS - 8)).clamp(0, 255) as u8
-        });
-    }
-}
-
-/// Adds `rounding` to `samples` and passes them through `narrow`, in blocks that the compiler
-/// vectorises.
-#[inline(always)]
-fn each<T>(samples: &[i16], rounding: &[i16; 16], to: &mut [T], narrow: impl Fn(i16) -> T) {
-    let (blocks, rest) = samples[..to.len()].as_chunks::<16>();
-    let (to_blocks, to_rest) = to.as_chunks_mut::<16>();
-    for (to, block) in to_blocks.iter_mut().zip(blocks) {
-        for at in 0..16 {
-            to[at] = narrow(block[at].saturating_add(rounding[at]));
-        }
-    }
-    for ((to, sample), rounding) in to_rest.iter_mut().zip(rest).zip(rounding) {
-        *to = narrow(sample.saturating_add(*rounding));
-    }
 }
