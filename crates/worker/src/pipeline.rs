@@ -19,7 +19,7 @@ use crate::input::pcm_reader::PcmFeed;
 use crate::input::sample_reader::SampleFeed;
 use crate::input::short_audio::AudioDecoders;
 use crate::input::{matroska_time, original};
-use crate::video::{full_range, half_prores, hdr_to_sdr, scale};
+use crate::video::{decoder_pool, full_range, half_prores, hdr_to_sdr, scale};
 
 /// Longest wait for a bus message before progress is reported again.
 const TICK: gst::ClockTime = gst::ClockTime::from_mseconds(100);
@@ -179,6 +179,7 @@ impl Running {
         if let Some(element) = pipeline.by_name(Pipeline::FULL_RANGE) {
             full_range::install(&element)?;
         }
+        decoder_pool::install(&pipeline);
         crate::gpu::setup::apply(&pipeline);
         Ok(Self {
             audio_decoders: AudioDecoders::of(&pipeline),

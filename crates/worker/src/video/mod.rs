@@ -2,6 +2,7 @@
 
 pub(crate) mod colour;
 pub(crate) mod constant_rate;
+pub(crate) mod decoder_pool;
 pub(crate) mod frame_map;
 pub(crate) mod frame_range;
 pub(crate) mod full_range;
