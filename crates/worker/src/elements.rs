@@ -17,7 +17,7 @@ use protocol::media::probe::VideoTrack;
 use crate::codec::VideoCodec;
 use crate::input::camera_raw::is_raw;
 use crate::pipeline::Pipeline;
-use crate::video::half_prores;
+use crate::video::{half_prores, skip_deblocking};
 
 /// Why no pipeline can be built for a job.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -113,14 +113,46 @@ pub(crate) fn video_decoder(codec: &str, threads: u16) -> Result<String, Error> 
         return Ok(format!("identity name={} silent=true", Pipeline::DECODED));
     }
     let codec = VideoCodec::named(codec).ok_or_else(|| Error::VideoCodec(codec.to_owned()))?;
-    Ok(format!(
-        "{} ! identity name={} silent=true",
-        codec.elements(threads),
-        Pipeline::DECODED
-    ))
+    Ok(with_marker(&codec.elements(threads)))
 }
 
-/// Like [`video_decoder`], but can decode at a lower resolution that still covers the upright size
+/// Appends [`Pipeline::DECODED`] to `decoder`.
+fn with_marker(decoder: &str) -> String {
+    format!(
+        "{decoder} ! identity name={} silent=true",
+        Pipeline::DECODED
+    )
+}
+
+/// Like [`video_decoder`], but can skip work that isn't visible at the upright size `largest`.
+pub(crate) fn downscaled_decoder(
+    video: &VideoTrack,
+    largest: Resolution,
+    threads: u16,
+) -> Result<String, Error> {
+    match VideoCodec::named(&video.codec) {
+        Some(codec) if skip_deblocking::applies(video, largest) => {
+            let (elements, name) = (codec.elements(threads), Pipeline::SKIP_DEBLOCKING);
+            Ok(with_marker(&format!("{elements} name={name}")))
+        }
+        _ => video_decoder(&video.codec, threads),
+    }
+}
+
+/// Like [`video_decoder`], for a pipeline that needs only one frame, as soon as possible. Frame
+/// threads would fill their queue first, but H.265 can decode a frame's rows in parallel (WPP).
+pub(crate) fn single_frame_decoder(codec: &str) -> Result<String, Error> {
+    const SLICE_THREADS: u16 = 4;
+    match VideoCodec::named(codec) {
+        Some(codec) if codec.name == "hevc" => {
+            let elements = codec.elements(SLICE_THREADS);
+            Ok(with_marker(&format!("{elements} thread-type=slice")))
+        }
+        _ => video_decoder(codec, 1),
+    }
+}
+
+/// Like [`downscaled_decoder`], but can decode at a lower resolution that still covers the upright size
 /// `largest`, and then prefers `format`. [`Pipeline::SCALE`] must follow, because the size and the
 /// format can change with any frame.
 pub(crate) fn reducing_decoder(
@@ -130,13 +162,9 @@ pub(crate) fn reducing_decoder(
     threads: u16,
 ) -> Result<String, Error> {
     if half_prores::decoded_size(video, largest).is_none() {
-        return video_decoder(&video.codec, threads);
+        return downscaled_decoder(video, largest, threads);
     }
-    Ok(format!(
-        "{} ! identity name={} silent=true",
-        half_prores::element(video, format, threads),
-        Pipeline::DECODED
-    ))
+    Ok(with_marker(&half_prores::element(video, format, threads)))
 }
 
 /// Parser and decoder of an audio codec, joined by `!`.

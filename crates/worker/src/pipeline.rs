@@ -19,7 +19,7 @@ use crate::input::pcm_reader::PcmFeed;
 use crate::input::sample_reader::SampleFeed;
 use crate::input::short_audio::AudioDecoders;
 use crate::input::{matroska_time, original};
-use crate::video::{decoder_pool, full_range, half_prores, hdr_to_sdr, scale};
+use crate::video::{decoder_pool, full_range, half_prores, hdr_to_sdr, scale, skip_deblocking};
 
 /// Longest wait for a bus message before progress is reported again.
 const TICK: gst::ClockTime = gst::ClockTime::from_mseconds(100);
@@ -43,6 +43,8 @@ impl Pipeline {
     pub const ENTRY: &'static str = "entry";
     /// The element directly after the decoder.
     pub const DECODED: &'static str = "decoded";
+    /// An H.265 decoder that doesn't deblock non-reference frames.
+    pub const SKIP_DEBLOCKING: &'static str = "skipdeblocking";
     /// A GPU's deinterlacer. It outputs a frame for each field, and every second one is dropped.
     pub const DEINTERLACER: &'static str = "deinterlacer";
     /// The element that converts full-range frames to limited range.
@@ -178,6 +180,9 @@ impl Running {
             .map_err(|_| internal("the description is not a pipeline"))?;
         if let Some(element) = pipeline.by_name(Pipeline::FULL_RANGE) {
             full_range::install(&element)?;
+        }
+        if let Some(decoder) = pipeline.by_name(Pipeline::SKIP_DEBLOCKING) {
+            skip_deblocking::install(&decoder)?;
         }
         decoder_pool::install(&pipeline);
         crate::gpu::setup::apply(&pipeline);

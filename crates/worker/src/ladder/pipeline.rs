@@ -17,7 +17,9 @@ use protocol::media::Rendition;
 use protocol::media::probe::{Probe, VideoTrack};
 use protocol::worker::{LadderTask, Urgency};
 
-use crate::elements::{Error, entry, reducing_decoder, source, turned, upright, video_decoder};
+use crate::elements::{
+    Error, downscaled_decoder, entry, reducing_decoder, source, turned, upright,
+};
 use crate::encode::encoder::{self, ENCODER_DELAY, LOOK_AHEAD, RateControl};
 use crate::gpu::{self, plan::LadderPlan};
 use crate::pipeline::Pipeline;
@@ -184,7 +186,7 @@ fn in_software(
         let decoder = reducing_decoder(video, top.resolution, format, threads.decoder)?;
         (decoder, tag(video), convert_to_top(video, top, format))
     } else {
-        let decoder = video_decoder(&video.codec, threads.decoder)?;
+        let decoder = downscaled_decoder(video, top.resolution, threads.decoder)?;
         (decoder, normalise(video), to_top(video, top))
     };
     let mut text = format!(

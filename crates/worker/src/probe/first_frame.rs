@@ -12,7 +12,7 @@ use protocol::media::probe::Colour;
 use super::codec::Container;
 use super::video_format::colour_of_caps;
 use crate::codec::VideoCodec;
-use crate::elements::{entry, source, video_decoder};
+use crate::elements::{entry, single_frame_decoder, source};
 use crate::input::sample_reader::SampleFeed;
 use crate::pipeline::{Pipeline, Running, Selection, internal};
 
@@ -42,11 +42,10 @@ pub(super) fn first_frame(
     codec: VideoCodec,
     feed: Option<SampleFeed>,
 ) -> Result<Result<FirstFrame, String>, Failure> {
-    // Use one thread, because frame threads would fill their queue before the first output.
     let text = format!(
         "{} ! {} ! appsink name={} sync=false async=false max-buffers=1 wait-on-eos=false",
         entry(),
-        video_decoder(codec.name, 1)?,
+        single_frame_decoder(codec.name)?,
         Pipeline::sink(0),
     );
     let running = if let Some(feed) = feed {

@@ -12,3 +12,4 @@ pub(crate) mod placeholder;
 pub(crate) mod raw_rows;
 pub(crate) mod scale;
 pub(crate) mod signatures;
+pub(crate) mod skip_deblocking;

@@ -1,0 +1,90 @@
+//! Tests the rewritten streams with x265 and the real decoder.
+
+use testkit::probe::ProbeBuilder;
+
+use super::*;
+use crate::pipeline::{Pipeline, Running};
+
+const FRAMES: usize = 13;
+
+/// The output of `elements` for a video that x265 encodes with `options`.
+fn samples(options: &str, elements: &str) -> Vec<gst::Sample> {
+    gst::init().unwrap();
+    let text = format!(
+        "videotestsrc num-buffers={FRAMES} pattern=zone-plate kx2=9 ky2=9 kt=3 kxt=9 ! \
+         video/x-raw,format=I420,width=320,height=256 ! \
+         x265enc qp=36 log-level=none option-string=bframes=3:b-adapt=0:scenecut=0:{options} ! \
+         h265parse ! video/x-h265,stream-format=hvc1 ! {elements} ! \
+         appsink name=sink0 sync=false async=false wait-on-eos=false"
+    );
+    let running = Running::build(&Pipeline { text }).unwrap();
+    let sink = running.sink(0).unwrap();
+    running.play().unwrap();
+    let next = || sink.try_pull_sample(gst::ClockTime::from_seconds(30));
+    let samples: Vec<_> = std::iter::from_fn(next).collect();
+    assert_eq!(samples.len(), FRAMES, "{options}");
+    samples
+}
+
+fn bytes(sample: &gst::Sample) -> Vec<u8> {
+    sample.buffer().unwrap().map_readable().unwrap().to_vec()
+}
+
+#[test]
+fn only_non_reference_frames_change_and_only_slightly() {
+    let skipping = format!("avdec_h265 name={}", Pipeline::SKIP_DEBLOCKING);
+    for options in [
+        "sao=1",
+        "sao=0:slices=2",
+        "wpp=0:deblock=1,-1:temporal-mvp=0",
+        "weightb=1:ref=4",
+        "temporal-layers=1",
+    ] {
+        let [exact, fast] = ["avdec_h265", &skipping].map(|decoder| samples(options, decoder));
+        let mut changed = Vec::new();
+        for (frame, (exact, fast)) in exact.iter().zip(&fast).enumerate() {
+            let (exact, fast) = (bytes(exact), bytes(fast));
+            let differences = exact.iter().zip(&fast).map(|(a, b)| a.abs_diff(*b));
+            let sum: usize = differences.map(usize::from).sum();
+            assert!(sum < exact.len() / 2, "{options}, frame {frame}: {sum}");
+            changed.extend((sum > 0).then_some(frame));
+        }
+        // In a pyramid of three B-frames, the odd frames are the non-reference ones.
+        let is_expected = !changed.is_empty() && changed.iter().all(|frame| frame % 2 == 1);
+        assert!(is_expected, "{options}: {changed:?}");
+    }
+}
+
+#[test]
+fn damaged_headers_cause_no_panic() {
+    let samples = samples("weightb=1", "identity");
+    let caps = samples[0].caps().unwrap();
+    let hvcc = caps.structure(0).unwrap().get::<gst::Buffer>("codec_data");
+    let hvcc = hvcc.unwrap().map_readable().unwrap().to_vec();
+    let mut rewriter = rewriter_for(caps).unwrap();
+    let mut frames = samples.iter().map(bytes);
+    let frame = frames.find(|frame| rewriter.rewrite(frame).is_some());
+    let frame = frame.unwrap();
+    let flipped = |bytes: &[u8], bit: usize| {
+        let mut bytes = bytes.to_vec();
+        let at = bit / 8 % bytes.len();
+        bytes[at] ^= 1 << (bit % 8);
+        bytes
+    };
+    for bit in 0..1200 {
+        rewriter.rewrite(&flipped(&frame, bit));
+        Rewriter::new(&flipped(&hvcc, bit)).and_then(|mut damaged| damaged.rewrite(&frame));
+    }
+    assert_eq!(rewriter.rewrite(&frame[..frame.len() - 1]), None);
+}
+
+#[test]
+fn the_filter_is_skipped_only_at_half_the_size_or_less() {
+    let mut video = ProbeBuilder::new(3840, 2160, 60).build().video;
+    let size = |width, height| Resolution { width, height };
+    assert!(!applies(&video, size(1920, 1080)));
+    "hevc".clone_into(&mut video.codec);
+    assert!(applies(&video, size(1920, 1080)) && !applies(&video, size(2560, 1440)));
+    video.rotation = 90;
+    assert!(applies(&video, size(1080, 1920)) && !applies(&video, size(1920, 1080)));
+}
