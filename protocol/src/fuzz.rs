@@ -159,6 +159,7 @@ fn samples() -> Vec<Vec<u8>> {
             throughputs: Since::default(),
             hold: Since::default(),
             publish_problem: Since::default(),
+            site_traffic: Since::default(),
         }),
     ]
 }

@@ -25,6 +25,14 @@ pub const VITALS: Protocol = Protocol("reelmesh-vitals");
 pub const LOG: Protocol = Protocol("reelmesh-log");
 /// Results and job logs that pool workers hand over to other nodes.
 pub const RESULT: Protocol = Protocol("reelmesh-result");
+/// Uploads and sessions that are waiting to sync, between the nodes of a disconnected site.
+pub const OFFLINE: Protocol = Protocol("reelmesh-offline");
+/// Renditions that another node at the same site stores.
+pub const RENDITION: Protocol = Protocol("reelmesh-rendition");
+/// Shares of a site's bandwidth limit.
+pub const BANDWIDTH: Protocol = Protocol("reelmesh-bandwidth");
+/// Requests to verify a copy of an original.
+pub const VERIFY: Protocol = Protocol("reelmesh-verify");
 /// Requests of new machines to join the cluster.
 pub const JOIN: Protocol = Protocol("reelmesh-join");
 

@@ -50,6 +50,24 @@ pub struct StatusReport {
     /// Why the node can't write to the origin, as a clause. Always `None` on a pool worker, which
     /// never publishes.
     pub publish_problem: Since<3, Option<String>>,
+    pub site_traffic: Since<3, SiteTraffic>,
+}
+
+/// One node's use of its site's link, which carries the traffic to other sites and to the origin.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+pub struct SiteTraffic {
+    pub sent_bytes_per_s: u64,
+    pub received_bytes_per_s: u64,
+    /// Originals that it has yet to copy from other sites.
+    pub originals_to_receive_bytes: u64,
+    /// Originals that other sites have yet to copy from it.
+    pub originals_to_send_bytes: u64,
+    /// Renditions that it has yet to fetch in advance.
+    pub renditions_to_receive_bytes: u64,
+    /// Rendered files that it has yet to publish over the link.
+    pub renditions_to_send_bytes: u64,
+    /// Number of uploads that it has received and that are not in the catalogue yet.
+    pub waiting_to_sync: u64,
 }
 
 impl StatusReport {
@@ -76,6 +94,7 @@ impl StatusReport {
             throughputs: Since::default(),
             hold: Since::default(),
             publish_problem: Since::default(),
+            site_traffic: Since::default(),
         }
     }
 }

@@ -1,14 +1,15 @@
 //! Pure: server-sent events of `GET /events` (WHATWG HTML, 9.2).
 //!
 //! The `event` field is `video`, `video_deleted`, `clip`, `clip_deleted`, `marker`,
-//! `marker_deleted`, `bins`, `shares`, `told`, `proxy`, `proxy_deleted`, `job`, `node`, `pools` or
-//! `reset`; the data is the JSON below. `reset` means that events may have been missed: reload
-//! everything that is displayed.
+//! `marker_deleted`, `bins`, `shares`, `told`, `proxy`, `proxy_deleted`, `job`, `node`, `pools`,
+//! `connection` or `reset`; the data is the JSON below. `reset` means that events may have been
+//! missed: reload everything that is displayed.
 
 use serde::{Deserialize, Serialize};
 
 use super::cluster::node::Node;
 use super::cluster::pool::Pool;
+use super::cluster::site::Connection;
 use super::editing::proxy::Proxy;
 use super::editing::subclip::Clip;
 use super::job::Job;
@@ -71,6 +72,8 @@ pub enum Event {
     Pools {
         items: Vec<Pool>,
     },
+    /// The node's connection to the other sites has changed.
+    Connection(Box<Connection>),
     /// Events may have been missed: fetch everything that is displayed again.
     Reset {},
 }

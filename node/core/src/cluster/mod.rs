@@ -8,6 +8,7 @@ pub mod pool_join;
 mod raft_client;
 mod raft_server;
 pub mod restart;
+pub mod rpc;
 pub mod settings;
 
 pub use peer::{Peers, REMOVED_FROM_POOL};

@@ -264,6 +264,15 @@ pub struct Project {
     /// Names of the worker pools that can render the project while it is restricted (`is_sealed`).
     #[serde(default)]
     pub pools: Vec<String>,
+    /// The sites that must each hold a copy of every original.
+    #[serde(default)]
+    pub original_sites: Vec<String>,
+    /// The sites that must not store or render its originals.
+    #[serde(default)]
+    pub excluded_sites: Vec<String>,
+    /// The sites that get its renditions in advance, and play them without the origin.
+    #[serde(default)]
+    pub rendition_sites: Vec<String>,
 }
 
 /// A member of a project: a user or a group.
@@ -320,6 +329,15 @@ pub struct ProjectChange {
     /// Replaces the list of worker pools that can render the project while it is restricted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pools: Option<Vec<String>>,
+    /// Replaces the list of sites that must each hold a copy of every original.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub original_sites: Option<Vec<String>>,
+    /// Replaces the list of sites that must not store or render its originals.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub excluded_sites: Option<Vec<String>>,
+    /// Replaces the list of sites that get its renditions in advance.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rendition_sites: Option<Vec<String>>,
 }
 
 /// The role of a project member.

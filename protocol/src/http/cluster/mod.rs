@@ -3,6 +3,7 @@
 pub mod node;
 pub mod origin;
 pub mod pool;
+pub mod site;
 
 use std::collections::BTreeMap;
 use std::fmt;

@@ -19,6 +19,11 @@ pub struct TrashedVideo {
     /// oldest videos earlier.
     pub kept_until: Timestamp,
     pub project: ProjectId,
+    /// Set for an upload from a disconnected site that the catalogue couldn't accept: the reason,
+    /// as a full sentence. It stays until a manager restores or deletes it, regardless of
+    /// `kept_until`.
+    #[serde(default)]
+    pub held_because: Option<String>,
 }
 
 /// A deleted comment that can be restored with its replies and drawings.

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::http::editing::colour_transform::Look;
 use crate::http::editing::subclip::Clip;
+use crate::http::library::original::OriginalSafety;
 use crate::http::review::review_link::{Awaited, Verdict};
 use crate::id::{BinId, CardId, GenerationId, ProjectId, UploadId, VideoId};
 use crate::media::{FrameRate, Resolution, VideoCodec};
@@ -134,6 +135,13 @@ pub struct Video {
     pub open_markers: u64,
     /// The nodes that have the original.
     pub copies: Vec<Copy>,
+    /// Whether the original is safe; `null` until the upload is complete.
+    #[serde(default)]
+    pub original: Option<OriginalSafety>,
+    /// Whether it was uploaded while its site was disconnected, and is not in the catalogue yet.
+    /// It is listed and played only at that site, and can't be edited.
+    #[serde(default)]
+    pub waiting_to_sync: bool,
     /// Names of the nodes that are currently receiving, analysing or rendering the video, in
     /// alphabetical order.
     #[serde(default)]
@@ -247,6 +255,9 @@ pub struct Copy {
     /// Name of the node.
     pub node: String,
     pub site: String,
+    /// Whether the node doesn't respond, so that this copy isn't counted.
+    #[serde(default)]
+    pub is_offline: bool,
 }
 
 /// An audio track of the source.

@@ -20,6 +20,12 @@ pub struct Card {
     pub other_files: u64,
     /// Total size of all files.
     pub size_bytes: u64,
+    /// Whether all files of the card were uploaded and have all their required copies.
+    #[serde(default)]
+    pub safe_to_erase: bool,
+    /// Why it is or isn't safe to erase, in one or two full sentences.
+    #[serde(default)]
+    pub safety_detail: String,
 }
 
 /// A camera card with its files, grouped by recording.
@@ -73,4 +79,7 @@ pub struct CardFiling {
     pub path: String,
     /// The uploaded file; `null` for an empty file.
     pub video: Option<VideoId>,
+    /// Total number of files on the card. Without it, the card is never reported as safe to erase.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub files: Option<u32>,
 }

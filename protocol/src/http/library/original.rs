@@ -1,0 +1,42 @@
+//! Pure: HTTP bodies that say whether originals are safe.
+
+use serde::{Deserialize, Serialize};
+
+/// Whether an original has the copies that its project requires. Only verified copies on nodes
+/// that the responding node can reach are counted.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct OriginalSafety {
+    pub state: SafetyState,
+    /// Number of copies that it needs. It is at most the number of nodes that can store it.
+    pub required_copies: u32,
+    /// Number of verified copies on reachable nodes.
+    pub available_copies: u32,
+    /// The sites that must hold a copy and have no available one.
+    pub missing_sites: Vec<String>,
+    /// The state in one or two full sentences.
+    pub detail: String,
+}
+
+/// `safe`: it has all required copies. `at_risk`: it has a copy, but not all required ones.
+/// `unreachable`: all its copies are on nodes that don't respond. `lost`: no node has a copy, so
+/// the file must be uploaded again. `external`: it is in-place media that needs no copy.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub enum SafetyState {
+    Safe,
+    AtRisk,
+    Unreachable,
+    Lost,
+    External,
+}
+
+/// Numbers of videos and card files whose originals are not safe.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct SafetySummary {
+    pub at_risk: u64,
+    pub unreachable: u64,
+    pub lost: u64,
+}
