@@ -6,4 +6,5 @@
 //! therefore reads no clock, draws no random numbers and does no IO; the proposer puts times and
 //! ids into the command.
 
+pub mod offline;
 pub mod raft;

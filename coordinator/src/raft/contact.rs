@@ -6,10 +6,15 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use catalog::Catalog;
+use catalog::cluster::node::Role;
+use protocol::cluster::format_level::FormatLevel;
+use protocol::time::{Span, Timestamp};
 use tokio::time::{Instant, sleep, timeout};
+use tracing::{info, warn};
 
 use super::batcher::LEADER_WITHIN;
 use super::handle::Handle;
+use super::membership;
 use super::read_index::{ReadBatcher, applied};
 
 /// Interval between checks.
@@ -64,10 +69,81 @@ impl Handle {
         if let Some(remote) = self.remote() {
             return remote.has_heard() && remote.silent_for() < LEADER_WITHIN;
         }
-        self.consensus().is_none_or(|consensus| {
-            let answered = consensus.contact.state().answered;
-            answered.is_some_and(|at| at.elapsed() < LEADER_WITHIN)
+        let Some(consensus) = self.consensus() else {
+            return !self.is_disconnected();
+        };
+        let answered = consensus.contact.state().answered;
+        answered.is_some_and(|at| at.elapsed() < LEADER_WITHIN)
+    }
+
+    /// Whether this node has a replica, and has been unable to reach a majority for a few seconds
+    /// because other voters don't respond. It doesn't read the catalogue.
+    pub fn is_disconnected(&self) -> bool {
+        let Some(consensus) = self.consensus() else {
+            return self.pending().disconnected_since().is_some();
+        };
+        let last = {
+            let state = consensus.contact.state();
+            state.answered.or(state.began)
+        };
+        last.is_some_and(|at| at.elapsed() >= LEADER_WITHIN)
+            && !self.is_disk_full()
+            && self.has_other_voters()
+    }
+
+    /// While this node is disconnected, when it last had a majority. This survives a restart. If the
+    /// outage began while the node was stopped, it is the time of the newest log entry.
+    pub fn disconnected_since(&self) -> Option<Timestamp> {
+        self.is_disconnected().then(|| self.last_contact())
+    }
+
+    /// Whether this node can store uploads and sessions while it is disconnected.
+    pub fn accepts_offline(&self) -> bool {
+        let (level, role) = self.replica().read(|catalog| {
+            let role = catalog.node(self.node()).map(|node| node.role);
+            (catalog.level(), role)
+        });
+        level >= FormatLevel::THIRD
+            && role != Some(Role::Worker)
+            && (self.is_in_memory() || self.has_other_voters())
+    }
+
+    fn has_other_voters(&self) -> bool {
+        self.consensus().is_some_and(|consensus| {
+            let voters = membership::voters(&consensus.raft);
+            voters.iter().any(|voter| *voter != self.node())
         })
+    }
+
+    /// The latest time at which this node is known to have had a majority.
+    fn last_contact(&self) -> Timestamp {
+        if let Some(since) = self.pending().disconnected_since() {
+            return since;
+        }
+        let answered = self.consensus().and_then(|it| it.contact.state().answered);
+        let Some(answered) = answered else {
+            return self.replica().read(Catalog::at);
+        };
+        let ago_ms = u64::try_from(answered.elapsed().as_millis()).unwrap_or(u64::MAX);
+        self.time_of_day() - Span::from_millis(ago_ms)
+    }
+
+    /// Stores the start of an outage, and removes it at the end.
+    async fn record_outage(&self) {
+        let pending = self.pending();
+        let is_recorded = pending.disconnected_since().is_some();
+        if is_recorded && self.has_majority() {
+            info!("this node can reach a majority of the voters again");
+            pending.set_disconnected_since(None);
+        } else if !is_recorded && let Some(since) = self.disconnected_since() {
+            warn!(%since, "this node cannot reach a majority of the voters");
+            pending.set_disconnected_since(Some(since));
+        } else {
+            return;
+        }
+        if let Err(error) = pending.save_disconnected_since().await {
+            warn!(%error, "cannot store the time of the last contact with the cluster");
+        }
     }
 
     /// Whether this node started so recently that it may not have found a running leader yet.
@@ -80,13 +156,15 @@ impl Handle {
 
     /// The time since a majority last confirmed this node's state.
     ///
-    /// If there has been no contact since start-up, this is the age of the newest log entry.
+    /// If there has been no contact since start-up, it counts from [`Self::disconnected_since`].
     pub fn out_of_contact_for(&self) -> Duration {
         if let Some(remote) = self.remote() {
             return remote.silent_for();
         }
         let Some(consensus) = self.consensus() else {
-            return Duration::ZERO;
+            let since = self.pending().disconnected_since();
+            let span = since.map(|since| self.time_of_day().since(since));
+            return Duration::from_millis(span.map_or(0, Span::as_millis));
         };
         let (answered, began) = {
             let state = consensus.contact.state();
@@ -100,8 +178,7 @@ impl Handle {
         if began.is_none_or(|began| began.elapsed() < STARTS_WITHIN) {
             return Duration::ZERO;
         }
-        let newest = self.read(Catalog::at);
-        Duration::from_millis(self.time_of_day().since(newest).as_millis())
+        Duration::from_millis(self.time_of_day().since(self.last_contact()).as_millis())
     }
 
     /// Whether the local replica includes everything acknowledged before this node started.
@@ -129,6 +206,7 @@ impl Handle {
                 let contact = &consensus.contact;
                 contact.record_ack(asked, index, applied(&consensus.raft));
             }
+            self.record_outage().await;
             let is_fine = matches!(answer, Ok(Ok(_))) && self.has_caught_up();
             sleep(if is_fine { EVERY } else { RETRY }).await;
         }

@@ -40,6 +40,9 @@ use super::thin_worker::remote::{self, Remote};
 use super::thin_worker::wakers::Wakers;
 use super::types::Raft;
 use super::{COMMIT_WITHIN, Clock, RaftTiming};
+use crate::offline::Pending;
+use crate::offline::folder::Loaded;
+use crate::offline::view::View;
 
 pub use super::error::Error;
 pub use super::thin_worker::eviction::Eviction;
@@ -48,6 +51,8 @@ pub use super::thin_worker::eviction::Eviction;
 #[derive(Clone, Debug)]
 pub struct Handle {
     inner: Arc<Inner>,
+    /// Whether [`Self::read`] sees the pending items too.
+    has_local_view: bool,
 }
 
 #[derive(Debug)]
@@ -58,6 +63,8 @@ struct Inner {
     wakers: Wakers,
     /// The nodes without a current status report.
     offline: Mutex<BTreeSet<NodeId>>,
+    pending: Pending,
+    view: View,
 }
 
 #[derive(Debug)]
@@ -165,28 +172,83 @@ impl Handle {
             clock,
             last: Mutex::new(0),
         };
-        Self::with_backend(node, Arc::new(replica), Backend::Memory(memory))
+        let backend = Backend::Memory(memory);
+        Self::with_backend(node, Arc::new(replica), backend, Loaded::default())
     }
 
-    pub(super) fn new(node: NodeId, replica: Arc<Replica>, consensus: Consensus) -> Self {
-        Self::with_backend(node, replica, Backend::Raft(Box::new(consensus)))
+    pub(super) fn new(node: NodeId, replica: Arc<Replica>, consensus: Consensus, items: Loaded) -> Self {
+        Self::with_backend(node, replica, Backend::Raft(Box::new(consensus)), items)
     }
 
     pub(super) fn new_remote(remote: Remote) -> Self {
         let (node, replica) = (remote.options.node, Replica::new(Catalog::default(), 0));
-        Self::with_backend(node, Arc::new(replica), Backend::Remote(Box::new(remote)))
+        let backend = Backend::Remote(Box::new(remote));
+        Self::with_backend(node, Arc::new(replica), backend, Loaded::default())
     }
 
-    fn with_backend(node: NodeId, replica: Arc<Replica>, backend: Backend) -> Self {
+    fn with_backend(node: NodeId, replica: Arc<Replica>, backend: Backend, items: Loaded) -> Self {
         Self {
             inner: Arc::new(Inner {
                 node,
                 wakers: Wakers::new(replica.effects()),
+                pending: Pending::new(items, Arc::clone(&replica)),
+                view: View::default(),
                 replica,
                 backend,
                 offline: Mutex::default(),
             }),
+            has_local_view: false,
         }
+    }
+
+    /// Returns a handle for serving users. Its [`Self::read`] sees the replica plus the pending
+    /// items, and its proposals fail at once while this node is disconnected.
+    #[must_use]
+    pub fn with_local_view(&self) -> Self {
+        Self {
+            has_local_view: true,
+            ..self.clone()
+        }
+    }
+
+    /// Returns a handle whose [`Self::read`] sees only the replica.
+    #[must_use]
+    pub fn without_local_view(&self) -> Self {
+        Self {
+            has_local_view: false,
+            ..self.clone()
+        }
+    }
+
+    /// The uploads and sessions that are waiting to sync.
+    pub fn pending(&self) -> &Pending {
+        &self.inner.pending
+    }
+
+    /// Disconnects or reconnects an in-memory catalogue, for tests of other modules.
+    ///
+    /// # Panics
+    /// The catalogue isn't in memory.
+    pub fn simulate_outage(&self, is_disconnected: bool) {
+        assert!(self.is_in_memory(), "only for in-memory catalogues");
+        let since = is_disconnected.then(|| self.time_of_day());
+        self.pending().set_disconnected_since(since);
+    }
+
+    pub(super) fn is_in_memory(&self) -> bool {
+        matches!(self.inner.backend, Backend::Memory(_))
+    }
+
+    pub(crate) fn replica(&self) -> &Replica {
+        &self.inner.replica
+    }
+
+    /// Saves a user's request from waiting for a leader that is known to be unreachable.
+    fn check_connected(&self) -> Result<(), Error> {
+        if (self.has_local_view || self.is_in_memory()) && self.is_disconnected() {
+            return Err(Error::NotLeader { leader: None });
+        }
+        Ok(())
     }
 
     /// Id of this node.
@@ -212,7 +274,7 @@ impl Handle {
     /// seconds.
     pub fn leader(&self) -> Option<NodeId> {
         match &self.inner.backend {
-            Backend::Memory(_) => Some(self.inner.node),
+            Backend::Memory(_) => self.has_majority().then_some(self.inner.node),
             Backend::Remote(remote) => remote.leader().filter(|_| self.has_majority()),
             Backend::Raft(consensus) if consensus.contact.is_lost() || self.is_disk_full() => None,
             Backend::Raft(consensus) => {
@@ -242,8 +304,10 @@ impl Handle {
     /// [`Error::Timeout`], the command may or may not have taken effect.
     pub fn propose(&self, caller: Caller, command: Command) -> BoxFuture<'_, Result<Reply, Error>> {
         Box::pin(async move {
+            self.check_connected()?;
             let mut reply = Reply::Already;
-            for command in self.read(|catalog| catalog.proposals(caller, command))? {
+            let replica = self.replica();
+            for command in replica.read(|catalog| catalog.proposals(caller, command))? {
                 reply = self.commit(caller, command).await?;
                 idempotency::record_commit();
             }
@@ -342,7 +406,7 @@ impl Handle {
     fn apply_in_memory(&self, memory: &Memory, request: Request) -> Result<Reply, Error> {
         let mut last = memory.last.lock().expect("apply never panics");
         *last += 1;
-        let at = (memory.clock)().max(self.read(Catalog::at));
+        let at = (memory.clock)().max(self.replica().read(Catalog::at));
         let mut replies = self.inner.replica.apply(*last, at, vec![request]);
         Ok(replies.pop().expect("one command, one reply")?)
     }
@@ -350,7 +414,7 @@ impl Handle {
     /// The catalogue's time, which decides when leases, tokens and uploads expire. It never goes
     /// back, so it can be ahead of wall-clock time if the cluster once followed a fast clock.
     pub fn now(&self) -> Timestamp {
-        let newest = self.read(Catalog::at);
+        let newest = self.replica().read(Catalog::at);
         let (clocks, voters) = self.clocks();
         clocks.now(&voters, newest)
     }
@@ -372,11 +436,16 @@ impl Handle {
     /// only the leader contacts all members, and workers without a replica are not members.
     pub fn set_offline(&self, mut nodes: BTreeSet<NodeId>) {
         nodes.remove(&self.inner.node);
-        *self.inner.offline.lock().expect("never poisoned") = nodes;
+        let mut offline = self.inner.offline.lock().expect("never poisoned");
+        if *offline != nodes {
+            *offline = nodes;
+            drop(offline);
+            self.pending().announce_all();
+        }
     }
 
     /// The nodes that are offline. Where Raft knows whether a member responds, that decides.
-    pub(super) fn offline(&self, members: &[Member]) -> BTreeSet<NodeId> {
+    pub(crate) fn offline(&self, members: &[Member]) -> BTreeSet<NodeId> {
         let mut offline = self.inner.offline.lock().expect("never poisoned").clone();
         for member in members {
             match member.answers {
@@ -403,13 +472,17 @@ impl Handle {
         }
     }
 
-    /// Reads the local replica of the catalogue. The closure must be quick, because it blocks
-    /// `apply`.
+    /// Reads the local replica of the catalogue, or the [local view](Self::with_local_view). The
+    /// closure must be quick, because it blocks `apply`.
     ///
     /// `reader` must not read the catalogue again, not even through [`Self::level`] or
     /// [`Self::now`]: that can deadlock.
     pub fn read<T>(&self, reader: impl FnOnce(&Catalog) -> T) -> T {
-        self.inner.replica.read(reader)
+        if self.has_local_view {
+            self.inner.view.read(self, reader)
+        } else {
+            self.inner.replica.read(reader)
+        }
     }
 
     /// Returns once the local replica includes everything acknowledged before the call.
@@ -418,6 +491,7 @@ impl Handle {
     /// [`Error::NotLeader`] if no leader responds; [`Error::Timeout`] if the local replica lags.
     pub fn linearize(&self) -> BoxFuture<'_, Result<(), Error>> {
         Box::pin(async move {
+            self.check_connected()?;
             if let Some(remote) = self.remote() {
                 return remote.linearize(&self.inner.replica).await;
             }
@@ -537,7 +611,7 @@ impl Handle {
     }
 
     /// Returns a receiver for the index of the last applied log entry. It is notified of every
-    /// change.
+    /// change, and also of changes to pending items, which leave the index as it is.
     pub fn changes(&self) -> watch::Receiver<u64> {
         self.inner.replica.changes()
     }

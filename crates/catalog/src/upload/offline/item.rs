@@ -1,0 +1,173 @@
+//! Pure: the records that a disconnected node stores, and exchanges with the nodes at its site.
+
+use std::fmt;
+
+use bincode::{Decode, Encode};
+use protocol::failure::Failure;
+use protocol::id::{BlobHash, NodeId, ProjectId, UploadId, VideoId};
+use protocol::time::Timestamp;
+use protocol::upload::FileKey;
+use protocol::upload::card::Place;
+
+use super::Render;
+use crate::access::caller::Actor;
+use crate::access::users::{self, Person};
+
+/// Something that a disconnected node has accepted. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+#[expect(clippy::large_enum_variant, reason = "nearly all items are files")]
+pub enum Item {
+    File(File) = 0,
+    EmptyFile(EmptyFile) = 1,
+    SignIn(SignIn) = 2,
+}
+
+/// Identifies an item on all nodes. Append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[repr(u8)]
+pub enum ItemId {
+    File(VideoId) = 0,
+    /// The hash of the card's id and the path.
+    EmptyFile(BlobHash) = 1,
+    /// The hash of the session's secret.
+    SignIn(BlobHash) = 2,
+}
+
+/// An upload, finished or not.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct File {
+    pub upload: UploadId,
+    pub video: VideoId,
+    pub filename: String,
+    pub size_bytes: u64,
+    /// Hash of the original; `None` until it is complete and in the blob store.
+    pub blob: Option<BlobHash>,
+    /// The uploader and the project, from `Caller::by`.
+    pub by: Option<Actor>,
+    /// The API token or user account that the file is charged to.
+    pub token: Option<BlobHash>,
+    pub key: Option<FileKey>,
+    pub place: Option<Place>,
+    /// When the upload started.
+    pub at: Timestamp,
+    /// The node that received it.
+    pub node: NodeId,
+    /// The nodes with a verified copy of the original, including `node`.
+    pub copies: Vec<NodeId>,
+    /// The render on `node`, once the file has been probed.
+    pub render: Option<Render>,
+    /// Why `node` can't probe or render it. The cluster tries again after the import.
+    pub failure: Option<Failure>,
+}
+
+/// An empty file on a card.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct EmptyFile {
+    pub place: Place,
+    pub by: Option<Actor>,
+    pub at: Timestamp,
+    /// The node that received it.
+    pub node: NodeId,
+}
+
+/// A session that was created with a password.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct SignIn {
+    pub session: users::SignIn,
+    /// [`Self::fingerprint`] of the user when the password was verified.
+    pub password: BlobHash,
+    pub at: Timestamp,
+    /// The node that verified the password.
+    pub node: NodeId,
+}
+
+impl Item {
+    pub fn id(&self) -> ItemId {
+        match self {
+            Self::File(file) => ItemId::File(file.video),
+            Self::EmptyFile(EmptyFile { place, .. }) => {
+                let name = format!("{}/{}", place.card, place.path);
+                ItemId::EmptyFile(BlobHash::of(name.as_bytes()))
+            }
+            Self::SignIn(sign_in) => ItemId::SignIn(sign_in.session.credential),
+        }
+    }
+
+    /// The node that accepted it.
+    pub const fn node(&self) -> NodeId {
+        match self {
+            Self::File(File { node, .. })
+            | Self::EmptyFile(EmptyFile { node, .. })
+            | Self::SignIn(SignIn { node, .. }) => *node,
+        }
+    }
+
+    pub const fn as_file(&self) -> Option<&File> {
+        match self {
+            Self::File(file) => Some(file),
+            Self::EmptyFile(_) | Self::SignIn(_) => None,
+        }
+    }
+
+    /// Whether it can be imported, which is false only for an unfinished upload.
+    pub fn is_complete(&self) -> bool {
+        self.as_file().is_none_or(|file| file.blob.is_some())
+    }
+
+    /// The sort key for imports: sign-ins, then files, then empty files, each oldest first.
+    pub const fn order(&self) -> (u8, Timestamp) {
+        match self {
+            Self::SignIn(sign_in) => (0, sign_in.at),
+            Self::File(file) => (1, file.at),
+            Self::EmptyFile(empty) => (2, empty.at),
+        }
+    }
+
+    /// `None` for an unfinished upload.
+    pub(super) fn receipt_key(&self) -> Option<BlobHash> {
+        match self {
+            Self::File(file) => file.blob.map(|blob| file.receipt_key(blob)),
+            Self::EmptyFile(empty) => Some(empty.receipt_key()),
+            Self::SignIn(sign_in) => Some(sign_in.session.credential),
+        }
+    }
+}
+
+impl File {
+    pub fn project(&self) -> ProjectId {
+        self.by.map_or(ProjectId::LIBRARY, |by| by.project)
+    }
+
+    /// Includes the hash, because two sites can complete one upload with different content.
+    pub(super) fn receipt_key(&self, blob: BlobHash) -> BlobHash {
+        BlobHash::of(format!("file {} {blob}", self.video).as_bytes())
+    }
+}
+
+impl EmptyFile {
+    /// Includes the time, because a card can be deleted and uploaded again.
+    pub(super) fn receipt_key(&self) -> BlobHash {
+        let Place { card, path, .. } = &self.place;
+        let at = self.at.as_millis();
+        BlobHash::of(format!("empty file {at} {card}/{path}").as_bytes())
+    }
+}
+
+impl SignIn {
+    /// Identifies the user's current password without revealing its hash; `None` if there is none.
+    pub fn fingerprint(user: &Person) -> Option<BlobHash> {
+        (user.password.as_ref()).map(|password| BlobHash::of(password.as_bytes()))
+    }
+}
+
+/// Also the name of the item's file.
+impl fmt::Display for ItemId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::File(video) => write!(f, "file-{video}"),
+            Self::EmptyFile(hash) => write!(f, "empty-{hash}"),
+            Self::SignIn(hash) => write!(f, "session-{hash}"),
+        }
+    }
+}
