@@ -36,6 +36,7 @@ use crate::render::job::Placement;
 use crate::render::priority::PriorityCommand;
 use crate::review::review_link::ShareCommand;
 use crate::upload::card::CardCommand;
+use crate::upload::offline::SyncStep;
 use crate::upload::resume::IngestCommand;
 
 /// A change to the catalogue. The proposer chooses ids and times, so that `apply` is deterministic.
@@ -154,6 +155,8 @@ pub enum Command {
     Pool(Only<3, PoolCommand>) = 41,
     /// The scheduler starts a second attempt of a slow job.
     DuplicateJob(Only<3, DuplicateJob>) = 42,
+    /// Imports an upload or a session that a node accepted while it was disconnected.
+    Offline(Only<3, Vec<SyncStep>>) = 43,
 }
 
 /// The whole file is verified and stored in the blob store of `node`.

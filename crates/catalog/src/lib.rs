@@ -83,6 +83,7 @@ use review::ReviewTables;
 use review::comment::{Comment, Marker};
 use upload::Upload;
 use upload::card::Card;
+use upload::offline::OfflineTables;
 
 /// The whole catalogue. Cheap to clone: records are shared until they change.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -141,6 +142,8 @@ pub struct Catalog {
     moved: OrdMap<VideoId, Moved>,
     /// The audit log, keyed by entry number.
     history: BTreeMap<u64, Arc<Entry>>,
+    /// Receipts for the items that disconnected nodes have synced.
+    offline: OfflineTables,
     /// Secondary indexes, derived from the records. Only the `tables` module changes them.
     index: SharedIndex,
 }
@@ -236,6 +239,7 @@ impl Catalog {
             Command::Add(Only(additions)) => self.add_all(context, additions),
             Command::Pool(Only(command)) => self.change_pools(context, command),
             Command::DuplicateJob(Only(command)) => self.duplicate_job(context, command),
+            Command::Offline(Only(steps)) => self.sync_offline(context, steps),
         }
     }
 

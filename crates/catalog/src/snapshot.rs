@@ -40,6 +40,7 @@ use crate::render::job::Job;
 use crate::render::quarantine::Strikes;
 use crate::review::comment::{Comment, Marker};
 use crate::upload::card::Card;
+use crate::upload::offline::Receipt;
 
 /// One record of a snapshot, encoded at the catalogue's format level. Append only; a new variant
 /// must contain an [`Only`].
@@ -87,6 +88,7 @@ pub enum Record {
     Moved(Only<3, Moved>) = 31,
     TrashedThread(Only<3, ThreadRecord>) = 32,
     Pool(Only<3, PoolRecord>) = 33,
+    Receipt(Only<3, Receipt>) = 34,
 }
 
 impl Catalog {
@@ -140,6 +142,7 @@ impl Catalog {
                 .map(|t| Record::TrashedThread(Only(t))),
         )
         .chain(self.pools.records().map(|p| Record::Pool(Only(p))))
+        .chain(self.offline.records().map(|r| Record::Receipt(Only(r))))
     }
 
     /// Builds a catalogue from `records`, with new indexes.
@@ -236,6 +239,7 @@ impl Catalog {
             }
             Record::TrashedThread(Only(record)) => self.load_thread(record),
             Record::Pool(Only(record)) => self.pools.load(record),
+            Record::Receipt(Only(receipt)) => self.offline.load(receipt),
             Record::Card(card) => {
                 self.cards.insert(card.id, Arc::new(card));
             }

@@ -24,7 +24,9 @@ impl Catalog {
         context.wake(Effect::VideoChanged(video.id));
         let (id, old) = (video.id, self.video(video.id).map(|old| old.status));
         self.load_video(video);
-        self.emit_status_event(context, id, old);
+        if !self.is_local_view() {
+            self.emit_status_event(context, id, old);
+        }
     }
 
     pub(super) fn remove_video(&mut self, context: &mut Context, id: VideoId) {

@@ -409,7 +409,7 @@ impl Catalog {
     }
 
     /// Rejects a piece whose frame count differs from the plan.
-    fn check_totals(
+    pub(crate) fn check_totals(
         &self,
         generation: GenerationId,
         unit: Unit,

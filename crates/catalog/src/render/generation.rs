@@ -54,6 +54,9 @@ pub struct Generation {
     pub source: Since<3, Option<Box<OnDemand>>>,
     /// Whether its pieces contain only the smallest rendition. The others are rendered on demand.
     pub is_lazy: Since<3, bool>,
+    /// The node that started to render it while disconnected. Its site plays the files that are on
+    /// that node until they are in the origin.
+    pub rendered_offline_on: Since<3, Option<NodeId>>,
 }
 
 /// Progress of a unit. Append only.

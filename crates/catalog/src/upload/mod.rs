@@ -1,13 +1,14 @@
 //! Pure: open uploads. The list of received chunks is kept by the node that stores them.
 
 pub mod card;
+pub mod offline;
 pub mod resume;
 
 use std::collections::BTreeSet;
 
 use bincode::{Decode, Encode};
 use protocol::cluster::format_level::Since;
-use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
+use protocol::id::{BlobHash, NodeId, ProjectId, UploadId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::FileKey;
 
@@ -79,13 +80,7 @@ impl Catalog {
         command: OpenUpload,
         key: Option<FileKey>,
     ) -> Result<Reply, Rejection> {
-        let OpenUpload {
-            upload,
-            video,
-            filename,
-            size_bytes,
-            node,
-        } = command;
+        let (upload, video, size_bytes) = (command.upload, command.video, command.size_bytes);
         if let Some(open) = self.uploads.get(&upload) {
             // A repeated command: the proposer did not receive the first reply.
             return Ok(Reply::UploadOpened {
@@ -105,7 +100,7 @@ impl Catalog {
                 what: format!("video {video}"),
             });
         }
-        limits::check_filename(&filename, &self.settings)?;
+        limits::check_filename(&command.filename, &self.settings)?;
         limits::at_most(
             "the file's size in bytes",
             size_bytes,
@@ -116,15 +111,35 @@ impl Catalog {
             count(self.uploads.len() + 1),
             count(limits::UPLOADS_MAX),
         )?;
-        self.check_project_quota(context.project(), size_bytes)?;
+        let (project, at) = (context.project(), context.at);
+        self.check_project_quota(project, size_bytes)?;
+        self.create_upload(context, command, key, project, at);
+        Ok(Reply::UploadOpened { upload, video })
+    }
 
+    /// Stores an upload that started at `at`, and its video. Both ids must be unused.
+    fn create_upload(
+        &mut self,
+        context: &mut Context,
+        command: OpenUpload,
+        key: Option<FileKey>,
+        project: ProjectId,
+        at: Timestamp,
+    ) {
+        let OpenUpload {
+            upload,
+            video,
+            filename,
+            size_bytes,
+            node,
+        } = command;
         self.put_upload(
             context,
             Upload {
                 id: upload,
                 video,
                 node,
-                opened_at: context.at,
+                opened_at: at,
                 key,
                 mirror: None,
                 donor: None,
@@ -136,7 +151,7 @@ impl Catalog {
                 id: video,
                 filename,
                 size_bytes,
-                created_at: context.at,
+                created_at: at,
                 upload: Some(upload),
                 blob: None,
                 copies: Vec::new(),
@@ -152,10 +167,9 @@ impl Catalog {
                 rules: Since::default(),
                 in_place: Since::default(),
                 shown_from: Since::default(),
-                project: Since(context.project()),
+                project: Since(project),
             },
         );
-        Ok(Reply::UploadOpened { upload, video })
     }
 
     pub(super) fn complete_upload(
@@ -164,7 +178,7 @@ impl Catalog {
         command: CompleteUpload,
     ) -> Result<Reply, Rejection> {
         let CompleteUpload { upload, blob, node } = command;
-        let mut video = self.video_of_upload_or_refuse(upload)?;
+        let video = self.video_of_upload_or_refuse(upload)?;
         if let Some(known) = video.blob {
             if known == blob {
                 return Ok(Reply::Already);
@@ -175,20 +189,33 @@ impl Catalog {
             });
         }
         let id = video.id;
+        self.store_original(context, video, blob, vec![node]);
+        if !self.can_keep_upload(id) {
+            self.change_trash(context, TrashCommand::Put { video: id })?;
+        }
+        Ok(Reply::UploadCompleted { video: id })
+    }
+
+    /// Closes the upload of `video`, and queues its probe.
+    fn store_original(
+        &mut self,
+        context: &mut Context,
+        mut video: Video,
+        blob: BlobHash,
+        copies: Vec<NodeId>,
+    ) {
         video.blob = Some(blob);
-        video.copies = vec![node];
-        let is_kept = video.is_kept;
-        self.remove_upload(context, upload);
+        video.copies = copies;
+        let (id, is_kept) = (video.id, video.is_kept);
+        if let Some(upload) = video.upload {
+            self.remove_upload(context, upload);
+        }
         self.put_video(context, video);
         if !is_kept {
             let job = context.job_id();
             self.put_job(context, Job::new(job, id, Kind::Probe, context.at));
         }
         self.proxy_arrived(context, id);
-        if !self.can_keep_upload(id) {
-            self.change_trash(context, TrashCommand::Put { video: id })?;
-        }
-        Ok(Reply::UploadCompleted { video: id })
     }
 
     /// Whether the account that started an upload can still add videos to its project. If not, the

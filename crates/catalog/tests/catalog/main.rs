@@ -10,6 +10,7 @@ mod limits;
 mod list;
 mod mail;
 mod model;
+mod offline;
 mod on_demand;
 mod pool;
 mod proxy_rule;

@@ -68,6 +68,8 @@ enum Requirement {
     Author(ProjectId, Option<AuthorId>),
     /// The caller must be a manager of the project. This works even if the project is closed.
     ManagerOf(ProjectId),
+    /// The caller must be able to decide about the project's held uploads.
+    Held(ProjectId),
     Admin,
 }
 
@@ -180,6 +182,7 @@ impl Catalog {
                 self.manages(&rights, *project)
                     || (rules < FormatLevel::THIRD && is_closed && rights.is_admin)
             }
+            Requirement::Held(project) => self.manages_held(&rights, *project),
             Requirement::Admin => rights.is_admin,
         };
         if may {
@@ -224,6 +227,7 @@ impl Catalog {
                 | Requirement::In(..)
                 | Requirement::InEach(..)
                 | Requirement::ManagerOf(_)
+                | Requirement::Held(_)
                 | Requirement::Admin => false,
             },
         )
@@ -319,6 +323,7 @@ impl Catalog {
             | Command::AbortUpload { .. }
             | Command::AssignJob(_)
             | Command::DuplicateJob(_)
+            | Command::Offline(_)
             | Command::RenewLease(_)
             | Command::FinishJob(_)
             | Command::FailJob(_)
@@ -417,7 +422,11 @@ impl Catalog {
         let of_trashed = |id, act, action| {
             let trashed = self.trashed(id);
             trashed.map_or_else(Authorization::nothing, |one| {
-                Authorization::on(&one.video, act, action)
+                let mut authorization = Authorization::on(&one.video, act, action);
+                if one.held.is_some() {
+                    authorization.needs = Requirement::Held(authorization.project);
+                }
+                authorization
             })
         };
         match command {

@@ -10,7 +10,7 @@ mod thread;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::id::{GenerationId, MarkerId, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 
@@ -28,6 +28,7 @@ use crate::render::job::{Job, Kind};
 use crate::review::comment::{Comment, Marker};
 use crate::review::drawing::Stroke;
 use crate::upload::card::Card;
+use crate::upload::offline::{HELD_UNTIL, Held};
 use purge::Item;
 
 pub use thread::{ThreadRecord, TrashedThread};
@@ -62,6 +63,8 @@ pub struct Trashed {
     charge: Option<Charge>,
     /// Cards that were removed with the video because it was their last file.
     cards: Vec<Card>,
+    /// Set for an upload from a disconnected site that waits for a manager. It never expires.
+    pub held: Since<3, Option<Box<Held>>>,
 }
 
 /// A record that belonged to a video in the trash.
@@ -135,9 +138,17 @@ impl Catalog {
         match command {
             TrashCommand::Put { video } => self.put_into_trash(context, video),
             TrashCommand::Restore { video } => {
-                let trashed = &self.trashed_or_refuse(video)?.video;
-                self.check_project_quota(*trashed.project, trashed.size_bytes)?;
+                let trashed = self.trashed_or_refuse(video)?;
+                let held = trashed.held.0.clone();
+                let mut project = *trashed.video.project;
+                if held.is_some() {
+                    project = self.existing_project(project);
+                }
+                self.check_project_quota(project, trashed.video.size_bytes)?;
                 self.restore_from_trash(context, video);
+                if let Some(held) = held {
+                    self.release_held(context, video, *held);
+                }
                 Ok(Reply::Done)
             }
             TrashCommand::Delete { video } => {
@@ -177,10 +188,27 @@ impl Catalog {
             kept_until: context.at + kept_for,
             charge: self.charge(id).copied(),
             cards: Vec::new(),
+            held: Since(None),
             video,
         };
         self.move_to_trash(context, trashed);
         Ok(Reply::Done)
+    }
+
+    /// Moves a video that has just been imported to the trash, until a manager decides.
+    pub(crate) fn hold_in_trash(&mut self, context: &mut Context, id: VideoId, held: Held) {
+        // This can only fail if the video doesn't exist.
+        drop(self.put_into_trash(context, id));
+        if let Some(bundle) = self.trash.get_mut(&id) {
+            let trashed = &mut Arc::make_mut(bundle).trashed;
+            trashed.kept_until = HELD_UNTIL;
+            trashed.held = Since(Some(Box::new(held)));
+        }
+    }
+
+    pub(crate) fn held_mut(&mut self, id: VideoId) -> Option<&mut Held> {
+        let bundle = Arc::make_mut(self.trash.get_mut(&id)?);
+        bundle.trashed.held.as_deref_mut()
     }
 
     fn move_to_trash(&mut self, context: &mut Context, mut trashed: Trashed) {

@@ -80,6 +80,7 @@ impl Catalog {
             has_subtitles: false,
             source: Since(Some(Box::new(source))),
             is_lazy: Since(false),
+            rendered_offline_on: Since(None),
         };
         self.put_generation(context, render);
     }

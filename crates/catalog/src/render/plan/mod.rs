@@ -4,6 +4,7 @@ mod audio;
 mod pieces;
 mod renditions;
 
+use bincode::{Decode, Encode};
 use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{GenerationId, VideoId};
@@ -32,7 +33,7 @@ const NODES_PER_GPU_MAX: u64 = 4;
 const UNLIMITED_POOL_WORKERS: u32 = 300;
 
 /// The machines that a video is planned for.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
 struct Renderers {
     /// Permanent nodes that render.
     nodes: u64,
@@ -40,6 +41,36 @@ struct Renderers {
     pool_workers: u64,
     /// The number of slots, if pieces should be longer for GPUs or for a lazy video.
     merge_for_slots: Option<u64>,
+}
+
+/// Everything besides the probe result that a plan depends on.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub(crate) struct PlanInputs {
+    ladder: Ladder,
+    renderers: Renderers,
+    level: FormatLevel,
+    has_av1: bool,
+}
+
+impl PlanInputs {
+    /// Plans a generation with all renditions.
+    pub(crate) fn plan(
+        &self,
+        id: GenerationId,
+        video: VideoId,
+        at: Timestamp,
+        probe: &Probe,
+    ) -> Result<Generation, Failure> {
+        let (ladder, level) = (&self.ladder, self.level);
+        let mut planned = generation(id, video, at, ladder, probe, self.renderers, level)?;
+        if level >= FormatLevel::new(2) {
+            add_reduced_frame_rate(&mut planned.renditions, probe.video.frame_rate);
+        }
+        if self.has_av1 {
+            add_av1(&mut planned.renditions);
+        }
+        Ok(planned)
+    }
 }
 
 /// Plans the generation that renders a source with `ladder`, with all units pending. `level` is the
@@ -128,6 +159,7 @@ fn generation(
         stage: Stage::Building,
         source: Since(None),
         is_lazy: Since(false),
+        rendered_offline_on: Since(None),
     };
     generation.sound = if probe.audio.is_empty() {
         Vec::new()
@@ -171,7 +203,6 @@ impl Catalog {
         probe: &Probe,
         is_lazy: bool,
     ) -> Result<Generation, Failure> {
-        let ladder = &self.settings.ladder;
         let level = self.level();
         let pool_workers = self.possible_pool_workers(video);
         let lazy_slots = is_lazy.then(|| self.permanent_slots() + pool_workers);
@@ -181,15 +212,26 @@ impl Catalog {
             pool_workers,
             merge_for_slots: slots.filter(|_| level >= FormatLevel::THIRD),
         };
-        let mut planned = generation(id, video, at, ladder, probe, renderers, level)?;
-        if level >= FormatLevel::new(2) {
-            add_reduced_frame_rate(&mut planned.renditions, probe.video.frame_rate);
-        }
-        if level >= FormatLevel::new(2) && *ladder.av1 && self.encodes_av1() {
-            add_av1(&mut planned.renditions);
-        }
+        let mut planned = self.plan_inputs(renderers).plan(id, video, at, probe)?;
         planned.is_lazy = Since(is_lazy && planned.renditions.len() > 1);
         Ok(planned)
+    }
+
+    pub(crate) fn plan_inputs_for_one_node(&self) -> PlanInputs {
+        self.plan_inputs(Renderers {
+            nodes: 1,
+            ..Renderers::default()
+        })
+    }
+
+    fn plan_inputs(&self, renderers: Renderers) -> PlanInputs {
+        let (ladder, level) = (self.settings.ladder.clone(), self.level());
+        PlanInputs {
+            has_av1: level >= FormatLevel::new(2) && *ladder.av1 && self.encodes_av1(),
+            ladder,
+            renderers,
+            level,
+        }
     }
 }
 

@@ -146,6 +146,10 @@ impl File {
 }
 
 impl EmptyFile {
+    pub fn project(&self) -> ProjectId {
+        self.by.map_or(ProjectId::LIBRARY, |by| by.project)
+    }
+
     /// Includes the time, because a card can be deleted and uploaded again.
     pub(super) fn receipt_key(&self) -> BlobHash {
         let Place { card, path, .. } = &self.place;

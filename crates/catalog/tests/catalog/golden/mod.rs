@@ -74,6 +74,7 @@ use testkit::world::{
 mod audio_sync;
 mod colour_transforms;
 mod in_place;
+mod offline;
 mod on_demand;
 mod placement;
 mod pools;
@@ -174,6 +175,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::AbortUpload { .. } => "abort_upload",
         Command::AssignJob(_) => "assign_job",
         Command::DuplicateJob(_) => "duplicate_job",
+        Command::Offline(_) => "offline",
         Command::Pool(Only(command)) => pools::name_of(command),
         Command::RenewLease(_) => "renew_lease",
         Command::FinishJob(FinishJob {
@@ -346,7 +348,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 140;
+const COMMANDS: usize = 141;
 
 fn person_id() -> PersonId {
     PersonId::derived(at_ms(0), 1, 11)
@@ -1073,6 +1075,7 @@ fn generation() -> Generation {
         stage: Stage::Building,
         source: Since::default(),
         is_lazy: Since::default(),
+        rendered_offline_on: Since::default(),
     }
 }
 
@@ -1275,6 +1278,7 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.extend(safety::commands());
     commands.extend(pools::commands());
     commands.extend(on_demand::commands());
+    commands.push(offline::command());
     commands
 }
 
@@ -1322,6 +1326,7 @@ fn stored_bytes_never_change() {
         .chain(colour_transforms::records())
         .chain(safety::records())
         .chain(pools::records())
+        .chain(offline::records())
         .chain(on_demand::records());
     for (name, record) in records.chain(notes()) {
         golden.check(&format!("record_{name}"), &record);

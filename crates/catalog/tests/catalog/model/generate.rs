@@ -272,6 +272,7 @@ impl Generator<'_> {
             | Command::AbortUpload { .. }
             | Command::AssignJob(_)
             | Command::DuplicateJob(_)
+            | Command::Offline(_)
             | Command::RenewLease(_)
             | Command::FinishJob(_)
             | Command::FailJob(_)

@@ -1,0 +1,84 @@
+//! Pure: adds a pending file to its card, which may have changed at another site.
+
+use protocol::cluster::format_level::FormatLevel;
+use protocol::id::{CardId, VideoId};
+use protocol::time::Timestamp;
+use protocol::upload::card::{self, Place};
+
+use crate::Catalog;
+use crate::access::caller::Actor;
+use crate::command::Command;
+use crate::context::Context;
+use crate::outcome::Reply;
+use crate::upload::card::{AddFile, CARD_NAME_MAX_CHARS, CardCommand, Slot};
+
+/// Number of cards that are tried: the file's own, then `NAME (2)` and so on.
+const CARDS_TRIED: u32 = 9;
+/// A larger sidecar file may hold a recording, such as a raw frame or a camera proxy.
+const METADATA_BYTES: u64 = 1 << 20;
+
+impl Catalog {
+    /// Adds a video, or an empty file, to its card. If its path is taken, a video gets the same path
+    /// on a second card, so that both files are kept. If no card accepts it, it stays in the library
+    /// without one.
+    ///
+    /// Like an ordinary upload, it replaces a small sidecar file that was there at `uploaded_at`.
+    pub(super) fn put_on_card(
+        &mut self,
+        context: &mut Context,
+        by: Option<Actor>,
+        video: Option<VideoId>,
+        place: &Place,
+        uploaded_at: Option<Timestamp>,
+    ) {
+        let known = video.and_then(|id| self.video(id));
+        if known.is_some_and(|video| video.slots.iter().any(|slot| slot.path == place.path)) {
+            return;
+        }
+        let cards = if video.is_some() { CARDS_TRIED } else { 1 };
+        for number in 1..=cards {
+            let place = on_numbered_card(place, number);
+            if !self.is_path_free(&place, uploaded_at) {
+                continue;
+            }
+            let add = CardCommand::File(AddFile { video, place });
+            let command = Command::Card(add.clone());
+            let Ok(authorization) = self.authorize(by, &command, FormatLevel::THIRD) else {
+                continue;
+            };
+            let Ok(reply) = self.change_cards(context, add) else {
+                continue;
+            };
+            if let Some((by, authorization)) = by.zip(authorization)
+                && reply != Reply::Already
+            {
+                self.write_audit_log(context, by.who, authorization);
+            }
+            return;
+        }
+    }
+
+    fn is_path_free(&self, place: &Place, uploaded_at: Option<Timestamp>) -> bool {
+        let other = self.file_at(&Slot::of(place)).and_then(|id| self.video(id));
+        other.is_none_or(|other| {
+            let is_recording = !other.is_kept
+                || other.size_bytes > METADATA_BYTES
+                || card::is_raw(&place.path)
+                || card::is_audio(&place.path);
+            Some(other.created_at) <= uploaded_at && (other.blob.is_none() || !is_recording)
+        })
+    }
+}
+
+fn on_numbered_card(place: &Place, number: u32) -> Place {
+    if number == 1 {
+        return place.clone();
+    }
+    let suffix = format!(" ({number})");
+    let name = place.name.chars().take(CARD_NAME_MAX_CHARS - suffix.len());
+    Place {
+        card: CardId::of_key(&format!("{}{suffix}", place.card)),
+        name: name.chain(suffix.chars()).collect(),
+        ..place.clone()
+    }
+}

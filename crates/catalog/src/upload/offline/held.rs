@@ -1,0 +1,168 @@
+//! Pure: uploads from a disconnected site that are no longer permitted when they sync.
+//!
+//! Such an upload is held in the trash until a manager restores or deletes it.
+
+use std::collections::BTreeSet;
+
+use bincode::{Decode, Encode};
+use protocol::id::{BlobHash, ProjectId, VideoId};
+use protocol::time::Timestamp;
+use protocol::upload::card::Place;
+
+use super::{EmptyFile, File};
+use crate::Catalog;
+use crate::access::authorize;
+use crate::access::users::{Permission, Permissions};
+use crate::context::Context;
+use crate::library::trash::Trashed;
+
+/// The `kept_until` of a held upload: the start of the year 9999.
+pub const HELD_UNTIL: Timestamp = Timestamp::from_millis(253_370_764_800_000);
+/// Number of empty files that one held upload carries, so that its record stays below 1 MiB.
+const EMPTY_FILES_PER_UPLOAD: usize = 500;
+
+/// Why an upload is held, and where it goes when it is restored.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct Held {
+    pub reason: HoldReason,
+    pub place: Option<Place>,
+    /// Paths of empty files on the same card.
+    empty_files: BTreeSet<String>,
+}
+
+/// Append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[repr(u8)]
+pub enum HoldReason {
+    NoPermission = 0,
+    Revoked = 1,
+    TokenQuota = 2,
+    ProjectQuota = 3,
+    ProjectArchived = 4,
+    ProjectRemoved = 5,
+}
+
+impl Held {
+    pub(super) const fn new(reason: HoldReason, place: Option<Place>) -> Self {
+        Self {
+            reason,
+            place,
+            empty_files: BTreeSet::new(),
+        }
+    }
+}
+
+impl HoldReason {
+    pub const fn sentence(self) -> &'static str {
+        match self {
+            Self::NoPermission => "The uploader no longer had permission to upload to the project.",
+            Self::Revoked => {
+                "The uploader's account was removed, or the API token was revoked or had expired."
+            }
+            Self::TokenQuota => "The upload exceeded the quota of its API token.",
+            Self::ProjectQuota => "The upload exceeded the project's quota.",
+            Self::ProjectArchived => "The project was archived.",
+            Self::ProjectRemoved => {
+                "The project was removed, so the video will be restored to the default project."
+            }
+        }
+    }
+}
+
+impl Catalog {
+    /// The uploads that are held in the trash.
+    pub fn held_uploads(&self) -> impl Iterator<Item = &Trashed> {
+        self.trash().filter(|one| one.held.is_some())
+    }
+
+    /// Whether an account can see, restore and delete the held uploads of a project. If the project
+    /// was restricted and has been removed, only the CLI on a node's machine can.
+    pub fn manages_held(&self, rights: &Permissions, project: ProjectId) -> bool {
+        if self.was_sealed(project) {
+            return rights.account.is_none() && rights.is_admin;
+        }
+        self.manages(rights, project)
+    }
+
+    pub(super) fn reason_to_hold(&self, file: &File) -> Option<HoldReason> {
+        let open = self
+            .video(file.video)
+            .filter(|_| self.has_open_upload(file));
+        let project = open.map_or_else(|| file.project(), |video| *video.project);
+        let account = (file.by.as_ref().and_then(authorize::account))
+            .or(file.token)
+            .or_else(|| self.owner(open?.id));
+        let denied = self.reason_to_deny(account, project);
+        // An open upload already counts against the quotas.
+        if denied.is_some() || open.is_some() {
+            return denied;
+        }
+        let token = file.token.and_then(|hash| self.api_token(&hash));
+        if token.is_some_and(|token| token.left_bytes() < file.size_bytes) {
+            return Some(HoldReason::TokenQuota);
+        }
+        let quota = self.check_project_quota(project, file.size_bytes);
+        quota.is_err().then_some(HoldReason::ProjectQuota)
+    }
+
+    pub(super) fn permits_empty_file(&self, empty: &EmptyFile) -> bool {
+        let account = empty.by.as_ref().and_then(authorize::account);
+        self.reason_to_deny(account, empty.project()).is_none()
+    }
+
+    fn reason_to_deny(&self, account: Option<BlobHash>, project: ProjectId) -> Option<HoldReason> {
+        if self.existing_project(project) != project {
+            return Some(HoldReason::ProjectRemoved);
+        }
+        if self.project(project).is_some_and(|found| found.is_closed) {
+            return Some(HoldReason::ProjectArchived);
+        }
+        let token = self.api_token(&account?).filter(|token| {
+            let until = token.scope.as_ref().and_then(|scope| scope.valid_until);
+            until.is_none_or(|until| self.at < until)
+        });
+        let Some(token) = token else {
+            return Some(HoldReason::Revoked);
+        };
+        let is_permitted = self.permits(&self.rights(&token.hash), Permission::Edit, project);
+        (!is_permitted).then_some(HoldReason::NoPermission)
+    }
+
+    /// `project`, or the default project if it has been removed.
+    pub(crate) fn existing_project(&self, project: ProjectId) -> ProjectId {
+        (self.project(project)).map_or(ProjectId::LIBRARY, |project| project.id)
+    }
+
+    /// Attaches an empty file to a held upload of its card, with which it is then restored. Without
+    /// such an upload it is skipped, because it has no content.
+    pub(super) fn hold_empty_file(&mut self, empty: &EmptyFile) {
+        let has_room = |held: &Held| {
+            (held.place.as_ref()).is_some_and(|place| place.card == empty.place.card)
+                && held.empty_files.len() < EMPTY_FILES_PER_UPLOAD
+        };
+        let carrier = self.trash().find(|one| {
+            *one.video.project == empty.project() && one.held.as_deref().is_some_and(has_room)
+        });
+        let carrier = carrier.map(|one| one.video.id);
+        if let Some(held) = carrier.and_then(|id| self.held_mut(id)) {
+            held.empty_files.insert(empty.place.path.clone());
+        }
+    }
+
+    /// Completes the import of a held upload that has just been restored.
+    pub(crate) fn release_held(&mut self, context: &mut Context, id: VideoId, held: Held) {
+        if let Ok(mut video) = self.video_or_refuse(id) {
+            *video.project = self.existing_project(*video.project);
+            self.put_video(context, video);
+        }
+        let Some(place) = held.place else { return };
+        self.put_on_card(context, None, Some(id), &place, None);
+        for path in held.empty_files {
+            let place = Place {
+                path,
+                ..place.clone()
+            };
+            self.put_on_card(context, None, None, &place, None);
+        }
+    }
+}

@@ -1,0 +1,168 @@
+//! Pure: imports pending items. An import skips the limits that the receiving node has already
+//! checked, because an acknowledged upload must never be rejected.
+
+use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
+use protocol::upload::FileKey;
+
+use super::{EmptyFile, File, Held, SignIn};
+use crate::Catalog;
+use crate::access::api_token::Charge;
+use crate::access::audit_action::Action;
+use crate::access::authorize::{self, Authorization};
+use crate::access::caller::{Actor, Principal};
+use crate::access::users::{Permission, UserCommand};
+use crate::cluster::membership::{AddCopy, ClusterCommand};
+use crate::context::Context;
+use crate::outcome::Reply;
+use crate::upload::OpenUpload;
+
+// Each `import_` function returns whether it changed anything.
+impl Catalog {
+    pub(super) fn import_file(
+        &mut self,
+        context: &mut Context,
+        file: &File,
+        copy: Option<NodeId>,
+        render_follows: bool,
+    ) -> bool {
+        let Some(blob) = file.blob else {
+            return false;
+        };
+        let key = file.receipt_key(blob);
+        let receipt = self.offline.receipts.get(&key).copied();
+        let video = receipt.unwrap_or_else(|| {
+            // The client may have resumed and finished the upload at another site.
+            let known = self.original(file.video);
+            if known.is_some_and(|video| video.blob == Some(blob)) {
+                return Some(file.video);
+            }
+            let id = self.add_video(context, file, blob, copy);
+            if render_follows && id == file.video {
+                self.delay_jobs(context, id);
+            }
+            Some(id)
+        });
+        self.offline.receipts.insert(key, video);
+        // This fails if the video has been permanently deleted.
+        let is_copy_new = video.zip(copy).is_some_and(|(video, node)| {
+            let add = ClusterCommand::AddCopy(AddCopy { video, blob, node });
+            self.change_cluster(context, add) == Ok(Reply::Done)
+        });
+        receipt.is_none() || is_copy_new
+    }
+
+    /// Does everything that an ordinary upload does, and holds the video if it isn't permitted.
+    fn add_video(
+        &mut self,
+        context: &mut Context,
+        file: &File,
+        blob: BlobHash,
+        copy: Option<NodeId>,
+    ) -> VideoId {
+        let by = self.with_current_secret(file.by);
+        let reason = self.reason_to_hold(file);
+        let id = if self.has_open_upload(file) {
+            file.video
+        } else {
+            let id = self.open_file(context, file, None);
+            if let Some((by, video)) = by.zip(self.video(id)) {
+                let upload = Authorization::on(video, Permission::Edit, Action::VideoUpload);
+                self.write_audit_log(context, by.who, upload);
+            }
+            id
+        };
+        // A held upload must not change a card, so it gets its path when it is restored.
+        if let Some(place) = file.place.as_ref().filter(|_| reason.is_none()) {
+            self.put_on_card(context, by, Some(id), place, Some(file.at));
+        }
+        if let Ok(video) = self.video_or_refuse(id) {
+            self.store_original(context, video, blob, copy.into_iter().collect());
+        }
+        if let Some(reason) = reason {
+            self.hold_in_trash(context, id, Held::new(reason, file.place.clone()));
+        }
+        id
+    }
+
+    /// Whether the upload of `file` was opened in the catalogue before the link failed.
+    pub(super) fn has_open_upload(&self, file: &File) -> bool {
+        (self.video(file.video))
+            .is_some_and(|video| video.blob.is_none() && video.size_bytes == file.size_bytes)
+    }
+
+    /// Creates the upload and the video of `file`, and charges its token. An id is replaced only if
+    /// another file has it.
+    pub(super) fn open_file(
+        &mut self,
+        context: &mut Context,
+        file: &File,
+        key: Option<FileKey>,
+    ) -> VideoId {
+        let (mut upload, mut video) = (file.upload, file.video);
+        let (index, sequence) = context.next_position();
+        if self.original(video).is_some() {
+            video = VideoId::derived(context.at, index, sequence);
+        }
+        if self.video_of_upload(upload).is_some() {
+            upload = UploadId::derived(context.at, index, sequence);
+        }
+        let size_bytes = file.size_bytes;
+        let open = OpenUpload {
+            upload,
+            video,
+            filename: file.filename.clone(),
+            size_bytes,
+            node: file.node,
+        };
+        let at = file.at.min(context.at);
+        self.create_upload(context, open, key, file.project(), at);
+        let token = file.token.and_then(|hash| self.api_token(&hash));
+        if let Some(token) = token.map(|token| token.hash) {
+            self.load_charge(Charge {
+                video,
+                token,
+                size_bytes,
+            });
+        }
+        video
+    }
+
+    /// Follows the rotation of an API token's secret, whose hash identifies the token.
+    fn with_current_secret(&self, by: Option<Actor>) -> Option<Actor> {
+        let by = by?;
+        let token = authorize::account(&by).and_then(|hash| self.api_token(&hash));
+        let who = token.map_or(by.who, |token| Principal::Account(token.hash));
+        Some(Actor { who, ..by })
+    }
+
+    pub(super) fn import_empty_file(&mut self, context: &mut Context, empty: &EmptyFile) -> bool {
+        if (self.offline.receipts.insert(empty.receipt_key(), None)).is_some() {
+            return false;
+        }
+        if self.permits_empty_file(empty) {
+            let by = self.with_current_secret(empty.by);
+            self.put_on_card(context, by, None, &empty.place, None);
+        } else {
+            self.hold_empty_file(empty);
+        }
+        true
+    }
+
+    pub(super) fn import_sign_in(&mut self, context: &mut Context, sign_in: &SignIn) -> bool {
+        let key = sign_in.session.credential;
+        if self.offline.receipts.insert(key, None).is_some() {
+            return false;
+        }
+        self.add_session(context, sign_in);
+        true
+    }
+
+    /// Adds the session, unless it has expired, or the user is disabled or has another password.
+    pub(super) fn add_session(&mut self, context: &mut Context, sign_in: &SignIn) {
+        let session = &sign_in.session;
+        let password = self.person(session.person).and_then(SignIn::fingerprint);
+        if password == Some(sign_in.password) && context.at < session.valid_until {
+            drop(self.change_users(context, UserCommand::SignIn(session.clone())));
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! Samples of the command and the records for uploads from a disconnected site.
+
+use catalog::access::caller::{Actor, Principal};
+use catalog::access::users;
+use catalog::snapshot::Record;
+use catalog::upload::offline::{EmptyFile, File, Item, Receipt, SignIn};
+use catalog::{Catalog, Command};
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::id::NodeId;
+use protocol::job::Unit;
+use protocol::upload::card::Place;
+use testkit::world::{
+    World, at_ms, blob, card_id, file_key, offline_file, probe, totals, video_id,
+};
+
+use crate::users::person;
+
+/// One command with every kind of step. Its upload is held, because its project doesn't exist.
+pub(super) fn command() -> Command {
+    let place = Place {
+        card: card_id(1),
+        name: "A001 名".to_owned(),
+        path: "CLIP/1.MP4".to_owned(),
+        files: Since(Some(2)),
+    };
+    let by = Some(Actor {
+        who: Principal::Account(blob(2)),
+        project: super::project_id(),
+    });
+    let (at, node) = (at_ms(5), NodeId(1));
+    let probe = probe(1920, 1080, 301, true);
+    let catalog = Catalog::at_level(FormatLevel::THIRD);
+    let render = catalog.plan_offline(video_id(3), super::generation_id(), &probe);
+    let mut render = render.expect("it has frames");
+    let piece = totals(&render.generation(), Unit::Piece(0));
+    render.finished.insert(Unit::Piece(0), piece);
+    let file = File {
+        by,
+        token: Some(blob(2)),
+        key: Some(file_key(1)),
+        place: Some(place.clone()),
+        render: Some(render),
+        ..offline_file(3)
+    };
+    let empty = EmptyFile {
+        place,
+        by,
+        at,
+        node,
+    };
+    let sign_in = SignIn {
+        session: users::SignIn {
+            credential: blob(4),
+            person: person(1),
+            label: "Firefox".to_owned(),
+            valid_until: at_ms(9),
+            is_by_directory: false,
+            sso_session: Since(None),
+        },
+        password: blob(5),
+        at,
+        node,
+    };
+    let mut all = Vec::new();
+    for item in [
+        Item::File(file),
+        Item::EmptyFile(empty),
+        Item::SignIn(sign_in),
+    ] {
+        for command in item.commands(node, true, true) {
+            if let Command::Offline(Only(steps)) = command {
+                all.extend(steps);
+            }
+        }
+    }
+    Command::Offline(Only(all))
+}
+
+pub(super) fn records() -> [(&'static str, Record); 2] {
+    let mut world = World {
+        catalog: Catalog::at_level(FormatLevel::THIRD),
+        log: Vec::new(),
+    };
+    let node = Box::new(testkit::world::node(1));
+    for command in [Command::AnnounceNode { node }, command()] {
+        world.apply(at_ms(6), command).reply.expect("accepted");
+    }
+    let mut records = world.catalog.records();
+    let held = records.find(|record| matches!(record, Record::Trash(_)));
+    let receipt = Receipt {
+        key: blob(1),
+        video: Some(video_id(3)),
+    };
+    [
+        ("receipt", Record::Receipt(Only(receipt))),
+        ("held_upload", held.expect("the upload is held")),
+    ]
+}
