@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use catalog::Effect;
 use catalog::upload::offline::{Item, ItemId};
-use protocol::id::{BlobHash, NodeId};
+use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::time::Timestamp;
 use tokio::sync::{OwnedMutexGuard, watch};
 
@@ -18,7 +18,7 @@ use crate::raft::blocking::blocking;
 use crate::raft::state_machine::Replica;
 
 /// Maximum number of records on one node, including its copies of other nodes' records.
-pub const ITEMS_MAX: usize = if cfg!(test) { 20 } else { 50_000 };
+pub const ITEMS_MAX: usize = 50_000;
 /// Number of locks that the items share, which is also how many records can be written at once.
 const LOCKS: u64 = 64;
 
@@ -90,8 +90,8 @@ impl State {
         let remote = || (self.remote.iter()).filter_map(|(node, all)| Some((*node, all.get(&id)?)));
         let from_owner = remote().find(|(node, item)| *node == item.node());
         let newest = (stored.filter(|it| it.is_own).map(|it| &it.item))
-            .or(from_owner.map(|(_, item)| item))
-            .or(stored.map(|it| &it.item))
+            .or_else(|| from_owner.map(|(_, item)| item))
+            .or_else(|| stored.map(|it| &it.item))
             .or_else(|| remote().next().map(|(_, item)| item))
             .cloned();
         if self.merged.get(&id) == newest.as_ref() {
@@ -160,7 +160,7 @@ impl Pending {
     /// Whether a record on this node may need this original, which must then not be deleted. True
     /// for every original while a record is damaged, because its original is unknown.
     pub fn holds_blob(&self, blob: &BlobHash) -> bool {
-        let first = (*blob, ItemId::File(protocol::id::VideoId::LEAST));
+        let first = (*blob, ItemId::File(VideoId::LEAST));
         let next = self.state().blobs.range(first..).next().copied();
         next.is_some_and(|(next, _)| next == *blob) || !self.0.damaged.is_empty()
     }

@@ -6,7 +6,7 @@ use tokio::runtime::{Handle, RuntimeFlavor};
 
 /// Runs `work` on the blocking thread pool. On a single-threaded runtime, as in a simulation, it
 /// runs inline, so that the order of events does not depend on thread scheduling.
-pub(super) async fn blocking<T: Send + 'static>(
+pub(crate) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
     if Handle::current().runtime_flavor() == RuntimeFlavor::CurrentThread {

@@ -53,7 +53,7 @@ pub fn is_unused(catalog: &Catalog) -> bool {
 impl Handle {
     /// The cluster's format level, according to the local replica.
     pub fn level(&self) -> FormatLevel {
-        self.read(Catalog::level)
+        self.replica().read(Catalog::level)
     }
 
     /// Lists the nodes that block the next format level, with a reason for each.

@@ -176,7 +176,12 @@ impl Handle {
         Self::with_backend(node, Arc::new(replica), backend, Loaded::default())
     }
 
-    pub(super) fn new(node: NodeId, replica: Arc<Replica>, consensus: Consensus, items: Loaded) -> Self {
+    pub(super) fn new(
+        node: NodeId,
+        replica: Arc<Replica>,
+        consensus: Consensus,
+        items: Loaded,
+    ) -> Self {
         Self::with_backend(node, replica, Backend::Raft(Box::new(consensus)), items)
     }
 
@@ -614,6 +619,11 @@ impl Handle {
     /// change, and also of changes to pending items, which leave the index as it is.
     pub fn changes(&self) -> watch::Receiver<u64> {
         self.inner.replica.changes()
+    }
+
+    /// A number that increases with every change to the replica or to the pending items.
+    pub fn view_version(&self) -> u64 {
+        *self.changes().borrow() + self.pending().revision()
     }
 
     /// Subscribes to changes of individual entities. A slow receiver gets an error if it has missed

@@ -24,7 +24,7 @@ pub mod proxy_rules;
 mod read_index;
 mod request_ids;
 mod restart;
-mod state_machine;
+pub(crate) mod state_machine;
 
 pub mod membership;
 pub mod network;
@@ -32,7 +32,7 @@ mod worker_commands;
 
 mod backup;
 
-mod blocking;
+pub(crate) mod blocking;
 pub mod storage;
 pub(crate) mod thin_worker;
 pub mod types;
@@ -52,6 +52,7 @@ use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
+use crate::offline::folder::{self, Loaded};
 use batcher::Batcher;
 use clock::Clocks;
 use contact::Contact;
@@ -89,7 +90,7 @@ const RECOVER_WITHIN: Duration = Duration::from_secs(30);
 /// Options for opening the catalogue.
 #[derive(Clone)]
 pub struct Options {
-    /// Data folder of the node, in which `raft/` and `snap/` are created.
+    /// Data folder of the node, in which `raft/`, `snap/` and `offline/` are created.
     pub dir: PathBuf,
     pub node: NodeId,
     /// Address at which peers reach this node.
@@ -283,10 +284,12 @@ async fn start_on_threads(
     let opening = options.clone();
     let opened = threads.handle().expect("just made").spawn(async move {
         let opened = opening.clone();
-        let storage = tokio::task::spawn_blocking(move || open_storage(&opened))
+        // The storage comes first, because it locks the data folder.
+        let load = move || Ok::<_, OpenError>((open_storage(&opened)?, folder::load(&opened.dir)?));
+        let (storage, items) = tokio::task::spawn_blocking(load)
             .await
             .map_err(|error| OpenError::Raft(error.to_string()))??;
-        start(opening, storage, network).await
+        start(opening, storage, items, network).await
     });
     let started = opened.await;
     let started = started.map_err(|error| OpenError::Raft(error.to_string()))??;
@@ -294,7 +297,7 @@ async fn start_on_threads(
 }
 
 /// As [`open`], but on the current runtime and with the log on `disk`. For simulations, in which
-/// everything must run on one thread. Snapshots are still files in `options.dir`.
+/// everything must run on one thread. Snapshots and pending items are still files in `options.dir`.
 pub fn open_here(
     options: Options,
     disk: Box<dyn Disk>,
@@ -319,7 +322,8 @@ async fn start_here(
     let storage = load_storage(&options, disk, |disk, position| {
         Ok(Writer::start_task(disk, position))
     })?;
-    let started = start(options.clone(), storage, network).await?;
+    let items = folder::load(&options.dir)?;
+    let started = start(options.clone(), storage, items, network).await?;
     Ok(started.into_parts(&options, Threads::Here))
 }
 
@@ -342,6 +346,7 @@ struct Started {
     snapshots: Arc<Snapshots>,
     network: Arc<dyn Network>,
     clocks: Arc<Clocks>,
+    items: Loaded,
 }
 
 impl Started {
@@ -366,7 +371,7 @@ impl Started {
             restarts: watch::channel(false).0,
             last_restart: Mutex::default(),
         };
-        let handle = Handle::new(options.node, self.replica, consensus);
+        let handle = Handle::new(options.node, self.replica, consensus, self.items);
         let service = Service {
             handle: handle.clone(),
         };
@@ -377,6 +382,7 @@ impl Started {
 async fn start(
     options: Options,
     (log, machine, snapshots): Storage,
+    items: Loaded,
     network: Arc<dyn Network>,
 ) -> Result<Started, OpenError> {
     let failed = |error: &dyn std::fmt::Display| OpenError::Raft(error.to_string());
@@ -448,6 +454,7 @@ async fn start(
         snapshots,
         network,
         clocks,
+        items,
     })
 }
 

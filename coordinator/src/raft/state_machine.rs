@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 use std::io;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, RwLock};
 
 use futures::{Stream, TryStreamExt};
@@ -25,22 +26,49 @@ const EFFECTS: usize = 1024;
 #[derive(Debug)]
 pub(crate) struct Replica {
     catalog: RwLock<Catalog>,
+    /// Incremented under the write lock, so it changes before any notification is sent.
+    version: AtomicU64,
     changes: watch::Sender<u64>,
     effects: broadcast::Sender<Effect>,
 }
 
 impl Replica {
-    pub(super) fn new(catalog: Catalog, index: u64) -> Self {
+    pub(crate) fn new(catalog: Catalog, index: u64) -> Self {
         Self {
             catalog: RwLock::new(catalog),
+            version: AtomicU64::new(0),
             changes: watch::channel(index).0,
             effects: broadcast::channel(EFFECTS).0,
         }
     }
 
-    pub(super) fn read<T>(&self, reader: impl FnOnce(&Catalog) -> T) -> T {
+    pub(crate) fn read<T>(&self, reader: impl FnOnce(&Catalog) -> T) -> T {
         let _reading = cfg!(debug_assertions).then(|| Reading::start(self));
         reader(&self.catalog.read().expect("apply never panics"))
+    }
+
+    /// Reads a local view of this replica, with the same check for nested reads.
+    pub(crate) fn read_copy<T>(&self, copy: &Catalog, reader: impl FnOnce(&Catalog) -> T) -> T {
+        let _reading = cfg!(debug_assertions).then(|| Reading::start(self));
+        reader(copy)
+    }
+
+    /// In debug builds, panics if this thread is reading the replica or a view of it.
+    pub(crate) fn check_not_reading(&self) {
+        drop(cfg!(debug_assertions).then(|| Reading::start(self)));
+    }
+
+    pub(crate) fn version(&self) -> u64 {
+        self.version.load(Ordering::SeqCst)
+    }
+
+    /// Notifies the receivers of a change to the pending items.
+    pub(crate) fn announce(&self, effects: Vec<Effect>) {
+        for effect in effects {
+            // Fails only if there are no receivers.
+            drop(self.effects.send(effect));
+        }
+        self.changes.send_modify(|_| ());
     }
 
     pub(super) fn changes(&self) -> watch::Receiver<u64> {
@@ -71,6 +99,7 @@ impl Replica {
             effects.extend(outcome.effects);
             replies.push(outcome.reply);
         }
+        self.version.fetch_add(1, Ordering::SeqCst);
         drop(catalog);
         for effect in effects {
             // Fails only if there are no receivers.
@@ -81,7 +110,10 @@ impl Replica {
     }
 
     pub(super) fn replace(&self, catalog: Catalog, index: u64) {
-        *self.catalog.write().expect("apply never panics") = catalog;
+        let mut current = self.catalog.write().expect("apply never panics");
+        *current = catalog;
+        self.version.fetch_add(1, Ordering::SeqCst);
+        drop(current);
         self.changes.send_replace(index);
     }
 }

@@ -44,7 +44,7 @@ struct Machine {
     /// Address at which it listens from its next start on.
     address: String,
     platter: SimDisk,
-    /// Folder of snapshots. Its files are never incomplete, since they are synced before they are
+    /// Folder of snapshots and pending items. Its files are never incomplete, since they are synced before they are
     /// renamed.
     snapshots: PathBuf,
     /// Offset of its clock.
@@ -226,6 +226,10 @@ impl Cluster {
         self.state().machines[&id].platter.clone()
     }
 
+    pub fn outbox(&self, id: NodeId) -> Outbox {
+        self.state().machines[&id].outbox.clone()
+    }
+
     /// Adds a machine without starting it.
     fn add(&self, id: NodeId) {
         let machine = Machine {
@@ -268,7 +272,9 @@ impl Cluster {
             // one.
             let dir = self.dir.path().join(format!("{id}-{}", machine.starts));
             let before = std::mem::replace(&mut machine.snapshots, dir.clone());
-            copy_files(&before.join("snap"), &dir.join("snap"));
+            for folder in ["snap", "offline"] {
+                copy_files(&before.join(folder), &dir.join(folder));
+            }
             let clock = self.clock(&machine.off_ms);
             let own = self.newest_level(has_old_versions);
             machine.newest = own.max(FormatLevel::new(machine.promised.load(Ordering::Relaxed)));

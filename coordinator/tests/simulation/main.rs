@@ -18,6 +18,7 @@ mod on_demand;
 mod permissions;
 mod pool;
 mod random;
+mod sites;
 mod system;
 mod work;
 
@@ -82,10 +83,12 @@ enum Scenario {
     LostPermissions,
     /// All kinds of faults, while workers without a replica render.
     OwnWork,
+    /// A site accepts uploads while its link is down or flapping, and its nodes fail.
+    Sites,
 }
 
 impl Scenario {
-    const ALL: [Self; 10] = [
+    const ALL: [Self; 11] = [
         Self::Anything,
         Self::DisksThatLie,
         Self::LeaderLosesPower,
@@ -96,6 +99,7 @@ impl Scenario {
         Self::RaiseUnasked,
         Self::LostPermissions,
         Self::OwnWork,
+        Self::Sites,
     ];
 }
 
@@ -107,7 +111,7 @@ struct Outcome {
     acknowledged: u64,
     /// A count that depends on the scenario. For `LostPermissions`, it is the changes that were
     /// rejected although the receiving node's replica still permitted them. For `OwnWork`, it is
-    /// the units that workers rendered.
+    /// the units that workers rendered. For `Sites`, it is the adopted renders.
     counted: u64,
     violations: Vec<String>,
 }
@@ -223,6 +227,11 @@ async fn play(shared: &Shared, scenario: Scenario, history: &History) -> u64 {
     let lies = scenario == Scenario::DisksThatLie;
     let cluster = Cluster::new(shared, lies);
     let nodes = shared.chance(|c| if c.happens(250) { 5 } else { 3 });
+    let nodes = if scenario == Scenario::Sites {
+        5
+    } else {
+        nodes
+    };
     cluster.form(nodes).await;
     prepare(&cluster).await;
     let mut counted = 0;
@@ -235,6 +244,14 @@ async fn play(shared: &Shared, scenario: Scenario, history: &History) -> u64 {
         Scenario::RaiseUnasked => upgrade(&cluster, history, false).await,
         Scenario::LostPermissions => counted = lost_permissions(&cluster).await,
         Scenario::OwnWork => counted = own_work(&cluster, history).await,
+        Scenario::Sites => match sites::run(&cluster).await {
+            (adopted, true) => counted = adopted,
+            // A video whose only copy was on the lost node can't be rendered.
+            (adopted, false) => {
+                stop_all(&cluster).await;
+                return adopted;
+            }
+        },
         Scenario::Anything | Scenario::DisksThatLie => anything(&cluster, history).await,
     }
     end(&cluster, lies, history).await;
@@ -546,6 +563,10 @@ async fn end(cluster: &Cluster, lies: bool, history: &History) {
             shared.violation(what);
         }
     }
+    stop_all(cluster).await;
+}
+
+async fn stop_all(cluster: &Cluster) {
     for id in cluster.workers() {
         cluster.kill_worker(id);
     }
@@ -846,6 +867,22 @@ fn whatever_breaks_workers_know_their_own_work_and_finish_it() {
 
 /// Control run for upgrades: raising the format level without collecting promises must stop nodes
 /// that run an older version.
+#[test]
+fn uploads_at_a_disconnected_site_arrive_exactly_once() {
+    let outcomes = run_all(seeds(8), Scenario::Sites);
+    let bad: Vec<_> = outcomes
+        .iter()
+        .filter(|(_, o)| !o.violations.is_empty())
+        .collect();
+    assert!(bad.is_empty(), "{bad:#?}");
+    let adopted: u64 = outcomes.iter().map(|(_, o)| o.counted).sum();
+    assert!(adopted >= outcomes.len() as u64 / 2, "{adopted} renders");
+    tell(&format!(
+        "{} seeds, {adopted} renders adopted",
+        outcomes.len()
+    ));
+}
+
 #[test]
 fn a_level_that_is_raised_unasked_stops_old_nodes() {
     let found = (0..40).find(|&seed| !run(seed, Scenario::RaiseUnasked).violations.is_empty());

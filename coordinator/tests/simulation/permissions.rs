@@ -28,7 +28,7 @@ const VIDEO: u64 = 1000;
 /// ever contain such a name.
 const TOO_LATE: &str = "too late";
 
-fn project() -> ProjectId {
+pub fn project() -> ProjectId {
     ProjectId::derived(Timestamp::from_millis(1), 1, 2)
 }
 
@@ -36,11 +36,11 @@ fn video() -> VideoId {
     world::video_id(VIDEO)
 }
 
-fn people(command: UserCommand) -> Command {
+pub fn people(command: UserCommand) -> Command {
     Command::People(Only(command))
 }
 
-fn create(person: PersonId, name: String, is_admin: bool) -> Command {
+pub fn create(person: PersonId, name: String, is_admin: bool) -> Command {
     people(UserCommand::CreateUser(CreateUser {
         person,
         name,
@@ -50,7 +50,7 @@ fn create(person: PersonId, name: String, is_admin: bool) -> Command {
     }))
 }
 
-fn member(person: PersonId, level: Option<AccessLevel>) -> Command {
+pub fn member(person: PersonId, level: Option<AccessLevel>) -> Command {
     people(UserCommand::SetMember(SetMember {
         project: project(),
         member: Member::Person(person),
@@ -95,7 +95,7 @@ pub async fn prepare(cluster: &Cluster) {
     }
 }
 
-fn person(number: u64) -> PersonId {
+pub fn person(number: u64) -> PersonId {
     PersonId::derived(Timestamp::from_millis(1), number, 1)
 }
 

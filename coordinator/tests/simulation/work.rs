@@ -28,6 +28,10 @@ type RenderedUnit = (GenerationId, Unit, u32);
 pub struct Outbox(Arc<Mutex<BTreeSet<RenderedUnit>>>);
 
 impl Outbox {
+    pub fn insert(&self, unit: RenderedUnit) {
+        self.0.lock().expect("no panic").insert(unit);
+    }
+
     pub fn len(&self) -> usize {
         self.0.lock().expect("no panic").len()
     }
@@ -98,8 +102,7 @@ async fn attempt(here: NodeContext, job: Arc<Job>) {
         })
     } else {
         if let catalog::render::job::Kind::Unit { generation, unit } = job.kind {
-            let mut outbox = here.outbox.0.lock().expect("no panic");
-            outbox.insert((generation, unit, job.epoch));
+            here.outbox.insert((generation, unit, job.epoch));
         }
         let result = here.catalog.read(|catalog| {
             let current = catalog.job(job.id).filter(|now| now.epoch == job.epoch);
