@@ -1,4 +1,5 @@
-//! Purges videos from the trash when they expire, or earlier if a disk is almost full.
+//! Purges videos from the trash when they expire, or earlier if a disk is almost full. Held uploads
+//! are never purged.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -89,7 +90,7 @@ fn expired(catalog: &Catalog, now: Timestamp) -> Vec<TrashCommand> {
     let is_over = |kept_until, video| kept_until <= now && !is_locked(catalog, video, now);
     let videos = catalog
         .trash()
-        .filter(|one| is_over(one.kept_until, one.video.id));
+        .filter(|one| one.held.is_none() && is_over(one.kept_until, one.video.id));
     let threads = catalog
         .trashed_threads()
         .filter(|one| is_over(one.kept_until, one.marker.video));
@@ -116,7 +117,7 @@ fn for_space(
     now: Timestamp,
 ) -> BTreeSet<VideoId> {
     let mut oldest: Vec<&Trashed> = catalog.trash().collect();
-    oldest.retain(|one| !is_locked(catalog, one.video.id, now));
+    oldest.retain(|one| one.held.is_none() && !is_locked(catalog, one.video.id, now));
     oldest.sort_by_key(|one| one.deleted_at);
     let mut chosen = BTreeSet::new();
     for vitals in statuses.values() {
@@ -138,6 +139,7 @@ fn for_space(
 
 #[cfg(test)]
 mod tests {
+    use catalog::upload::offline::{HELD_UNTIL, Item};
     use protocol::id::BlobHash;
     use protocol::time::Span;
 
@@ -181,5 +183,23 @@ mod tests {
         let end = Timestamp::default() + catalog::library::trash::KEPT_FOR;
         let at = |now| catalog.read(|catalog| expired(catalog, now).len());
         assert_eq!((at(end - Span::from_millis(1)), at(end)), (0, 3));
+    }
+
+    #[tokio::test]
+    async fn a_held_upload_neither_expires_nor_makes_room() {
+        let catalog = Handle::in_memory(NodeId(1));
+        let node = Box::new(testkit::world::node(1));
+        let mut file = testkit::world::offline_file(1);
+        file.token = Some(BlobHash::of(b"revoked"));
+        let import = Item::File(file).commands(NodeId(1), true, false);
+        for command in [Command::AnnounceNode { node }].into_iter().chain(import) {
+            catalog.propose(Caller::Node, command).await.unwrap();
+        }
+        catalog.read(|catalog| {
+            assert_eq!(catalog.held_uploads().count(), 1);
+            assert_eq!(expired(catalog, HELD_UNTIL), []);
+            let full = BTreeMap::from([vitals(1, 0)]);
+            assert!(for_space(catalog, &full, HELD_UNTIL).is_empty());
+        });
     }
 }

@@ -12,12 +12,14 @@ use protocol::http::library::trash::TrashedVideo;
 use protocol::http::library::video::Video;
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
+use serde::Deserialize;
+use utoipa::IntoParams;
 
 use super::video;
 use crate::access::audit_log;
 use crate::access::permissions::Access;
 use crate::error::Error;
-use crate::server::extract::Id;
+use crate::server::extract::{Id, Query};
 use crate::state::Api;
 
 fn shown(catalog: &Catalog, trashed: &Trashed) -> TrashedVideo {
@@ -31,6 +33,7 @@ fn shown(catalog: &Catalog, trashed: &Trashed) -> TrashedVideo {
             .map(|who| audit_log::name_of(catalog, &who)),
         kept_until: trashed.kept_until,
         project: *trashed.video.project,
+        held_because: (trashed.held.as_deref()).map(|held| held.reason.sentence().to_owned()),
     }
 }
 
@@ -40,7 +43,12 @@ fn shown(catalog: &Catalog, trashed: &Trashed) -> TrashedVideo {
 pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<TrashedVideo>> {
     let mut items: Vec<TrashedVideo> = api.catalog.read(|catalog| {
         let may = |trashed: &&Trashed| {
-            catalog.permits(&access.0, Permission::Edit, *trashed.video.project)
+            let project = *trashed.video.project;
+            if trashed.held.is_some() {
+                catalog.manages_held(&access.0, project)
+            } else {
+                catalog.permits(&access.0, Permission::Edit, project)
+            }
         };
         let trash = catalog.trash().filter(may);
         trash.map(|trashed| shown(catalog, trashed)).collect()
@@ -71,17 +79,33 @@ pub(crate) async fn restore(
     video::shown(&api, id).map(axum::Json)
 }
 
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct DeleteQuery {
+    /// Must be `true` to delete a held upload. This protects held uploads from clients that empty
+    /// the trash by deleting every listed video.
+    #[serde(default)]
+    held: bool,
+}
+
 /// Permanently delete a video in the trash
 #[utoipa::path(delete, path = "/api/v1/trash/{id}", tag = "trash",
-    params(("id" = VideoId, Path)),
+    params(("id" = VideoId, Path), DeleteQuery),
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn remove(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
     Id(id): Id<VideoId>,
+    Query(query): Query<DeleteQuery>,
 ) -> Result<StatusCode, Error> {
-    check(&api, &access, Permission::Manage, id)?;
+    let is_held = check(&api, &access, Permission::Manage, id)?;
+    if is_held && !query.held {
+        return Err(Error::conflict(
+            "upload_held",
+            "This upload from a disconnected site is held for a manager to review. Restore it, or delete it by name with `reelmesh trash rm` (in the API: `held=true`).",
+        ));
+    }
     let delete = TrashCommand::Delete { video: id };
     api.catalog
         .propose(caller, Command::Trash(Only(delete)))
@@ -89,13 +113,18 @@ pub(crate) async fn remove(
     Ok(StatusCode::NO_CONTENT)
 }
 
-fn check(api: &Api, access: &Access, act: Permission, id: VideoId) -> Result<(), Error> {
+/// Checks the permission for a video in the trash, and returns whether it is a held upload.
+fn check(api: &Api, access: &Access, act: Permission, id: VideoId) -> Result<bool, Error> {
     api.catalog.read(|catalog| {
         let trashed = catalog.trashed(id);
+        if let Some(held) = trashed.filter(|trashed| trashed.held.is_some()) {
+            let is_visible = catalog.manages_held(&access.0, *held.video.project);
+            return (is_visible.then_some(true)).ok_or_else(|| Error::video_not_found(id));
+        }
         let project = trashed.map(|trashed| *trashed.video.project);
         match project.filter(|project| access.0.sees(*project)) {
             None => Err(Error::video_not_found(id)),
-            Some(project) if catalog.permits(&access.0, act, project) => Ok(()),
+            Some(project) if catalog.permits(&access.0, act, project) => Ok(false),
             Some(_) => Err(Error::lacks(act)),
         }
     })

@@ -37,7 +37,7 @@ enum Action {
         videos: Vec<String>,
     },
     /// Permanently delete everything in the trash, including files moved there by
-    /// `reelmesh cards rm`.
+    /// `reelmesh cards rm`. Held uploads are kept.
     #[command(after_help = examples!("trash empty"))]
     Empty,
     /// List or restore deleted comments.
@@ -61,20 +61,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                 .for_each(|one| println!("{}", serde_json::json!(one)));
         }
         Action::Ls if trash.items.is_empty() => println!("The trash is empty."),
-        Action::Ls => {
-            let row = |one: &TrashedVideo| {
-                [
-                    one.id.to_string(),
-                    table::bytes(one.size_bytes),
-                    table::time_or_date(one.deleted_at),
-                    one.deleted_by.clone().unwrap_or_default(),
-                    table::time_or_date(one.kept_until),
-                    one.filename.clone(),
-                ]
-            };
-            let rows: Vec<_> = trash.items.iter().map(row).collect();
-            table::print_released(["ID", "SIZE", "DELETED", "BY", "KEPT UNTIL", "NAME"], &rows);
-        }
+        Action::Ls => list(&trash.items),
         Action::Restore { videos } => {
             for name in &videos {
                 let found = find(&client, &trash.items, name, Accept::Partial).await?;
@@ -98,13 +85,19 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             // Continue after a refusal, so that one locked project does not block the files of
             // others.
             let mut refused = Vec::new();
-            for one in &trash.items {
+            let (held, deleted): (Vec<_>, Vec<_>) =
+                (trash.items.iter()).partition(|one| one.held_because.is_some());
+            for one in deleted {
                 match remove(shared, &client, one).await {
                     Err(error) if error.kind() == Kind::Refused => {
                         refused.push((&one.filename, error));
                     }
                     removed => removed?,
                 }
+            }
+            if !held.is_empty() && !shared.json {
+                let held = table::count(held.len() as u64, "held upload");
+                println!("Kept {held}. To delete one, run `reelmesh trash rm NAME`.");
             }
             let names: Vec<&str> = refused.iter().map(|(name, _)| name.as_str()).collect();
             let hint = format!("still in the trash: {}", names.join(", "));
@@ -117,12 +110,44 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
+fn list(trash: &[TrashedVideo]) {
+    let row = |one: &TrashedVideo| {
+        let kept_until = if one.held_because.is_some() && table::is_terminal() {
+            "held".to_owned()
+        } else {
+            table::time_or_date(one.kept_until)
+        };
+        [
+            one.id.to_string(),
+            table::bytes(one.size_bytes),
+            table::time_or_date(one.deleted_at),
+            one.deleted_by.clone().unwrap_or_default(),
+            kept_until,
+            one.filename.clone(),
+        ]
+    };
+    let rows: Vec<_> = trash.iter().map(row).collect();
+    table::print_released(["ID", "SIZE", "DELETED", "BY", "KEPT UNTIL", "NAME"], &rows);
+    let held = |one: &TrashedVideo| Some([one.filename.clone(), one.held_because.clone()?]);
+    let held: Vec<_> = trash.iter().filter_map(held).collect();
+    if table::is_terminal() && !held.is_empty() {
+        println!("\nUploads from a disconnected site are held until you restore or delete them:");
+        for [name, reason] in held {
+            println!("  {}: {reason}", table::printable(&name));
+        }
+    }
+}
+
+#[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(super) async fn remove(
     shared: &Shared,
     client: &Client,
     video: &TrashedVideo,
 ) -> Result<(), Error> {
-    client.delete(&format!("/trash/{}", video.id)).await?;
+    let query = video.held_because.as_ref().map_or("", |_| "?held=true");
+    client
+        .delete(&format!("/trash/{}{query}", video.id))
+        .await?;
     if shared.json {
         println!("{}", serde_json::json!({ "deleted": video.id }));
     } else {
