@@ -116,7 +116,7 @@ async fn a_full_store_rejects_only_new_items() {
     for number in 0..ITEMS_MAX as u64 {
         put(pending, item(number)).await;
     }
-    let added = pending.store_copy(item(1000)).await;
+    let added = pending.store_copy(item(ITEMS_MAX as u64)).await;
     assert!(matches!(added, Err(Error::Full)), "{added:?}");
     let mut changed = offline_file(0);
     changed.copies.push(NodeId(2));
