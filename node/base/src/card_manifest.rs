@@ -1,5 +1,6 @@
 //! Describes a folder by the paths, sizes and content samples of its files.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io;
 use std::path::Path;
@@ -104,6 +105,15 @@ impl CardManifest {
         let lines: Vec<String> = lines.collect();
         CardId::of_key(&format!("{}\n{}", self.name, lines.join("\n")))
     }
+}
+
+/// The number of files that a card must have (`Place::files`).
+///
+/// `paths` lists the files in its folder and those that the card already has, in any order. Stored
+/// files count, because they would otherwise make up for new ones that are still missing.
+pub fn file_count<'a>(paths: impl IntoIterator<Item = &'a str>, skipped: usize) -> u32 {
+    let paths: BTreeSet<&str> = paths.into_iter().collect();
+    u32::try_from(paths.len() + skipped).unwrap_or(u32::MAX)
 }
 
 /// Offsets and lengths of the sampled bytes.

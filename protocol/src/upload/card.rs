@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bincode::{Decode, Encode};
 
+use crate::cluster::format_level::Since;
 use crate::id::{CardId, ProjectId};
 
 /// Maximum length of a path on a card in bytes.
@@ -55,6 +56,10 @@ pub struct Place {
     pub name: String,
     /// Relative to the card's folder, separated by `/`.
     pub path: String,
+    /// Number of files that the card must have before it is safe to erase. That is every file in
+    /// the client's folder, also empty and skipped ones, plus the files that an earlier upload
+    /// stored at other paths of this card.
+    pub files: Since<3, Option<u32>>,
 }
 
 /// Why a path is not accepted.

@@ -13,6 +13,7 @@ pub mod card;
 mod chunk;
 mod name;
 pub mod spool;
+mod storage;
 
 use bincode::{Decode, Encode};
 
@@ -25,6 +26,7 @@ use crate::upload::card::Place;
 
 pub use chunk::{CHUNK_SIZE, ChunkHash, ChunkHasher, ChunkMap, FILE_SIZE_MAX, Layout};
 pub use name::{NAME_BYTES_MAX, NAME_CHARS_MAX, NameError, display_name};
+pub use storage::Storage;
 
 /// Maximum size of a request frame in bytes. It fits an `Open` with the longest file name and card
 /// path.
@@ -173,8 +175,10 @@ pub enum Answer {
         done_bytes: u64,
     },
     Finished {
+        /// Differs from the video in [`Opened`] if the upload has repaired a lost original.
         video: VideoId,
         hash: BlobHash,
+        storage: Since<3, Option<Storage>>,
     },
     Refused(Refused),
     Seen(NodeUploadStatus),
@@ -190,6 +194,7 @@ pub enum Answer {
         video: VideoId,
         /// Whether the video existed before.
         was_there: bool,
+        storage: Since<3, Option<Storage>>,
     },
     /// The cluster does not have this file: upload it.
     Unknown,
@@ -243,6 +248,8 @@ pub struct Opened {
     pub expires_at: Timestamp,
     /// Number of nodes that must have a chunk before it is acknowledged.
     pub copies: u8,
+    /// Set if the upload is already complete.
+    pub storage: Since<3, Option<Storage>>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, thiserror::Error)]
@@ -304,6 +311,7 @@ mod tests {
             finished: None,
             expires_at: Timestamp::from_millis(i64::MAX),
             copies: 2,
+            storage: Since::default(),
         });
         assert!(codec::encode(&opened).expect("fits").len() <= ANSWER_MAX);
     }

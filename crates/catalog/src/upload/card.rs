@@ -9,7 +9,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::FormatLevel;
+use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::id::{CardId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::card::{self, Place};
@@ -40,6 +40,20 @@ pub struct Card {
     pub created_at: Timestamp,
     /// Paths of empty files: there is no content to store, only the path.
     pub empty: BTreeSet<String>,
+    /// Number of files that it must have to be complete, including empty ones. `None` if the client
+    /// that last added a path didn't send a count.
+    pub files: Since<3, Option<u32>>,
+}
+
+impl Card {
+    /// Takes a client's file count into account, now that the card has `stored` files. The count
+    /// never decreases, so neither the order of uploads nor a deletion can make a card complete.
+    fn expect_files(&mut self, declared: Option<u32>, stored: usize) {
+        if let Some(declared) = declared {
+            let stored = u32::try_from(stored).unwrap_or(u32::MAX);
+            *self.files = (*self.files).max(Some(declared.max(stored)));
+        }
+    }
 }
 
 /// The path of a file on a card.
@@ -155,7 +169,12 @@ impl Catalog {
 
     fn add_file(&mut self, context: &mut Context, command: AddFile) -> Result<Reply, Rejection> {
         let AddFile { video: id, place } = command;
-        let Place { card, name, path } = place;
+        let Place {
+            card,
+            name,
+            path,
+            files: Since(declared),
+        } = place;
         limits::check_line("the card's name", &name, CARD_NAME_MAX_CHARS)?;
         card::check_path(&path).map_err(|_| Rejection::WrongState {
             what: "the path".to_owned(),
@@ -169,7 +188,7 @@ impl Catalog {
             None => (self.card(card)).is_some_and(|card| card.empty.contains(&slot.path)),
         };
         if is_there {
-            return Ok(Reply::Already);
+            return Ok(self.raise_file_count(card, declared));
         }
         if let Some(video) = &video {
             limits::at_most(
@@ -178,11 +197,11 @@ impl Catalog {
                 count(SLOTS_PER_VIDEO_MAX),
             )?;
         }
+        let stored = self.count_paths(card);
         let mut updated = if let Some(known) = self.cards.get(&card) {
-            let files = self.files_of_card(card).count() + known.empty.len();
             limits::at_most(
                 "the card's number of files",
-                count(files + 1),
+                count(stored + 1),
                 count(card::FILES_MAX),
             )?;
             (**known).clone()
@@ -197,6 +216,7 @@ impl Catalog {
                 name,
                 created_at: context.at,
                 empty: BTreeSet::new(),
+                files: Since(None),
             }
         };
 
@@ -204,7 +224,12 @@ impl Catalog {
         if let Some(before) = before {
             self.leave_card(context, before, &slot);
         }
-        updated.empty.remove(&slot.path);
+        let is_new_path = !updated.empty.remove(&slot.path) && before.is_none();
+        // A client that sends no count may have more new files than this one.
+        if is_new_path && declared.is_none() {
+            *updated.files = None;
+        }
+        updated.expect_files(declared, stored + usize::from(is_new_path));
         if id.is_none() {
             updated.empty.insert(slot.path.clone());
         }
@@ -220,6 +245,23 @@ impl Catalog {
             }
         }
         Ok(Reply::Done)
+    }
+
+    /// Number of files on a card, including empty ones.
+    fn count_paths(&self, card: CardId) -> usize {
+        let empty = self.card(card).map_or(0, |card| card.empty.len());
+        self.files_of_card(card).count() + empty
+    }
+
+    /// Applies the file count that came with a file that the card already has.
+    pub(super) fn raise_file_count(&mut self, id: CardId, declared: Option<u32>) -> Reply {
+        let Some(card) = self.card(id).filter(|card| *card.files < declared) else {
+            return Reply::Already;
+        };
+        let mut card = card.clone();
+        card.expect_files(declared, self.count_paths(id));
+        self.cards.insert(id, Arc::new(card));
+        Reply::Done
     }
 
     /// Whether the file at `slot` appears in the library: a video, standalone audio, or a camera
@@ -327,6 +369,7 @@ impl Catalog {
                 name: card.name.clone(),
                 created_at: card.created_at,
                 empty: BTreeSet::new(),
+                files: card.files,
             };
             self.trash_card_file(context, id, &card);
         } else if is_orphan {
@@ -349,5 +392,53 @@ impl Catalog {
                 self.cards.remove(&slot.card);
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Command;
+    use crate::outcome::Stamp;
+
+    /// Adds empty files with the given counts, and returns the card's count after each.
+    fn counts(files: &[(&str, Option<u32>)]) -> Vec<Option<u32>> {
+        let mut catalog = Catalog::at_level(FormatLevel::THIRD);
+        let card = CardId::of_key("A001");
+        let add = |(index, (path, files)): (u64, &(&str, Option<u32>))| {
+            let place = Place {
+                card,
+                name: "A001".to_owned(),
+                path: (*path).to_owned(),
+                files: Since(*files),
+            };
+            let stamp = Stamp {
+                index,
+                sequence: 0,
+                at: Timestamp::default(),
+            };
+            let add = CardCommand::File(AddFile { video: None, place });
+            catalog.apply(stamp, Command::Card(add)).reply.unwrap();
+            *catalog.card(card).unwrap().files
+        };
+        (1..).zip(files).map(add).collect()
+    }
+
+    #[test]
+    fn the_file_count_never_decreases() {
+        let files = [("a", Some(2)), ("a", Some(5)), ("b", Some(2)), ("b", None)];
+        assert_eq!(counts(&files), [2, 5, 5, 5].map(Some));
+    }
+
+    #[test]
+    fn the_file_count_includes_every_stored_file() {
+        let files = [("a", Some(1)), ("b", Some(1))];
+        assert_eq!(counts(&files), [1, 2].map(Some));
+    }
+
+    #[test]
+    fn a_new_file_without_a_count_makes_the_count_unknown() {
+        let files = [("a", Some(1)), ("b", None), ("a", Some(1))];
+        assert_eq!(counts(&files), [Some(1), None, Some(2)]);
     }
 }

@@ -40,6 +40,14 @@ pub enum Reason {
 }
 
 impl Reason {
+    /// Whether erasing the folder could lose data that was not uploaded.
+    pub const fn may_hold_data(self) -> bool {
+        match self {
+            Self::Hidden | Self::Temporary | Self::TooDeep | Self::Unreadable => true,
+            Self::Taken | Self::Symlink | Self::Special | Self::Delivered => false,
+        }
+    }
+
     /// Describes the reason, worded to complete a sentence in a message.
     pub const fn text(self) -> &'static str {
         match self {

@@ -64,6 +64,9 @@ pub struct CardFile {
     /// Hash of the content; `null` until the upload is complete, and for an empty file.
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
     pub blake3: Option<String>,
+    /// Whether no node has its content any more. Uploading the file again repairs it.
+    #[serde(default)]
+    pub is_lost: bool,
 }
 
 /// Adds a file to a camera card.
@@ -79,7 +82,9 @@ pub struct CardFiling {
     pub path: String,
     /// The uploaded file; `null` for an empty file.
     pub video: Option<VideoId>,
-    /// Total number of files on the card. Without it, the card is never reported as safe to erase.
+    /// Number of files that the card must have: all files in its folder, also empty and skipped
+    /// ones, plus those that the card already has at other paths. Without it, the card is not
+    /// reported as safe to erase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub files: Option<u32>,
 }
