@@ -7,6 +7,11 @@ use catalog::access::users::Permission;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::{Catalog, Command};
 use node_base::card_manifest::id_of_key;
+use node_base::runtime::now;
+use node_core::blob::replicate::reachable;
+use node_core::node_status::Table;
+use node_ingest::upload::{self, offline};
+use protocol::cluster::format_level::Since;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::upload::card::{Card, CardContents, CardFiling};
@@ -47,6 +52,8 @@ pub(crate) async fn list(
     let after: Option<CardId> = (list.cursor.as_deref())
         .map(|text| text.parse().map_err(|_| Error::bad_cursor()))
         .transpose()?;
+    let reports = Table::clone(&api.live.vitals.borrow());
+    let is_online = reachable(&api.catalog, &reports, now());
     Ok(axum::Json(api.catalog.read(|catalog| {
         let mut cards = catalog.newest_cards(usize::MAX);
         if !access.0.sees_all() {
@@ -57,7 +64,7 @@ pub(crate) async fn list(
         let shown = &rest[..limit.min(rest.len())];
         Page {
             items: (shown.iter())
-                .map(|card| view::card(catalog, &access.0, card))
+                .map(|card| view::card(catalog, &access.0, card, &is_online))
                 .collect(),
             next_cursor: (shown.last().filter(|_| rest.len() > limit))
                 .map(|card| card.id.to_string()),
@@ -75,9 +82,13 @@ pub(crate) async fn one(
     access: Access,
     Id(id): Id<CardId>,
 ) -> Result<axum::Json<CardContents>, Error> {
+    let reports = Table::clone(&api.live.vitals.borrow());
+    let is_online = reachable(&api.catalog, &reports, now());
     api.catalog.read(|catalog| {
         let card = catalog.card(id).ok_or_else(|| Error::card_not_found(id))?;
-        Ok(axum::Json(view::contents(catalog, &access.0, card)))
+        Ok(axum::Json(view::contents(
+            catalog, &access.0, card, &is_online,
+        )))
     })
 }
 
@@ -114,18 +125,25 @@ pub(crate) async fn file(
         card: id_of_key(&wanted.key),
         name: wanted.name.trim().to_owned(),
         path: wanted.path,
+        files: Since(wanted.files),
     };
     let video = wanted.video;
     let (card, place) = card_match::destination(&api, project, video, place).await;
     if let Some(place) = place {
-        let command = CardCommand::File(AddFile { video, place });
-        api.catalog.propose(caller, Command::Card(command)).await?;
+        let file = AddFile { video, place };
+        match offline::add_to_card(&api.catalog, &api.blobs, caller, file).await {
+            Ok(()) => {}
+            Err(upload::Error::Catalogue(error)) => return Err(error.into()),
+            Err(error) => return Err(Error::unavailable(error.code().name(), error.sentence())),
+        }
     }
+    let reports = Table::clone(&api.live.vitals.borrow());
+    let is_online = reachable(&api.catalog, &reports, now());
     api.catalog.read(|catalog| {
         let card = catalog
             .card(card)
             .ok_or_else(|| Error::card_not_found(card))?;
-        Ok(axum::Json(view::card(catalog, &access.0, card)))
+        Ok(axum::Json(view::card(catalog, &access.0, card, &is_online)))
     })
 }
 

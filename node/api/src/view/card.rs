@@ -1,12 +1,16 @@
 //! Converts camera cards and their files into response bodies.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use catalog::Catalog;
 use catalog::access::users::Permissions;
 use catalog::library::video::Video;
+use catalog::placement::Holding;
 use catalog::upload::card::Card;
 use protocol::http as body;
+use protocol::http::library::original::SafetyState;
+use protocol::id::NodeId;
 use protocol::upload::card::File;
 
 use super::video::status;
@@ -15,7 +19,9 @@ pub(crate) fn card(
     catalog: &Catalog,
     rights: &Permissions,
     card: &Card,
+    is_online: &impl Fn(NodeId) -> bool,
 ) -> body::upload::card::Card {
+    let (safe_to_erase, safety_detail) = Tally::of(catalog, card, is_online).assess();
     let mut shown = body::upload::card::Card {
         id: card.id,
         name: card.name.clone(),
@@ -23,6 +29,8 @@ pub(crate) fn card(
         videos: 0,
         other_files: card.empty.len() as u64,
         size_bytes: 0,
+        safe_to_erase,
+        safety_detail,
     };
     let files = catalog.files_of_card(card.id);
     for (_, file) in files.filter(|(_, file)| rights.sees(*file.project)) {
@@ -41,6 +49,7 @@ pub(crate) fn contents(
     catalog: &Catalog,
     rights: &Permissions,
     card: &Card,
+    is_online: &impl Fn(NodeId) -> bool,
 ) -> body::upload::card::CardContents {
     let empty = card.empty.iter().map(|path| (path.as_str(), None));
     let kept = catalog.files_of_card(card.id);
@@ -64,13 +73,14 @@ pub(crate) fn contents(
                 id: video.map(|video| video.id),
                 status: video.map(|video| status(video.status)),
                 blake3: video.and_then(|video| Some(video.blob?.to_string())),
+                is_lost: video.is_some_and(|video| catalog.lacks_original(video)),
             }
         });
         shown.collect()
     };
     let sorted = protocol::upload::card::sort(&shapes);
     body::upload::card::CardContents {
-        card: self::card(catalog, rights, card),
+        card: self::card(catalog, rights, card, is_online),
         recordings: (sorted.recordings.into_iter())
             .map(|recording| body::upload::card::Recording {
                 parts: shown(recording.parts),
@@ -78,5 +88,136 @@ pub(crate) fn contents(
             })
             .collect(),
         others: shown(sorted.others),
+    }
+}
+
+/// The files of a card by their safety, including those in projects that the client can't see.
+#[derive(Debug, Default)]
+struct Tally {
+    /// Number of files that the card must have.
+    expected: Option<u32>,
+    complete: u32,
+    uploading: u32,
+    /// Complete files that lack a required copy, including the lost ones.
+    at_risk: u32,
+    lost: u32,
+    waiting_to_sync: u32,
+    /// The fewest available copies that any file has.
+    copies: Option<u32>,
+}
+
+impl Tally {
+    fn of(catalog: &Catalog, card: &Card, is_online: &impl Fn(NodeId) -> bool) -> Self {
+        let mut tally = Self {
+            expected: *card.files,
+            complete: u32::try_from(card.empty.len()).unwrap_or(u32::MAX),
+            ..Self::default()
+        };
+        // The files of a card have only a few different holdings, so each is assessed once.
+        let mut assessed = BTreeMap::new();
+        for (_, file) in catalog.files_of_card(card.id) {
+            let safety = Holding::of(file).and_then(|holding| {
+                let known = assessed.entry(holding);
+                known
+                    .or_insert_with(|| catalog.safety(file, is_online))
+                    .as_ref()
+            });
+            let Some(safety) = safety else {
+                tally.uploading += 1;
+                continue;
+            };
+            let (state, copies) = (safety.state, safety.available_copies);
+            tally.complete += 1;
+            tally.at_risk += u32::from(state != SafetyState::Safe);
+            tally.lost += u32::from(state == SafetyState::Lost);
+            tally.waiting_to_sync += u32::from(catalog.is_waiting_to_sync(file.id));
+            tally.copies = Some(tally.copies.map_or(copies, |fewest| fewest.min(copies)));
+        }
+        tally
+    }
+
+    /// Whether the card is safe to erase, and the reason in full sentences.
+    fn assess(&self) -> (bool, String) {
+        let (complete, stored) = (self.complete, self.complete + self.uploading);
+        let total = self.expected.map_or(stored, |files| files.max(stored));
+        let copies = match self.copies.unwrap_or(0) {
+            1 => "1 verified copy".to_owned(),
+            copies => format!("{copies} verified copies"),
+        };
+        let problem = if self.lost > 0 {
+            format!(
+                "No node has a copy of {} of its {total} files. Upload the card again to repair them.",
+                self.lost
+            )
+        } else if total > stored {
+            format!(
+                "Only {complete} of its {total} files are stored. The others haven't been uploaded, were skipped or were deleted."
+            )
+        } else if self.uploading > 0 {
+            format!("Only {complete} of its {total} files have finished uploading.")
+        } else if self.at_risk > 0 {
+            format!(
+                "Required copies are missing for {} of its {total} files. The least protected file has {copies} online.",
+                self.at_risk
+            )
+        } else if self.expected.is_none() {
+            "The uploader didn't report how many files the card has. Upload it again with a current client to check it.".to_owned()
+        } else if self.copies.is_none() {
+            return (true, "It has only empty files.".to_owned());
+        } else if self.waiting_to_sync > 0 {
+            let detail = format!(
+                "Every file is stored, with at least {copies}. The upload is waiting to sync."
+            );
+            return (true, detail);
+        } else {
+            return (
+                true,
+                format!("Every file is stored, with at least {copies}."),
+            );
+        };
+        (false, problem)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn assess(change: impl FnOnce(&mut Tally)) -> (bool, String) {
+        let mut tally = Tally {
+            expected: Some(3),
+            complete: 3,
+            copies: Some(2),
+            ..Tally::default()
+        };
+        change(&mut tally);
+        tally.assess()
+    }
+
+    #[test]
+    fn a_safe_card_states_its_number_of_copies() {
+        let detail = |copies| format!("Every file is stored, with at least {copies}.");
+        assert_eq!(assess(|_| ()), (true, detail("2 verified copies")));
+        let single = assess(|tally| tally.copies = Some(1));
+        assert_eq!(single, (true, detail("1 verified copy")));
+    }
+
+    #[test]
+    fn any_missing_file_or_copy_makes_a_card_unsafe() {
+        let check = |change: fn(&mut Tally), start: &str| {
+            let (is_safe, detail) = assess(change);
+            assert!(!is_safe && detail.starts_with(start), "{detail}");
+        };
+        check(|it| it.expected = None, "The uploader didn't report");
+        check(
+            |it| it.expected = Some(4),
+            "Only 3 of its 4 files are stored",
+        );
+        check(|it| it.uploading = 1, "Only 3 of its 4 files have finished");
+        check(|it| it.at_risk = 1, "Required copies are missing for 1 of");
+        check(
+            |it| (it.at_risk, it.lost) = (1, 1),
+            "No node has a copy of 1",
+        );
     }
 }

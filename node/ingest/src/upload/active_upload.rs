@@ -27,7 +27,6 @@ const COMMITS_WAITING_MAX: usize = 64;
 #[derive(Debug)]
 pub struct ActiveUpload {
     upload: UploadId,
-    video: VideoId,
     layout: Layout,
     state: Arc<State>,
     writer_lock: WriterLock,
@@ -38,7 +37,7 @@ pub struct ActiveUpload {
     on_chunk: Arc<dyn ChunkListener>,
     /// State of the transfer of chunks from the node that held the upload before.
     pub(super) gathering: watch::Sender<handover::State>,
-    /// Locked while the upload is being finished, so that only one task finishes it.
+    /// Locked while the upload is being finished or removed, or its pending item is changed.
     pub(super) finishing: tokio::sync::Mutex<()>,
     /// Held while the parts of a file are joined.
     pub(super) joining: tokio::sync::Mutex<()>,
@@ -47,6 +46,8 @@ pub struct ActiveUpload {
     inherited: BTreeSet<u32>,
     /// Bytes of the whole file that have been verified.
     pub(super) verified_bytes: AtomicU64,
+    /// It began offline and the catalogue has rejected it since, so it isn't proposed again.
+    pub(super) is_rejected: AtomicBool,
 }
 
 /// State shared with the commit task.
@@ -83,7 +84,7 @@ impl ActiveUpload {
         on_chunk: Arc<dyn ChunkListener>,
     ) -> Arc<Self> {
         let (commits, waiting) = mpsc::channel(COMMITS_WAITING_MAX);
-        let (upload, video) = (meta.upload, meta.video);
+        let upload = meta.upload;
         let layout = meta.layout().expect("the spool holds possible sizes only");
         let inherited = session.chunks().map(|(index, _)| index).collect();
         let state = Arc::new(State {
@@ -96,7 +97,6 @@ impl ActiveUpload {
             on_chunk,
             gathering: watch::Sender::default(),
             upload,
-            video,
             layout,
             state: Arc::clone(&state),
             writer_lock: WriterLock::default(),
@@ -107,6 +107,7 @@ impl ActiveUpload {
             joining: tokio::sync::Mutex::default(),
             inherited,
             verified_bytes: AtomicU64::new(0),
+            is_rejected: AtomicBool::new(false),
         });
         tokio::spawn(commit_loop(state, waiting, changed));
         live
@@ -116,8 +117,8 @@ impl ActiveUpload {
         self.upload
     }
 
-    pub const fn video(&self) -> VideoId {
-        self.video
+    pub fn video(&self) -> VideoId {
+        self.state.meta.lock().expect("no holder panics").video
     }
 
     pub const fn layout(&self) -> Layout {

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::upload::{OpenUpload, Upload};
+use catalog::upload::Upload;
 use node_base::runtime::{blocking, now};
+use protocol::cluster::format_level::Since;
 use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::name;
 use protocol::time::Timestamp;
@@ -74,16 +75,13 @@ impl Handle {
         if let Some(place) = place
             && !opened.live.is_private()
         {
-            let video = opened.live.video();
+            let _once = opened.live.finishing.lock().await;
             // Use the location that a watched folder asks for: it has already compared the whole
             // card, and may be replacing an incomplete copy.
-            let place = if is_trusted {
-                Some(place)
+            if is_trusted {
+                self.file(caller, Some(opened.live.video()), &place).await?;
             } else {
-                self.destination(video, first, place).await
-            };
-            if let Some(place) = place {
-                self.file(caller, Some(video), &place).await?;
+                self.file_upload(caller, &opened.live, first, place).await?;
             }
         }
         Ok(opened)
@@ -107,16 +105,20 @@ impl Handle {
         if let Some(live) = begin.key.and_then(|key| self.by_key(&key)) {
             if begin.is_fresh {
                 self.abort(live.upload()).await?;
-            } else if self.is_stale(&live).await? {
-                self.remove(&live).await?;
-            } else {
+            } else if !self.is_stale(&live).await? {
                 return self.resume_local(live, begin.is_here).await;
+            } else if self.is_unconfirmed(&live) {
+                self.open_offline(caller, &live.meta()).await?;
+                return self.resume(live).await;
+            } else {
+                self.remove(&live).await?;
             }
         }
         if let Some(open) = begin.key.and_then(|key| self.begun(&key)) {
             if begin.is_fresh {
+                // Without a majority, the earlier upload is left to expire.
                 let upload = open.id;
-                self.propose(Caller::Node, Command::AbortUpload { upload })
+                self.try_propose(Caller::Node, Command::AbortUpload { upload })
                     .await?;
             } else {
                 return self.resume_remote(&open, begin.is_here).await;
@@ -168,7 +170,7 @@ impl Handle {
         let catalogue = &self.inner().catalogue;
         let open = catalogue.read(|catalogue| catalogue.upload(live.upload()).cloned());
         if let Some(open) = open
-            && open.node != catalogue.node()
+            && !self.is_held_locally(open.id)
         {
             if !is_here
                 && self.is_up(open.node)
@@ -203,6 +205,7 @@ impl Handle {
             Stage::Receiving | Stage::Adopting(_) => None,
         };
         let ticket = if finished.is_some() {
+            self.follow_repair(&live).await?;
             None
         } else {
             if !live.is_private() {
@@ -238,6 +241,8 @@ impl Handle {
             stage: Stage::Receiving,
             shape: begin.shape,
             owner: begin.owner,
+            deferred_place: Since(None),
+            is_terminated: Since(false),
         };
         // A file made of parts reuses the disk space of those parts.
         if !matches!(meta.shape, Shape::Joined { .. }) {
@@ -276,19 +281,14 @@ impl Handle {
         Ok(live)
     }
 
-    /// Registers the upload in the catalogue. Idempotent.
+    /// Registers the upload in the catalogue, or else as a pending item. Idempotent.
     pub(super) async fn announce(&self, caller: Caller, meta: &Meta) -> Result<(), Error> {
-        let (upload, video, filename) = (meta.upload, meta.video, meta.filename.clone());
-        let (size_bytes, node) = (meta.size_bytes, self.inner().catalogue.node());
-        let open = OpenUpload {
-            upload,
-            video,
-            filename,
-            size_bytes,
-            node,
-        };
-        self.propose(caller, open.into_command(meta.key, meta.owner))
-            .await?;
+        let (upload, video, size_bytes) = (meta.upload, meta.video, meta.size_bytes);
+        let open = meta.to_open(self.catalogue().node());
+        let open = open.into_command(meta.key, meta.owner);
+        if self.try_propose(caller, open).await?.is_none() {
+            self.open_offline(caller, meta).await?;
+        }
         info!(%upload, %video, size_bytes, "upload opened");
         Ok(())
     }
@@ -359,25 +359,35 @@ impl Handle {
     }
 
     /// Whether an earlier upload of the same file is obsolete: its video was deleted, its original
-    /// is damaged, or it was aborted or finished on another node.
+    /// is damaged or lost, or it was aborted or finished on another node.
     async fn is_stale(&self, live: &ActiveUpload) -> Result<bool, Error> {
         let catalogue = &self.inner().catalogue;
+        let (upload, video) = (live.upload(), live.video());
         let is_gone = || match live.meta().stage {
-            // A damaged original makes the upload obsolete, so that the client sends the file again
-            // and repairs it.
-            Stage::Finished(hash) => {
-                self.inner().blobs.is_damaged(&hash)
-                    || catalogue.read(|all| all.video(live.video()).is_none())
-            }
-            Stage::Receiving => catalogue.read(|all| all.upload(live.upload()).is_none()),
+            // The client then sends the file again, which repairs the original.
+            Stage::Finished(hash) if self.inner().blobs.is_damaged(&hash) => true,
+            _ if self.has_item(video) => false,
+            Stage::Finished(_) => catalogue.read(|all| {
+                let found = all.video_of_upload(upload).or_else(|| all.video(video));
+                found.is_none_or(|video| all.lacks_original(video))
+            }),
+            Stage::Receiving => catalogue.read(|all| all.upload(upload).is_none()),
             Stage::Adopting(_) => false,
         };
         if !is_gone() {
             return Ok(false);
         }
         // The local replica of the catalogue may be stale, so confirm with a linearizable read.
-        catalogue.linearize().await?;
+        self.catch_up().await?;
         Ok(is_gone())
+    }
+
+    /// Whether an upload with acknowledged chunks may seem stale only because the replica is behind.
+    fn is_unconfirmed(&self, live: &ActiveUpload) -> bool {
+        let (catalogue, meta) = (self.catalogue(), live.meta());
+        meta.stage == Stage::Receiving
+            && !catalogue.has_majority()
+            && catalogue.read(|all| all.original(meta.video).is_none())
     }
 }
 

@@ -1,14 +1,21 @@
 //! Registers the path of each uploaded file on its camera card.
 
-use catalog::Command;
+use std::sync::Arc;
+
 use catalog::access::caller::Caller;
-use catalog::upload::card::{AddFile, CardCommand};
+use catalog::upload::card::AddFile;
+use coordinator::raft;
+use node_base::runtime::blocking;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::upload::card::{self, Place};
 use protocol::upload::{ChunkHash, display_name};
+use tracing::warn;
 
 use super::Error;
+use super::active_upload::ActiveUpload;
 use super::card_identity::{Incoming, Matcher, file_at, stored_id};
+use super::offline::{add_to_card, uploader};
 use super::registry::Handle;
 
 /// Maximum length of a card name, in characters.
@@ -32,16 +39,19 @@ impl Handle {
         }
     }
 
-    /// Chooses a card for an upload so that no existing recording is replaced. See
-    /// [`Matcher::destination`] for the rules.
-    pub(super) async fn destination(
+    /// Adds an upload to a card so that no existing recording is replaced; see
+    /// [`Matcher::destination`]. If that depends on the file's hash, [`Self::file_deferred`] does it
+    /// later.
+    pub(super) async fn file_upload(
         &self,
-        video: VideoId,
+        caller: Caller,
+        live: &Arc<ActiveUpload>,
         first_chunk: Option<ChunkHash>,
         place: Place,
-    ) -> Option<Place> {
+    ) -> Result<(), Error> {
+        let video = live.video();
         let Some(stored) = self.catalogue().read(|all| all.video(video).cloned()) else {
-            return Some(place);
+            return self.file(caller, Some(video), &place).await;
         };
         let file = Incoming {
             video: Some(video),
@@ -49,7 +59,50 @@ impl Handle {
             blob: stored.blob,
             first_chunk,
         };
-        self.matcher(*stored.project).destination(place, file).await
+        let matcher = self.matcher(*stored.project);
+        if self.catalogue().level() >= FormatLevel::THIRD && matcher.needs_hash(&place, file) {
+            let live = Arc::clone(live);
+            return blocking(move || live.change_meta(|meta| *meta.deferred_place = Some(place)))
+                .await;
+        }
+        match matcher.destination(place, file).await {
+            Some(place) => self.file(caller, Some(video), &place).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Adds an upload to its card now that its hash is known, if it had to wait for that.
+    pub(super) async fn file_deferred(
+        &self,
+        live: &ActiveUpload,
+        blob: BlobHash,
+    ) -> Result<(), Error> {
+        let (meta, node) = (live.meta(), self.catalogue().node());
+        let Some(place) = meta.deferred_place.0 else {
+            return Ok(());
+        };
+        let caller = self.catalogue().read(|all| uploader(all, meta.video, node));
+        let Some(caller) = caller else {
+            return Ok(());
+        };
+        let file = Incoming {
+            video: Some(meta.video),
+            size_bytes: meta.size_bytes,
+            blob: Some(blob),
+            first_chunk: None,
+        };
+        let matcher = self.matcher(caller.project());
+        let Some(place) = matcher.destination(place, file).await else {
+            return Ok(());
+        };
+        match self.file(caller, Some(meta.video), &place).await {
+            // All of the file has been received, so keep it as a video without a card.
+            Err(Error::Catalogue(raft::Error::Rejected(why))) => {
+                warn!(upload = %meta.upload, %why, "cannot add an upload to its card");
+                Ok(())
+            }
+            filed => filed,
+        }
     }
 
     /// Registers the path of a file on its card. Idempotent.
@@ -63,6 +116,13 @@ impl Handle {
         place: &Place,
     ) -> Result<(), Error> {
         Self::check_place(place)?;
+        // A connected node's view can leave out a pending item, which got its path when it began.
+        if let Some(video) = video
+            && self.item(video).is_some_and(|file| file.place.is_some())
+            && self.catalogue().read(|all| all.video(video).is_none())
+        {
+            return Ok(());
+        }
         let project = match video {
             Some(video) => self.catalogue().read(|catalogue| {
                 let video = catalogue.video(video);
@@ -81,11 +141,8 @@ impl Handle {
             card,
             ..place.clone()
         };
-        self.propose(
-            caller,
-            Command::Card(CardCommand::File(AddFile { video, place })),
-        )
-        .await
+        let blobs = &self.inner().blobs;
+        add_to_card(catalogue, blobs, caller, AddFile { video, place }).await
     }
 
     /// Registers an empty file of a card, which has no upload. Needs the same permission as an

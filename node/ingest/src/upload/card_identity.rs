@@ -143,6 +143,29 @@ impl Matcher<'_> {
         }
     }
 
+    /// Whether [`Self::destination`] needs the hash of `file`, because a recording of the same size
+    /// is at its path and can't be read. Guessing would split a card whose original is lost.
+    pub(super) fn needs_hash(&self, place: &Place, file: Incoming) -> bool {
+        if file.blob.is_some() || !is_recording(&place.path) {
+            return false;
+        }
+        let occupants: Vec<(BlobHash, bool)> = self.catalog.read(|all| {
+            let cards = std::iter::successors(Some(place.card), |card| Some(successor(*card)));
+            (cards.map(|card| stored_id(all, card, self.project)))
+                .take_while(|card| all.card(*card).is_some())
+                .filter_map(|card| file_at(all, card, &place.path))
+                .filter(|video| video.size_bytes == file.size_bytes)
+                .filter_map(|video| Some((video.blob?, all.lacks_original(&video))))
+                .collect()
+        });
+        (occupants.iter()).any(|(blob, is_lost)| *is_lost || self.is_out_of_reach(blob))
+    }
+
+    /// Whether reading an original would probably have to wait for a node that is unreachable.
+    pub(super) fn is_out_of_reach(&self, blob: &BlobHash) -> bool {
+        self.catalog.is_disconnected() && !self.blobs.contains(blob)
+    }
+
     /// The cards of the project that may match, newest first.
     fn candidates(&self, name: &str, history: &CardHistory) -> Vec<CardId> {
         self.catalog.read(|all| {
@@ -193,7 +216,8 @@ impl Matcher<'_> {
             if sample.is_some_and(|bytes| BlobHash::of(&bytes) != file.sample) {
                 return None;
             }
-            if is_recording(&file.path) {
+            // A lost original must be uploaded again, which repairs it.
+            if is_recording(&file.path) && !self.catalog.read(|all| all.lacks_original(&video)) {
                 stored.push(file.path.clone());
             }
         }
@@ -229,6 +253,9 @@ impl Matcher<'_> {
     }
 
     async fn read(&self, blob: BlobHash, ranges: Vec<(u64, u32)>) -> Option<Vec<u8>> {
+        if self.is_out_of_reach(&blob) {
+            return None;
+        }
         let read = read_ranges(self.blobs, self.remote, blob, ranges).await;
         read.inspect_err(|error| warn!(%blob, %error, "cannot read an original to identify a card"))
             .ok()

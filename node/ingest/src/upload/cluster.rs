@@ -5,6 +5,7 @@ use catalog::upload::Upload;
 use node_base::runtime::{blocking, now};
 use node_core::blob::Fetcher;
 use node_core::node_status;
+use protocol::cluster::format_level::Since;
 use protocol::id::{BlobHash, ClusterId, NodeId, UploadId, VideoId};
 use protocol::time::{Span, Timestamp};
 use protocol::upload::{FileKey, Layout, NodeUploadStatus, PEERS_MAX, PeerAddress};
@@ -106,10 +107,8 @@ impl Handle {
     /// data.
     pub fn is_held_locally(&self, upload: UploadId) -> bool {
         let catalogue = &self.inner().catalogue;
-        catalogue.read(|all| {
-            let open = all.upload(upload);
-            open.is_none_or(|open| open.node == catalogue.node())
-        })
+        let open = catalogue.read(|all| all.upload(upload).map(|open| (open.node, open.video)));
+        open.is_none_or(|(node, video)| node == catalogue.node() || self.has_item(video))
     }
 
     /// Uploads that are held by other nodes, including nodes that are down.
@@ -133,6 +132,7 @@ impl Handle {
             })
             .collect()
         });
+        all.retain(|away| !self.has_item(away.video));
         all.sort_by_key(|away| away.upload);
         all
     }
@@ -204,6 +204,8 @@ impl Handle {
                 .inner()
                 .catalogue
                 .read(|catalogue| catalogue.owner(open.video)),
+            deferred_place: Since(None),
+            is_terminated: Since(false),
         };
         let layout = Layout::new(meta.size_bytes).ok_or(Error::Empty)?;
         let (spool, on_disk) = (self.inner().spool.clone(), meta.clone());

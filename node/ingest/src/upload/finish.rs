@@ -36,7 +36,10 @@ pub(super) async fn finish(
     };
     check_hash(hash, expected)?;
     adopt(handle, live, hash).await?;
+    handle.promote(live).await?;
+    handle.file_deferred(live, hash).await?;
     announce(handle, live, hash).await?;
+    handle.follow_repair(live).await?;
     let shared = Arc::clone(live);
     blocking(move || shared.set_stage(Stage::Finished(hash))).await?;
     live.folder().close();
@@ -107,23 +110,43 @@ async fn adopt(handle: &Handle, live: &Arc<ActiveUpload>, hash: BlobHash) -> Res
     .await
 }
 
+/// Records the complete upload in the catalogue, or else as a pending item.
 async fn announce(handle: &Handle, live: &Arc<ActiveUpload>, hash: BlobHash) -> Result<(), Error> {
-    let catalogue = &handle.inner().catalogue;
+    let (catalogue, video) = (&handle.inner().catalogue, live.video());
+    if handle.has_item(video) {
+        return handle.complete_offline(live, hash).await;
+    }
     let complete = Command::CompleteUpload(CompleteUpload {
         upload: live.upload(),
         blob: hash,
         node: catalogue.node(),
     });
-    match handle.propose(Caller::Node, complete).await {
+    match handle.try_propose(Caller::Node, complete).await {
+        Ok(Some(_)) => Ok(()),
+        Ok(None) => handle.complete_offline(live, hash).await,
         // The catalogue removes an upload once it is complete, so "not found" is a success if the
         // video already has this original.
         Err(error) if is_not_found(&error) => {
-            let is_known = catalogue.read(|catalogue| {
-                let video = catalogue.video(live.video());
-                video.is_some_and(|video| video.blob == Some(hash))
-            });
-            if is_known { Ok(()) } else { Err(error) }
+            let stored = catalogue.read(|catalogue| catalogue.video(video)?.blob);
+            if stored == Some(hash) {
+                Ok(())
+            } else {
+                Err(error)
+            }
         }
-        result => result,
+        Err(error) => Err(error),
+    }
+}
+
+impl Handle {
+    /// Points a complete upload to the video that it has repaired, which replaces its own.
+    pub(super) async fn follow_repair(&self, live: &Arc<ActiveUpload>) -> Result<(), Error> {
+        let upload = live.upload();
+        let found = (self.catalogue()).read(|all| Some(all.video_of_upload(upload)?.id));
+        let Some(video) = found.filter(|video| *video != live.video()) else {
+            return Ok(());
+        };
+        let live = Arc::clone(live);
+        blocking(move || live.change_meta(|meta| meta.video = video)).await
     }
 }

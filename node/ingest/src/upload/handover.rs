@@ -99,7 +99,13 @@ impl Handle {
             to: me,
             donor: found.as_ref().map(|(donor, _)| donor.node),
         });
-        self.propose(Caller::Node, Command::Ingest(claim)).await?;
+        // The replica lacks an upload that another node has begun offline.
+        let is_pending = self.replica().read(|all| all.upload(open.id).is_none())
+            && self.catalogue().read(|all| all.upload(open.id).is_some());
+        let claim = self.try_propose(Caller::Node, Command::Ingest(claim));
+        if is_pending || claim.await?.is_none() {
+            self.claim_offline(open.id).await?;
+        }
         info!(upload = %open.id, from = %open.node, "upload moved to this node");
         if let Some((donor, chunks)) = found {
             self.gather(live, donor, chunks);

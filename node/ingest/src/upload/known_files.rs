@@ -5,13 +5,14 @@ use std::sync::Arc;
 
 use catalog::access::caller::Caller;
 use catalog::library::video::Video;
+use catalog::upload::OpenUpload;
 use catalog::upload::resume::{AdoptOriginal, IngestCommand};
 use catalog::{Command, Rejection, Reply};
 use coordinator::raft;
 use futures::{StreamExt, TryStreamExt};
 use node_base::runtime::blocking;
 use node_core::blob;
-use protocol::id::{BlobHash, ProjectId, VideoId};
+use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::name::is_same;
 use protocol::upload::card::Place;
 use protocol::upload::{Known, Proof, display_name};
@@ -19,6 +20,7 @@ use tracing::{info, warn};
 
 use super::Error;
 use super::card_identity::Incoming;
+use super::offline::store_duplicate;
 use super::registry::Handle;
 
 /// Number of ranges of an original that are requested from another node concurrently.
@@ -46,7 +48,10 @@ impl Handle {
         if let Some(place) = &known.place {
             Self::check_place(place)?;
         }
+        // This is only reached if no account is required, so the file goes to the library project.
+        let matcher = self.matcher(ProjectId::LIBRARY);
         if !self.has_original(&known.hash, known.size_bytes)
+            || matcher.is_out_of_reach(&known.hash)
             || !self.verify_proof(known, secret).await
         {
             return Ok(None);
@@ -64,8 +69,6 @@ impl Handle {
             blob: Some(*hash),
             first_chunk: None,
         };
-        // This is only reached if no account is required, so the file goes to the library project.
-        let matcher = self.matcher(ProjectId::LIBRARY);
         let place = match place.clone() {
             Some(place) => matcher.destination(place, file).await,
             None => None,
@@ -74,13 +77,14 @@ impl Handle {
             .await
     }
 
-    /// Whether the cluster has this original. Returns false if this node's copy is damaged, because
-    /// storing the file again repairs it.
+    /// Whether the cluster has this original. Returns false if this node's copy is damaged or a
+    /// video has lost it, because storing the file again repairs it.
     fn has_original(&self, hash: &BlobHash, size_bytes: u64) -> bool {
         let inner = self.inner();
         let exists = inner.catalogue.read(|catalogue| {
-            let mut videos = catalogue.originals_of_blob(hash);
-            videos.any(|video| video.size_bytes == size_bytes && !video.copies.is_empty())
+            let videos = || catalogue.originals_of_blob(hash);
+            videos().any(|video| video.size_bytes == size_bytes && !video.copies.is_empty())
+                && !videos().any(|video| catalogue.lacks_original(video))
         });
         exists && !inner.blobs.is_damaged(hash)
     }
@@ -112,15 +116,13 @@ impl Handle {
             known.map_or_else(|| filename.clone(), |video| video.filename.clone())
         });
         let video = VideoId::from_uuid(uuid::Uuid::now_v7());
-        let adopt = IngestCommand::Adopt(AdoptOriginal {
+        let adopt = AdoptOriginal {
             video,
             filename,
             size_bytes,
             blob,
-        });
-        let Reply::UploadCompleted { video: made } =
-            catalogue.propose(caller, Command::Ingest(adopt)).await?
-        else {
+        };
+        let Some(made) = self.adopt_original(caller, adopt).await? else {
             return Ok(None);
         };
         if let Some(place) = place {
@@ -132,11 +134,53 @@ impl Handle {
                 {
                     return Ok(None);
                 }
+                // Without a majority, the card needs a copy on this node.
+                Err(Error::Catalogue(raft::Error::NotLeader { .. })) if made != video => {
+                    return Ok(None);
+                }
                 filed => filed?,
             }
         }
         info!(video = %made, %blob, "created a video from an original that is already stored");
         Ok(Some((made, made != video)))
+    }
+
+    /// Proposes `adopt`, or applies the same rule to the local view. Returns the video.
+    async fn adopt_original(
+        &self,
+        caller: Caller,
+        adopt: AdoptOriginal,
+    ) -> Result<Option<VideoId>, Error> {
+        let (catalogue, blob) = (self.catalogue(), adopt.blob);
+        // The original may belong only to uploads that are waiting to sync.
+        if (self.replica()).read(|all| all.originals_of_blob(&blob).next().is_some()) {
+            let command = Command::Ingest(IngestCommand::Adopt(adopt.clone()));
+            match self.try_propose(caller, command).await? {
+                Some(Reply::UploadCompleted { video }) => return Ok(Some(video)),
+                Some(_) => return Ok(None),
+                None => {}
+            }
+        }
+        let same_name = catalogue.read(|all| {
+            let mut videos = all.videos_of_blob(&blob);
+            let found = videos.find(|video| {
+                video.filename == adopt.filename && *video.project == caller.project()
+            });
+            found.map(|video| video.id)
+        });
+        if same_name.is_some() {
+            return Ok(same_name);
+        }
+        let open = OpenUpload {
+            upload: UploadId::from_uuid(uuid::Uuid::now_v7()),
+            video: adopt.video,
+            filename: adopt.filename,
+            size_bytes: adopt.size_bytes,
+            node: catalogue.node(),
+        };
+        let is_stored =
+            store_duplicate(catalogue, &self.inner().blobs, caller, open, blob, None).await?;
+        Ok(is_stored.then_some(adopt.video))
     }
 
     async fn verify_proof(&self, known: &Known, secret: &[u8; 32]) -> bool {

@@ -1,5 +1,7 @@
 //! Upload limits: file size, free disk space, draining nodes, and the quota of the API token.
 
+use std::time::Duration;
+
 use catalog::Catalog;
 use catalog::access::api_token::ApiToken;
 use catalog::access::caller::{Actor, Caller, Principal};
@@ -153,6 +155,10 @@ impl Handle {
         project: Option<ProjectId>,
     ) -> Result<Caller, Error> {
         let catalogue = &self.inner().catalogue;
+        let trusted_for = Duration::from(self.options().access_while_disconnected);
+        if catalogue.out_of_contact_for() > trusted_for && catalogue.read(Catalog::has_people) {
+            return Err(Error::OutOfContact);
+        }
         let machine = Principal::Machine(catalogue.node());
         catalogue.read(|catalogue| {
             let owner = owner.filter(|_| catalogue.has_people());

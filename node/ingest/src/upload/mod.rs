@@ -21,12 +21,14 @@ pub mod card_identity;
 pub mod cluster;
 mod handover;
 mod known_files;
+pub mod offline;
 pub mod replica_server;
 pub mod replicate;
 
 pub mod finish;
 pub mod parts;
 pub mod reconcile;
+mod storage;
 
 pub mod quic;
 
@@ -59,6 +61,8 @@ pub struct Options {
     pub cors_origins: Vec<String>,
     /// Whether every upload needs an API token.
     pub require_token: bool,
+    /// How long the node serves users after it has lost contact with the cluster.
+    pub access_while_disconnected: Span,
 }
 
 impl Default for Options {
@@ -71,6 +75,7 @@ impl Default for Options {
             copies: 1,
             cors_origins: Vec::new(),
             require_token: false,
+            access_while_disconnected: Span::from_secs(3600),
         }
     }
 }
@@ -151,6 +156,12 @@ pub enum Error {
     Blob(#[from] node_core::blob::Error),
     #[error("the cluster could not accept the upload: {0}")]
     Catalogue(#[from] coordinator::raft::Error),
+    #[error(transparent)]
+    Pending(#[from] coordinator::offline::Error),
+    #[error(
+        "this node has had no connection to the rest of the cluster for too long to trust its list of users and API tokens; upload to another node, or ask an administrator to raise auth.offline_sign_in"
+    )]
+    OutOfContact,
     #[error("the node is shutting down")]
     ShuttingDown,
 }
@@ -162,7 +173,8 @@ impl Error {
         match self {
             Self::DiskFull => true,
             Self::Spool(spool::Error::Io { source, .. })
-            | Self::Blob(node_core::blob::Error::Io { source, .. }) => {
+            | Self::Blob(node_core::blob::Error::Io { source, .. })
+            | Self::Pending(coordinator::offline::Error::Io(source)) => {
                 matches!(source.kind(), StorageFull | QuotaExceeded)
             }
             Self::Catalogue(error) => error.is_disk_full(),
@@ -194,7 +206,9 @@ impl Error {
             | Self::Checksum(node_base::checksum_files::Error::Read(_)) => {
                 ErrorCode::OffsetConflict
             }
-            Self::Busy { .. } | Self::Elsewhere { .. } => ErrorCode::Busy,
+            Self::Busy { .. }
+            | Self::Elsewhere { .. }
+            | Self::Pending(coordinator::offline::Error::Syncing) => ErrorCode::Busy,
             Self::ChecksumMismatch => ErrorCode::ChecksumMismatch,
             Self::Part { .. } => ErrorCode::PartUnusable,
             Self::TooMany { .. } => ErrorCode::Overloaded,
@@ -205,10 +219,14 @@ impl Error {
                 ErrorCode::QuotaExceeded
             }
             Self::Invalid(_) | Self::Archived { .. } => ErrorCode::InvalidRequest,
-            Self::Poisoned | Self::Spool(_) | Self::Blob(_) => ErrorCode::Storage,
-            Self::Draining { .. } | Self::Catalogue(coordinator::raft::Error::Rejected(_)) => {
-                ErrorCode::Refused
-            }
+            Self::Poisoned
+            | Self::Spool(_)
+            | Self::Blob(_)
+            | Self::Pending(coordinator::offline::Error::Io(_)) => ErrorCode::Storage,
+            Self::Draining { .. }
+            | Self::OutOfContact
+            | Self::Pending(coordinator::offline::Error::Full)
+            | Self::Catalogue(coordinator::raft::Error::Rejected(_)) => ErrorCode::Refused,
             Self::Catalogue(_) => ErrorCode::CatalogueUnavailable,
             Self::ShuttingDown => ErrorCode::ShuttingDown,
         }
@@ -226,7 +244,8 @@ impl Error {
         let said: String = first.into_iter().chain(chars).collect();
         match (self, self.code()) {
             // The reason is sufficient, so no advice is appended.
-            (Self::Archived { .. }, _) | (_, ErrorCode::Refused) => format!("{said}."),
+            (Self::Archived { .. } | Self::Pending(coordinator::offline::Error::Syncing), _)
+            | (_, ErrorCode::Refused) => format!("{said}."),
             (_, code) => format!("{said}. {}", code.advice()),
         }
     }

@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::{Stream, TryStreamExt};
+use protocol::cluster::format_level::Since;
 use protocol::error_code::ErrorCode;
 use protocol::id::UploadId;
 use protocol::upload::{
@@ -184,6 +185,11 @@ impl Peer {
             finished: opened.finished,
             expires_at: opened.expires_at,
             copies: self.handle.expected_copies(&live),
+            storage: Since(
+                opened
+                    .finished
+                    .and_then(|_| self.handle.storage(live.video())),
+            ),
         }))
     }
 
@@ -219,6 +225,7 @@ impl Peer {
             found.map_or(Answer::Unknown, |(video, was_there)| Answer::Known {
                 video,
                 was_there,
+                storage: Since(self.handle.storage(video)),
             }),
         )
     }
@@ -237,11 +244,15 @@ impl Peer {
                 .await
                 .map_err(|error| Error::Gone(error.to_string()))?;
         };
+        let video = live.video();
+        self.handle.wait_for_copies(video).await;
+        let storage = Since(self.handle.storage(video));
         let mut uploads = self.uploads.lock().expect("no holder panics");
         uploads.remove(&finish.upload);
         Ok(Answer::Finished {
-            video: live.video(),
+            video,
             hash,
+            storage,
         })
     }
 

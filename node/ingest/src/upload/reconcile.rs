@@ -1,7 +1,8 @@
 //! Reconciles the spool with the catalogue.
 //!
 //! This cleans up after a crash, after a video is deleted during its upload, and after an upload
-//! expires.
+//! expires. Nothing is removed without a majority, and an upload with a pending item is never
+//! removed because the catalogue lacks it.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,8 +12,10 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::membership::{AddCopy, ClusterCommand};
 use catalog::upload::Upload;
+use catalog::upload::resume::IngestCommand;
 use node_base::runtime::{blocking, now};
 use node_core::blob;
+use protocol::cluster::format_level::Only;
 use protocol::id::{NodeId, UploadId};
 use protocol::time::Timestamp;
 use tokio_util::sync::CancellationToken;
@@ -90,29 +93,33 @@ impl Service {
     /// The catalogue is unavailable.
     pub async fn reconcile(&self) -> Result<(), Error> {
         let inner = self.handle.inner();
-        inner.catalogue.linearize().await?;
+        if !self.handle.catch_up().await? {
+            self.finish_offline().await;
+            return Ok(());
+        }
+        self.promote_items().await?;
+        let replica = self.handle.replica();
         // List the local uploads first, then read the catalogue. An upload that is opened in
         // between is only in the second list, and is looked up again before it is aborted.
         let here = self.handle.announced();
         let node = inner.catalogue.node();
-        let (theirs, kept): (BTreeSet<UploadId>, BTreeSet<UploadId>) =
-            inner.catalogue.read(|catalogue| {
-                let of = |wanted: fn(&Upload, NodeId) -> bool| {
-                    let uploads = catalogue.uploads();
-                    uploads
-                        .filter(|upload| wanted(upload, node))
-                        .map(|upload| upload.id)
-                        .collect()
-                };
-                (
-                    of(|upload, node| upload.node == node),
-                    of(|upload, node| {
-                        let is_mirror = upload.mirror.is_some_and(|mirror| mirror.node == node);
-                        is_mirror || upload.donor == Some(node)
-                    }),
-                )
-            });
-        let donors: Vec<(UploadId, NodeId)> = inner.catalogue.read(|catalogue| {
+        let (theirs, kept): (BTreeSet<UploadId>, BTreeSet<UploadId>) = replica.read(|catalogue| {
+            let of = |wanted: fn(&Upload, NodeId) -> bool| {
+                let uploads = catalogue.uploads();
+                uploads
+                    .filter(|upload| wanted(upload, node))
+                    .map(|upload| upload.id)
+                    .collect()
+            };
+            (
+                of(|upload, node| upload.node == node),
+                of(|upload, node| {
+                    let is_mirror = upload.mirror.is_some_and(|mirror| mirror.node == node);
+                    is_mirror || upload.donor == Some(node)
+                }),
+            )
+        });
+        let donors: Vec<(UploadId, NodeId)> = replica.read(|catalogue| {
             let uploads = catalogue.uploads().filter(|upload| upload.node == node);
             uploads
                 .filter_map(|upload| Some((upload.id, upload.donor?)))
@@ -130,19 +137,23 @@ impl Service {
             }
         }
         for live in &here {
-            if kept.contains(&live.upload()) {
+            let has_item = self.handle.has_item(live.video());
+            if kept.contains(&live.upload()) && !has_item {
                 // The node that holds the upload is responsible for it, and fetches the chunks
                 // stored here if it needs them.
                 continue;
             }
-            if let Err(error) = self.settle(live, theirs.contains(&live.upload())).await {
+            let is_registered = has_item || theirs.contains(&live.upload());
+            if let Err(error) = self.settle(live, is_registered).await {
                 warn!(upload = %live.upload(), %error, "cannot reconcile an upload");
             }
         }
         for upload in theirs {
             // Check again: an upload that was being opened during the first listing is registered
             // by now.
-            if self.handle.find(upload).is_err() {
+            let video = replica.read(|catalogue| Some(catalogue.upload(upload)?.video));
+            let has_item = video.is_some_and(|video| self.handle.has_item(video));
+            if self.handle.find(upload).is_err() && !has_item {
                 info!(%upload, "cancelled an upload whose data is missing");
                 match self
                     .handle
@@ -159,18 +170,51 @@ impl Service {
         Ok(())
     }
 
+    /// Finishes the uploads that have all their data, while there is no majority.
+    async fn finish_offline(&self) {
+        for live in self.handle.announced() {
+            let is_open = !matches!(live.meta().stage, Stage::Finished(_));
+            if is_open
+                && self.handle.is_held_locally(live.upload())
+                && let Err(error) = self.finish_received(&live).await
+            {
+                debug!(upload = %live.upload(), %error, "cannot finish an upload");
+            }
+        }
+    }
+
+    /// Makes the unfinished uploads that began offline ordinary ones.
+    async fn promote_items(&self) -> Result<(), Error> {
+        let items = self.handle.catalogue().pending().own_items();
+        let files = items.iter().filter_map(|item| item.as_file());
+        for file in files.filter(|file| file.blob.is_none()) {
+            match self.handle.find(file.upload) {
+                // An upload that is being finished promotes itself.
+                Ok(live) => {
+                    if let Ok(_once) = live.finishing.try_lock() {
+                        self.handle.promote(&live).await?;
+                    }
+                }
+                // A session is created before its item, so this one was removed or is damaged.
+                Err(_) => self.handle.remove_unfinished_item(file.video).await?,
+            }
+        }
+        Ok(())
+    }
+
     /// Whether `expires_at` has passed. A clock that jumps ahead must not expire uploads.
     fn has_expired(&self, expires_at: Timestamp) -> bool {
         expires_at <= now() && self.handle.inner().catalogue.is_clock_confirmed()
     }
 
-    async fn settle(&self, live: &Arc<ActiveUpload>, is_in_catalogue: bool) -> Result<(), Error> {
-        let stage = live.meta().stage;
+    /// `is_registered` says whether the catalogue or a pending item has the upload on this node.
+    async fn settle(&self, live: &Arc<ActiveUpload>, is_registered: bool) -> Result<(), Error> {
+        let meta = live.meta();
         let expires_at = live.session().expires_at(self.handle.options().expiry);
-        match stage {
+        match meta.stage {
             Stage::Adopting(_) => match self.handle.finish(live, None).await {
                 Ok(_) => Ok(()),
-                Err(_) if !is_in_catalogue => {
+                Err(_) if !is_registered => {
                     self.drop_upload(live, "its video no longer exists").await
                 }
                 Err(Error::Blob(blob::Error::NotFound(_))) => {
@@ -179,33 +223,45 @@ impl Service {
                 }
                 Err(error) => Err(error),
             },
+            Stage::Finished(_) if self.handle.has_item(meta.video) => Ok(()),
+            Stage::Finished(_) if *meta.is_terminated => self.terminate(live).await,
             Stage::Finished(_) if self.has_expired(expires_at) => self.handle.remove(live).await,
-            Stage::Receiving if !is_in_catalogue => {
+            Stage::Finished(_) => Ok(()),
+            Stage::Receiving if !is_registered => {
                 if let Err(error) = self.keep_copy(live).await {
                     info!(upload = %live.upload(), %error, "cannot keep the copy of an original");
                 }
                 self.drop_upload(live, "it was cancelled, completed or moved to another node")
                     .await
             }
-            Stage::Receiving if self.has_expired(expires_at) => {
+            Stage::Receiving if self.has_expired(expires_at) && !is_received(live) => {
                 info!(upload = %live.upload(), "upload expired");
                 self.handle.abort(live.upload()).await
             }
-            Stage::Receiving if matches!(live.meta().shape, Shape::Joined { .. }) => {
-                self.handle.join_in_background(live);
-                Ok(())
+            Stage::Receiving => self.finish_received(live).await,
+        }
+    }
+
+    /// Finishes an open upload if its client has nothing more to send.
+    async fn finish_received(&self, live: &Arc<ActiveUpload>) -> Result<(), Error> {
+        let meta = live.meta();
+        if meta.stage == Stage::Receiving && matches!(meta.shape, Shape::Joined { .. }) {
+            self.handle.join_in_background(live);
+        } else if meta.stage != Stage::Receiving || is_received(live) {
+            self.handle.finish(live, None).await?;
+        }
+        Ok(())
+    }
+
+    /// Records that the client has terminated a finished upload while there was no majority.
+    async fn terminate(&self, live: &Arc<ActiveUpload>) -> Result<(), Error> {
+        let upload = Only(live.upload());
+        let terminate = Command::Ingest(IngestCommand::Terminate { upload });
+        match self.handle.propose(Caller::Node, terminate).await {
+            Ok(()) | Err(Error::Catalogue(coordinator::raft::Error::Rejected(_))) => {
+                self.handle.remove(live).await
             }
-            // Finish a tus upload that has all its chunks. A tus client sends no further request
-            // after the last byte, so a crash or disconnect at that point would leave the upload
-            // unfinished. A QUIC client sends its own `Finish` request, with the expected hash.
-            Stage::Receiving
-                if live.meta().key.is_none()
-                    && live.session().missing() == 0
-                    && !live.gathering.borrow().is_running =>
-            {
-                self.handle.finish(live, None).await.map(drop)
-            }
-            Stage::Finished(_) | Stage::Receiving => Ok(()),
+            Err(error) => Err(error),
         }
     }
 
@@ -217,7 +273,7 @@ impl Service {
         let (Some(blob), node) = (root, inner.catalogue.node()) else {
             return Ok(());
         };
-        let is_original = inner.catalogue.read(|catalogue| {
+        let is_original = self.handle.replica().read(|catalogue| {
             let video = catalogue.video(video);
             video.is_some_and(|video| video.blob == Some(blob) && !video.copies.contains(&node))
         });
@@ -248,11 +304,26 @@ impl Service {
     }
 
     async fn drop_upload(&self, live: &Arc<ActiveUpload>, why: &str) -> Result<(), Error> {
-        // Keep an upload that was finished after the catalogue was read.
-        if matches!(live.meta().stage, Stage::Finished(_)) {
+        // Keep an upload that was finished, promoted or moved here after the catalogue was read.
+        // Check for an item first, because it is removed only after the replica has the upload.
+        let _once = live.finishing.lock().await;
+        let (meta, replica) = (live.meta(), self.handle.replica());
+        let is_here = |open: &Upload| open.node == replica.node();
+        if matches!(meta.stage, Stage::Finished(_))
+            || self.handle.has_item(meta.video)
+            || replica.read(|all| all.upload(meta.upload).is_some_and(is_here))
+        {
             return Ok(());
         }
         info!(upload = %live.upload(), why, "upload dropped");
         self.handle.remove(live).await
     }
+}
+
+/// Whether a tus upload has all its chunks. A tus client sends no further request after the last
+/// byte, so a crash or disconnect at that point would leave the upload unfinished. A QUIC client
+/// sends its own `Finish` request, with the expected hash.
+fn is_received(live: &ActiveUpload) -> bool {
+    let has_key = live.meta().key.is_some();
+    !has_key && live.session().missing() == 0 && !live.gathering.borrow().is_running
 }

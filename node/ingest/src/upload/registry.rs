@@ -16,6 +16,7 @@ use tracing::info;
 use super::active_upload::ActiveUpload;
 use super::buffers::Buffers;
 use super::cluster::Peers;
+use super::offline::NO_MAJORITY;
 use super::replicate::Replicator;
 use super::session::{Meta, Session, Stage};
 use super::spool::Spool;
@@ -43,6 +44,7 @@ pub struct Inner {
     pub(super) options: Options,
     pub(super) spool: Spool,
     pub(crate) blobs: blob::Store,
+    /// Reads the local view, which includes the uploads that are waiting to sync.
     pub(super) catalogue: coordinator::raft::Handle,
     /// `None` on a standalone node.
     pub(super) peers: Option<Peers>,
@@ -68,7 +70,7 @@ struct Uploads {
 #[derive(Debug)]
 struct Entry {
     live: Arc<ActiveUpload>,
-    /// Set once the catalogue has acknowledged the upload. Until then, the reconciler must not
+    /// Set once the catalogue or a pending item has the upload. Until then, the reconciler must not
     /// treat its absence from the catalogue as a deletion.
     is_announced: bool,
 }
@@ -92,6 +94,7 @@ impl Handle {
     ///
     /// # Errors
     /// The spool cannot be read.
+    #[expect(clippy::needless_pass_by_value, reason = "the registry keeps a handle")]
     pub fn open_with_peers(
         peers: Option<Peers>,
         options: Options,
@@ -105,7 +108,7 @@ impl Handle {
                 options,
                 spool,
                 blobs,
-                catalogue,
+                catalogue: catalogue.with_local_view(),
                 peers,
                 statuses: OnceLock::new(),
                 uploads: Mutex::default(),
@@ -192,15 +195,20 @@ impl Handle {
             }
             Err(error) => return Err(error),
         };
-        if !live.is_private() && !matches!(live.meta().stage, Stage::Finished(_)) {
-            match self
-                .propose(Caller::Node, Command::AbortUpload { upload })
-                .await
-            {
-                Ok(()) | Err(Error::Catalogue(coordinator::raft::Error::Rejected(_))) => {}
+        let _once = live.finishing.lock().await;
+        let item = self.item(live.video());
+        let is_complete = matches!(live.meta().stage, Stage::Finished(_))
+            || item.as_ref().is_some_and(|file| file.blob.is_some());
+        if !live.is_private() && !is_complete {
+            let abort = self.try_propose(Caller::Node, Command::AbortUpload { upload });
+            match abort.await {
+                Ok(None) if !self.is_held_locally(upload) => return Err(NO_MAJORITY),
+                // Without a majority, the reconciler later aborts the upload, whose data is missing.
+                Ok(_) | Err(Error::Catalogue(coordinator::raft::Error::Rejected(_))) => {}
                 Err(error) => return Err(error),
             }
         }
+        self.remove_unfinished_item(live.video()).await?;
         self.remove(&live).await
     }
 
@@ -220,7 +228,7 @@ impl Handle {
             // The upload may just have been opened on another node. Confirm with a linearizable
             // read, because a client that gets "not found" starts over.
             Err(Error::NotFound(_)) => {
-                self.inner.catalogue.linearize().await?;
+                self.catch_up().await?;
                 self.known_owner(upload)
             }
             known => known,
@@ -237,7 +245,7 @@ impl Handle {
         }
     }
 
-    /// The catalogue in which uploads are registered.
+    /// The local view of the catalogue in which uploads are registered.
     pub fn catalogue(&self) -> &coordinator::raft::Handle {
         &self.inner.catalogue
     }

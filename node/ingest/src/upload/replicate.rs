@@ -28,6 +28,7 @@ use transport::stream::{read_frame, write_frame};
 
 use super::Error;
 use super::active_upload::{ActiveUpload, ChunkListener};
+use super::offline::NO_MAJORITY;
 use super::registry::{Handle, Inner};
 
 /// Timeout for one chunk; waiting longer for a slow node costs more than the replica is worth.
@@ -122,7 +123,7 @@ impl Replicator {
             let open = catalogue.upload(live.upload());
             open.is_some_and(|open| open.node == me)
         });
-        if !is_mine {
+        if !is_mine || !handle.can_record_mirror(live) {
             return None;
         }
         state.failed.retain(|_, at| at.elapsed() < FAILURE_COOLDOWN);
@@ -148,7 +149,7 @@ impl Replicator {
     }
 
     /// Marks `second` as failed, so that another node is chosen for the next chunk.
-    async fn give_up(&self, inner: &Inner, live: &ActiveUpload, second: &SecondNode) {
+    async fn give_up(&self, inner: &Arc<Inner>, live: &ActiveUpload, second: &SecondNode) {
         let mut state = self.state.lock().await;
         if state.at.as_ref() != Some(second) {
             return;
@@ -223,8 +224,14 @@ impl Handle {
         let inner = self.inner();
         let is_possible = inner.options.copies > 1
             && inner.peers.is_some()
+            && self.can_record_mirror(live)
             && choose(self, live, &BTreeMap::new()).is_some();
         1 + u8::from(is_possible)
+    }
+
+    /// A second node stores chunks only if the catalogue names it, which needs a majority.
+    fn can_record_mirror(&self, live: &ActiveUpload) -> bool {
+        !self.catalogue().is_disconnected() && !self.has_item(live.video())
     }
 }
 
@@ -271,7 +278,7 @@ fn rendezvous_hash(upload: UploadId, node: NodeId) -> [u8; 32] {
 }
 
 async fn record_mirror(
-    inner: &Inner,
+    inner: &Arc<Inner>,
     live: &ActiveUpload,
     mirror: Option<(NodeId, bool)>,
 ) -> Result<(), Error> {
@@ -280,11 +287,9 @@ async fn record_mirror(
         node: inner.catalogue.node(),
         mirror: mirror.map(|(node, is_complete)| Mirror { node, is_complete }),
     });
-    inner
-        .catalogue
-        .propose(Caller::Node, Command::Ingest(command))
-        .await?;
-    Ok(())
+    let handle = Handle::of(inner);
+    let reply = handle.try_propose(Caller::Node, Command::Ingest(command));
+    reply.await?.map(drop).ok_or(NO_MAJORITY)
 }
 
 async fn push(

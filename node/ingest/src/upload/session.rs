@@ -12,8 +12,11 @@
 use std::collections::BTreeMap;
 
 use bincode::{Decode, Encode};
-use protocol::id::{BlobHash, UploadId, VideoId};
+use catalog::upload::OpenUpload;
+use protocol::cluster::format_level::Since;
+use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::time::{Span, Timestamp};
+use protocol::upload::card::Place;
 use protocol::upload::{ChunkHash, ChunkMap, FileKey, Layout};
 
 use super::shape::Shape;
@@ -22,6 +25,7 @@ use super::shape::Shape;
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Meta {
     pub upload: UploadId,
+    /// Changes if the complete upload repairs a video whose original was lost.
     pub video: VideoId,
     /// File key, by which a client without stored state resumes the upload; HTTP uploads have none.
     pub key: Option<FileKey>,
@@ -35,9 +39,24 @@ pub struct Meta {
     pub shape: Shape,
     /// API token whose quota the upload counts against.
     pub owner: Option<BlobHash>,
+    /// A path on a card that may already have this file, which only its hash can tell.
+    pub deferred_place: Since<3, Option<Place>>,
+    /// The client has terminated the finished upload, and the catalogue doesn't know that yet.
+    pub is_terminated: Since<3, bool>,
 }
 
 impl Meta {
+    /// Describes the upload for the catalogue, with its data on `node`.
+    pub fn to_open(&self, node: NodeId) -> OpenUpload {
+        OpenUpload {
+            upload: self.upload,
+            video: self.video,
+            filename: self.filename.clone(),
+            size_bytes: self.size_bytes,
+            node,
+        }
+    }
+
     /// How the file is divided into chunks; `None` if no file can have this size.
     pub fn layout(&self) -> Option<Layout> {
         self.shape.layout(self.size_bytes)
@@ -56,8 +75,8 @@ pub enum Stage {
     Receiving = 0,
     /// All bytes are verified, and the file is being moved into the blob store or already there.
     Adopting(BlobHash) = 1,
-    /// The catalogue has the video. Kept for a while to answer clients that repeat their last
-    /// request.
+    /// The catalogue or a pending item has the video. Kept for a while to answer clients that
+    /// repeat their last request.
     Finished(BlobHash) = 2,
 }
 

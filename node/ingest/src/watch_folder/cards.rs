@@ -5,7 +5,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use node_base::card_manifest::id_of_key;
-use node_base::card_manifest::{CardManifest, ManifestFile, is_recording};
+use node_base::card_manifest::{CardManifest, ManifestFile, file_count, is_recording};
 use node_base::listing::stable_files::FileStamp;
 use node_base::runtime::blocking;
 use protocol::id::{CardId, ProjectId};
@@ -14,7 +14,7 @@ use protocol::upload::card::check_path;
 
 use super::known::ImportedFiles;
 use super::{Service, folder};
-use crate::upload::card_identity::CardHistory;
+use crate::upload::card_identity::{CardHistory, stored_id};
 
 /// After a card's files are moved away, new files within this time count as part of the same copy.
 const CONTINUED_WITHIN: Span = Span::from_secs(3600);
@@ -23,6 +23,8 @@ const CONTINUED_WITHIN: Span = Span::from_secs(3600);
 #[derive(Debug)]
 pub(super) struct Identified {
     pub(super) card: CardId,
+    /// Number of files that the card must have.
+    pub(super) file_count: Option<u32>,
     files: BTreeMap<PathBuf, FileStamp>,
 }
 
@@ -84,8 +86,37 @@ impl Service {
         };
         let matcher = self.handle.matcher(project);
         let card = id_of_key(&matcher.identify(&manifest, &history).await.key);
-        let identified = Identified { card, files };
+        let identified = Identified {
+            card,
+            file_count: None,
+            files,
+        };
         self.cards.insert(folder.to_owned(), Some(identified));
+    }
+
+    /// Counts the files that the card in `folder` must have before it is safe to erase.
+    pub(super) fn count_files(
+        &mut self,
+        folder: &Path,
+        project: ProjectId,
+        all: &BTreeMap<PathBuf, FileStamp>,
+    ) {
+        let Some(Some(identified)) = self.cards.get_mut(folder) else {
+            return;
+        };
+        let here: Vec<_> = (all.range(folder.to_owned()..))
+            .map_while(|(path, _)| Some(path.strip_prefix(folder).ok()?.to_string_lossy()))
+            .collect();
+        let skipped = (self.skipped.iter())
+            .filter(|(path, reason)| path.starts_with(folder) && reason.may_hold_data())
+            .count();
+        identified.file_count = Some(self.handle.catalogue().read(|catalog| {
+            let card = stored_id(catalog, identified.card, project);
+            let stored = catalog.files_of_card(card).map(|(path, _)| path);
+            let empty = catalog.card(card).into_iter().flat_map(|card| &card.empty);
+            let here = here.iter().map(|path| &**path);
+            file_count(here.chain(stored).chain(empty.map(String::as_str)), skipped)
+        }));
     }
 }
 

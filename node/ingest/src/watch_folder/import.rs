@@ -13,6 +13,7 @@ use bytes::Bytes;
 use catalog::Command;
 use catalog::library::tags::SetLabels;
 use catalog::review::ReviewCommand;
+use catalog::upload::offline::ItemId;
 use futures::Stream;
 use node_base::card_manifest::is_recording;
 use node_base::checksum_files::{self, ChecksumEntry};
@@ -96,6 +97,7 @@ impl Service {
             let hash = hash(&file.whole, *look, before.is_some()).await?;
             if let Some(before) = before.filter(|before| before.content == Some(hash))
                 && is_filed(before)
+                && !before.video.is_some_and(|video| self.is_lost(video))
             {
                 // The content is the same and only the file's attributes have changed. Do not
                 // import it again, even if its video has been deleted since.
@@ -117,7 +119,9 @@ impl Service {
             let moved = known.moved_to(path, look, content, all);
             if let Some((from, before)) = moved
                 && is_filed(before)
-                && before.video.is_some_and(|video| self.exists(video))
+                && before
+                    .video
+                    .is_some_and(|video| self.exists(video) && !self.is_lost(video))
             {
                 return Ok(Taken {
                     content,
@@ -152,30 +156,56 @@ impl Service {
     }
 
     /// Imports a file and applies the folder's tags to its video if the file is new. The file
-    /// counts as imported only once both have succeeded.
+    /// counts as imported only once both have succeeded. Also returns whether the tags and the move
+    /// are deferred until the node has reconnected.
     pub(super) async fn import_and_tag(
         &self,
         known: &ImportedFiles,
         all: &BTreeMap<PathBuf, FileStamp>,
         file: &ReadyFile,
-    ) -> Result<Taken, Error> {
+    ) -> Result<(Taken, bool), Error> {
         let taken = self.take(known, all, file).await?;
-        let tags = &self.options.tags;
-        let is_new = taken.is_new || known.get(&file.path).is_none();
-        if let Some(video) = taken.video.filter(|_| is_new && !tags.is_empty()) {
-            let labels = ReviewCommand::Label(SetLabels {
-                videos: vec![video],
-                add_tags: tags.clone(),
-                remove_tags: Vec::new(),
-                add_bins: Vec::new(),
-                remove_bins: Vec::new(),
-            });
-            let catalogue = self.handle.catalogue();
-            catalogue
-                .propose(self.caller, Command::Review(labels))
-                .await?;
+        let before = known.get(&file.path);
+        let needs_tags = taken.is_new || before.is_none_or(|before| before.is_deferred);
+        let is_deferred = match taken.video {
+            Some(video) if self.is_waiting_to_sync(video) => true,
+            Some(video) if needs_tags => !self.tag(video).await?,
+            _ => false,
+        };
+        Ok((taken, is_deferred))
+    }
+
+    /// Applies the folder's tags. Returns false if that has to wait for a majority.
+    pub(super) async fn tag(&self, video: VideoId) -> Result<bool, Error> {
+        if self.options.tags.is_empty() {
+            return Ok(true);
         }
-        Ok(taken)
+        let labels = ReviewCommand::Label(SetLabels {
+            videos: vec![video],
+            add_tags: self.options.tags.clone(),
+            remove_tags: Vec::new(),
+            add_bins: Vec::new(),
+            remove_bins: Vec::new(),
+        });
+        let reply = self
+            .handle
+            .try_propose(self.caller, Command::Review(labels));
+        Ok(reply.await?.is_some())
+    }
+
+    /// Asks the pending items, because the local view can leave them out while they are syncing.
+    pub(super) fn is_waiting_to_sync(&self, video: VideoId) -> bool {
+        let pending = self.handle.catalogue().pending();
+        pending.get(ItemId::File(video)).is_some()
+    }
+
+    /// Whether no node has the video's original, so that importing its file again repairs it.
+    fn is_lost(&self, video: VideoId) -> bool {
+        let catalogue = self.handle.catalogue();
+        catalogue.read(|all| {
+            all.video(video)
+                .is_some_and(|video| all.lacks_original(video))
+        })
     }
 
     pub(super) fn exists(&self, video: VideoId) -> bool {
@@ -295,6 +325,9 @@ impl Service {
             Ok(_) => info!(%path, %video, "moved a partially copied video to the trash"),
             Err(error) => {
                 warn!(%path, %video, %error, "cannot delete a partially copied video");
+                self.report_problem(format!(
+                    "{path} was first imported before it had finished copying. The complete file has now been imported as a new video, but the incomplete video, {video}, could not be deleted: {error}."
+                ));
             }
         }
     }

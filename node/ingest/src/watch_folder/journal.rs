@@ -87,6 +87,7 @@ impl Journal {
                     card: None,
                     gone_since: None,
                     aside: None,
+                    is_deferred: false,
                 });
                 known.apply(Change { path, file });
             }
@@ -253,6 +254,7 @@ mod tests {
             card: None,
             gone_since: None,
             aside: None,
+            is_deferred: false,
         }
     }
 

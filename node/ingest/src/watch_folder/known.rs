@@ -38,6 +38,9 @@ pub struct File {
     /// Where the file was moved after its import.
     #[serde(default)]
     pub aside: Option<PathBuf>,
+    /// It was imported while the node was disconnected, and has yet to be tagged and moved away.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_deferred: bool,
 }
 
 /// A change to the entry for `path`; a `file` of `None` deletes the entry.
@@ -208,6 +211,7 @@ mod tests {
                     card: None,
                     gone_since: None,
                     aside: None,
+                    is_deferred: false,
                 }),
             });
         }

@@ -4,6 +4,7 @@
 //! ordinary upload, so data imported before a crash is not read again.
 
 mod cards;
+mod deferred;
 pub mod folder;
 mod import;
 pub mod journal;
@@ -28,7 +29,7 @@ use node_base::listing::skipped::Reason;
 use node_base::listing::stable_files::{self, FileStamp, StabilityTracker};
 use node_base::runtime::{blocking, now};
 use node_core::mount::Mount;
-use protocol::cluster::format_level::FormatLevel;
+use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::id::ProjectId;
 use protocol::name::is_same;
 use protocol::time::{Span, Timestamp};
@@ -230,6 +231,7 @@ impl Service {
             return;
         };
         self.follow(journal, &all, now).await;
+        self.finish_deferred(journal, &all, now).await;
         self.write_old(journal);
         let mut ready = self.steady.handle(now, self.options.stable, all.clone());
         let unsettled = node_base::checksum_files::unsettled(&all, &ready);
@@ -262,6 +264,7 @@ impl Service {
         for folder in folders.collect::<BTreeSet<_>>() {
             self.identify(folder, project, journal.known(), &all, now)
                 .await;
+            self.count_files(folder, project, &all);
         }
         let root = self.options.path.clone();
         let (mut lists, looks) = (std::mem::take(&mut self.lists), all.clone());
@@ -298,9 +301,9 @@ impl Service {
                 break;
             }
             match self.import_and_tag(journal.known(), &all, &file).await {
-                Ok(taken) => {
+                Ok((taken, is_deferred)) => {
                     touched.extend(stable_files::card(&file.path).map(Path::to_owned));
-                    self.taken(journal, file, taken, now).await;
+                    self.taken(journal, file, taken, is_deferred, now).await;
                 }
                 Err(error) => self.schedule_retry(file.path, file.look, &error, now),
             }
@@ -400,10 +403,12 @@ impl Service {
         let folder = stable_files::card(path)?;
         let inside = path.strip_prefix(folder).ok()?.to_str()?;
         card::check_path(inside).ok()?;
+        let identified = self.cards.get(folder)?.as_ref()?;
         Some(Place {
-            card: self.cards.get(folder)?.as_ref()?.card,
+            card: identified.card,
             name: folder.to_string_lossy().into_owned(),
             path: inside.to_owned(),
+            files: Since(identified.file_count),
         })
     }
 
@@ -439,6 +444,7 @@ impl Service {
         journal: &mut Journal,
         file: ReadyFile,
         taken: Taken,
+        is_deferred: bool,
         now: Timestamp,
     ) {
         let ReadyFile {
@@ -461,13 +467,14 @@ impl Service {
                 .retain(|problem| !problem.starts_with(&name));
         });
         let before = journal.known().get(&path).cloned();
-        let mut known = File {
+        let known = File {
             look,
             content: Some(taken.content),
             video: taken.video,
             card: taken.card,
             gone_since: None,
             aside: None,
+            is_deferred,
         };
         let moved = taken.from.map(|path| Change { path, file: None });
         let change = Change {
@@ -479,9 +486,20 @@ impl Service {
             self.replace_unfinished_copy(&path, &before, taken.content)
                 .await;
         }
-        if !self.options.put_away {
-            return;
+        if self.options.put_away && !is_deferred {
+            self.put_away(journal, path, whole, known, now).await;
         }
+    }
+
+    /// Moves an imported file from `whole`, its full path, to the folder for imported files.
+    async fn put_away(
+        &self,
+        journal: &mut Journal,
+        path: PathBuf,
+        whole: PathBuf,
+        mut known: File,
+        now: Timestamp,
+    ) {
         match blocking(move || folder::put_away(&whole)).await {
             Ok(aside) => {
                 known.gone_since = Some(now);
@@ -490,7 +508,8 @@ impl Service {
                 self.record(journal, vec![Change { path, file }]);
             }
             Err(error) => self.report_problem(format!(
-                "{name} was imported, but could not be moved to the folder {:?}: {error}.",
+                "{} was imported, but could not be moved to the folder {:?}: {error}.",
+                path.display(),
                 listing::TAKEN
             )),
         }

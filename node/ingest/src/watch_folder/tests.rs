@@ -561,3 +561,46 @@ async fn a_card_with_more_recordings_or_a_completed_copy_is_the_same_card() {
         check_cards(put_away, &[&first, &completed], &["1.mov=9 INDEX=1"]).await;
     }
 }
+
+#[tokio::test]
+async fn a_file_that_is_imported_offline_is_tagged_and_moved_only_after_its_sync() {
+    let world = World::new();
+    let options = |options: &mut Options| {
+        options.put_away = true;
+        options.tags = vec!["dailies".to_owned()];
+    };
+    let at = |secs: i64| Timestamp::from_millis(secs * 1000);
+    let mut node = world.start(options);
+    world.catalogue.simulate_outage(true);
+    world.write("a.mov", "content");
+    for secs in [0, 20] {
+        node.service.step(&mut node.journal, at(secs)).await;
+    }
+    assert_eq!(node.status.borrow().problems, Vec::<String>::new());
+    assert!(world.path("a.mov").exists());
+
+    let mut node = world.start(options);
+    world.catalogue.simulate_outage(false);
+    node.service.step(&mut node.journal, at(40)).await;
+    assert!(world.path("a.mov").exists(), "it is still waiting to sync");
+    let items = world.catalogue.pending().own_items();
+    assert_eq!(items.len(), 1);
+    for command in items[0].commands(NodeId(1), true, false) {
+        world
+            .catalogue
+            .propose(Caller::Node, command)
+            .await
+            .unwrap();
+    }
+    world
+        .catalogue
+        .pending()
+        .remove(items[0].id())
+        .await
+        .unwrap();
+    node.service.step(&mut node.journal, at(60)).await;
+    assert!(!world.path("a.mov").exists() && world.path("taken/a.mov").exists());
+    let tags: Vec<usize> =
+        (world.catalogue).read(|all| all.videos().map(|video| video.labels.tags.len()).collect());
+    assert_eq!(tags, [1]);
+}

@@ -118,10 +118,11 @@ async fn join(
 ) -> Result<Response, Error> {
     let live = handle.begin_joined(caller, begin, parts).await?;
     handle.join(&live).await?;
+    handle.wait_for_copies(live.video()).await;
     let mut response = StatusCode::CREATED.into_response();
     let answer = response.headers_mut();
     locate(path, live.upload(), answer)?;
-    head_and_patch::video(&live, answer);
+    head_and_patch::video(handle, live.video(), answer);
     Ok(response)
 }
 

@@ -119,6 +119,9 @@ pub(super) async fn one(
         Method::HEAD => head_and_patch::head(&handle, base(path.as_str()), upload).await,
         Method::PATCH => head_and_patch::patch(&handle, upload, request).await,
         Method::DELETE => {
+            if handle.terminate_offline(upload).await? {
+                return Ok(StatusCode::NO_CONTENT.into_response());
+            }
             let is_finished = terminated::terminate_finished(handle.catalogue(), upload)
                 .await
                 .map_err(upload::Error::from)?;
@@ -155,7 +158,9 @@ async fn visible_upload(
     let upload: UploadId = upload.parse().map_err(|_| Error::NoUpload(upload))?;
     // An upload that belongs to a token is hidden from all other clients.
     let is_theirs = handle.owner_of(upload).await? == owner;
-    if !is_theirs || terminated::is_terminated(handle.catalogue(), upload) {
+    let is_terminated = (handle.find(upload)).is_ok_and(|live| *live.meta().is_terminated)
+        || terminated::is_terminated(handle.catalogue(), upload);
+    if !is_theirs || is_terminated {
         return Err(Error::NoUpload(upload.to_string()));
     }
     Ok(upload)

@@ -17,10 +17,10 @@ use node_ingest::upload::session::Stage;
 use node_ingest::upload::shape::Shape;
 use node_ingest::upload::writer::{self, Append, Check};
 use node_ingest::upload::{self, Handle, Opened};
-use protocol::id::UploadId;
+use protocol::id::{UploadId, VideoId};
 
 use super::headers::{
-    self, COPIES, Checksum, TICKET, UPLOAD_CONCAT, UPLOAD_DEFER_LENGTH, UPLOAD_EXPIRES,
+    self, COPIES, Checksum, STORAGE, TICKET, UPLOAD_CONCAT, UPLOAD_DEFER_LENGTH, UPLOAD_EXPIRES,
     UPLOAD_LENGTH, UPLOAD_METADATA, UPLOAD_OFFSET, VIDEO_ID,
 };
 use super::problem::Error;
@@ -64,7 +64,7 @@ pub(super) async fn head(handle: &Handle, base: &str, upload: UploadId) -> Resul
     if meta.shape.is_part() {
         answer.insert(UPLOAD_CONCAT, HeaderValue::from_static("partial"));
     } else if opened.finished.is_some() {
-        video(&opened.live, answer);
+        video(handle, opened.live.video(), answer);
     }
     add_metadata_header(meta.metadata, answer);
     add_upload_headers(handle, &opened, answer);
@@ -89,9 +89,7 @@ fn head_of_completed(handle: &Handle, upload: UploadId) -> Option<Response> {
     let answer = response.headers_mut();
     answer.insert(UPLOAD_OFFSET, HeaderValue::from(size_bytes));
     answer.insert(UPLOAD_LENGTH, HeaderValue::from(size_bytes));
-    if let Ok(id) = HeaderValue::try_from(id.to_string()) {
-        answer.insert(VIDEO_ID, id);
-    }
+    video(handle, id, answer);
     Some(response)
 }
 
@@ -117,7 +115,7 @@ fn head_of_joined(
     answer.insert(UPLOAD_LENGTH, HeaderValue::from(meta.size_bytes));
     if matches!(meta.stage, Stage::Finished(_)) {
         answer.insert(UPLOAD_OFFSET, HeaderValue::from(meta.size_bytes));
-        video(live, answer);
+        video(handle, live.video(), answer);
     } else {
         // The request that started the concatenation may have been cancelled.
         handle.join_in_background(live);
@@ -233,7 +231,7 @@ pub(super) async fn receive(
         }
         answer.insert(UPLOAD_OFFSET, HeaderValue::from(expected));
         if !live.is_private() {
-            video(live, answer);
+            video(handle, live.video(), answer);
         }
         return Ok(());
     };
@@ -260,7 +258,8 @@ pub(super) async fn receive(
         .map_err(Error::Upload)?;
     if live.session().missing() == 0 {
         handle.finish(live, None).await?;
-        video(live, answer);
+        handle.wait_for_copies(live.video()).await;
+        video(handle, live.video(), answer);
     }
     answer.insert(UPLOAD_OFFSET, HeaderValue::from(reached));
     Ok(())
@@ -347,9 +346,14 @@ impl Check for ChecksumVerifier {
     }
 }
 
-pub(super) fn video(live: &ActiveUpload, answer: &mut HeaderMap) {
-    let id = HeaderValue::try_from(live.video().to_string());
+/// Adds the headers of a complete upload: its video, and where that is stored.
+pub(super) fn video(handle: &Handle, video: VideoId, answer: &mut HeaderMap) {
+    let id = HeaderValue::try_from(video.to_string());
     answer.insert(VIDEO_ID, id.expect("an id is plain text"));
+    if let Some(storage) = handle.storage(video) {
+        let storage = HeaderValue::try_from(storage.header());
+        answer.insert(STORAGE, storage.expect("the header is plain text"));
+    }
 }
 
 /// Adds the headers with the expiry, the number of copies and the upload ticket.

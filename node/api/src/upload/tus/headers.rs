@@ -13,6 +13,7 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use media::checksum::Algorithm;
 use node_ingest::upload::shape::PARTS_MAX;
+use protocol::cluster::format_level::Since;
 use protocol::id::UploadId;
 use protocol::time::Timestamp;
 use protocol::upload::card::Place;
@@ -55,6 +56,9 @@ pub const METHOD_OVERRIDE: HeaderName = HeaderName::from_static("x-http-method-o
 /// Id of the video created from a complete upload.
 pub const VIDEO_ID: HeaderName = HeaderName::from_static("reelmesh-video-id");
 
+/// What is guaranteed for a complete upload; see [`protocol::upload::Storage::header`].
+pub const STORAGE: HeaderName = HeaderName::from_static("reelmesh-storage");
+
 /// Number of nodes that have a copy of each chunk before it is acknowledged.
 pub const COPIES: HeaderName = HeaderName::from_static("reelmesh-copies");
 
@@ -67,7 +71,7 @@ pub const ALLOWED: &str = "Authorization, Content-Type, Reelmesh-Upload-Ticket, 
     X-HTTP-Method-Override, X-Request-ID, X-Requested-With";
 
 /// Response headers that cross-origin scripts can read.
-pub const EXPOSED: &str = "Location, Reelmesh-Copies, Reelmesh-Upload-Ticket, Reelmesh-Video-Id, Tus-Checksum-Algorithm, Tus-Extension, \
+pub const EXPOSED: &str = "Location, Reelmesh-Copies, Reelmesh-Storage, Reelmesh-Upload-Ticket, Reelmesh-Video-Id, Tus-Checksum-Algorithm, Tus-Extension, \
     Tus-Max-Size, Tus-Resumable, Tus-Version, Upload-Concat, Upload-Defer-Length, Upload-Expires, \
     Upload-Length, Upload-Metadata, Upload-Offset";
 
@@ -361,6 +365,7 @@ impl Metadata {
             card: node_base::card_manifest::id_of_key(key),
             name: value("cardName").unwrap_or(key).clone(),
             path: value("cardPath")?.clone(),
+            files: Since(value("cardFiles").and_then(|files| files.parse().ok())),
         })
     }
 }

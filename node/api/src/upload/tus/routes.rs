@@ -67,7 +67,7 @@ async fn create(State(handle): State<Handle>, request: Request) -> Response {
     params(("upload" = UploadId, Path), ("Tus-Resumable" = String, Header, description = "`1.0.0`")),
     security(("token" = []), ("cookie" = []), ("upload_ticket" = [])),
     responses(
-        (status = 200, headers(("Upload-Offset" = u64), ("Upload-Length" = u64), ("Reelmesh-Video-Id" = String, description = "The video, once the upload is complete"))),
+        (status = 200, headers(("Upload-Offset" = u64), ("Upload-Length" = u64), ("Reelmesh-Video-Id" = String, description = "The video, once the upload is complete"), ("Reelmesh-Storage" = String, description = "Its copies, once the upload is complete, as in `copies=1, required-copies=2, safe=?0, waiting-to-sync=?0`"))),
         (status = 412, body = Problem), (status = 423, body = Problem)))]
 async fn offset(State(handle): State<Handle>, request: Request) -> Response {
     Handler::call(one, request, handle).await
@@ -94,7 +94,7 @@ async fn received(State(handle): State<Handle>, request: Request) -> Response {
     request_body(content = String, content_type = "application/offset+octet-stream"),
     security(("token" = []), ("cookie" = []), ("upload_ticket" = [])),
     responses(
-        (status = 204, headers(("Upload-Offset" = u64), ("Reelmesh-Video-Id" = String, description = "The video, once the upload is complete"))),
+        (status = 204, headers(("Upload-Offset" = u64), ("Reelmesh-Video-Id" = String, description = "The video, once the upload is complete"), ("Reelmesh-Storage" = String, description = "Its copies, once the upload is complete, as in `copies=1, required-copies=2, safe=?0, waiting-to-sync=?0`"))),
         (status = 412, body = Problem), (status = 423, body = Problem), (status = 507, body = Problem),
         (status = "4XX", body = Problem, description = "Status 460 means that the checksum does not match")))]
 async fn append(State(handle): State<Handle>, request: Request) -> Response {

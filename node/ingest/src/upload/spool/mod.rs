@@ -171,7 +171,11 @@ fn fill(dir: &Path, meta: &Meta) -> Result<(), Error> {
 fn write_meta(dir: &Path, meta: &Meta) -> Result<(), Error> {
     let path = dir.join("session");
     let beside = dir.join("session.new");
-    let bytes = codec::encode(meta).map_err(|source| Error::Meta {
+    let bytes = match codec::encode(meta) {
+        Err(codec::Error::NeedsLevel { needed }) => codec::encode_at(needed, meta),
+        encoded => encoded,
+    };
+    let bytes = bytes.map_err(|source| Error::Meta {
         path: path.clone(),
         source,
     })?;

@@ -3,6 +3,7 @@
 use std::sync::{LazyLock, Mutex};
 
 use proptest::prelude::*;
+use protocol::cluster::format_level::Since;
 use protocol::id::VideoId;
 use protocol::time::Timestamp;
 use protocol::upload::{CHUNK_SIZE, ChunkHash, Layout};
@@ -21,6 +22,8 @@ fn meta(size_bytes: u64) -> Meta {
         stage: Stage::Receiving,
         shape: Shape::Whole,
         owner: None,
+        deferred_place: Since(None),
+        is_terminated: Since(false),
     }
 }
 

@@ -2,6 +2,7 @@
 
 use node_base::card_manifest::id_of_key;
 use node_base::card_manifest::{CardManifest, ManifestFile};
+use protocol::cluster::format_level::Since;
 use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::upload::card::Place;
 
@@ -13,6 +14,7 @@ fn place(path: &str) -> Place {
         card: CardId::of_key("A001"),
         name: "A001".to_owned(),
         path: path.to_owned(),
+        files: Since(None),
     }
 }
 

@@ -28,6 +28,7 @@ use super::{Begin, Handle, Options, Service, quic, writer};
 
 mod cards;
 mod drain;
+mod offline;
 mod roam;
 mod users;
 

@@ -1,0 +1,265 @@
+//! Tests of uploads to a node without a majority, and of repairs of lost originals.
+
+use catalog::Command;
+use catalog::cluster::membership::ClusterCommand;
+use catalog::placement::MarkDamaged;
+use protocol::cluster::format_level::{Only, Since};
+use protocol::id::{CardId, UploadId, VideoId};
+use protocol::upload::card::Place;
+
+use super::*;
+
+fn place(path: &str) -> Place {
+    Place {
+        card: CardId::of_key("A001"),
+        name: "A001".to_owned(),
+        path: path.to_owned(),
+        files: Since(Some(3)),
+    }
+}
+
+impl World {
+    /// Imports the complete items, as the sync service does.
+    async fn sync(&self) {
+        let pending = self.catalogue.pending();
+        for item in pending.own_items().iter().filter(|item| item.is_complete()) {
+            for command in item.commands(NodeId(1), true, false) {
+                self.catalogue.propose(Caller::Node, command).await.unwrap();
+            }
+            pending.remove(item.id()).await.unwrap();
+        }
+    }
+
+    /// The videos in the replica, with their hashes.
+    fn videos(&self) -> Vec<(VideoId, Option<BlobHash>)> {
+        (self.catalogue).read(|all| all.videos().map(|video| (video.id, video.blob)).collect())
+    }
+
+    fn pending_count(&self) -> usize {
+        self.catalogue.pending().own_items().len()
+    }
+
+    /// Opens an upload of two chunks as a tus client does, and sends the first.
+    async fn half(&self, node: &Node) -> (UploadId, bytes::Bytes, BlobHash) {
+        let (path, hash) = self.file("reel.mov", 2 * CHUNK);
+        let bytes = bytes::Bytes::from(std::fs::read(path).unwrap());
+        let opened = node
+            .handle
+            .begin(Caller::Node, begin("reel.mov", 2 * CHUNK));
+        let opened = opened.await.unwrap();
+        put_chunks(&opened.live, &opened.ticket.unwrap(), &bytes, [0]).await;
+        (opened.live.upload(), bytes, hash)
+    }
+}
+
+impl Node {
+    async fn reconcile(&self) {
+        Service::new(self.handle.clone()).reconcile().await.unwrap();
+    }
+
+    /// Sends the second chunk of [`World::half`], and finishes the upload.
+    async fn rest(&self, upload: UploadId, bytes: &bytes::Bytes) -> VideoId {
+        let opened = self.handle.take_over(upload).await.unwrap();
+        assert_eq!(opened.live.session().offset(), CHUNK);
+        put_chunks(&opened.live, &opened.ticket.unwrap(), bytes, [1]).await;
+        self.handle.finish(&opened.live, None).await.unwrap();
+        opened.live.video()
+    }
+
+    async fn upload_to_card(&self, path: &std::path::Path, at: &str) -> Finished {
+        let source = Arc::new(
+            Source::open_of_card(path, Some(place(at)))
+                .unwrap()
+                .unwrap(),
+        );
+        let (connection, begin) = (self.connect().await, upload_client::Begin::default());
+        let sent = upload_client::upload(&connection, &source, begin, |_| {});
+        sent.await.unwrap()
+    }
+}
+
+#[tokio::test]
+async fn an_offline_upload_enters_the_catalogue_once_under_its_id() {
+    let world = World::new();
+    world.catalogue.simulate_outage(true);
+    let node = world.start();
+    let (path, hash) = world.file("reel.mov", 100);
+    let finished = node.upload(&path).await.unwrap();
+    let storage = finished.storage.unwrap();
+    assert!(storage.waiting_to_sync && storage.disconnected);
+    assert_eq!(world.videos(), []);
+    node.kill().await;
+
+    let node = world.start();
+    let again = node.upload(&path).await.unwrap();
+    assert!(again.was_there && again.video == finished.video);
+    world.catalogue.simulate_outage(false);
+    node.reconcile().await;
+    assert_eq!(world.pending_count(), 1, "only the import removes the item");
+    world.sync().await;
+    node.reconcile().await;
+    assert_eq!(world.videos(), [(finished.video, Some(hash))]);
+    let synced = node.upload(&path).await.unwrap();
+    assert!(synced.was_there && !synced.storage.unwrap().waiting_to_sync);
+    node.stop().await;
+}
+
+/// Each bit of `outages` cuts the link for one step, and each bit of `restarts` restarts the node
+/// before it.
+#[tokio::test]
+async fn no_order_of_outages_and_restarts_loses_or_duplicates_an_upload() {
+    for (outages, restarts) in (0..16).map(|outages| (outages, outages * 7 % 16)) {
+        let world = World::new();
+        let mut node = world.start();
+        let (mut sent, mut video) = (None, None);
+        for step in 0..4 {
+            world.catalogue.simulate_outage((outages >> step) & 1 == 1);
+            if (restarts >> step) & 1 == 1 {
+                node.kill().await;
+                node = world.start();
+            }
+            match (step, &sent) {
+                (0, _) => sent = Some(world.half(&node).await),
+                (2, Some((upload, bytes, _))) => video = Some(node.rest(*upload, bytes).await),
+                _ => node.reconcile().await,
+            }
+        }
+        world.catalogue.simulate_outage(false);
+        node.reconcile().await;
+        world.sync().await;
+        node.reconcile().await;
+        let hash = sent.unwrap().2;
+        assert_eq!(
+            world.videos(),
+            [(video.unwrap(), Some(hash))],
+            "{outages:04b}"
+        );
+        assert!(node.blobs.verify(&hash).unwrap() && world.pending_count() == 0);
+        node.stop().await;
+    }
+}
+
+#[tokio::test]
+async fn an_upload_that_is_cancelled_offline_leaves_nothing() {
+    for is_opened_offline in [false, true] {
+        let world = World::new();
+        let node = world.start();
+        world.catalogue.simulate_outage(is_opened_offline);
+        let (upload, ..) = world.half(&node).await;
+        world.catalogue.simulate_outage(true);
+        node.handle.abort(upload).await.unwrap();
+        assert!(node.handle.find(upload).is_err() && world.pending_count() == 0);
+        world.catalogue.simulate_outage(false);
+        node.reconcile().await;
+        assert_eq!(world.videos(), []);
+        node.stop().await;
+    }
+}
+
+#[tokio::test]
+async fn terminating_a_finished_upload_offline_keeps_its_video() {
+    let world = World::new();
+    let node = world.start();
+    world.catalogue.simulate_outage(true);
+    let (upload, bytes, _) = world.half(&node).await;
+    let video = node.rest(upload, &bytes).await;
+    assert!(node.handle.terminate_offline(upload).await.unwrap());
+    node.kill().await;
+    let node = world.start();
+    world.catalogue.simulate_outage(false);
+    world.sync().await;
+    node.reconcile().await;
+    assert!(
+        world
+            .catalogue
+            .read(|all| *all.video(video).unwrap().is_upload_terminated)
+    );
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn an_upload_on_an_unreachable_node_starts_again_here_under_the_same_id() {
+    let world = World::new();
+    let node = world.start();
+    let (path, hash) = world.file("reel.mov", 100);
+    let at = protocol::time::Timestamp::default();
+    let open = catalog::upload::OpenUpload {
+        upload: UploadId::derived(at, 1, 0),
+        video: VideoId::derived(at, 2, 0),
+        filename: "reel.mov".to_owned(),
+        size_bytes: 100,
+        node: NodeId(2),
+    };
+    let (video, key) = (open.video, Source::open(&path).unwrap().unwrap().key());
+    let open = open.into_command(Some(key), None);
+    world.catalogue.propose(Caller::Node, open).await.unwrap();
+    world.catalogue.simulate_outage(true);
+    assert_eq!(node.upload(&path).await.unwrap().video, video);
+    world.catalogue.simulate_outage(false);
+    world.sync().await;
+    assert_eq!(world.videos(), [(video, Some(hash))]);
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn a_card_is_uploaded_offline_with_its_sidecars_and_empty_files() {
+    let world = World::new();
+    let node = world.start();
+    world.catalogue.simulate_outage(true);
+    node.upload_to_card(&world.file("C1.MP4", 100).0, "C1.MP4")
+        .await;
+    let (sidecar, _) = world.file("C1.XML", 9);
+    node.upload_to_card(&sidecar, "C1.XML").await;
+    let connection = node.connect().await;
+    let empty = upload_client::file_empty(&connection, place("EMPTY.TXT"), None, None);
+    empty.await.unwrap();
+    let copy = Source::open_of_card(&sidecar, Some(place("BACKUP/C1.XML"))).unwrap();
+    let known = upload_client::known(&connection, &Arc::new(copy.unwrap()), |_| ()).await;
+    assert!(!known.unwrap().unwrap().was_sent);
+    let check = |all: &catalog::Catalog| {
+        let card = all.cards().next().unwrap();
+        let files = all.files_of_card(card.id);
+        let files: Vec<_> = files.map(|(path, file)| (path, file.is_kept)).collect();
+        assert_eq!(
+            files,
+            [("BACKUP/C1.XML", true), ("C1.MP4", false), ("C1.XML", true)]
+        );
+        assert_eq!((card.empty.len(), *card.files), (1, Some(4)));
+    };
+    node.handle.catalogue().read(check);
+    world.catalogue.simulate_outage(false);
+    world.sync().await;
+    world.catalogue.read(check);
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn uploading_a_lost_original_again_repairs_its_video_on_the_same_card() {
+    let world = World::new();
+    let node = world.start();
+    let (path, blob) = world.file("C1.MP4", 100);
+    let video = node.upload_to_card(&path, "C1.MP4").await.video;
+    let (holder, blobs) = (NodeId(1), vec![blob]);
+    let damaged = ClusterCommand::MarkDamaged(Only(MarkDamaged {
+        node: holder,
+        blobs,
+    }));
+    world
+        .catalogue
+        .propose(Caller::Node, Command::Cluster(damaged))
+        .await
+        .unwrap();
+    node.blobs.remove(&blob).unwrap();
+    assert!(
+        world
+            .catalogue
+            .read(|all| all.lacks_original(all.video(video).unwrap()))
+    );
+
+    let repaired = node.upload_to_card(&path, "C1.MP4").await;
+    assert!(repaired.was_sent && repaired.video == video);
+    assert_eq!(world.videos(), [(video, Some(blob))]);
+    assert_eq!(world.catalogue.read(|all| all.cards().count()), 1);
+    assert_eq!(node.upload_to_card(&path, "C1.MP4").await.video, video);
+    node.stop().await;
+}

@@ -1,0 +1,78 @@
+//! Finishes the imports that a watched folder began while the node was disconnected.
+//!
+//! Such a file stays in place until the catalogue has its video. A file that was moved away tells
+//! users that the import is done, but a video that is waiting to sync may still be held.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use node_base::listing::stable_files::FileStamp;
+use protocol::id::VideoId;
+use protocol::time::Timestamp;
+
+use super::Service;
+use super::journal::Journal;
+use super::known::{Change, File};
+
+impl Service {
+    /// Tags the videos that have been synced since their import, and moves their files away.
+    pub(super) async fn finish_deferred(
+        &self,
+        journal: &mut Journal,
+        all: &BTreeMap<PathBuf, FileStamp>,
+        now: Timestamp,
+    ) {
+        let deferred: Vec<(PathBuf, File)> = (journal.known().files())
+            .filter(|(_, file)| file.is_deferred)
+            .map(|(path, file)| (path.clone(), file.clone()))
+            .collect();
+        // A replica that is still catching up after a restart may lack a video that was synced.
+        if deferred.is_empty() || !matches!(self.handle.catch_up().await, Ok(true)) {
+            return;
+        }
+        for (path, mut file) in deferred {
+            let Some(video) = file.video.filter(|video| !self.is_waiting_to_sync(*video)) else {
+                continue;
+            };
+            let video = self.repaired_by(video, &file).unwrap_or(video);
+            file.video = Some(video);
+            let (name, exists) = (path.display(), self.exists(video));
+            if exists {
+                match self.tag(video).await {
+                    Ok(true) => {}
+                    Ok(false) => return,
+                    Err(error) => self.report_problem(format!(
+                        "{name} was imported, but could not be tagged: {}",
+                        error.sentence()
+                    )),
+                }
+            } else {
+                self.report_problem(format!(
+                    "{name} was imported while this node was disconnected, but its video, {video}, is not in the library. It may be held in the trash for a manager. The file stays in the watched folder."
+                ));
+            }
+            file.is_deferred = false;
+            let change = Change {
+                path: path.clone(),
+                file: Some(file.clone()),
+            };
+            self.record(journal, vec![change]);
+            if exists && self.options.put_away && all.get(&path) == Some(&file.look) {
+                let whole = self.options.path.join(&path);
+                self.put_away(journal, path, whole, file, now).await;
+            }
+        }
+    }
+
+    /// The video that took the place of `video`, because the import repaired its lost original.
+    fn repaired_by(&self, video: VideoId, file: &File) -> Option<VideoId> {
+        let content = file.content.filter(|_| !self.exists(video))?;
+        self.handle.catalogue().read(|all| {
+            let mut videos = all.videos_of_blob(&content);
+            let found = videos.find(|found| *found.project == self.caller.project());
+            found
+                .map(|found| found.id)
+                .filter(|_| all.trashed(video).is_none())
+        })
+    }
+}
