@@ -160,7 +160,7 @@ async fn forget(shared: &Shared, client: &Client, card: &CardContents) -> Result
     Ok(())
 }
 
-fn files(card: &CardContents) -> impl Iterator<Item = &CardFile> {
+pub(super) fn files(card: &CardContents) -> impl Iterator<Item = &CardFile> {
     let recordings = card.recordings.iter();
     let files = recordings.flat_map(|one| one.parts.iter().chain(&one.sidecars));
     files.chain(&card.others)
@@ -215,8 +215,27 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
             card.name.clone(),
         ]
     };
-    let rows: Vec<_> = cards.iter().map(row).collect();
-    table::print_released(["ID", "VIDEOS", "OTHER FILES", "SIZE", "NAME"], &rows);
+    // Scripts rely on the released columns, and older nodes don't report whether a card is safe.
+    if !table::is_terminal() || cards.iter().any(|card| card.safety_detail.is_empty()) {
+        let rows: Vec<_> = cards.iter().map(row).collect();
+        table::print_released(["ID", "VIDEOS", "OTHER FILES", "SIZE", "NAME"], &rows);
+        return Ok(());
+    }
+    let with_safety = |card: &Card| {
+        let [id, videos, others, size, name] = row(card);
+        let safe = if card.safe_to_erase { "yes" } else { "no" };
+        [id, videos, others, size, safe.to_owned(), name]
+    };
+    let rows: Vec<_> = cards.iter().map(with_safety).collect();
+    let head = [
+        "ID",
+        "VIDEOS",
+        "OTHER FILES",
+        "SIZE",
+        "SAFE TO ERASE",
+        "NAME",
+    ];
+    table::print_released(head, &rows);
     Ok(())
 }
 
@@ -251,7 +270,19 @@ fn show(shared: &Shared, card: &CardContents) {
         table::count(card.card.other_files, "other file"),
         table::bytes(card.card.size_bytes)
     );
+    if table::is_terminal() && !card.card.safety_detail.is_empty() {
+        println!("{}", erase_advice(&card.card));
+    }
     table::print_released(["ID", "SIZE", "PATH"], &rows);
+}
+
+/// Says whether a card is safe to erase, and why.
+pub(super) fn erase_advice(card: &Card) -> String {
+    let not = if card.safe_to_erase { "" } else { "not " };
+    format!(
+        "{} is {not}safe to erase. {}",
+        card.name, card.safety_detail
+    )
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]

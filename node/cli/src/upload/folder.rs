@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use node_base::card_manifest::{CardManifest, ManifestFile};
+use node_base::card_manifest::{CardManifest, ManifestFile, file_count};
 use node_base::checksum_files::{ChecksumEntry, ChecksumFiles};
 use node_base::listing::skipped::Reason;
 use node_base::listing::{self, Listing};
 use node_base::platform::slash_path;
+use protocol::cluster::format_level::Since;
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::upload::card::{self, Clips, Place, check_path};
 
@@ -42,6 +43,27 @@ pub(super) struct Folder {
     pub(super) manifest: CardManifest,
     /// Files and folders that are not uploaded.
     pub(super) skipped: BTreeMap<PathBuf, Reason>,
+}
+
+impl Folder {
+    /// The locations of its files, including the empty ones.
+    pub(super) fn places(&mut self) -> impl Iterator<Item = &mut Place> {
+        let items = self.items.iter_mut();
+        (items.filter_map(|item| item.place.as_mut())).chain(&mut self.empty)
+    }
+
+    /// Sets and returns the number of files that its card must have, if the card already has files
+    /// at the paths `stored`.
+    pub(super) fn count_files(&mut self, stored: &[&str]) -> u32 {
+        let skipped = self.skipped.values();
+        let skipped = skipped.filter(|reason| reason.may_hold_data()).count();
+        let paths = self.places().map(|place| place.path.as_str());
+        let files = file_count(paths.chain(stored.iter().copied()), skipped);
+        for place in self.places() {
+            place.files = Since(Some(files));
+        }
+        files
+    }
 }
 
 /// Lists the files of a folder. Blocks on the disk.
@@ -105,6 +127,7 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
             card,
             name: name.clone(),
             path: text.to_string(),
+            files: Since(None),
         };
         if look.size_bytes == 0 {
             folder.empty.push(place);
@@ -149,7 +172,11 @@ mod tests {
             fs::write(root.join(path), "x").unwrap();
         }
         std::os::unix::fs::symlink("taken/b.mov", root.join("link.mov")).unwrap();
-        let folder = gather(root).unwrap();
+        let mut folder = gather(root).unwrap();
+        // The hidden folder counts as a missing file, but the symbolic link holds no data.
+        assert_eq!(folder.count_files(&[]), 4);
+        assert_eq!(folder.count_files(&["a.mov.tmp", "erased.mov"]), 5);
+        assert!(folder.places().all(|place| *place.files == Some(5)));
         let paths: Vec<_> = folder.items.into_iter().map(|item| item.path).collect();
         assert_eq!(paths, uploaded.map(|path| root.join(path)));
         let skipped = [(".private", Reason::Hidden), ("link.mov", Reason::Symlink)];

@@ -7,15 +7,16 @@ use node_base::card_manifest::CardMatch;
 use node_base::card_manifest::id_of_key;
 use node_base::runtime::blocking;
 use node_base::upload_client::Finished;
-use protocol::http::upload::card::CardContents;
-use protocol::id::{BlobHash, ProjectId};
+use protocol::http::upload::card::{Card, CardContents, CardFile, CardFiling};
+use protocol::id::{BlobHash, ProjectId, VideoId};
 
 use super::super::client::Client;
 use super::super::{Error, Kind};
+use super::cards;
 use super::folder::{Folder, Item};
 
-/// Assigns the folder to its card. With `finds_stored`, also records which files the card already
-/// has.
+/// Assigns the folder to its card, and counts the files that the card must have. With
+/// `finds_stored`, also records which files the card already has.
 pub(super) async fn identify(
     client: &Client,
     folder: &mut Folder,
@@ -37,24 +38,43 @@ pub(super) async fn identify(
     };
     folder.card = found.id;
     let card = id_of_key(&found.key);
-    let places = (folder.items.iter_mut()).filter_map(|item| item.place.as_mut());
-    for place in places.chain(&mut folder.empty) {
+    for place in folder.places() {
         place.card = card;
     }
     for item in &mut folder.items {
         item.card = Some(found.id);
     }
-    if !finds_stored || found.stored_paths.is_empty() {
-        return Ok(());
-    }
-    let contents: CardContents = client.fetch(&format!("/cards/{}", found.id), &[]).await?;
-    let stored: BTreeMap<_, _> = (contents.recordings.into_iter())
-        .flat_map(|recording| recording.parts.into_iter().chain(recording.sidecars))
-        .chain(contents.others)
-        .filter_map(|file| Some((file.path, (file.id?, file.blake3?.parse().ok()?))))
+    let contents = match client.fetch(&format!("/cards/{}", found.id), &[]).await {
+        Ok(contents) => Some::<CardContents>(contents),
+        Err(error) if error.kind() == Kind::NotFound => None,
+        Err(error) if error.kind() == Kind::Unreachable => return Err(error),
+        // Without permission to read the card, its files can't be counted.
+        Err(_) => return Ok(()),
+    };
+    let known: Vec<&CardFile> = contents.iter().flat_map(cards::files).collect();
+    let paths: Vec<&str> = known.iter().map(|file| file.path.as_str()).collect();
+    let files = folder.count_files(&paths);
+    // A file whose original is lost must be sent again, which repairs it.
+    let stored: BTreeMap<&str, (VideoId, BlobHash)> = (known.iter())
+        .filter(|file| !file.is_lost)
+        .filter_map(|file| Some((&*file.path, (file.id?, file.blake3.as_ref()?.parse().ok()?))))
         .collect();
-    for item in &mut folder.items {
-        item.stored = (item.place.as_ref()).and_then(|place| stored.get(&place.path).copied());
+    if let Some((path, (video, _))) = stored.first_key_value() {
+        // Send the count now, because the upload may add no file that could carry it. Older nodes
+        // reject the field, and any other error will occur again in the upload itself.
+        let filing = CardFiling {
+            key: found.key,
+            name: folder.name.clone(),
+            path: (*path).to_owned(),
+            video: Some(*video),
+            files: Some(files),
+        };
+        drop(client.post_json::<Card>("/cards", &filing).await);
+    }
+    if finds_stored && !found.stored_paths.is_empty() {
+        for item in &mut folder.items {
+            item.stored = (item.place.as_ref()).and_then(|place| stored.get(&*place.path).copied());
+        }
     }
     Ok(())
 }
@@ -73,5 +93,6 @@ pub(super) async fn find_stored(item: &Item) -> Option<Finished> {
         hash,
         was_there: true,
         was_sent: false,
+        storage: None,
     })
 }

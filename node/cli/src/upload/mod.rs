@@ -1,19 +1,21 @@
 //! `reelmesh upload`: uploads files and folders.
 //!
-//! It resumes interrupted uploads, and optionally waits until the videos are ready.
+//! It resumes interrupted uploads, and optionally waits until the videos are ready or safe.
 
 pub(crate) mod cards;
 mod folder;
 mod identify;
 mod known_nodes;
+mod safety;
 mod send;
 
+use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use folder::{Folder, Item};
-use futures::StreamExt;
+use futures::{FutureExt, StreamExt};
 use known_nodes::KnownNodes;
 use node_base::checksum_files::{self, ChecksumEntry};
 use node_base::listing::skipped::Reason;
@@ -22,7 +24,8 @@ use node_base::upload_client::{self, Finished, Source};
 use protocol::api_token::Secret;
 use protocol::error_code::ErrorCode;
 use protocol::http::library::video::{Video, VideoStatus};
-use protocol::id::ProjectId;
+use protocol::http::upload::card::Card;
+use protocol::id::{ProjectId, VideoId};
 use serde_json::json;
 
 use super::client::{Client, SIGN_IN_HINT, addresses};
@@ -59,6 +62,10 @@ pub(crate) struct Args {
     /// Wait until each video is ready to watch or has failed.
     #[arg(long)]
     wait: bool,
+    /// Wait until every file, including sidecar files, has all the copies that its project
+    /// requires. There is no time limit, also if a node or a site is unreachable.
+    #[arg(long)]
+    wait_safe: bool,
     /// Name or ID of the project to upload to. Defaults to the project named "Library" if you can
     /// upload to it, otherwise the first project that you can upload to.
     #[arg(long, value_name = "PROJECT")]
@@ -92,12 +99,16 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
     // Send in parallel over one connection: small files do not wait for each other's round trips,
     // and no file waits for a large one.
     let mut running = futures::stream::iter(&items)
-        .map(|item| one(shared, statuses, &bars, item, project, args.wait))
+        .map(|item| {
+            let end = one(shared, statuses, &bars, item, project, args.wait);
+            end.map(move |end| (item, end))
+        })
         .buffer_unordered(FILES_AT_ONCE);
-    while let Some(end) = running.next().await {
+    let mut uploaded = Vec::new();
+    while let Some((item, end)) = running.next().await {
         bars.one_more();
         match end {
-            Ok(()) => {}
+            Ok(video) => uploaded.push((item.path.as_path(), video)),
             Err(error) if is_one && !has_skipped => return Err(error),
             // The next file would fail for the same reason.
             Err(error) if error.kind() == Kind::Unreachable => return Err(error),
@@ -125,12 +136,25 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
             ends.failed.push(Kind::Failed);
         }
     }
-    if ends.failed.is_empty() {
-        for folder in &folders {
-            report_card(&bars, folder);
+    ends.result(items.len())?;
+    let client = Client::of(statuses.http(), shared)?;
+    if args.wait_safe {
+        // Any of the configured nodes can answer while the first one restarts.
+        safety::wait(&[&client, &Client::new(shared)?], &bars, &uploaded).await?;
+    }
+    for folder in &folders {
+        // The upload has succeeded even if the card can't be fetched.
+        let path = format!("/cards/{}", folder.card);
+        let card = client.fetch::<Card>(&path, &[]).await.ok();
+        let card = card.filter(|card| !card.safety_detail.is_empty());
+        report_card(&bars, folder, card.as_ref());
+        if let Some(card) = card
+            && (args.wait_safe || std::io::stderr().is_terminal())
+        {
+            bars.say(&cards::erase_advice(&card));
         }
     }
-    ends.result(items.len())
+    Ok(())
 }
 
 /// Returns the files to send, and the folders that some of them belong to.
@@ -173,8 +197,8 @@ fn report_skipped(bars: &Bars, path: &Path, reason: Reason) {
     bars.event("skipped", fields);
 }
 
-/// Reports that a card is complete.
-fn report_card(bars: &Bars, folder: &Folder) {
+/// Reports that a card is complete. `card` is `None` if the node doesn't say whether it is safe.
+fn report_card(bars: &Bars, folder: &Folder, card: Option<&Card>) {
     let videos = folder.items.iter().filter(|item| !item.is_kept).count();
     let others = folder.items.len() - videos + folder.empty.len();
     let skipped = folder.skipped.len();
@@ -186,7 +210,8 @@ fn report_card(bars: &Bars, folder: &Folder) {
         "card",
         json!({
             "card": folder.card, "name": folder.name, "videos": videos, "other_files": others,
-            "skipped": skipped,
+            "skipped": skipped, "safe_to_erase": card.is_some_and(|card| card.safe_to_erase),
+            "safety_detail": card.map(|card| &card.safety_detail),
         }),
     );
     bars.say(&format!(
@@ -216,6 +241,7 @@ impl FailedKinds {
     }
 }
 
+/// Uploads one file and returns its video.
 async fn one(
     shared: &Shared,
     statuses: &KnownNodes,
@@ -223,7 +249,7 @@ async fn one(
     item: &Item,
     project: Option<ProjectId>,
     wait: bool,
-) -> Result<(), Error> {
+) -> Result<VideoId, Error> {
     let path = item.path.as_path();
     if let Some(wanted) = item.wanted.clone() {
         let owned = item.path.clone();
@@ -253,7 +279,7 @@ async fn one(
             "size_bytes": source.size_bytes(), "was_there": finished.was_there,
             "was_sent": finished.was_sent, "node": node.outlook.node,
             "hash_list": item.wanted.as_ref().and_then(ChecksumEntry::compared),
-            "card": item.card, "is_video": !is_kept,
+            "card": item.card, "is_video": !is_kept, "storage": finished.storage,
         }),
     );
     if !wait || is_kept {
@@ -266,9 +292,11 @@ async fn one(
         // A card has many small files, so only the complete card is reported.
         if !is_kept {
             progress.note(&format!("{} {how} as video {video}", path.display()));
+            report_storage(&progress, &finished);
         }
-        return Ok(());
+        return Ok(video);
     }
+    report_storage(&progress, &finished);
     let client = match node.http() {
         // Poll the node that received the file, unless `--server` or TLS is used. With `--server`, that
         // node's HTTP port may be unreachable. With TLS, the token must not go to another node in
@@ -295,13 +323,22 @@ async fn one(
                 path.display(),
                 video.id
             ));
-            Ok(())
+            Ok(video.id)
         }
         Some(error) => Err(Error::new(
             Kind::Failed,
             format!("{} cannot be rendered: {}", path.display(), error.message),
         )
         .hint(format!("run `reelmesh show {}` for details", video.id))),
+    }
+}
+
+/// Says where a file is stored. Piped output stays as released, unless the file is waiting to sync.
+fn report_storage(progress: &Progress, finished: &Finished) {
+    match &finished.storage {
+        Some(storage) if storage.waiting_to_sync => progress.note(&storage.describe()),
+        Some(storage) => progress.detail(&storage.describe()),
+        None => {}
     }
 }
 

@@ -1,0 +1,160 @@
+//! `reelmesh upload --wait-safe`: waits until uploaded files have all their required copies.
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use protocol::http::library::original::{OriginalSafety, SafetyState};
+use protocol::id::VideoId;
+use serde::Deserialize;
+use serde_json::json;
+
+use super::RetryTimer;
+use crate::client::Client;
+use crate::progress::Bars;
+use crate::{Error, Kind, table};
+
+/// Limits of the time between two polls of one file.
+const POLL_EVERY: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
+
+/// How long a file can be unknown to the polled node, which may not have received the upload.
+const UNKNOWN_MAX: Duration = Duration::from_secs(30);
+
+/// The part of a video that says whether it is safe.
+#[derive(Debug, Deserialize)]
+struct Polled {
+    /// `None` from older nodes, and until the polled node knows that the upload is complete.
+    original: Option<OriginalSafety>,
+    /// `None` from older nodes.
+    waiting_to_sync: Option<bool>,
+}
+
+impl Polled {
+    /// Why the file at `path` is not safe yet; `None` once it is. Fails if waiting can't help.
+    fn waiting_for(self, path: &Path) -> Result<Option<String>, Error> {
+        if self.waiting_to_sync.is_none() {
+            let message = "the upload is complete, but the node runs an older version that can't report whether files have their required copies";
+            return Err(
+                Error::new(Kind::Failed, message).hint("upgrade the node to use --wait-safe")
+            );
+        }
+        let Some(original) = self.original else {
+            return Ok(Some(
+                "The node has not seen the complete upload yet.".to_owned(),
+            ));
+        };
+        match original.state {
+            SafetyState::Safe | SafetyState::External => Ok(None),
+            SafetyState::AtRisk | SafetyState::Unreachable => Ok(Some(original.detail)),
+            SafetyState::Lost => {
+                let message = format!("no node has a copy of {} any more", path.display());
+                Err(Error::new(Kind::Failed, message).hint("upload the file again to repair it"))
+            }
+        }
+    }
+}
+
+/// Returns once each of `files` has been reported as safe. `clients` are tried in order.
+pub(super) async fn wait(
+    clients: &[&Client; 2],
+    bars: &Bars,
+    files: &[(&Path, VideoId)],
+) -> Result<(), Error> {
+    let mut reported = None;
+    for (done, &(path, video)) in files.iter().enumerate() {
+        let began = Instant::now();
+        let mut known_at = began;
+        let mut backoff = RetryTimer::new();
+        loop {
+            let reason = match poll(clients, video).await {
+                Ok(polled) => {
+                    (known_at, backoff) = (Instant::now(), RetryTimer::new());
+                    match polled.waiting_for(path)? {
+                        Some(reason) => reason,
+                        None => break,
+                    }
+                }
+                Err(error) if error.kind() == Kind::Unreachable => {
+                    backoff.pause().await;
+                    known_at = Instant::now();
+                    format!("The node can't be reached ({error}).")
+                }
+                Err(error) if error.kind() != Kind::NotFound => return Err(error),
+                Err(_) if known_at.elapsed() < UNKNOWN_MAX => {
+                    "The node has not seen the upload yet.".to_owned()
+                }
+                Err(_) => return Err(not_found(path, video)),
+            };
+            if reported.as_ref() != Some(&reason) {
+                let (left, name) = (files.len() - done, path.to_string_lossy());
+                let fields =
+                    json!({ "path": name, "video": video, "files_left": left, "detail": reason });
+                bars.event("waiting_for_copies", fields);
+                let left = table::count(left as u64, "file");
+                bars.say(&format!(
+                    "Waiting for copies ({left} left). {name}: {reason}"
+                ));
+                reported = Some(reason);
+            }
+            tokio::time::sleep((began.elapsed() / 4).clamp(POLL_EVERY.0, POLL_EVERY.1)).await;
+        }
+    }
+    bars.event("safe", json!({ "files": files.len() }));
+    bars.say("Every uploaded file has its required copies.");
+    Ok(())
+}
+
+async fn poll([first, second]: &[&Client; 2], video: VideoId) -> Result<Polled, Error> {
+    let path = format!("/videos/{video}");
+    match first.fetch(&path, &[]).await {
+        // The second client may point to another cluster, so only its success counts.
+        Err(error) if error.kind() == Kind::Unreachable => {
+            second.fetch(&path, &[]).await.map_err(|_| error)
+        }
+        polled => polled,
+    }
+}
+
+fn not_found(path: &Path, video: VideoId) -> Error {
+    let message = format!(
+        "{} was uploaded as video {video}, but it is not in the library, so its copies can't be checked",
+        path.display()
+    );
+    Error::new(Kind::NotFound, message).hint(
+        "keep the file; the video may have been deleted, or held for a manager (see `reelmesh trash ls`)",
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn waiting_for(video: serde_json::Value) -> Result<Option<String>, Error> {
+        let polled: Polled = serde_json::from_value(video).unwrap();
+        polled.waiting_for(Path::new("a.mov"))
+    }
+
+    fn video(state: &str) -> serde_json::Value {
+        json!({ "waiting_to_sync": false, "original": {
+            "state": state, "required_copies": 2, "available_copies": 1, "missing_sites": [],
+            "detail": "It has 1 of 2 copies.",
+        }})
+    }
+
+    #[test]
+    fn only_a_safe_original_ends_the_wait() {
+        assert_eq!(waiting_for(video("safe")).unwrap(), None);
+        for state in ["at_risk", "unreachable"] {
+            let reason = waiting_for(video(state)).unwrap();
+            assert_eq!(reason.as_deref(), Some("It has 1 of 2 copies."));
+        }
+        let unfinished = json!({ "waiting_to_sync": false, "original": null });
+        assert!(waiting_for(unfinished).unwrap().is_some());
+        assert_eq!(waiting_for(video("lost")).unwrap_err().kind(), Kind::Failed);
+    }
+
+    #[test]
+    fn an_older_node_is_an_error_instead_of_an_endless_wait() {
+        let error = waiting_for(json!({ "status": "ready" })).unwrap_err();
+        assert!(error.to_string().contains("older version"));
+    }
+}
