@@ -90,6 +90,7 @@ pub(crate) fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
         is_unread: false,
         extra_encoder: None,
         pools: Vec::new(),
+        excluded_sites: BTreeSet::new(),
         wanted: false,
         project: Project::Common,
         priority: Priority::Normal,

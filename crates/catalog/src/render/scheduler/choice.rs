@@ -2,8 +2,8 @@
 //!
 //! The estimate is the transfer time of the original over the measured link, plus the rendering
 //! time at the slot's speed and the node's current load. A render stays queued if a much faster
-//! slot can finish its current work and this job before any free slot could. The same applies to a
-//! node with the original, if the free slot is behind a slow link to another site.
+//! slot can finish its current work and this job before any free slot could. If the free slot is at
+//! a site without the original, the same applies to every slot at a site that has it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -16,7 +16,7 @@ use super::lease;
 use super::obstacle::{Obstacle, Rules, load_of};
 use super::open_slots::OpenSlots;
 use super::speed::{Speed, Speeds};
-use super::transfer::Transfers;
+use super::transfer::{LinkUse, Transfers};
 use super::view::{EncoderFamily, Load, NodeView, WaitingJob};
 use crate::render::job::{Class, Estimate, Placement, SpeedBasis, Work};
 
@@ -53,6 +53,8 @@ pub(super) struct Candidate<'a> {
     pub processor: Processor,
     /// Whether the job's video has pieces from other encoder families only.
     pub mixes_encoders: bool,
+    /// The node that would send the original, if that is at another site.
+    pub remote_source: Option<NodeId>,
     speed: Speed,
     /// Busy slots of this processor, in permille.
     share: u64,
@@ -85,6 +87,7 @@ pub(super) struct Chooser<'a> {
     families: BTreeMap<VideoId, BTreeSet<EncoderFamily>>,
     /// The busy slots of each of `nodes`.
     busy: Vec<Vec<BusySlot<'a>>>,
+    links: LinkUse<'a>,
 }
 
 impl<'a> Chooser<'a> {
@@ -98,6 +101,7 @@ impl<'a> Chooser<'a> {
             at_work: BTreeMap::new(),
             families: view.families.clone(),
             busy: view.nodes.values().map(|_| Vec::new()).collect(),
+            links: LinkUse::of(view),
         };
         for job in view.attempts() {
             let at_work = chooser.at_work.entry(job.video).or_default();
@@ -127,7 +131,7 @@ impl<'a> Chooser<'a> {
         let estimator = Estimator {
             job,
             speeds: &speeds,
-            transfers: Transfers::of(rules, job, self.at_work.get(&job.video)),
+            transfers: Transfers::of(rules, job, self.at_work.get(&job.video), &self.links),
             families: self.families.get(&job.video),
         };
         let free = self.free_slots(loads, job, &estimator);
@@ -140,8 +144,7 @@ impl<'a> Chooser<'a> {
                 matches!(obstacle, None | Some(Obstacle::SlotsBusy { .. }))
                     && estimator.allows(other)
             };
-            let holders = (job.copies.iter()).filter_map(|id| self.indexes.get(id).copied());
-            if let Some(busy) = estimator.book_faster(&mut self.busy, holders, &slot, accepts) {
+            if let Some(busy) = estimator.book_faster(&mut self.busy, &self.nodes, &slot, accepts) {
                 let free = slot.estimate();
                 return Some(Choice::Wait(Wait { busy, free }));
             }
@@ -225,6 +228,10 @@ impl<'a> Chooser<'a> {
             open.update(node, self.indexes[&node.id], before, *load);
         }
         self.at_work.entry(job.video).or_default().insert(node.id);
+        let view = self.rules.view;
+        if let Some(source) = slot.remote_source.and_then(|id| view.nodes.get(&id)) {
+            self.links.add(&source.site, &node.site);
+        }
         if job.workload.is_none() || node.has_unreported_gpu() {
             return None;
         }
@@ -280,7 +287,7 @@ impl<'a> Chooser<'a> {
         Estimator {
             job,
             speeds,
-            transfers: Transfers::of(self.rules, job, self.at_work.get(&job.video)),
+            transfers: Transfers::of(self.rules, job, self.at_work.get(&job.video), &self.links),
             families: self.families.get(&job.video),
         }
     }
@@ -369,14 +376,16 @@ impl Estimator<'_> {
         let share = node.busy_permille(processor, running);
         let slowdown = self.speeds.slowdown_permille(share);
         let slowed_ms = rendering_ms(self.job, speed).saturating_mul(1000 + slowdown) / 1000;
+        let transfer = self.transfers.to(node);
         Candidate {
             node,
             processor,
+            remote_source: transfer.remote_source,
             mixes_encoders: self.job.work == Work::Piece
                 && (self.families).is_some_and(|used| !used.contains(&node.family(processor))),
             speed,
             share,
-            ms: self.transfers.ms(node).saturating_add(slowed_ms),
+            ms: transfer.ms.saturating_add(slowed_ms),
         }
     }
 
@@ -390,7 +399,7 @@ impl Estimator<'_> {
         load: Load,
     ) -> Candidate<'a> {
         let mut slot = self.on(node, index, processor, load.on(processor));
-        let transfer_ms = self.transfers.ms(node);
+        let transfer_ms = self.transfers.to(node).ms;
         let (slots, is_requested) = (node.slots_of(processor), self.job.class == Class::Requested);
         let rivals = load.requested + if is_requested { 0 } else { load.prefetch };
         let uses_all = is_requested && self.job.work == Work::Piece && processor == Processor::Cpu;
@@ -405,20 +414,19 @@ impl Estimator<'_> {
         (self.transfers).allow(slot.node, rendering_ms(self.job, slot.speed))
     }
 
-    /// Books the busy slot that would finish the job first, if it beats the slot `free`. `holders`
-    /// are the positions of the nodes that have the original.
+    /// Books the busy slot that would finish the job first, if it beats the slot `free`.
     fn book_faster(
         &self,
         busy: &mut [Vec<BusySlot<'_>>],
-        holders: impl Iterator<Item = usize>,
+        nodes: &[&NodeView],
         free: &Candidate<'_>,
         accepts: impl Fn(&Candidate<'_>) -> bool,
     ) -> Option<Estimate> {
         let least = (free.speed.megapixels_per_s).saturating_mul(WORTH_WAITING_PERCENT);
         let least = least.div_ceil(100);
-        let is_far = self.transfers.is_remote(free.node)
-            && self.transfers.ms(free.node) > rendering_ms(self.job, free.speed);
-        let nearer = holders.filter(|_| is_far).map(|index| (index, true));
+        let compared = free.remote_source.map_or(0, |_| nodes.len());
+        let nearer = (0..compared).filter(|index| self.transfers.is_at_site_of(nodes[*index]));
+        let nearer = nearer.map(|index| (index, true));
         let faster = self.speeds.nodes_from(least).map(|index| (index, false));
         let mut best = None;
         let mut best_rank = (free.cost(), 0, NodeId(0), Processor::Cpu);

@@ -1,6 +1,6 @@
 //! Pure: decides whether a node can take a job, and if not, why.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::cluster::node_status::{Hold, PauseReason};
 use protocol::cluster::throughput::Processor;
@@ -36,6 +36,8 @@ pub(super) enum Obstacle {
         needed_bytes: u64,
     },
     Draining,
+    /// The job's project excludes this site.
+    ExcludedSite(String),
     /// The job failed there, and another node may succeed.
     FailedThere,
     Held(Hold),
@@ -53,6 +55,8 @@ pub(super) enum Obstacle {
 /// Why no worker of a pool can take a job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum PoolObstacle {
+    /// The job's project excludes the pool's site.
+    ExcludedSite,
     NotAllowed,
     /// The original is in-place media without a hash, so it can't be transferred yet.
     NotHashed,
@@ -113,6 +117,18 @@ impl<'a> Rules<'a> {
         })
     }
 
+    /// Like [`Self::holder_can_run`], for any node at a site that has the original.
+    pub(super) fn holders_site_can_run(self, job: &WaitingJob) -> bool {
+        self.view.nodes.values().any(|node| {
+            self.holders(job).any(|holder| holder.site == node.site)
+                && (self.obstacle(node, Load::default(), job, Processor::Cpu)).is_none()
+        })
+    }
+
+    fn excludes(self, site: &str, job: &WaitingJob) -> bool {
+        is_excluded(&job.excluded_sites, site, self.holders(job))
+    }
+
     /// Whether a node that has no trouble publishing could run `job`.
     pub(super) fn healthy_node_can_run(self, job: &WaitingJob) -> bool {
         let mut nodes = self.view.nodes.values();
@@ -134,7 +150,9 @@ impl<'a> Rules<'a> {
             let mut others = self.view.nodes.values().filter(|other| other.id != node.id);
             others.any(|other| {
                 // A viewer can't wait for a node to restart.
-                let is_awaited = !job.class.is_on_demand() && self.returns_soon(other);
+                let is_awaited = !job.class.is_on_demand()
+                    && self.returns_soon(other)
+                    && !self.excludes(&other.site, job);
                 (or_barred || !other.barred.contains_key(&job.work))
                     && (self.lasting_obstacle(other, job).is_none() || is_awaited)
             })
@@ -170,6 +188,9 @@ impl<'a> Rules<'a> {
         if !job.pools.contains(&pool) {
             return Some(PoolObstacle::NotAllowed);
         }
+        if (self.view.pool_sites.get(pool)).is_some_and(|site| self.excludes(site, job)) {
+            return Some(PoolObstacle::ExcludedSite);
+        }
         if !self.holders(job).any(|node| node.serves_pools) {
             return Some(PoolObstacle::NoSource);
         }
@@ -189,6 +210,9 @@ impl<'a> Rules<'a> {
         }
         if let Some(obstacle) = node.pool.and_then(|pool| self.pool_obstacle(pool, job)) {
             return Some(Obstacle::Pool(obstacle));
+        }
+        if self.excludes(&node.site, job) {
+            return Some(Obstacle::ExcludedSite(node.site.clone()));
         }
         if let Some(encoder) = job.extra_encoder
             && !node.encoders.iter().any(|name| encoder.is_element(name))
@@ -211,6 +235,26 @@ impl<'a> Rules<'a> {
             && !node.is_fresh(self.now)
             && heard + RETURNS_WITHIN > self.now
     }
+}
+
+/// Whether a project that excludes the sites `excluded` can't be rendered at `site`. An excluded
+/// site can render an original that it has while no allowed site can supply it.
+pub(super) fn is_excluded<'a>(
+    excluded: &BTreeSet<String>,
+    site: &str,
+    online_holders: impl Iterator<Item = &'a NodeView>,
+) -> bool {
+    if !excluded.contains(site) {
+        return false;
+    }
+    let mut has_copy = false;
+    for holder in online_holders {
+        if !excluded.contains(&holder.site) {
+            return true;
+        }
+        has_copy |= holder.site == site;
+    }
+    !has_copy
 }
 
 /// Returns a reason why `node` cannot take any job at all.

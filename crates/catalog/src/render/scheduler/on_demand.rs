@@ -1,8 +1,8 @@
 //! Pure: places on-demand renders, which viewers are waiting for.
 //!
 //! They run in addition to a node's other jobs, within limits of their own
-//! ([`Class::on_demand_limit`]), and never wait for a faster slot. The viewer with the fewest running
-//! renders goes next.
+//! ([`Class::on_demand_limit`]), and never wait for a faster slot at the same site. The viewer with
+//! the fewest running renders goes next.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use protocol::id::{GenerationId, JobId, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 
 use super::choice::{Candidate, Chooser};
-use super::obstacle::{Obstacle, Rules, busy_obstacle, load_of, standing_obstacle};
+use super::obstacle::{Obstacle, Rules, busy_obstacle, is_excluded, load_of, standing_obstacle};
 use super::placement::Planned;
 use super::view::{EncoderFamily, NodeView, RunningJob, View, WaitingJob};
 use crate::Catalog;
@@ -132,19 +132,30 @@ fn usable<'a>(
     mut slots: Vec<Candidate<'a>>,
     family: Option<EncoderFamily>,
 ) -> Vec<Candidate<'a>> {
-    let mut prefer = |is_preferred: &dyn Fn(&Candidate<'a>) -> bool| {
-        if slots.iter().any(is_preferred) {
-            slots.retain(is_preferred);
-        }
-    };
-    prefer(&|slot| rules.now < silent_from(rules.view, slot.node));
-    prefer(&|slot| Some(slot.node.family(slot.processor)) == family);
+    prefer(&mut slots, |slot| {
+        rules.now < silent_from(rules.view, slot.node)
+    });
+    // The estimate for a busy node includes its other on-demand renders.
+    let local = slots.iter().filter(|slot| slot.remote_source.is_none());
+    if let Some(local_ms) = local.map(|slot| slot.ms).min() {
+        slots.retain(|slot| slot.remote_source.is_none() || slot.ms < local_ms);
+    }
+    prefer(&mut slots, |slot| {
+        Some(slot.node.family(slot.processor)) == family
+    });
     slots.retain(|slot| {
         let load = load_of(&planned.loads, slot.node);
         busy_obstacle(slot.node, load, job.class, slot.processor).is_none()
     });
     slots.sort_by_key(Candidate::rank);
     slots
+}
+
+/// Keeps only the preferred slots, if there are any.
+fn prefer<'a>(slots: &mut Vec<Candidate<'a>>, is_preferred: impl Fn(&Candidate<'a>) -> bool) {
+    if slots.iter().any(&is_preferred) {
+        slots.retain(is_preferred);
+    }
 }
 
 fn working_nodes(rules: Rules<'_>) -> impl Iterator<Item = &NodeView> {
@@ -194,7 +205,9 @@ pub fn on_demand_obstacle(
     video: VideoId,
     now: Timestamp,
 ) -> Option<String> {
-    let footage = catalog.footage(catalog.video(video)?);
+    let video = catalog.video(video)?;
+    let excluded = &catalog.site_rules(*video.project).excluded;
+    let footage = catalog.footage(video);
     let holders = catalog.holders(footage);
     let nodes = catalog.members();
     let nodes: Vec<NodeView> = nodes
@@ -205,20 +218,21 @@ pub fn on_demand_obstacle(
         })
         .collect();
     let is_holder = |node: &&NodeView| holders.contains(&node.id);
+    let online_holders = || {
+        let holders = nodes.iter().filter(is_holder);
+        holders.filter(move |node| node.is_fresh(now))
+    };
     // Other nodes can't fetch an original that has not been hashed yet.
     let obstacles = || {
         (nodes.iter())
             .filter(|node| !footage.is_unread() || is_holder(node))
+            .filter(|node| !is_excluded(excluded, &node.site, online_holders()))
             .map(|node| standing_obstacle(node, now))
     };
     let place = footage.in_place.as_deref();
     let sentence = if holders.is_empty() && place.is_some_and(|place| place.missing.is_some()) {
         "The original is missing from its external storage."
-    } else if !nodes
-        .iter()
-        .filter(is_holder)
-        .any(|node| node.is_fresh(now))
-    {
+    } else if online_holders().next().is_none() {
         "No node that can read the original is online."
     } else if obstacles().any(|obstacle| obstacle.is_none()) {
         return None;

@@ -194,6 +194,7 @@ fn pool_obstacle_sentence(name: &str, obstacle: PoolObstacle) -> String {
         PoolObstacle::NotAllowed => {
             "the pool is not allowed to render this video. To allow it, add the video's project with `reelmesh pools set`; a restricted project also needs `reelmesh projects set PROJECT --allow-pool POOL`"
         }
+        PoolObstacle::ExcludedSite => "the video's project excludes the pool's site",
         PoolObstacle::NotHashed => "the original on external storage has not been hashed yet",
         PoolObstacle::NoReceiver => "no online node can write results to the origin",
         PoolObstacle::NoRoom => "no online node has enough disk space for the result",
@@ -215,6 +216,7 @@ const fn worker_state(obstacle: &Obstacle) -> &'static str {
         Obstacle::DiskFull { .. } => "low on disk space",
         Obstacle::Barred { .. } | Obstacle::FailedThere => "with recent failures",
         Obstacle::CannotPublish(_)
+        | Obstacle::ExcludedSite(_)
         | Obstacle::NotAtStorage
         | Obstacle::NoSlots
         | Obstacle::Pool(_) => "unavailable",
@@ -341,6 +343,9 @@ pub(super) fn obstacle_sentence(name: &str, obstacle: &Obstacle) -> String {
         } => {
             let (free, least) = (free_bytes >> 20, needed_bytes >> 20);
             format!("Node {name} has only {free} MiB of free disk space and needs {least} MiB.")
+        }
+        Obstacle::ExcludedSite(site) => {
+            format!("Node {name} is at the site {site}, which the video's project excludes.")
         }
         Obstacle::FailedThere => {
             format!("The job failed on node {name} and is waiting for another node.")

@@ -1,11 +1,11 @@
 //! Pure: estimates the transfer of an original to a node, and decides whether it is worthwhile.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::id::NodeId;
 
 use super::obstacle::Rules;
-use super::view::{NodeView, WaitingJob};
+use super::view::{NodeView, View, WaitingJob};
 use crate::render::job::Class;
 
 /// If transferring the original takes longer than this, only a few nodes fetch it. Otherwise many
@@ -24,14 +24,57 @@ const SHORT_TRANSFER_MS: u64 = 5000;
 /// jobs at the local site, whereas guessing too high can delay a short video by minutes.
 const REMOTE_BYTES_PER_S: u64 = 2_500_000;
 
+/// The number of attempts that read an original over each site's link, by direction.
+#[derive(Default)]
+pub(super) struct LinkUse<'a> {
+    outbound: BTreeMap<&'a str, u64>,
+    inbound: BTreeMap<&'a str, u64>,
+}
+
+impl<'a> LinkUse<'a> {
+    pub(super) fn of(view: &'a View) -> Self {
+        let mut links = Self::default();
+        for (from, to) in &view.remote_reads {
+            links.add(from, to);
+        }
+        links
+    }
+
+    pub(super) fn add(&mut self, from: &'a str, to: &'a str) {
+        *self.outbound.entry(from).or_default() += 1;
+        *self.inbound.entry(to).or_default() += 1;
+    }
+
+    /// The number of attempts with which another one would share the busier of the two links.
+    fn rivals(&self, from: &str, to: &str) -> u64 {
+        let (outbound, inbound) = (self.outbound.get(from), self.inbound.get(to));
+        outbound.max(inbound).copied().unwrap_or(0)
+    }
+}
+
+/// The transfer of an original to one node.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Transfer {
+    /// The node that sends it, if that is at another site.
+    pub remote_source: Option<NodeId>,
+    /// Its duration, while it shares the link with the other attempts.
+    pub ms: u64,
+    /// Its duration on an idle link.
+    unshared_ms: u64,
+}
+
 /// The transfers that one job would need.
 pub(super) struct Transfers<'a> {
     job: &'a WaitingJob,
+    site_limits: &'a BTreeMap<String, u64>,
+    links: &'a LinkUse<'a>,
     /// The online nodes that have the original.
     holders: Vec<&'a NodeView>,
     /// The nodes that are rendering the video, if no others should start a long transfer.
     pub only: Option<&'a BTreeSet<NodeId>>,
     waits_for_holder: bool,
+    /// The same for a node at a holder's site. It applies only to nodes at other sites.
+    waits_for_site: bool,
 }
 
 impl<'a> Transfers<'a> {
@@ -39,55 +82,75 @@ impl<'a> Transfers<'a> {
         rules: Rules<'a>,
         job: &'a WaitingJob,
         at_work: Option<&'a BTreeSet<NodeId>>,
+        links: &'a LinkUse<'a>,
     ) -> Self {
+        // Light jobs read much for the little that they compute. They wait for a node that has the
+        // original, unless the transfer is only a small part of their time.
+        let is_light = job.class != Class::Bulk;
+        let waits_for_holder = is_light && rules.holder_can_run(job);
         Self {
             job,
+            site_limits: &rules.view.site_limits,
+            links,
             holders: rules.holders(job).collect(),
             only: at_work.filter(|nodes| {
                 let fetchers = nodes.iter().filter(|node| !job.copies.contains(node));
                 fetchers.take(FETCHERS_MAX).count() == FETCHERS_MAX
             }),
-            // Light jobs read much for the little that they compute. They wait for a node that has
-            // the original, unless the transfer is only a small part of their time.
-            waits_for_holder: job.class != Class::Bulk && rules.holder_can_run(job),
+            waits_for_holder,
+            waits_for_site: waits_for_holder || (is_light && rules.holders_site_can_run(job)),
         }
     }
 
     /// Whether `node`, which would render the job in `rendering_ms`, should fetch the original.
     pub(super) fn allow(&self, node: &NodeView, rendering_ms: u64) -> bool {
-        let (job, transfer_ms) = (self.job, self.ms(node));
-        if self.waits_for_holder {
+        let (job, transfer) = (self.job, self.to(node));
+        if self.waits_for_holder || (self.waits_for_site && transfer.remote_source.is_some()) {
             let reads_part = job.source_bytes < job.original_bytes;
-            return transfer_ms == 0
-                || (reads_part && transfer_ms <= SHORT_TRANSFER_MS)
+            return transfer.ms == 0
+                || (reads_part && transfer.ms <= SHORT_TRANSFER_MS)
                 || (job.source_bytes <= LIGHT_SOURCE_MAX_BYTES
-                    && transfer_ms.saturating_mul(4) <= rendering_ms);
+                    && transfer.ms.saturating_mul(4) <= rendering_ms);
         }
-        transfer_ms <= LONG_TRANSFER_MS || self.only.is_none_or(|nodes| nodes.contains(&node.id))
+        transfer.unshared_ms <= LONG_TRANSFER_MS
+            || self.only.is_none_or(|nodes| nodes.contains(&node.id))
     }
 
-    /// Whether `node` would fetch the original from another site.
-    pub(super) fn is_remote(&self, node: &NodeView) -> bool {
-        !self.holders.is_empty() && self.holders.iter().all(|holder| holder.site != node.site)
+    /// Whether an online node at the site of `node` has the original.
+    pub(super) fn is_at_site_of(&self, node: &NodeView) -> bool {
+        self.holders.iter().any(|holder| holder.site == node.site)
     }
 
-    /// Time for the transfer of the original to `node`, which prefers sources at its own site.
-    pub(super) fn ms(&self, node: &NodeView) -> u64 {
+    /// Estimates the transfer of the original to `node`, which prefers sources at its own site.
+    pub(super) fn to(&self, node: &NodeView) -> Transfer {
         if self.job.copies.is_empty() || self.job.copies.contains(&node.id) {
-            return 0;
+            return Transfer::default();
         }
-        let is_remote = self.is_remote(node);
-        let sources = (self.holders.iter()).filter(|holder| is_remote || holder.site == node.site);
+        let is_local = self.is_at_site_of(node);
+        let sources = (self.holders.iter()).filter(|holder| !is_local || holder.site == node.site);
         // A measurement in the opposite direction is better than a guess.
-        let measured = sources.filter_map(|holder| {
+        let measured = |holder: &NodeView| {
             let inbound = node.links.get(&holder.id);
             inbound.or_else(|| holder.links.get(&node.id)).copied()
-        });
-        let assumed = if is_remote {
-            REMOTE_BYTES_PER_S
-        } else {
-            node.link_bytes_per_s
         };
-        self.job.source_bytes.saturating_mul(1000) / measured.max().unwrap_or(assumed).max(1)
+        let source = sources.copied().max_by_key(|holder| measured(holder));
+        let speed = source.and_then(measured);
+        let (bytes_per_s, rivals) = match source.filter(|_| !is_local) {
+            None => (speed.unwrap_or(node.link_bytes_per_s), 0),
+            Some(source) => {
+                let limits = [&source.site, &node.site].map(|site| self.site_limits.get(site));
+                let limits = limits.into_iter().flatten().copied();
+                (
+                    limits.fold(speed.unwrap_or(REMOTE_BYTES_PER_S), u64::min),
+                    self.links.rivals(&source.site, &node.site),
+                )
+            }
+        };
+        let unshared_ms = self.job.source_bytes.saturating_mul(1000) / bytes_per_s.max(1);
+        Transfer {
+            remote_source: source.filter(|_| !is_local).map(|source| source.id),
+            ms: unshared_ms.saturating_mul(rivals + 1),
+            unshared_ms,
+        }
     }
 }

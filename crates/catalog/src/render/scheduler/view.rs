@@ -20,7 +20,9 @@ use super::{OnDemandView, duplicate, pool};
 use crate::Catalog;
 use crate::access::users::SHARE_DEFAULT;
 use crate::cluster::node::{Node, Role};
+use crate::cluster::site::Site;
 use crate::library::video::Video;
+use crate::render::generation::Generation;
 use crate::render::job::{Class, Job, Kind, Phase, Placement, State, Work};
 
 /// Maximum number of queued jobs of each class in one view, split between the projects. Jobs are
@@ -35,6 +37,10 @@ const POOL_WORKER_FRESH_FOR: Span = Span::from_millis(4500);
 /// caused. The time is limited so that a steady stream of other jobs cannot starve them.
 const SUSPECT_FOR: Span = Span::from_secs(600);
 
+/// How long the units of an offline render are kept after its sync, whatever their node last
+/// reported. Raft can reconnect before the status reports do.
+const RECONNECTS_WITHIN: Span = Span::from_secs(60);
+
 /// Snapshot of jobs, nodes and uploads for one scheduling decision.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct View {
@@ -47,6 +53,8 @@ pub struct View {
     pub nodes: BTreeMap<NodeId, NodeView>,
     /// The names of the pools. Nodes and jobs refer to a pool by its position.
     pub pools: Vec<String>,
+    /// The site of each of `pools`.
+    pub pool_sites: Vec<String>,
     /// The pools that no worker can join, because all their tokens are revoked or expired.
     pub pools_without_token: BTreeSet<usize>,
     pub uploads: Vec<UploadView>,
@@ -65,6 +73,10 @@ pub struct View {
     /// The encoder families of the running and finished pieces of videos that have queued pieces.
     pub families: BTreeMap<VideoId, BTreeSet<EncoderFamily>>,
     pub on_demand: OnDemandView,
+    /// The current bandwidth limits in bytes per second, by site.
+    pub site_limits: BTreeMap<String, u64>,
+    /// The sending and the receiving site of each attempt that runs at a site without its original.
+    pub remote_reads: Vec<(String, String)>,
 }
 
 /// A job waiting to be assigned.
@@ -103,6 +115,8 @@ pub struct WaitingJob {
     pub extra_encoder: Option<Encoder>,
     /// The pools that are allowed to run it.
     pub pools: Vec<usize>,
+    /// The sites that its project excludes.
+    pub excluded_sites: BTreeSet<String>,
     /// Whether a viewer is waiting for the result.
     pub wanted: bool,
     pub priority: Priority,
@@ -459,7 +473,12 @@ impl View {
                 .collect();
         }
         for node in catalog.nodes().map(|node| node.id) {
+            let kept: BTreeSet<GenerationId> = (catalog.generations_rendered_on(node))
+                .filter(|generation| view.keeps_offline_render(catalog, generation, node, now))
+                .map(|generation| generation.id)
+                .collect();
             let units = catalog.rendered_units_on(node);
+            let units = units.filter(|(generation, ..)| !kept.contains(&generation.id));
             view.rendered
                 .extend(units.map(|(generation, unit, epoch)| RenderedUnit {
                     generation: generation.id,
@@ -488,6 +507,45 @@ impl View {
         view
     }
 
+    /// Whether the unpublished units that `node` rendered offline are exempt from being given up.
+    /// That is so right after the sync, and while no online node has the original, so that a flapping
+    /// link doesn't discard them.
+    fn keeps_offline_render(
+        &self,
+        catalog: &Catalog,
+        generation: &Generation,
+        node: NodeId,
+        now: Timestamp,
+    ) -> bool {
+        if *generation.rendered_offline_on != Some(node) || !self.nodes.contains_key(&node) {
+            return false;
+        }
+        let mut jobs = catalog.jobs_of_video(generation.video);
+        let is_online = |node: &NodeView| node.is_fresh(now);
+        jobs.any(|job| now < job.created_at + RECONNECTS_WITHIN)
+            || !self.holders(catalog, generation.video).any(is_online)
+    }
+
+    /// The nodes that have the original of `video`.
+    fn holders(&self, catalog: &Catalog, video: VideoId) -> impl Iterator<Item = &NodeView> {
+        let video = catalog.video(video);
+        let holders = video.map_or_else(Vec::new, |video| catalog.holders(catalog.footage(video)));
+        holders.into_iter().filter_map(|id| self.nodes.get(&id))
+    }
+
+    /// Adds the bandwidth limits. The caller supplies them, because schedules depend on time zones.
+    #[must_use]
+    pub fn with_site_limits(
+        mut self,
+        catalog: &Catalog,
+        bytes_per_s: impl Fn(&Site) -> Option<u64>,
+    ) -> Self {
+        self.site_limits = (catalog.settings().sites.iter())
+            .filter_map(|site| Some((site.name.clone(), bytes_per_s(site)?)))
+            .collect();
+        self
+    }
+
     /// Builds a view whose only queued jobs are the on-demand renders. Its cost doesn't depend on the
     /// length of the other queues.
     pub fn of_on_demand(
@@ -514,6 +572,7 @@ impl View {
         let mut view = Self {
             nodes: (catalog.members().map(|node| (node.id, node_view(node)))).collect(),
             pools: catalog.pools().map(|pool| pool.name.clone()).collect(),
+            pool_sites: catalog.pools().map(|pool| pool.site.clone()).collect(),
             pools_without_token: (catalog.pools().enumerate())
                 .filter(|(_, pool)| pool.tokens.values().all(|token| token.is_expired(now)))
                 .map(|(position, _)| position)
@@ -545,7 +604,18 @@ impl View {
                 node.load.add(job.class, job.processor(), job.result_bytes);
             }
         }
+        view.remote_reads = (view.attempts())
+            .filter_map(|attempt| view.remote_read(catalog, attempt))
+            .collect();
         view
+    }
+
+    /// The sending and the receiving site, if `attempt` runs at a site without its original.
+    fn remote_read(&self, catalog: &Catalog, attempt: &RunningJob) -> Option<(String, String)> {
+        let to = &self.nodes.get(&attempt.node)?.site;
+        let holders = self.holders(catalog, attempt.video);
+        let from = &holders.min_by_key(|holder| holder.site != *to)?.site;
+        (from != to).then(|| (from.clone(), to.clone()))
     }
 
     fn add_attempts(&mut self, catalog: &Catalog, job: &Job) {
@@ -629,6 +699,7 @@ impl WaitingJob {
     ) -> Self {
         let created_at = catalog.video(job.video).map(|video| video.created_at);
         let video = catalog.video(job.video);
+        let rules = video.map(|video| catalog.site_rules(*video.project));
         let video = video.map(|video| catalog.footage(video));
         Self {
             id: job.id,
@@ -659,6 +730,7 @@ impl WaitingJob {
                 .filter(|_| pools_can_fetch_recording(catalog, job))
                 .map(|(position, _)| position)
                 .collect(),
+            excluded_sites: rules.map_or_else(BTreeSet::new, |rules| rules.excluded.clone()),
             wanted: catalog.is_wanted(job, now),
             project: Project::of(catalog, job.video),
             priority: job.priority,

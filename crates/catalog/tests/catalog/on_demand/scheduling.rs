@@ -161,3 +161,32 @@ fn viewers_are_told_why_nothing_can_be_rendered() {
         "No node that can read the original is online."
     );
 }
+
+#[test]
+fn a_segment_goes_to_another_site_only_if_it_is_finished_sooner_there() {
+    let mut farm = Farm::new(2);
+    farm.load(1, TOP, 150, 0);
+    let now = at_ms(farm.now_ms);
+    let mut view = View::of_on_demand(farm.catalog(), &reports(&farm), now);
+    for job in view.waiting.values_mut() {
+        job.copies = vec![NodeId(1)];
+        (job.source_bytes, job.original_bytes) = (10_000_000, 1 << 30);
+        job.megapixels = 10;
+    }
+    for node in view.nodes.values_mut() {
+        node.slots = 1;
+        (node.software_megapixels_per_s, node.megapixels_per_s) = (100, 100);
+        node.site = node.id.to_string();
+    }
+    view.nodes.get_mut(&NodeId(1)).unwrap().load.requested = 8;
+    assert_eq!(plan_assignments(&view, now), []);
+    view.nodes.get_mut(&NodeId(2)).unwrap().links = [(NodeId(1), 1_000_000_000)].into();
+    let decisions = plan_assignments(&view, now);
+    assert!(matches!(
+        decisions[..],
+        [Decision::Assign {
+            node: NodeId(2),
+            ..
+        }]
+    ));
+}

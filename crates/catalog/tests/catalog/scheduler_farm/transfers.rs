@@ -1,14 +1,14 @@
 //! Tests that placement accounts for the transfer of originals.
 
 use catalog::render::job::Class;
-use catalog::render::scheduler::View;
 use catalog::render::scheduler::view::{NodeView, WaitingJob};
+use catalog::render::scheduler::{View, plan};
 use protocol::failure::FailureClass;
 use protocol::id::NodeId;
 use testkit::world::{at_ms, failure};
 
 use super::{node_mut, pool_job, pool_view};
-use crate::scheduler::{assigned, node_view, view, waiting};
+use crate::scheduler::{assigned, carried_out, node_view, view, waiting, waiting_because};
 use crate::throughput::piece;
 
 /// Node 1 has a 12 MB original, and node 2 is at another site.
@@ -80,4 +80,98 @@ fn a_light_job_that_failed_on_the_only_holder_moves_to_another_node() {
     };
     let view = view(vec![node_view(1, 1), node_view(2, 1)], vec![job]);
     assert_eq!(assigned(&view, at_ms(0)), [(1, 2)]);
+}
+
+/// Regression: only the holder's own slots were compared, and only if the transfer took longer than
+/// the render.
+#[test]
+fn a_piece_waits_for_a_busy_node_at_its_site_that_finishes_it_sooner() {
+    let mut view = two_sites(vec![piece(0, 1), piece(1, 1)]);
+    node_mut(&mut view, 1).slots = 0;
+    // The transfer takes 1.5 s, and a piece 2 s.
+    node_mut(&mut view, 2).links = [(NodeId(1), 8_000_000)].into();
+    view.nodes.insert(NodeId(3), node_view(3, 1));
+    let (id, second) = view.waiting.pop_last().expect("two jobs");
+    assert_eq!(assigned(&view, at_ms(0)), [(0, 3)]);
+    let decisions = plan(&view, at_ms(0));
+    let mut view = carried_out(view, &decisions, at_ms(0));
+    view.waiting.insert(id, second);
+    assert_eq!(assigned(&view, at_ms(100)), [(1, 2)]);
+    assert_eq!(assigned(&view, at_ms(1800)), []);
+}
+
+#[test]
+fn concurrent_transfers_share_the_link() {
+    let mut view = two_sites((0..10).map(|number| piece(number, 1)).collect());
+    for id in 3..6 {
+        let node = NodeView {
+            site: "remote".to_owned(),
+            ..node_view(id, 1)
+        };
+        view.nodes.insert(node.id, node);
+    }
+    // The local slot needs 20 s for all pieces. Remote pieces need 6.8, 11.6 and 16.4 s.
+    assert_eq!(assigned(&view, at_ms(0)).len(), 3);
+    view.remote_reads = vec![(String::new(), "third".to_owned()); 3];
+    assert_eq!(assigned(&view, at_ms(0)), [(0, 1)]);
+}
+
+#[test]
+fn the_bandwidth_limit_of_either_site_caps_a_fast_link() {
+    let mut view = two_sites(vec![piece(0, 1), piece(1, 1)]);
+    node_mut(&mut view, 2).links = [(NodeId(1), 100_000_000)].into();
+    assert_eq!(assigned(&view, at_ms(0)), [(0, 1), (1, 2)]);
+    for site in ["", "remote"] {
+        view.site_limits = [(site.to_owned(), 1_000_000)].into();
+        assert_eq!(assigned(&view, at_ms(0)), [(0, 1)]);
+    }
+}
+
+#[test]
+fn a_light_job_waits_at_its_site_if_the_holder_does_not_render() {
+    let mut view = two_sites(vec![waiting(1, 1, Class::Sound)]);
+    node_mut(&mut view, 1).slots = 0;
+    assert_eq!(assigned(&view, at_ms(0)), [(1, 2)]);
+    view.nodes.insert(NodeId(3), node_view(3, 1));
+    node_mut(&mut view, 3).load.sound = 1;
+    assert_eq!(assigned(&view, at_ms(0)), []);
+}
+
+#[test]
+fn an_excluded_site_renders_only_if_it_has_the_only_reachable_copy() {
+    let job = WaitingJob {
+        excluded_sites: ["remote".to_owned()].into(),
+        ..piece(1, 1)
+    };
+    let id = job.id;
+    let mut view = two_sites(vec![job]);
+    node_mut(&mut view, 1).slots = 0;
+    assert_eq!(assigned(&view, at_ms(0)), []);
+    assert_eq!(
+        waiting_because(&view, id, at_ms(0)),
+        ["Node n2 is at the site remote, which the video's project excludes."]
+    );
+    let job = view.waiting.get_mut(&id).expect("queued");
+    job.copies.push(NodeId(2));
+    assert_eq!(assigned(&view, at_ms(0)), []);
+    node_mut(&mut view, 1).seen_at = None;
+    assert_eq!(assigned(&view, at_ms(0)), [(1, 2)]);
+}
+
+#[test]
+fn a_pool_at_an_excluded_site_gets_no_jobs() {
+    let job = WaitingJob {
+        excluded_sites: ["cloud".to_owned()].into(),
+        ..pool_job(1)
+    };
+    let id = job.id;
+    let mut view = pool_view(1, vec![job]);
+    assert_eq!(assigned(&view, at_ms(0)), [(1, 10)]);
+    view.pool_sites = vec!["cloud".to_owned()];
+    "cloud".clone_into(&mut node_mut(&mut view, 10).site);
+    assert_eq!(assigned(&view, at_ms(0)), []);
+    assert_eq!(
+        waiting_because(&view, id, at_ms(0)),
+        ["This job can't run in pool night, because the video's project excludes the pool's site."]
+    );
 }
