@@ -3,12 +3,18 @@
 //! Only objects that never change under their key are cached, so nothing becomes stale, and cached
 //! objects are served even when the origin is down. The caller must check with the catalogue first
 //! whether an object may be served.
+//!
+//! An object that isn't cached is read from the local renditions if the catalogue says that they can
+//! have it, and otherwise from the origin.
 
 mod disk_cache;
 pub mod prefetch;
+mod sources;
 
 use std::collections::BTreeMap;
 use std::hash::RandomState;
+use std::io;
+use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -17,14 +23,18 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
+use futures::stream::BoxStream;
 use quick_cache::sync::{Cache, DefaultLifecycle};
 use quick_cache::{OptionsBuilder, Weighter};
 use tokio::sync::Semaphore;
 use tracing::debug;
 
+use crate::link;
 use crate::origin::{self, Origin};
+use crate::renditions::Renditions;
 use crate::telemetry::metrics::{self, EdgeSource};
 use disk_cache::DiskCache;
+use sources::{Caching, Sources};
 
 /// Objects larger than this fraction of the memory budget are not cached.
 const OBJECT_SHARE: u64 = 8;
@@ -69,7 +79,7 @@ pub enum Error {
     NotFound,
     #[error("the object is too large for the cache ({size_bytes} bytes)")]
     TooLarge { size_bytes: u64 },
-    #[error("the origin cannot be read: {0}")]
+    #[error("the object cannot be read: {0}")]
     Unavailable(Arc<str>),
 }
 
@@ -87,6 +97,7 @@ impl From<origin::Error> for Error {
 #[derive(Debug, Clone)]
 pub struct Edge {
     inner: Arc<Inner>,
+    renditions: Option<Arc<Renditions>>,
 }
 
 type Read = Shared<BoxFuture<'static, Result<Bytes, Error>>>;
@@ -149,7 +160,7 @@ impl Edge {
     ///
     /// # Errors
     /// The cache folder cannot be created.
-    pub fn open(origin: Origin, options: Options) -> std::io::Result<Self> {
+    pub fn open(origin: Origin, options: Options) -> io::Result<Self> {
         let disk_tier = options.disk.map(DiskCache::open).transpose()?;
         let memory = OptionsBuilder::new()
             .estimated_items_capacity(4096)
@@ -159,6 +170,7 @@ impl Edge {
             .expect("both capacities are given");
         let playlists = Cache::with_weighter(256, PLAYLIST_CACHE_BYTES, Weight);
         Ok(Self {
+            renditions: None,
             inner: Arc::new(Inner {
                 origin,
                 ahead: options.ahead,
@@ -190,7 +202,14 @@ impl Edge {
         Self::open(origin, options).expect("no folder is made")
     }
 
-    /// The origin behind the cache, for objects that are too large for it.
+    /// Makes this handle and its clones read the local renditions too.
+    #[must_use]
+    pub fn with_renditions(mut self, renditions: Renditions) -> Self {
+        self.renditions = Some(Arc::new(renditions));
+        self
+    }
+
+    /// The origin behind the cache.
     pub fn origin(&self) -> &Origin {
         &self.inner.origin
     }
@@ -198,8 +217,8 @@ impl Edge {
     /// Returns the whole object under `key`.
     ///
     /// # Errors
-    /// The object does not exist, the origin cannot be read, or [`Error::TooLarge`]: then stream it
-    /// from the origin.
+    /// The object does not exist, the origin cannot be read, or [`Error::TooLarge`]: then use
+    /// [`Edge::get_uncached`] or [`Edge::stream`].
     pub async fn get(&self, key: &str) -> Result<Bytes, Error> {
         match self.inner.memory.get(key) {
             Some(entry) => {
@@ -208,6 +227,30 @@ impl Edge {
             }
             None => self.read(key).await,
         }
+    }
+
+    /// Reads a whole object of at most `max_bytes` without caching it.
+    ///
+    /// # Errors
+    /// As [`Edge::get`].
+    pub async fn get_uncached(&self, key: &str, max_bytes: u64) -> Result<Bytes, Error> {
+        Ok(self.sources(key).get(max_bytes).await?.bytes)
+    }
+
+    /// Streams `range` of an object without caching it.
+    ///
+    /// # Errors
+    /// The object does not exist, or cannot be read.
+    pub async fn stream(
+        &self,
+        key: &str,
+        range: Range<u64>,
+    ) -> Result<BoxStream<'static, io::Result<Bytes>>, Error> {
+        self.sources(key).stream(range).await
+    }
+
+    fn sources<'a>(&'a self, key: &'a str) -> Sources<'a> {
+        Sources::of(&self.inner, self.renditions.as_deref(), key)
     }
 
     /// As [`Edge::get`], for a segment; also prefetches the segments that follow it.
@@ -265,12 +308,35 @@ impl Edge {
                 metrics::edge_read(EdgeSource::Joined);
                 read.clone()
             } else {
-                let read = begin(Arc::clone(&self.inner), key.to_owned());
+                let read = begin(self.clone(), key.to_owned());
                 reads.insert(key.to_owned(), read.clone());
                 read
             }
         };
         read.await
+    }
+
+    /// Loads an object into memory, from the disk cache or else from its source.
+    async fn fill(&self, key: &str) -> Result<Bytes, Error> {
+        let inner = &self.inner;
+        if let Some(disk_tier) = &inner.disk_tier
+            && let Some(bytes) = disk_tier.get(key).await
+        {
+            metrics::edge_read(EdgeSource::Disk);
+            inner.remember(key, bytes.clone());
+            return Ok(bytes);
+        }
+        let loaded = self.sources(key).get(inner.object_max_bytes).await;
+        if let Err(Error::TooLarge { size_bytes }) = loaded {
+            inner.large.insert(key.to_owned(), size_bytes);
+        }
+        let loaded = loaded?;
+        match loaded.caching {
+            Caching::Never => {}
+            Caching::Memory => inner.remember(key, loaded.bytes.clone()),
+            Caching::MemoryAndDisk => self.keep(key, &loaded.bytes),
+        }
+        Ok(loaded.bytes)
     }
 
     /// Prefetches the segments that follow `key` in the playlist.
@@ -303,14 +369,14 @@ impl Edge {
 }
 
 /// Starts a read that completes even if all its viewers disconnect.
-fn begin(inner: Arc<Inner>, key: String) -> Read {
+fn begin(edge: Edge, key: String) -> Read {
     let task = tokio::spawn(async move {
-        let read = tokio::time::timeout(READ_DEADLINE, inner.fill(&key)).await;
+        let read = link::timeout(READ_DEADLINE, edge.fill(&key)).await;
         let read =
             read.unwrap_or_else(|_| Err(Error::Unavailable("it did not respond in time".into())));
         // Remove the entry only after the object is cached, or a request in between would start a
         // second read.
-        lock(&inner.reads).remove(&key);
+        lock(&edge.inner.reads).remove(&key);
         read
     });
     async move {
@@ -322,41 +388,6 @@ fn begin(inner: Arc<Inner>, key: String) -> Read {
 }
 
 impl Inner {
-    /// Loads an object into memory, from the disk cache or else from the origin.
-    async fn fill(&self, key: &str) -> Result<Bytes, Error> {
-        if let Some(disk_tier) = &self.disk_tier
-            && let Some(bytes) = disk_tier.get(key).await
-        {
-            metrics::edge_read(EdgeSource::Disk);
-            self.remember(key, bytes.clone());
-            return Ok(bytes);
-        }
-        let permit = self.origin_reads.acquire().await;
-        let _permit = permit.expect("the semaphore is never closed");
-        metrics::edge_read(EdgeSource::Origin);
-        self.origin_read_count.fetch_add(1, Ordering::Relaxed);
-        match self.origin.get(key, self.object_max_bytes).await {
-            // A delayed write has replaced the final playlist, which will be restored.
-            Ok(bytes) if is_growing_playlist(&bytes) => Ok(bytes),
-            Ok(bytes) => {
-                self.remember(key, bytes.clone());
-                if let Some(disk_tier) = &self.disk_tier {
-                    disk_tier.put(key, bytes.clone());
-                }
-                Ok(bytes)
-            }
-            Err(origin::Error::TooLarge { size_bytes, .. }) => {
-                self.large.insert(key.to_owned(), size_bytes);
-                Err(Error::TooLarge { size_bytes })
-            }
-            Err(origin::Error::NotFound { .. }) => {
-                let doubt = self.origin.reason_to_doubt_missing().await;
-                Err(doubt.map_or(Error::NotFound, |why| Error::Unavailable(why.into())))
-            }
-            Err(error) => Err(error.into()),
-        }
-    }
-
     fn remember(&self, key: &str, bytes: Bytes) {
         let entry = Entry {
             bytes,
@@ -364,13 +395,6 @@ impl Inner {
         };
         self.memory.insert(key.to_owned(), Arc::new(entry));
     }
-}
-
-fn is_growing_playlist(bytes: &[u8]) -> bool {
-    bytes.starts_with(b"#EXTM3U")
-        && std::str::from_utf8(bytes).is_ok_and(|text| {
-            text.contains("#EXT-X-PLAYLIST-TYPE:EVENT") && !text.contains("#EXT-X-ENDLIST")
-        })
 }
 
 /// Number of shards for a cache of `bytes`: a power of two.

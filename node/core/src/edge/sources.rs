@@ -1,0 +1,142 @@
+//! Reads an uncached object from the local renditions or from the origin.
+
+use std::io;
+use std::ops::Range;
+use std::sync::atomic::Ordering;
+
+use bytes::Bytes;
+use futures::stream::{BoxStream, StreamExt as _, TryStreamExt as _};
+
+use super::{Error, Inner};
+use crate::origin;
+use crate::renditions::{Lookup, OpenFile, Order, Renditions, WHOLE};
+use crate::telemetry::metrics::{self, EdgeSource};
+
+/// The places that can have one object.
+pub(super) struct Sources<'a> {
+    edge: &'a Inner,
+    local: Option<(&'a Renditions, Lookup)>,
+    key: &'a str,
+}
+
+pub(super) struct Loaded {
+    pub bytes: Bytes,
+    pub caching: Caching,
+}
+
+/// Where an object can be cached.
+pub(super) enum Caching {
+    /// Its key may get other content.
+    Never,
+    /// It is already on a disk at this site.
+    Memory,
+    MemoryAndDisk,
+}
+
+impl<'a> Sources<'a> {
+    pub(super) fn of(edge: &'a Inner, renditions: Option<&'a Renditions>, key: &'a str) -> Self {
+        let local = renditions.and_then(|it| Some((it, it.lookup(key)?)));
+        Self { edge, local, key }
+    }
+
+    pub(super) async fn get(&self, max_bytes: u64) -> Result<Loaded, Error> {
+        let local = Box::pin(self.get_local(max_bytes));
+        let origin = Box::pin(self.get_from_origin(max_bytes));
+        self.first(local, origin).await
+    }
+
+    pub(super) async fn stream(
+        &self,
+        range: Range<u64>,
+    ) -> Result<BoxStream<'static, io::Result<Bytes>>, Error> {
+        let local = Box::pin(async { Ok(self.open_local(range.clone()).await?.stream) });
+        let origin = Box::pin(async {
+            let object = self.edge.origin.open_object(self.key, Some(range.clone()));
+            Ok(object.await?.stream.map_err(io::Error::other).boxed())
+        });
+        self.first(local, origin).await
+    }
+
+    /// Tries the two reads in order. The object counts as missing only if both say so.
+    async fn first<T>(
+        &self,
+        local: impl Future<Output = Result<T, Error>>,
+        origin: impl Future<Output = Result<T, Error>>,
+    ) -> Result<T, Error> {
+        match self.local.as_ref().map(|(_, lookup)| lookup.order) {
+            None => origin.await,
+            Some(Order::LocalOnly) => local.await,
+            Some(Order::LocalFirst) => or_else(local, origin).await,
+            Some(Order::OriginFirst) => or_else(origin, local).await,
+        }
+    }
+
+    async fn open_local(&self, range: Range<u64>) -> Result<OpenFile, Error> {
+        let (renditions, lookup) = self.local.as_ref().ok_or(Error::NotFound)?;
+        let file = renditions.open(lookup, self.key, range).await;
+        (file.map_err(|error| unavailable(&error))?).ok_or(Error::NotFound)
+    }
+
+    async fn get_local(&self, max_bytes: u64) -> Result<Loaded, Error> {
+        let file = self.open_local(WHOLE).await?;
+        let size_bytes = file.size_bytes;
+        if size_bytes > max_bytes {
+            return Err(Error::TooLarge { size_bytes });
+        }
+        let bytes = file.bytes().await.map_err(|error| unavailable(&error))?;
+        metrics::edge_read(EdgeSource::Renditions);
+        let caching = match &self.local {
+            Some((_, lookup)) if lookup.can_cache => Caching::Memory,
+            _ => Caching::Never,
+        };
+        Ok(Loaded { bytes, caching })
+    }
+
+    async fn get_from_origin(&self, max_bytes: u64) -> Result<Loaded, Error> {
+        let permit = self.edge.origin_reads.acquire().await;
+        let _permit = permit.expect("the semaphore is never closed");
+        metrics::edge_read(EdgeSource::Origin);
+        self.edge.origin_read_count.fetch_add(1, Ordering::Relaxed);
+        match self.edge.origin.get(self.key, max_bytes).await {
+            Ok(bytes) => {
+                // A delayed write has replaced the final playlist, which will be restored.
+                let caching = if is_growing_playlist(&bytes) {
+                    Caching::Never
+                } else {
+                    Caching::MemoryAndDisk
+                };
+                Ok(Loaded { bytes, caching })
+            }
+            Err(origin::Error::NotFound { .. }) => {
+                let doubt = self.edge.origin.reason_to_doubt_missing().await;
+                Err(doubt.map_or(Error::NotFound, |why| Error::Unavailable(why.into())))
+            }
+            Err(error) => Err(error.into()),
+        }
+    }
+}
+
+async fn or_else<T>(
+    first: impl Future<Output = Result<T, Error>>,
+    second: impl Future<Output = Result<T, Error>>,
+) -> Result<T, Error> {
+    let first_error = match first.await {
+        Err(error @ (Error::NotFound | Error::Unavailable(_))) => error,
+        result => return result,
+    };
+    match second.await {
+        Err(Error::NotFound) => Err(first_error),
+        result => result,
+    }
+}
+
+fn unavailable(error: &dyn std::error::Error) -> Error {
+    Error::Unavailable(format!("the node with a local copy doesn't send it: {error}").into())
+}
+
+fn is_growing_playlist(bytes: &[u8]) -> bool {
+    bytes.starts_with(b"#EXTM3U")
+        && std::str::from_utf8(bytes).is_ok_and(|text| {
+            text.contains("#EXT-X-PLAYLIST-TYPE:EVENT") && !text.contains("#EXT-X-ENDLIST")
+        })
+}

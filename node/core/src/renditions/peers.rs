@@ -1,0 +1,117 @@
+//! Reads the local renditions of other nodes.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::Mutex;
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::stream::{FuturesUnordered, StreamExt as _, TryStreamExt as _};
+use protocol::cluster::rendition::{FileResponse, MESSAGE_MAX, ReadFile};
+use protocol::id::NodeId;
+use quinn::Connection;
+use transport::stream;
+
+use super::{OpenFile, chunks};
+use crate::cluster::rpc;
+use crate::link::{Class, Direction, Link, Meter};
+
+/// Timeout for the response of a node at the same site. It is short, because the origin is next.
+const LOCAL_TIMEOUT: Duration = Duration::from_secs(2);
+/// The same for a node at another site, which is the last resort.
+const REMOTE_TIMEOUT: Duration = Duration::from_secs(15);
+
+#[derive(Debug)]
+pub(super) struct Peers {
+    client: rpc::Client,
+    link: Link,
+    /// The id and the meter of the current connection to each node.
+    meters: Mutex<BTreeMap<NodeId, (usize, Meter)>>,
+}
+
+impl Peers {
+    pub(super) fn new(client: rpc::Client, link: Link) -> Self {
+        Self {
+            client,
+            link,
+            meters: Mutex::default(),
+        }
+    }
+
+    /// Asks all `nodes` at once, so that one that is down delays no file that another has.
+    pub(super) async fn open(
+        &self,
+        nodes: &[NodeId],
+        request: &ReadFile,
+    ) -> Result<Option<OpenFile>, rpc::Error> {
+        let mut asked = FuturesUnordered::new();
+        for &node in nodes {
+            asked.push(self.open_on(node, request));
+        }
+        let mut result = Ok(None);
+        while let Some(response) = asked.next().await {
+            match response {
+                Ok(Some(file)) => return Ok(Some(file)),
+                Ok(None) => {}
+                Err(error) => result = Err(error),
+            }
+        }
+        result
+    }
+
+    async fn open_on(
+        &self,
+        node: NodeId,
+        request: &ReadFile,
+    ) -> Result<Option<OpenFile>, rpc::Error> {
+        let catalog = &self.client.catalog;
+        let me = catalog.node();
+        let within = if catalog.read(|catalog| catalog.sites_between(me, node).is_some()) {
+            REMOTE_TIMEOUT
+        } else {
+            LOCAL_TIMEOUT
+        };
+        let exchange = async {
+            let connection = self.client.connect(node).await?;
+            let meter = self.meter(node, &connection);
+            let (mut send, mut receive) = connection.open_bi().await?;
+            stream::write_frame(&mut send, request, within).await?;
+            drop(send.finish());
+            let response: FileResponse =
+                stream::read_frame(&mut receive, MESSAGE_MAX, within).await?;
+            Ok::<_, rpc::Error>((response, receive, meter))
+        };
+        let exchanged = tokio::time::timeout(within, Box::pin(exchange)).await;
+        let (response, receive, meter) = exchanged.map_err(|_| stream::Error::Deadline)??;
+        let FileResponse::Found { size_bytes, length } = response else {
+            return Ok(None);
+        };
+        let stream = chunks(receive, length.min(size_bytes));
+        let stream = stream.and_then(move |chunk| pace(meter.clone(), chunk));
+        Ok(Some(OpenFile {
+            size_bytes,
+            stream: stream.boxed(),
+        }))
+    }
+
+    fn meter(&self, node: NodeId, connection: &Connection) -> Meter {
+        let mut meters = self.meters.lock().expect("no holder panics");
+        let id = connection.stable_id();
+        if let Some((_, meter)) = meters.get(&node).filter(|(known, _)| *known == id) {
+            return meter.clone();
+        }
+        let meter = self.link.meter(node, connection);
+        meters.insert(node, (id, meter.clone()));
+        meter
+    }
+}
+
+/// Passes on a received chunk once this site's bandwidth limit allows it.
+async fn pace(meter: Meter, chunk: Bytes) -> io::Result<Bytes> {
+    let mut left = chunk.len() as u64;
+    meter.record(Direction::In, left);
+    while left > 0 {
+        left -= meter.credit(Direction::In, Class::Viewer, left).await;
+    }
+    Ok(chunk)
+}

@@ -1,0 +1,93 @@
+//! Serves this node's local renditions to other nodes.
+
+use std::io;
+
+use futures::TryStreamExt as _;
+use futures::future::BoxFuture;
+use futures::stream::{FuturesUnordered, StreamExt as _};
+use protocol::cluster::rendition::{FileResponse, MESSAGE_MAX, ReadFile};
+use quinn::{Connection, RecvStream, SendStream};
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
+use tracing::debug;
+use transport::{Admit, Handler, stream};
+
+use super::{STALL_TIMEOUT, Store, open_local};
+use crate::link::{Class, Direction, Link, Meter};
+
+/// The handler of the `RENDITION` protocol.
+pub struct Server {
+    pub store: Store,
+    pub link: Link,
+    pub admit: Admit,
+}
+
+impl std::fmt::Debug for Server {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Server").finish_non_exhaustive()
+    }
+}
+
+impl Server {
+    async fn serve(&self, connection: Connection) {
+        let Some(node) = (self.admit)(&connection) else {
+            return;
+        };
+        let meter = self.link.meter(node, &connection);
+        let mut open = FuturesUnordered::new();
+        loop {
+            tokio::select! {
+                accepted = connection.accept_bi() => {
+                    let Ok((send, receive)) = accepted else { return };
+                    open.push(self.send_file(&meter, send, receive));
+                }
+                Some(result) = open.next() => {
+                    if let Err(error) = result {
+                        debug!(%node, %error, "cannot send a rendered file");
+                    }
+                }
+            }
+        }
+    }
+
+    async fn send_file(
+        &self,
+        meter: &Meter,
+        mut send: SendStream,
+        mut receive: RecvStream,
+    ) -> io::Result<()> {
+        let request = stream::read_frame::<ReadFile>(&mut receive, MESSAGE_MAX, STALL_TIMEOUT);
+        let request = request.await.map_err(io::Error::other)?;
+        let found = open_local(&self.store, request).await;
+        let response = match &found {
+            Some((file, length)) => FileResponse::Found {
+                size_bytes: file.size_bytes,
+                length: *length,
+            },
+            None => FileResponse::Missing,
+        };
+        let written = stream::write_frame(&mut send, &response, STALL_TIMEOUT).await;
+        written.map_err(io::Error::other)?;
+        if let Some((mut file, _)) = found {
+            while let Some(mut chunk) = file.stream.try_next().await? {
+                while !chunk.is_empty() {
+                    let credit = meter.credit(Direction::Out, Class::Viewer, chunk.len() as u64);
+                    let credit = credit.await;
+                    let part = chunk.split_to(usize::try_from(credit).map_err(io::Error::other)?);
+                    timeout(STALL_TIMEOUT, send.write_chunk(part)).await??;
+                    meter.record(Direction::Out, credit);
+                }
+            }
+        }
+        drop(send.finish());
+        Ok(())
+    }
+}
+
+impl Handler for Server {
+    fn accept(&self, connection: Connection, shutdown: CancellationToken) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            shutdown.run_until_cancelled(self.serve(connection)).await;
+        })
+    }
+}
