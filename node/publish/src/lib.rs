@@ -25,6 +25,8 @@ mod faults;
 #[cfg(any(test, feature = "testing"))]
 pub mod fixture;
 #[cfg(test)]
+mod local_renditions;
+#[cfg(test)]
 mod servers;
 #[cfg(test)]
 mod tests;

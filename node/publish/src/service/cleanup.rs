@@ -134,9 +134,15 @@ pub(super) async fn clean_outbox(context: &Context) -> Result<(), Error> {
     let found = retention::outbox(outbox, OUTBOX_MAX)
         .await
         .map_err(failed(outbox))?;
-    if found.is_empty() {
+    if found.is_empty() || context.catalog.is_disconnected() {
         return Ok(());
     }
+    // An offline render is in the outbox before the catalogue has its generation. Its item stays
+    // pending until then, so read the items first.
+    let items = context.catalog.pending().own_items();
+    let adopting: BTreeSet<GenerationId> = (items.iter())
+        .filter_map(|item| Some(item.as_file()?.render.as_ref()?.generation))
+        .collect();
     // Wait until the catalogue is up to date. Otherwise it may lack a generation that this node is
     // working on.
     context.catalog.linearize().await?;
@@ -146,7 +152,7 @@ pub(super) async fn clean_outbox(context: &Context) -> Result<(), Error> {
                 .generation(generation)
                 .is_none_or(|generation| generation.stage != Stage::Building)
         });
-        if dead {
+        if dead && !adopting.contains(&generation) {
             let folder = outbox.join(generation.to_string());
             retention::remove_folder(&folder)
                 .await

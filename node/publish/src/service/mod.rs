@@ -20,8 +20,10 @@ use catalog::render::scheduler;
 use coordinator::raft::{self, Handle};
 use media::hls::{manifest, playlist};
 use node_base::runtime::now;
+use node_core::link::Link;
 use node_core::node_status::Table;
 use node_core::origin::{self, Origin};
+use node_core::renditions::Renditions;
 use protocol::id::{GenerationId, NodeId};
 use protocol::job::Unit;
 use tokio::sync::{Notify, watch};
@@ -98,6 +100,8 @@ pub(super) struct Context {
     pub(super) options: Options,
     catalog: Handle,
     origin: Origin,
+    link: Link,
+    renditions: Option<Renditions>,
     /// Makes the monitor check the origin now, after a failure.
     failure: Notify,
 }
@@ -117,12 +121,22 @@ impl Service {
                 options,
                 catalog,
                 origin,
+                link: Link::unlimited(),
+                renditions: None,
                 failure: Notify::new(),
             },
             monitor: Monitor::new(),
             writer: Writer::default(),
             cleanup: Cleanup::default(),
         }
+    }
+
+    /// Makes the service adapt to the site's link, and keep the units that the site wants.
+    #[must_use]
+    pub fn with_site(mut self, link: Link, renditions: Renditions) -> Self {
+        self.context.link = link;
+        self.context.renditions = Some(renditions);
+        self
     }
 
     /// Members of the cluster that publish elsewhere, as far as this node knows.

@@ -17,6 +17,10 @@ use tokio::time::Instant;
 /// some units wait for the catalogue.
 const UNITS_AT_ONCE: usize = 16;
 
+/// The same under a bandwidth limit. More would only share the link, so that all finish late, and
+/// would occupy the writes that playlists and health checks need.
+const LIMITED_UNITS_AT_ONCE: usize = 2;
+
 /// Additional units that can start if they are on-demand renders, which viewers are waiting for.
 const ON_DEMAND_AT_ONCE: usize = 32;
 
@@ -52,6 +56,8 @@ pub(super) struct Queue {
     running: BTreeSet<Key>,
     failed: BTreeMap<Key, Backoff>,
     outage: Option<Backoff>,
+    /// Whether a bandwidth limit applies to the origin.
+    is_limited: bool,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -67,14 +73,22 @@ impl Finished {
 }
 
 impl Queue {
+    pub(super) const fn set_limited(&mut self, is_limited: bool) {
+        self.is_limited = is_limited;
+    }
+
     /// Replaces the waiting units with those of `all` that are not running or backing off.
-    /// On-demand renders go first.
+    /// On-demand renders go first. Under a bandwidth limit, the small units that playback needs
+    /// come before the pieces.
     pub(super) fn refill(&mut self, mut all: Vec<Finished>, now: Instant) {
         if !self.failed.is_empty() {
             let keys: BTreeSet<Key> = all.iter().map(|unit| unit.key()).collect();
             self.failed.retain(|key, _| keys.contains(key));
         }
-        all.sort_by_key(|unit| !unit.is_on_demand);
+        all.sort_by_key(|unit| {
+            let is_small = matches!(unit.unit, Unit::Stills | Unit::Audio(_) | Unit::Subtitles);
+            (!unit.is_on_demand, self.is_limited && !is_small)
+        });
         let is_due = |unit: &Finished| {
             let backoff = self.failed.get(&unit.key());
             !self.running.contains(&unit.key()) && backoff.is_none_or(|it| it.until <= now)
@@ -84,9 +98,14 @@ impl Queue {
 
     /// Takes the next unit, if one can start now. During an outage, one unit is tried at a time.
     pub(super) fn start(&mut self, now: Instant) -> Option<Finished> {
+        let usual = if self.is_limited {
+            LIMITED_UNITS_AT_ONCE
+        } else {
+            UNITS_AT_ONCE
+        };
         let limit = match self.outage {
             None if self.waiting.front()?.is_on_demand => UNITS_AT_ONCE + ON_DEMAND_AT_ONCE,
-            None => UNITS_AT_ONCE,
+            None => usual,
             Some(backoff) => usize::from(backoff.until <= now),
         };
         if self.running.len() >= limit {

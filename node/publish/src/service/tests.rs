@@ -297,3 +297,16 @@ async fn an_on_demand_render_has_no_playlists_and_is_removed_soon() {
     assert!(origin.list(&folder).await.unwrap().is_empty());
     assert!(catalog.read(|c| c.generation(id).is_none()));
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_limited_link_gets_few_units_at_a_time_and_the_small_ones_first() {
+    let setup = Setup::new().await;
+    setup.video(1).await;
+    let service = setup.service();
+    assert!(units::outbox_bytes(&service.context) > 0);
+    let (mut queue, now) = (Queue::default(), Instant::now());
+    queue.set_limited(true);
+    queue.refill(units::finished(&service.context), now);
+    let started = std::iter::from_fn(|| queue.start(now)).map(|it| it.unit);
+    assert_eq!(started.collect::<Vec<_>>(), [Unit::Audio(0), Unit::Stills]);
+}

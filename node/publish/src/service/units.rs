@@ -14,6 +14,7 @@ use catalog::render::generation::{Stage, UnitState};
 use coordinator::raft;
 use futures::stream::{FuturesUnordered, StreamExt as _};
 use media::hls::names;
+use node_core::link::{self, Class};
 use node_core::telemetry::metrics;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -41,6 +42,10 @@ pub(super) async fn run(context: &Context, mut is_ours: watch::Receiver<bool>) {
                 read_at = Instant::now();
                 let all = finished(context);
                 metrics::publish_waiting(all.len());
+                let is_remote = context.link.origin_is_remote();
+                let backlog_bytes = if is_remote { outbox_bytes(context) } else { 0 };
+                context.link.set_backlog(link::Queue::RenditionsOut, backlog_bytes);
+                queue.set_limited(is_remote && context.link.limit().is_some());
                 queue.refill(all, read_at);
                 took = read_at.elapsed();
             }
@@ -65,6 +70,19 @@ pub(super) fn finished(context: &Context) -> Vec<Finished> {
             is_on_demand: generation.is_on_demand(),
         });
         units.collect()
+    })
+}
+
+/// Total size of the units in this node's outbox.
+pub(super) fn outbox_bytes(context: &Context) -> u64 {
+    let me = context.catalog.node();
+    context.catalog.read(|catalog| {
+        let units = catalog.rendered_units_on(me);
+        let sizes = units.map(|(generation, unit, _)| match generation.units.get(&unit) {
+            Some(UnitState::Rendered { totals, .. }) => totals.size_bytes,
+            _ => 0,
+        });
+        sizes.sum()
     })
 }
 
@@ -104,6 +122,11 @@ async fn try_publish(context: &Context, finished: Finished) -> Result<(), Error>
         Ok(Some(size_bytes)) => {
             metrics::published(size_bytes, began.elapsed());
             info!(%video, %generation, %unit, size_bytes, "unit published");
+            if let Some(renditions) = &context.renditions
+                && let Err(error) = renditions.keep_unit(video, generation, unit, &folder).await
+            {
+                warn!(%video, %generation, %unit, %error, "cannot keep a unit at this site");
+            }
             Command::PublishUnit(PublishUnit {
                 generation,
                 unit,
@@ -154,7 +177,9 @@ async fn upload(
         origin,
         ..
     } = context;
-    let urgent = finished.is_on_demand.then(|| origin.urgent());
+    let urgent = finished
+        .is_on_demand
+        .then(|| origin.urgent().as_class(Class::Viewer));
     let origin = urgent.as_ref().unwrap_or(origin);
     let base = names::folder(finished.video, finished.generation);
     context.confirm_before_write().await?;
