@@ -7,6 +7,8 @@ pub mod cpu_policy;
 pub mod gpu;
 pub mod handover;
 pub mod job_log;
+mod local_workers;
+pub mod offline;
 pub mod outbox;
 pub mod preflight;
 pub mod preview;

@@ -82,6 +82,14 @@ impl Outbox {
         self.create(&format!("{job}-from-{worker}"))
     }
 
+    /// Creates an empty scratch folder for a unit that was rendered offline.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn begin_adoption(&self, generation: GenerationId, unit: Unit) -> io::Result<PathBuf> {
+        self.create(&format!("{generation}-{unit}"))
+    }
+
     fn create(&self, name: &str) -> io::Result<PathBuf> {
         let folder = self.scratch.join(name);
         remove(&folder)?;

@@ -163,6 +163,17 @@ fn task(
     } else {
         Urgency::Opening
     };
+    of_unit(probe, generation, unit, first, resources)
+}
+
+/// Builds the task for a unit of a video's own generation. `first` is the urgency of the first piece.
+pub(super) fn of_unit(
+    probe: &Probe,
+    generation: &Generation,
+    unit: Unit,
+    first: Urgency,
+    resources: &Resources,
+) -> Result<Task, Failure> {
     match unit {
         Unit::Piece(number) => {
             ladder(probe, generation, number, first, resources).map(Task::Ladder)

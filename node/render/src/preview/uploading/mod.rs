@@ -9,7 +9,6 @@ mod table;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,14 +19,13 @@ use catalog::library::video;
 use catalog::limits::fit_into_command;
 use catalog::render::generation::Generation;
 use coordinator::raft;
-use media::verify;
 use node_base::runtime::{blocking, now};
-use protocol::cluster::node_status::PauseReason;
+use protocol::failure::Failure;
 use protocol::id::{GenerationId, UploadId, VideoId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
-use protocol::worker::{Encoder, LadderTask, Output, Request, Task, Urgency};
+use protocol::worker::{LadderTask, Task, Urgency};
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -39,9 +37,9 @@ pub use self::arriving::{State, Upload};
 pub use self::table::{EarlyRender, Table};
 use self::table::{Found, Piece, link_files};
 use super::rendering;
-use crate::process::{self, End, Launcher, TimeLimits};
+use crate::local_workers::{Input, LocalWorkers};
 use crate::runner::Running;
-use crate::task::{self, Resources};
+use crate::task;
 
 /// Bytes received on this node for each open upload. Changes with every chunk.
 pub type Received = watch::Receiver<Arc<BTreeMap<UploadId, u64>>>;
@@ -126,14 +124,7 @@ impl std::fmt::Debug for FindUpload {
 #[derive(Debug)]
 struct Context {
     catalog: raft::Handle,
-    launcher: Launcher,
-    folder: PathBuf,
-    slots: usize,
-    resources: Resources,
-    disk_reserve_bytes: u64,
-    /// Attempts that the catalogue has assigned to this node.
-    running: watch::Receiver<Running>,
-    rest: watch::Receiver<Option<PauseReason>>,
+    workers: LocalWorkers,
     permits: Semaphore,
     videos: watch::Sender<Table>,
 }
@@ -151,27 +142,9 @@ impl Service {
         find: Find,
         videos: watch::Sender<Table>,
     ) -> Result<Self, crate::Error> {
-        let failed = |source| crate::Error::Folders {
-            data_dir: options.data_dir.clone(),
-            source,
-        };
-        let folder = options.data_dir.join("early");
-        crate::outbox::remove(&folder).map_err(failed)?;
-        fs::create_dir_all(&folder).map_err(failed)?;
         let context = Context {
             catalog,
-            launcher: Launcher::new(options.process.clone())?,
-            // Make the path absolute, because workers run in a different working directory.
-            folder: folder.canonicalize().map_err(failed)?,
-            slots: usize::from(options.slots.max(1)),
-            resources: Resources {
-                encoder: Some(Encoder::X264),
-                threads: options.threads,
-                whole: options.threads,
-            },
-            disk_reserve_bytes: options.disk_reserve_bytes,
-            running,
-            rest: options.rest.clone(),
+            workers: LocalWorkers::new(options, "early", running)?,
             permits: Semaphore::new(AT_ONCE),
             videos,
         };
@@ -218,7 +191,10 @@ impl Context {
         if upload.state() != State::Open {
             return;
         }
-        let (video, folder) = (upload.video(), self.folder.join(upload.id().to_string()));
+        let (video, folder) = (
+            upload.video(),
+            self.workers.folder.join(upload.id().to_string()),
+        );
         let file = PartialUpload {
             path: folder.join("original"),
             upload,
@@ -239,6 +215,11 @@ impl Context {
     }
 
     async fn render(&self, file: &PartialUpload, folder: &Path) -> anyhow::Result<()> {
+        // An upload that began offline is rendered when it is complete.
+        let video = file.upload.video();
+        if self.catalog.read(|catalog| catalog.video(video).is_none()) {
+            bail!("the upload is not in the catalogue");
+        }
         if !file.can_be_read().await {
             bail!("the index is not at the start of the file");
         }
@@ -299,8 +280,7 @@ impl Context {
             if !file.is_open() {
                 return false;
             }
-            let is_busy = self.running.borrow().len() >= self.slots;
-            if !is_busy && self.rest.borrow().is_none() {
+            if self.workers.free_slots() > 0 {
                 return true;
             }
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -308,17 +288,11 @@ impl Context {
     }
 
     async fn probe(&self, file: &PartialUpload) -> anyhow::Result<Probe> {
-        let output = self.run(file, Path::new(""), Task::Probe).await?;
-        let Output::Probe(mut probe) = output else {
-            bail!("the worker returned an unexpected result");
-        };
-        verify::facts(&probe)?;
-        // Drop the recording location here. Whether to keep it is decided when the complete file is
-        // probed.
-        probe.found.recording.place = None;
+        // Whether to keep the recording location is decided when the complete file is probed.
+        let mut probe = (self.workers.probe(&input(file), false).await).map_err(described)?;
         let level = self.catalog.read(Catalog::level);
         fit_into_command(&mut probe, level);
-        Ok(*probe)
+        Ok(probe)
     }
 
     /// Plans the pieces as the catalogue would, but with all audio in a single piece.
@@ -332,7 +306,7 @@ impl Context {
         });
         let mut generation = planned
             .context("the upload is no longer in progress")?
-            .map_err(|failure| anyhow::anyhow!(failure.message))?;
+            .map_err(described)?;
         if generation.pieces.len() < 2 {
             bail!("the video cannot be split into pieces");
         }
@@ -349,8 +323,14 @@ impl Context {
                 break;
             }
             let (probe, generation) = (&early.probe, &early.generation);
-            let task = task::ladder(probe, generation, number, Urgency::Opening, &self.resources)
-                .map_err(|failure| anyhow::anyhow!(failure.message))?;
+            let task = task::ladder(
+                probe,
+                generation,
+                number,
+                Urgency::Opening,
+                &self.workers.resources,
+            )
+            .map_err(described)?;
             let next = Arc::new(task.clone());
             self.note(file, |early| early.next = Some(next));
             let folder = early.folder.join(Unit::Piece(number).to_string());
@@ -378,11 +358,9 @@ impl Context {
         task: LadderTask,
         folder: PathBuf,
     ) -> anyhow::Result<Piece> {
-        let (new, read) = (folder.clone(), folder.clone());
-        blocking(move || fs::create_dir(new)).await?;
         let request = Task::Ladder(task.clone());
-        self.run(file, &folder, request.clone()).await?;
-        let manifest = blocking(move || verify::unit(&read, &request)).await?;
+        let manifest = self.workers.render(&input(file), &folder, request).await;
+        let manifest = manifest.map_err(described)?;
         Ok(Piece {
             task,
             folder,
@@ -412,38 +390,15 @@ impl Context {
         if early.generation.sound.is_empty() {
             return Ok(());
         }
-        let task = task::audio(&early.probe, &early.generation, 0, Urgency::Opening)
-            .map_err(|failure| anyhow::anyhow!(failure.message))?;
+        let task =
+            task::audio(&early.probe, &early.generation, 0, Urgency::Opening).map_err(described)?;
         let folder = early.sound();
         let new = folder.clone();
         blocking(move || fs::create_dir(new)).await?;
-        self.run(file, &folder, Task::Audio(task)).await?;
-        Ok(())
-    }
-
-    async fn run(&self, file: &PartialUpload, folder: &Path, task: Task) -> anyhow::Result<Output> {
-        let free_bytes = rustix::fs::statvfs(&self.folder).map_err(io::Error::from)?;
-        let free_bytes = free_bytes.f_bavail.saturating_mul(free_bytes.f_frsize);
-        if free_bytes < self.disk_reserve_bytes {
-            bail!("not enough disk space");
-        }
-        let request = Request {
-            input: process::path_text(file.path())?,
-            filename: file.upload.filename(),
-            output: process::path_text(folder)?,
-            task,
-            gpu: None,
-        };
-        let clocks = TimeLimits::of(&request.task);
-        let stop = CancellationToken::new();
-        let run = self
-            .launcher
-            .run_with_parts(&request, Some(file), clocks, |_| {}, |_| {}, &stop);
-        match run.await {
-            End::Done(output) => Ok(output),
-            End::Failed(failure) => bail!("{} {}", failure.message, failure.detail),
-            End::Stopped => bail!("the upload was abandoned"),
-        }
+        let output = (self.workers)
+            .run(&input(file), &folder, Task::Audio(task))
+            .await;
+        output.map(drop).map_err(described)
     }
 
     /// Waits until the files are no longer needed.
@@ -471,4 +426,19 @@ impl Context {
             tokio::time::sleep(Duration::from_secs(1)).await;
         }
     }
+}
+
+fn input(file: &PartialUpload) -> Input<'_> {
+    Input {
+        path: file.path(),
+        filename: file.upload.filename(),
+        parts: Some(file),
+    }
+}
+
+fn described(failure: Failure) -> anyhow::Error {
+    let Failure {
+        message, detail, ..
+    } = failure;
+    anyhow::Error::msg(detail).context(message)
 }

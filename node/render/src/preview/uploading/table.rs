@@ -9,6 +9,7 @@ use std::sync::Arc;
 use catalog::Catalog;
 use catalog::render::generation::Generation;
 use node_core::playlists::{self, Building};
+use node_core::renditions::with_adopted_units;
 use protocol::id::VideoId;
 use protocol::job::Unit;
 use protocol::media::manifest::Manifest;
@@ -69,7 +70,7 @@ impl EarlyRender {
         let Some(playing) = playing.and_then(|id| catalog.generation(id)) else {
             return false;
         };
-        let playable = playlists::playable(playing).into_iter();
+        let playable = playlists::playable(&with_adopted_units(playing)).into_iter();
         let ends = playable.filter_map(|unit| match unit {
             Unit::Piece(number) => playing.pieces.get(usize::try_from(number).ok()?),
             _ => None,

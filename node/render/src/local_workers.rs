@@ -1,0 +1,204 @@
+//! Runs workers on this node's free slots, for renders that the catalogue has not assigned.
+//!
+//! Dropping a future of this module kills its worker.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use std::{fs, io};
+
+use media::verify;
+use node_base::runtime::blocking;
+use protocol::cluster::node_status::{Hold, PauseReason};
+use protocol::failure::{Failure, FailureClass};
+use protocol::media::manifest::Manifest;
+use protocol::media::probe::Probe;
+use protocol::worker::{Encoder, Output, Request, Task};
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+use crate::outbox;
+use crate::process::{self, End, Launcher, TimeLimits};
+use crate::runner::Running;
+use crate::task::Resources;
+
+/// Interval for checking the free disk space while a worker writes.
+const DISK_CHECK: Duration = Duration::from_secs(5);
+
+#[derive(Debug)]
+pub(crate) struct LocalWorkers {
+    /// The absolute path of a folder for results. It is emptied at every start.
+    pub(crate) folder: PathBuf,
+    pub(crate) resources: Resources,
+    launcher: Launcher,
+    slots: usize,
+    disk_reserve_bytes: u64,
+    stall: Duration,
+    /// Attempts that the catalogue has assigned to this node.
+    running: watch::Receiver<Running>,
+    rest: watch::Receiver<Option<PauseReason>>,
+    hold: watch::Receiver<Option<Hold>>,
+}
+
+/// The file that a worker reads.
+pub(crate) struct Input<'a> {
+    /// An absolute path.
+    pub(crate) path: &'a Path,
+    pub(crate) filename: String,
+    /// Supplies the missing chunks of an incomplete file.
+    pub(crate) parts: Option<&'a dyn process::Parts>,
+}
+
+impl LocalWorkers {
+    /// Uses the folder `name` in the data folder.
+    pub(crate) fn new(
+        options: &crate::Options,
+        name: &str,
+        running: watch::Receiver<Running>,
+    ) -> Result<Self, crate::Error> {
+        let failed = |source| crate::Error::Folders {
+            data_dir: options.data_dir.clone(),
+            source,
+        };
+        let folder = options.data_dir.join(name);
+        create_empty(&folder).map_err(failed)?;
+        Ok(Self {
+            // Workers run in a different working directory.
+            folder: folder.canonicalize().map_err(failed)?,
+            resources: Resources {
+                encoder: Some(Encoder::X264),
+                threads: options.threads,
+                whole: options.threads,
+            },
+            launcher: Launcher::new(options.process.clone())?,
+            slots: usize::from(options.slots.max(1)),
+            disk_reserve_bytes: options.disk_reserve_bytes,
+            stall: options.stall,
+            running,
+            rest: options.rest.clone(),
+            hold: options.status.hold.subscribe(),
+        })
+    }
+
+    /// The slots that no assigned job uses; none while rendering is paused.
+    pub(crate) fn free_slots(&self) -> usize {
+        if self.is_resting() || self.is_held() {
+            return 0;
+        }
+        self.slots.saturating_sub(self.running.borrow().len())
+    }
+
+    /// Whether the machine is in use, or outside its working hours.
+    pub(crate) fn is_resting(&self) -> bool {
+        self.rest.borrow().is_some()
+    }
+
+    /// Whether the node was paused by hand, or is shutting down.
+    pub(crate) fn is_held(&self) -> bool {
+        self.hold.borrow().is_some()
+    }
+
+    pub(crate) async fn probe(
+        &self,
+        input: &Input<'_>,
+        keep_location: bool,
+    ) -> Result<Probe, Failure> {
+        let Output::Probe(mut probe) = self.run(input, Path::new(""), Task::Probe).await? else {
+            return Err(verify::Error::WrongOutput.into());
+        };
+        if !keep_location {
+            probe.found.recording.place = None;
+        }
+        verify::facts(&probe)?;
+        Ok(*probe)
+    }
+
+    /// Renders `task` into `folder`, which is emptied first, and verifies the result.
+    pub(crate) async fn render(
+        &self,
+        input: &Input<'_>,
+        folder: &Path,
+        task: Task,
+    ) -> Result<Manifest, Failure> {
+        let (new, result) = (folder.to_owned(), folder.to_owned());
+        let created = blocking(move || create_empty(&new)).await;
+        created.map_err(|error| disk_failure(&error))?;
+        self.run(input, folder, task.clone()).await?;
+        Ok(blocking(move || verify::unit(&result, &task)).await?)
+    }
+
+    pub(crate) async fn run(
+        &self,
+        input: &Input<'_>,
+        folder: &Path,
+        task: Task,
+    ) -> Result<Output, Failure> {
+        self.check_space()?;
+        let mut clocks = TimeLimits::of(&task);
+        if !matches!(task, Task::Probe) {
+            clocks.stall = self.stall;
+        }
+        let text = |path: &Path| process::path_text(path).map_err(|error| disk_failure(&error));
+        let request = Request {
+            input: text(input.path)?,
+            filename: input.filename.clone(),
+            output: text(folder)?,
+            task,
+            gpu: None,
+        };
+        let stop = CancellationToken::new();
+        let run =
+            (self.launcher).run_with_parts(&request, input.parts, clocks, |_| {}, |_| {}, &stop);
+        let end = tokio::select! {
+            end = Box::pin(run) => end,
+            failure = self.disk_fills_up() => return Err(failure),
+        };
+        match end {
+            End::Done(output) => Ok(output),
+            End::Failed(failure) => Err(failure),
+            End::Stopped => Err(original_missing()),
+        }
+    }
+
+    async fn disk_fills_up(&self) -> Failure {
+        loop {
+            tokio::time::sleep(DISK_CHECK).await;
+            if let Err(failure) = self.check_space() {
+                return failure;
+            }
+        }
+    }
+
+    fn check_space(&self) -> Result<(), Failure> {
+        let stat = rustix::fs::statvfs(&self.folder).map_err(|error| disk_failure(&error))?;
+        if stat.f_bavail.saturating_mul(stat.f_frsize) >= self.disk_reserve_bytes {
+            return Ok(());
+        }
+        let message = "The node does not have enough disk space to render.";
+        Err(Failure::new(
+            FailureClass::Resource,
+            "disk_full",
+            message,
+            "",
+        ))
+    }
+}
+
+pub(crate) fn create_empty(folder: &Path) -> io::Result<()> {
+    outbox::remove(folder)?;
+    fs::create_dir_all(folder)
+}
+
+pub(crate) fn disk_failure(error: &dyn std::error::Error) -> Failure {
+    let message = "A disk error occurred on the node. See the node's log for details.";
+    Failure::new(
+        FailureClass::Resource,
+        "disk_failed",
+        message,
+        error.to_string(),
+    )
+}
+
+pub(crate) fn original_missing() -> Failure {
+    let message = "The original is no longer on the node.";
+    Failure::new(FailureClass::Resource, "original_missing", message, "")
+}

@@ -1,0 +1,107 @@
+//! Puts the units of an offline render into the outbox, so that they are published like any other.
+
+use std::io;
+
+use catalog::upload::offline::File;
+use node_base::runtime::blocking;
+use node_core::renditions;
+
+use crate::outbox::{self, Durability, Outbox};
+
+/// The epoch of adopted units. It is below that of every attempt, so they never replace a result.
+const EPOCH: u32 = 0;
+
+/// The renderer's part of a sync. Cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Handle {
+    pub outbox: Outbox,
+    pub renditions: renditions::Store,
+}
+
+impl Handle {
+    /// Durably hard-links the finished units of `file` into the outbox. It can be repeated.
+    ///
+    /// # Errors
+    /// The disk fails, or a unit is missing from the local renditions.
+    pub async fn before_adopt(&self, file: &File) -> io::Result<()> {
+        let Some(render) = &file.render else {
+            return Ok(());
+        };
+        let (outbox, generation) = (self.outbox.clone(), render.generation);
+        let folder = self.renditions.folder(file.video, generation);
+        let units: Vec<_> = render.finished.keys().copied().collect();
+        blocking(move || {
+            units.into_iter().try_for_each(|unit| {
+                let scratch = outbox.begin_adoption(generation, unit)?;
+                let delivered = folder.link_unit(unit, &scratch).and_then(|()| {
+                    outbox.deliver(&scratch, generation, unit, EPOCH, Durability::Full)
+                });
+                outbox::remove(&scratch)?;
+                delivered.map(drop)
+            })
+        })
+        .await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::os::unix::fs::MetadataExt as _;
+
+    use media::verify;
+    use protocol::id::BlobHash;
+    use protocol::job::Unit;
+    use protocol::media::Resolution;
+    use protocol::media::manifest::{Manifest, Object, Still};
+
+    use super::*;
+    use crate::offline::queue::tests::file;
+
+    #[tokio::test]
+    async fn finished_units_are_linked_into_the_outbox_and_stay_playable() {
+        let data = tempfile::tempdir().unwrap();
+        let adoption = Handle {
+            outbox: Outbox::open(data.path()).unwrap(),
+            renditions: renditions::Store::open(data.path()).unwrap(),
+        };
+        let blake3 = BlobHash::of(b"image");
+        let name = format!("poster-{}.jpg", blake3.short());
+        let manifest = Manifest {
+            stills: vec![Still {
+                resolution: Resolution {
+                    width: 320,
+                    height: 180,
+                },
+                width_class: 320,
+                object: Object {
+                    name: name.clone(),
+                    size_bytes: 5,
+                    blake3,
+                },
+            }],
+            ..Manifest::default()
+        };
+        let result = data.path().join("result");
+        fs::create_dir(&result).unwrap();
+        fs::write(result.join(&name), "image").unwrap();
+        let text = serde_json::to_vec(&manifest).unwrap();
+        fs::write(result.join(Manifest::FILE_NAME), text).unwrap();
+
+        let mut file = file(1);
+        let render = file.render.as_mut().unwrap();
+        let generation = render.generation;
+        (render.finished).insert(Unit::Stills, outbox::totals(&manifest));
+        assert!(adoption.before_adopt(&file).await.is_err(), "not stored");
+        let folder = adoption.renditions.folder(file.video, generation);
+        folder.add_unit(Unit::Stills, &result).unwrap();
+        for _ in 0..2 {
+            adoption.before_adopt(&file).await.unwrap();
+        }
+        let unit = adoption.outbox.unit(generation, Unit::Stills);
+        assert_eq!(verify::read_manifest(&unit).unwrap(), manifest);
+        assert_eq!(fs::metadata(unit.join(&name)).unwrap().nlink(), 3);
+        outbox::remove(&unit).unwrap();
+        assert_eq!(folder.manifest(Unit::Stills).unwrap(), manifest);
+    }
+}

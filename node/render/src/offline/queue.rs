@@ -1,0 +1,230 @@
+//! Pure: chooses the next steps of the offline renders.
+//!
+//! All files are probed first, then all get their posters, then their openings. The rest follows
+//! video by video, in playing order.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use catalog::render::generation::Generation;
+use catalog::upload::offline::{File, Render};
+use protocol::id::{GenerationId, VideoId};
+use protocol::job::Unit;
+use protocol::media::FrameRange;
+use protocol::time::{Span, Timestamp};
+
+/// Initial backoff after a failure; it doubles with each further one.
+const BACKOFF: Span = Span::from_secs(5);
+const BACKOFF_MAX: Span = Span::from_secs(600);
+
+/// One step of an offline render.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Step {
+    Probe,
+    Unit(Unit),
+    Playlists,
+}
+
+/// The steps of all videos run in this order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Phase {
+    /// Probes and playlists, which take little time.
+    Quick,
+    Poster,
+    Opening,
+    Rest,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Queue {
+    /// The units of each render, in order.
+    plans: BTreeMap<GenerationId, Vec<(Phase, Unit)>>,
+    running: BTreeSet<(VideoId, Step)>,
+    /// The last backoff of each step that has failed, and its end.
+    failed: BTreeMap<(VideoId, Step), (Span, Timestamp)>,
+}
+
+impl Queue {
+    /// Takes up to `count` steps of `files`, all of which must [have steps](has_steps).
+    pub(super) fn start<'a>(
+        &mut self,
+        files: &[&'a File],
+        count: usize,
+        now: Timestamp,
+    ) -> Vec<(&'a File, Step)> {
+        let mut due = Vec::new();
+        for &file in files {
+            let steps = match &file.render {
+                None => vec![(Phase::Quick, Step::Probe)],
+                Some(render) => self.missing_steps(render),
+            };
+            let steps = steps.into_iter().filter(|(_, step)| {
+                let key = (file.video, *step);
+                !self.running.contains(&key)
+                    && (self.failed.get(&key)).is_none_or(|(_, until)| *until <= now)
+            });
+            due.extend(steps.take(count).map(|(phase, step)| (phase, file, step)));
+        }
+        // The sort is stable, so the steps of one file keep their order.
+        due.sort_by_key(|(phase, file, _)| (*phase, file.at, file.video));
+        due.truncate(count);
+        (self.running).extend(due.iter().map(|(_, file, step)| (file.video, *step)));
+        (due.into_iter().map(|(_, file, step)| (file, step))).collect()
+    }
+
+    pub(super) fn finish(&mut self, video: VideoId, step: Step, is_done: bool, now: Timestamp) {
+        let key = (video, step);
+        self.running.remove(&key);
+        let previous = self.failed.remove(&key);
+        if !is_done {
+            let backoff = previous.map_or(BACKOFF, |(it, _)| it.saturating_mul(2).min(BACKOFF_MAX));
+            self.failed.insert(key, (backoff, now + backoff));
+        }
+    }
+
+    fn missing_steps(&mut self, render: &Render) -> Vec<(Phase, Step)> {
+        let plan = self.plans.entry(render.generation);
+        let plan = plan.or_insert_with(|| ordered_units(&render.generation()));
+        let mut steps: Vec<(Phase, Step)> = (plan.iter())
+            .filter(|(_, unit)| !render.finished.contains_key(unit))
+            .map(|(phase, unit)| (*phase, Step::Unit(*unit)))
+            .collect();
+        if steps.is_empty() {
+            steps.push((Phase::Quick, Step::Playlists));
+        }
+        steps
+    }
+}
+
+/// Whether `file` is complete, and its render has neither finished nor failed.
+pub(super) fn has_steps(file: &File) -> bool {
+    file.blob.is_some()
+        && file.failure.is_none()
+        && (file.render.as_ref()).is_none_or(|render| !render.is_complete)
+}
+
+/// A piece can be played only with its audio, so the audio of a position comes first.
+fn ordered_units(generation: &Generation) -> Vec<(Phase, Unit)> {
+    let opening_end = generation.pieces.first().map_or(0, |piece| piece.end);
+    let position = |ranges: &[FrameRange], number: u32| {
+        let range = usize::try_from(number).ok().and_then(|it| ranges.get(it));
+        let start = range.map_or(0, |range| range.start);
+        let is_opening = start < opening_end;
+        (
+            if is_opening {
+                Phase::Opening
+            } else {
+                Phase::Rest
+            },
+            start,
+        )
+    };
+    let mut units: Vec<((Phase, u64), bool, Unit)> = (generation.units.keys())
+        .map(|&unit| match unit {
+            Unit::Stills => ((Phase::Poster, 0), false, unit),
+            Unit::Audio(number) => (position(&generation.sound, number), false, unit),
+            Unit::Piece(number) => (position(&generation.pieces, number), true, unit),
+            Unit::Subtitles | Unit::Clip | Unit::Proxy => ((Phase::Rest, 0), false, unit),
+        })
+        .collect();
+    units.sort_unstable();
+    (units.into_iter().map(|((phase, _), _, unit)| (phase, unit))).collect()
+}
+
+#[cfg(test)]
+pub(super) mod tests {
+    use catalog::Catalog;
+    use catalog::command::UnitTotals;
+    use protocol::cluster::format_level::FormatLevel;
+    use protocol::id::NodeId;
+    use testkit::world::{at_ms, blob, probe, upload_id, video_id};
+
+    use super::*;
+
+    /// A complete upload of a two-minute video that has been probed.
+    pub(in crate::offline) fn file(number: u64) -> File {
+        let (video, generation) = (video_id(number), GenerationId::derived(at_ms(0), number, 0));
+        let mut probe = probe(1920, 1080, 3000, true);
+        probe.video.random_access = true;
+        let render = Catalog::at_level(FormatLevel::NEWEST).plan_offline(video, generation, &probe);
+        File {
+            upload: upload_id(number),
+            video,
+            filename: "a.mov".to_owned(),
+            size_bytes: 1,
+            blob: Some(blob(number)),
+            by: None,
+            token: None,
+            key: None,
+            place: None,
+            at: at_ms(number.cast_signed()),
+            node: NodeId(1),
+            copies: vec![NodeId(1)],
+            render: Some(render.expect("a valid probe")),
+            failure: None,
+        }
+    }
+
+    /// Runs all steps one at a time. With `restarts`, each step uses a new queue.
+    fn order(restarts: bool) -> Vec<(usize, Step)> {
+        let (mut files, mut queue, mut order) = ([file(1), file(2)], Queue::default(), Vec::new());
+        loop {
+            let open: Vec<&File> = files.iter().filter(|file| has_steps(file)).collect();
+            let Some((next, step)) = queue.start(&open, 1, at_ms(0)).pop() else {
+                return order;
+            };
+            let index = usize::from(next.video != files[0].video);
+            queue.finish(next.video, step, true, at_ms(0));
+            let render = files[index].render.as_mut().expect("probed");
+            if let Step::Unit(unit) = step {
+                render.finished.insert(unit, UnitTotals::default());
+            } else {
+                render.is_complete = true;
+            }
+            order.push((index, step));
+            if restarts {
+                queue = Queue::default();
+            }
+        }
+    }
+
+    #[test]
+    fn posters_and_openings_of_all_videos_come_first_and_each_unit_runs_once() {
+        let steps = order(false);
+        let (stills, audio, piece) = (Unit::Stills, Unit::Audio(0), Unit::Piece(0));
+        let position = |index, unit| {
+            let found = steps.iter().position(|it| *it == (index, Step::Unit(unit)));
+            found.expect("every unit runs")
+        };
+        assert_eq!((position(0, stills), position(1, stills)), (0, 1));
+        assert!(position(1, audio) < position(1, piece));
+        assert!(position(1, piece) < position(0, Unit::Piece(1)));
+        assert_eq!(steps.last(), Some(&(1, Step::Playlists)));
+        let units = file(1).render.expect("probed").generation().units.len();
+        assert_eq!(steps.len(), 2 * (units + 1));
+        assert_eq!(order(true), steps);
+    }
+
+    #[test]
+    fn a_failed_step_backs_off_and_a_running_one_is_not_started_twice() {
+        let file = File {
+            render: None,
+            ..file(1)
+        };
+        let mut queue = Queue::default();
+        for (now_ms, backoff_ms) in [(0, 5000), (5000, 10_000), (15_000, 20_000)] {
+            assert_eq!(
+                queue.start(&[&file], 4, at_ms(now_ms)),
+                [(&file, Step::Probe)]
+            );
+            assert_eq!(queue.start(&[&file], 4, at_ms(now_ms)), []);
+            queue.finish(file.video, Step::Probe, false, at_ms(now_ms));
+            assert_eq!(queue.start(&[&file], 4, at_ms(now_ms + backoff_ms - 1)), []);
+        }
+    }
+}

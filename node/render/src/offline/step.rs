@@ -1,0 +1,155 @@
+//! Runs one step of an offline render, and records its result in the pending item.
+
+use std::path::{Path, PathBuf};
+
+use catalog::upload::offline::{File, Item, ItemId, Render};
+use coordinator::raft;
+use media::verify;
+use node_base::runtime::blocking;
+use node_core::{blob, renditions};
+use protocol::failure::{Failure, FailureClass};
+use protocol::id::GenerationId;
+use protocol::job::Unit;
+use protocol::media::manifest::Manifest;
+use protocol::worker::Urgency;
+use tracing::{debug, info};
+
+use super::queue::Step;
+use crate::local_workers::{Input, LocalWorkers, create_empty, disk_failure, original_missing};
+use crate::preview::uploading;
+use crate::{outbox, task};
+
+/// The handles that all steps share.
+#[derive(Debug)]
+pub(super) struct Context {
+    /// The local view.
+    pub catalog: raft::Handle,
+    pub workers: LocalWorkers,
+    pub originals: blob::Store,
+    pub renditions: renditions::Store,
+    pub early: uploading::Handle,
+    pub keep_location: bool,
+}
+
+impl Context {
+    /// Runs `step`. A file that can't be rendered is marked as failed.
+    ///
+    /// # Errors
+    /// Another attempt may succeed.
+    pub(super) async fn run(&self, file: &File, step: Step) -> Result<(), Failure> {
+        let result = match (step, &file.render) {
+            (Step::Unit(unit), Some(render)) => self.unit(file, render, unit).await,
+            (Step::Playlists, Some(render)) => self.playlists(file, render).await,
+            (Step::Probe, _) | (_, None) => self.probe(file).await,
+        };
+        match result {
+            Err(failure) if failure.class == FailureClass::Input => {
+                info!(video = %file.video, code = failure.code, "an offline upload can't be rendered");
+                self.update(file, |file| file.failure = Some(failure)).await
+            }
+            result => result,
+        }
+    }
+
+    async fn probe(&self, file: &File) -> Result<(), Failure> {
+        let path = self.original(file).await?;
+        let input = input(file, &path);
+        let probe = self.workers.probe(&input, self.keep_location).await?;
+        let id = GenerationId::from_uuid(uuid::Uuid::now_v7());
+        let render = (self.catalog).read(|view| view.plan_offline(file.video, id, &probe))?;
+        self.update(file, |file| {
+            file.render.get_or_insert(render);
+        })
+        .await
+    }
+
+    async fn unit(&self, file: &File, render: &Render, unit: Unit) -> Result<(), Failure> {
+        let scratch = (self.workers.folder).join(format!("{}-{unit}", render.generation));
+        let manifest = self.render(file, render, unit, &scratch).await;
+        let folder = self.renditions.folder(file.video, render.generation);
+        let is_verified = manifest.is_ok();
+        let stored = blocking(move || {
+            let stored = is_verified.then(|| folder.add_unit(unit, &scratch));
+            if let Err(error) = outbox::remove(&scratch) {
+                debug!(%error, "cannot remove the scratch folder");
+            }
+            stored.transpose()
+        });
+        let stored = stored.await;
+        let totals = outbox::totals(&manifest?);
+        stored.map_err(|error| disk_failure(&error))?;
+        self.update(file, |file| {
+            if let Some(render) = &mut file.render {
+                render.finished.insert(unit, totals);
+            }
+        })
+        .await
+    }
+
+    /// Renders and verifies `unit` in `scratch`, unless it was rendered during the upload.
+    async fn render(
+        &self,
+        file: &File,
+        render: &Render,
+        unit: Unit,
+        scratch: &Path,
+    ) -> Result<Manifest, Failure> {
+        let (generation, resources) = (render.generation(), &self.workers.resources);
+        // As for an assigned job, so that segments can be cut from the piece after the sync.
+        let first = if render.probe.video.random_access {
+            Urgency::Prefetch
+        } else {
+            Urgency::Opening
+        };
+        let task = task::of_unit(&render.probe, &generation, unit, first, resources)?;
+        let (new, taken) = (scratch.to_owned(), scratch.to_owned());
+        let created = blocking(move || create_empty(&new)).await;
+        created.map_err(|error| disk_failure(&error))?;
+        if self.early.take(file.video, &task, scratch).await {
+            return Ok(blocking(move || verify::unit(&taken, &task)).await?);
+        }
+        let path = self.original(file).await?;
+        let input = input(file, &path);
+        self.workers.render(&input, scratch, task).await
+    }
+
+    async fn playlists(&self, file: &File, render: &Render) -> Result<(), Failure> {
+        let folder = self.renditions.folder(file.video, render.generation);
+        let generation = render.generation();
+        let written = blocking(move || folder.write_playlists(&generation)).await;
+        written.map_err(|error| disk_failure(&error))?;
+        info!(video = %file.video, generation = %render.generation, "video rendered offline");
+        self.update(file, |file| {
+            if let Some(render) = &mut file.render {
+                render.is_complete = true;
+            }
+        })
+        .await
+    }
+
+    async fn original(&self, file: &File) -> Result<PathBuf, Failure> {
+        let (store, hash) = (self.originals.clone(), file.blob);
+        let path = blocking(move || store.readable(&hash?)).await;
+        // Workers run in a different working directory.
+        std::path::absolute(path.ok_or_else(original_missing)?).map_err(|it| disk_failure(&it))
+    }
+
+    /// Durably changes the item of `file`, unless it is gone.
+    async fn update(&self, file: &File, change: impl FnOnce(&mut File)) -> Result<(), Failure> {
+        let pending = self.catalog.pending();
+        let updated = pending.update(ItemId::File(file.video), |item| {
+            let mut file = item?.as_file()?.clone();
+            change(&mut file);
+            Some(Item::File(file))
+        });
+        (updated.await.map(drop)).map_err(|error| disk_failure(&error))
+    }
+}
+
+fn input<'a>(file: &File, path: &'a Path) -> Input<'a> {
+    Input {
+        path,
+        filename: file.filename.clone(),
+        parts: None,
+    }
+}
