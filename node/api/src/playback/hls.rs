@@ -19,6 +19,7 @@ use media::hls::names::{self, Kind};
 use media::hls::subclip::{self, FileRequest, List};
 use node_core::edge;
 use node_core::playlists::{self, Building};
+use node_core::renditions::with_adopted_units;
 use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::media::manifest::Manifest;
@@ -27,6 +28,7 @@ use super::early_playback::{self, EarlyPlaylist};
 use super::grants;
 use super::hls_audio_sync;
 use super::hls_waveform;
+use super::offline;
 use super::on_demand::{self, Client};
 use super::preview_rendering;
 use super::preview_uploading;
@@ -153,7 +155,7 @@ async fn find(
         let generation = catalog.generation(generation_id);
         // The files of an on-demand render are only served as segments of its parent.
         let generation = generation.filter(|g| g.video == video_id && !g.is_on_demand());
-        generation.map(Arc::clone)
+        generation.map(with_adopted_units)
     });
     let Some(generation) = generation else {
         return preview_uploading::object(api, video_id, generation_id, name, kind, headers).await;
@@ -257,7 +259,12 @@ async fn published(
     name: &str,
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
-    let units = playlists::playable(generation);
+    let is_whole = offline::is_whole(generation);
+    let units = if is_whole {
+        generation.units.keys().copied().collect()
+    } else {
+        playlists::playable(generation)
+    };
     grants::watching(api, generation);
     // The playlist is the same for all viewers until another unit is finished.
     let step = (generation.id, units.len());
@@ -265,8 +272,12 @@ async fn published(
         let manifests = manifests(api, generation, &units).await?;
         let building = |catalog: &Catalog| Building::of(catalog, generation);
         let building = api.catalog.read(building);
-        let texts = playlists::growing(generation, &manifests, building)
-            .map_err(|error| Error::internal("write the playlist", &error))?;
+        let texts = if is_whole {
+            playlists::whole(generation, &manifests)
+        } else {
+            playlists::growing(generation, &manifests, building)
+        };
+        let texts = texts.map_err(|error| Error::internal("write the playlist", &error))?;
         let texts = texts.into_iter();
         Ok::<_, Error>(Arc::new(
             texts
@@ -284,14 +295,15 @@ async fn published(
     Ok(playlist(text, content_type, GROWING_CACHE, headers))
 }
 
-/// Builds a subclip's playlist from the manifests of a published generation, which never change.
+/// Builds a subclip's playlist from the manifests of a fully rendered generation.
 async fn clip_playlist(
     api: &Api,
     generation: &Generation,
     asked: &FileRequest<'_>,
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
-    let plays = generation.stage == Stage::Published && !generation.is_file();
+    let is_published = generation.stage == Stage::Published && !generation.is_file();
+    let plays = is_published || offline::is_whole(generation);
     let frames = generation.pieces.last().map_or(0, |piece| piece.end);
     // Reject invalid requests before reading any manifests, so that guessed URLs cost little.
     if !plays || !asked.frames.is_within(frames) {
@@ -310,7 +322,12 @@ async fn clip_playlist(
         List::Multivariant => steering::steered(api, names::MASTER, Bytes::from(text)),
         List::Media(_) | List::Full(_) | List::Iframes(_) => Bytes::from(text),
     };
-    Ok(playlist(text, content_type, immutable::IMMUTABLE, headers))
+    let cache_control = if is_published {
+        immutable::IMMUTABLE
+    } else {
+        GROWING_CACHE
+    };
+    Ok(playlist(text, content_type, cache_control, headers))
 }
 
 /// Reads the manifests of published units. They can be cached, because a published unit is never
@@ -348,11 +365,10 @@ async fn read_manifest(
     Ok((unit, manifest))
 }
 
-/// Reads an object through the edge cache, or directly from the origin if it is too large for the
-/// cache.
+/// Reads an object through the edge cache, or past it if it is too large.
 pub(crate) async fn whole(api: &Api, key: &str, max_bytes: u64) -> Result<Bytes, Error> {
     match api.edge.get(key).await {
-        Err(edge::Error::TooLarge { .. }) => Ok(api.edge.origin().get(key, max_bytes).await?),
+        Err(edge::Error::TooLarge { .. }) => Ok(api.edge.get_uncached(key, max_bytes).await?),
         read => Ok(read?),
     }
 }
@@ -411,8 +427,8 @@ pub(crate) async fn immutable(
             match immutable::answer(headers, &meta(size_bytes)) {
                 Answer::Ready(response) => Ok(response),
                 Answer::Body(mut response, range) => {
-                    let reading = api.edge.origin().open_object(key, Some(range)).await?;
-                    *response.body_mut() = Body::from_stream(reading.stream);
+                    let stream = api.edge.stream(key, range).await?;
+                    *response.body_mut() = Body::from_stream(stream);
                     Ok(response)
                 }
             }

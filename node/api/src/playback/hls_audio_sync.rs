@@ -16,6 +16,7 @@ use media::hls::names::{self, Kind};
 use media::hls::playlist::{self as playlists, Rendition};
 use media::hls::{full, shifted_waveform, waveform};
 use node_core::playlists::has_waveform;
+use node_core::renditions::with_adopted_units;
 use protocol::http::playback::scrub::{Outline, Outlines};
 use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::job::Unit;
@@ -52,7 +53,7 @@ pub(crate) fn peaks_url(
     if let Some(placed) = placed {
         return Some(placed.peaks_url(video, generation));
     }
-    has_waveform(found).then(|| names::peaks_url(video, generation))
+    has_waveform(&with_adopted_units(found)).then(|| names::peaks_url(video, generation))
 }
 
 /// The audio recording that is synced to a generation, and its offset.

@@ -5,6 +5,7 @@ pub mod grants;
 pub(crate) mod hls;
 pub(crate) mod hls_audio_sync;
 mod hls_waveform;
+pub(crate) mod offline;
 pub(crate) mod on_demand;
 pub(crate) mod preview_rendering;
 pub(crate) mod preview_uploading;

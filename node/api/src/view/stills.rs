@@ -2,7 +2,8 @@
 
 use catalog::Catalog;
 use catalog::library::video::Video;
-use catalog::render::generation::UnitState;
+use node_core::playlists::is_published;
+use node_core::renditions::is_adopted;
 use protocol::http as body;
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
@@ -54,12 +55,11 @@ pub(crate) fn thumbnail_url(
     format!("/api/v1/videos/{video}/thumbnail?size={class}w{format}&generation={generation}")
 }
 
-/// The generation whose posters are in the origin, preferring the published one.
+/// The generation whose posters can be served, preferring the published one.
 pub(crate) fn stills(catalog: &Catalog, video: &Video) -> Option<GenerationId> {
     let has_stills = |id: &GenerationId| {
-        let generation = catalog.generation(*id);
-        let state = generation.and_then(|generation| generation.units.get(&Unit::Stills));
-        matches!(state, Some(UnitState::Published { .. }))
+        (catalog.generation(*id))
+            .is_some_and(|it| is_published(it, Unit::Stills) || is_adopted(it, Unit::Stills))
     };
     [video.published, video.building]
         .into_iter()

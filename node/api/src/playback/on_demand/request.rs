@@ -5,11 +5,13 @@ use std::sync::Arc;
 use catalog::access::caller::Caller;
 use catalog::playback::DeliveryCommand;
 use catalog::render::generation::Generation;
-use catalog::render::on_demand::{RequestSegment, Stream};
+use catalog::render::on_demand::{self, RequestSegment, Stream};
 use catalog::render::scheduler::on_demand_obstacle;
 use catalog::{Catalog, Command};
+use node_core::renditions::is_adopted;
 use protocol::cluster::format_level::Only;
 use protocol::id::VideoId;
+use protocol::job::Unit;
 use tracing::debug;
 
 use super::{Client, plan};
@@ -21,6 +23,9 @@ pub(super) fn command(request: RequestSegment) -> Command {
 
 /// Why no node can render any part of `video` now.
 pub(super) fn obstacle(api: &Api, video: VideoId) -> Option<String> {
+    if api.catalog.is_disconnected() {
+        return Some("This node has no connection to the rest of the cluster.".to_owned());
+    }
     let (reports, now) = (Arc::clone(&api.live.vitals.borrow()), api.catalog.now());
     api.catalog
         .read(|catalog| on_demand_obstacle(catalog, &reports, video, now))
@@ -28,7 +33,9 @@ pub(super) fn obstacle(api: &Api, video: VideoId) -> Option<String> {
 
 /// Proposes `request` without waiting, unless it would change nothing or can't be rendered.
 pub(super) fn in_background(api: &Api, video: VideoId, request: RequestSegment) {
-    let changes = |catalog: &Catalog| catalog.request_changes(&request);
+    let changes = |catalog: &Catalog| {
+        catalog.request_changes(&request) && adopted_unit(catalog, &request).is_none()
+    };
     if !api.catalog.read(changes) || obstacle(api, video).is_some() {
         return;
     }
@@ -43,6 +50,21 @@ pub(super) fn in_background(api: &Api, video: VideoId, request: RequestSegment) 
         }
         drop(permit);
     });
+}
+
+/// The unit that contains the requested segment, if nodes serve it from an offline render.
+fn adopted_unit(catalog: &Catalog, request: &RequestSegment) -> Option<Unit> {
+    let generation = catalog.generation(request.generation);
+    let generation = generation.filter(|it| it.rendered_offline_on.is_some())?;
+    let probe = catalog.video(generation.video)?.probe.as_deref()?;
+    let segments = on_demand::segments(generation, probe, request.stream);
+    let frame = segments.get(usize::try_from(request.segment).ok()?)?.start;
+    let (ranges, unit): (_, fn(u32) -> Unit) = match request.stream {
+        Stream::Video(_) => (&generation.pieces, Unit::Piece),
+        Stream::Audio => (&generation.sound, Unit::Audio),
+    };
+    let (number, _) = (0..).zip(ranges).find(|(_, range)| frame < range.end)?;
+    Some(unit(number)).filter(|unit| is_adopted(generation, *unit))
 }
 
 /// Records that a viewer is about to play `frame`, and starts rendering its audio. The video has to

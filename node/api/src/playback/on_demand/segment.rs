@@ -17,6 +17,7 @@ use media::hls::full::{Span, Timeline};
 use media::hls::manifest::OBJECT_MAX_BYTES;
 use media::hls::names::{self, Kind};
 use node_core::playlists::is_published;
+use node_core::renditions::with_adopted_units;
 use node_core::telemetry::metrics;
 use protocol::failure::Failure;
 use protocol::id::{BlobHash, GenerationId, VideoId};
@@ -227,7 +228,7 @@ impl<'a> Fetch<'a> {
     fn look_up(&self, catalog: &Catalog) -> Result<Lookup, Error> {
         let parent = catalog.generation(self.generation);
         let parent = parent.filter(|parent| catalog.renders_on_demand(parent));
-        let parent = parent.ok_or_else(Error::object_not_found)?;
+        let parent = &with_adopted_units(parent.ok_or_else(Error::object_not_found)?);
         let frames = self.segment.map(|number| span(self.timeline, number));
         let frames = frames.transpose()?.map(|span| span.frames);
         let is_in_pieces = !super::is_lazy_rendition(parent, self.rendition);

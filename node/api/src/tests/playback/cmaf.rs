@@ -160,7 +160,7 @@ fn split(frames: FrameRange, length: u64) -> Vec<Range<u64>> {
         .collect()
 }
 
-fn write_unit(folder: &Path, generation: &Generation, unit: Unit) -> Manifest {
+pub(super) fn write_unit(folder: &Path, generation: &Generation, unit: Unit) -> Manifest {
     let write = |stem: String, extension: &str, bytes: Vec<u8>| {
         let blake3 = BlobHash::of(&bytes);
         let name = format!("{stem}-{}.{extension}", blake3.short());

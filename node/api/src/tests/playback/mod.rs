@@ -4,4 +4,5 @@ mod cmaf;
 mod cut;
 pub(crate) mod grants;
 pub(crate) mod hls;
+mod offline;
 mod on_demand;
