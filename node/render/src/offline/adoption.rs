@@ -13,17 +13,17 @@ const EPOCH: u32 = 0;
 
 /// The renderer's part of a sync. Cheap to clone.
 #[derive(Debug, Clone)]
-pub struct Handle {
+pub struct Adoption {
     pub outbox: Outbox,
     pub renditions: renditions::Store,
 }
 
-impl Handle {
+impl Adoption {
     /// Durably hard-links the finished units of `file` into the outbox. It can be repeated.
     ///
     /// # Errors
     /// The disk fails, or a unit is missing from the local renditions.
-    pub async fn before_adopt(&self, file: &File) -> io::Result<()> {
+    pub async fn fill_outbox(&self, file: &File) -> io::Result<()> {
         let Some(render) = &file.render else {
             return Ok(());
         };
@@ -61,7 +61,7 @@ mod tests {
     #[tokio::test]
     async fn finished_units_are_linked_into_the_outbox_and_stay_playable() {
         let data = tempfile::tempdir().unwrap();
-        let adoption = Handle {
+        let adoption = Adoption {
             outbox: Outbox::open(data.path()).unwrap(),
             renditions: renditions::Store::open(data.path()).unwrap(),
         };
@@ -92,11 +92,11 @@ mod tests {
         let render = file.render.as_mut().unwrap();
         let generation = render.generation;
         (render.finished).insert(Unit::Stills, outbox::totals(&manifest));
-        assert!(adoption.before_adopt(&file).await.is_err(), "not stored");
+        assert!(adoption.fill_outbox(&file).await.is_err(), "not stored");
         let folder = adoption.renditions.folder(file.video, generation);
         folder.add_unit(Unit::Stills, &result).unwrap();
         for _ in 0..2 {
-            adoption.before_adopt(&file).await.unwrap();
+            adoption.fill_outbox(&file).await.unwrap();
         }
         let unit = adoption.outbox.unit(generation, Unit::Stills);
         assert_eq!(verify::read_manifest(&unit).unwrap(), manifest);

@@ -1,7 +1,7 @@
 //! Renders the uploads that this node has received while it is disconnected.
 //!
 //! Each unit becomes durable in the local renditions before its item records it, so a restart
-//! continues with the missing units. The service stops when the majority is back; [`Handle`] then
+//! continues with the missing units. The service stops when the majority is back; [`Adoption`] then
 //! hands the finished units to the publisher.
 
 mod adoption;
@@ -24,7 +24,7 @@ use tokio::task::{self, JoinError, JoinSet};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, warn};
 
-pub use self::adoption::Handle;
+pub use self::adoption::Adoption;
 use self::queue::{Queue, Step};
 use self::step::Context;
 use crate::local_workers::{LocalWorkers, create_empty};
