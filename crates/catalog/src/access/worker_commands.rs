@@ -76,6 +76,8 @@ impl Catalog {
             }
             Command::Cluster(ClusterCommand::AddCopy(copy)) => copy.node == worker,
             Command::Cluster(ClusterCommand::DropCopy(copy)) => copy.node == worker,
+            Command::Cluster(ClusterCommand::MarkDamaged(Only(copy))) => copy.node == worker,
+            Command::Cluster(ClusterCommand::RetireCopy(Only(copy))) => copy.node == worker,
             Command::InPlace(Only(InPlaceCommand::Mount(mount))) => mount.node == worker,
             _ => false,
         }

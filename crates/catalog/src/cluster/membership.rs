@@ -11,9 +11,9 @@ use super::node::{Node, Role};
 use super::pool::Departure;
 use crate::Catalog;
 use crate::context::Context;
-use crate::library::video::Video;
 use crate::limits;
 use crate::outcome::{Rejection, Reply};
+use crate::placement::{MarkDamaged, RetireCopy};
 
 /// Maximum number of valid join tokens. Below format level 3, used and expired ones count too.
 const TOKENS_MAX: usize = 1_000;
@@ -42,6 +42,12 @@ pub enum ClusterCommand {
     DropCopy(DropCopy) = 6,
     /// Revokes a join token that has not been used.
     RevokeToken(Only<3, BlobHash>) = 7,
+    /// Removes a node even if it has the only copy of some originals, which are then lost.
+    RemoveLostNode(Only<3, NodeId>) = 8,
+    /// Flags copies that are damaged or missing on disk.
+    MarkDamaged(Only<3, MarkDamaged>) = 9,
+    /// Removes the record of a surplus copy.
+    RetireCopy(Only<3, RetireCopy>) = 10,
 }
 
 /// Creates a single-use join token, identified by the hash of its secret.
@@ -89,7 +95,7 @@ pub struct AddCopy {
     pub node: NodeId,
 }
 
-/// The copy of the original on this node is missing or damaged.
+/// The node no longer needs the copy that it made to render in-place media.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct DropCopy {
     pub video: VideoId,
@@ -206,15 +212,6 @@ impl Catalog {
         self.tokens.values()
     }
 
-    /// Number of videos whose only copy of the original is on `node`.
-    pub fn sole_copies(&self, node: NodeId) -> usize {
-        let in_trash = self.trash().map(|trashed| &trashed.video);
-        (self.videos.values().map(AsRef::as_ref))
-            .chain(in_trash)
-            .filter(|video| video.copies == [node])
-            .count()
-    }
-
     pub(crate) fn change_cluster(
         &mut self,
         context: &mut Context,
@@ -225,7 +222,10 @@ impl Catalog {
             ClusterCommand::AdmitNode(command) => self.admit_node(context, command),
             ClusterCommand::PlaceNode(command) => self.place_node(context, command),
             ClusterCommand::DrainNode(command) => self.drain_node(context, command),
-            ClusterCommand::RemoveNode { node } => self.remove_node(context, node),
+            ClusterCommand::RemoveNode { node } => self.remove_node(context, node, false),
+            ClusterCommand::RemoveLostNode(Only(node)) => self.remove_node(context, node, true),
+            ClusterCommand::MarkDamaged(Only(command)) => self.mark_damaged(context, &command),
+            ClusterCommand::RetireCopy(Only(command)) => self.retire_copy(context, &command),
             ClusterCommand::AddCopy(command) => self.add_copy(context, command),
             ClusterCommand::DropCopy(command) => self.drop_copy(context, command),
             ClusterCommand::RevokeToken(Only(token)) => self.revoke_join_token(token),
@@ -386,7 +386,7 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    fn remove_node(&mut self, context: &mut Context, id: NodeId) -> Result<Reply, Rejection> {
+    fn remove_node(&mut self, context: &mut Context, id: NodeId, is_lost: bool) -> Result<Reply, Rejection> {
         if self.pool_worker(id).is_some() || self.was_removed_from_pool(id) {
             return Ok(self.remove_worker(context, id, Departure::Left));
         }
@@ -397,7 +397,7 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         let sole = self.sole_copies(id);
-        if sole > 0 {
+        if sole > 0 && !is_lost {
             return Err(Rejection::WrongState {
                 what: format!("node {}", node.name),
                 state: format!(
@@ -418,55 +418,8 @@ impl Catalog {
         self.unmount_all(node.id);
         node.draining = true;
         self.put_node(context, node);
-        let in_trash = self.trash().map(|trashed| &trashed.video);
-        let held: Vec<Video> = (self.videos.values().map(AsRef::as_ref))
-            .chain(in_trash)
-            .filter(|video| video.copies.contains(&id))
-            .cloned()
-            .collect();
-        for mut video in held {
-            video.copies.retain(|&holder| holder != id);
-            self.put_original(context, video);
-        }
+        self.remove_copies_on(context, id);
         Ok(Reply::Done)
-    }
-
-    fn add_copy(&mut self, context: &mut Context, command: AddCopy) -> Result<Reply, Rejection> {
-        let AddCopy { video, blob, node } = command;
-        self.permanent_member_or_refuse(node)?;
-        let mut video = self.video_with_blob(video, blob)?;
-        if video.copies.contains(&node) {
-            return Ok(Reply::Already);
-        }
-        video.copies.push(node);
-        video.copies.sort_unstable();
-        self.put_original(context, video);
-        Ok(Reply::Done)
-    }
-
-    fn drop_copy(&mut self, context: &mut Context, command: DropCopy) -> Result<Reply, Rejection> {
-        let DropCopy { video, blob, node } = command;
-        let mut video = self.video_with_blob(video, blob)?;
-        // The last copy can only be dropped for in-place media, whose file remains on external
-        // storage.
-        if video.copies == [node] && video.state_in_place().is_none() {
-            return Err(Rejection::WrongState {
-                what: format!("the copy of video {} on node {node}", video.id),
-                state: "the last one".to_owned(),
-            });
-        }
-        video.copies.retain(|&holder| holder != node);
-        self.put_original(context, video);
-        Ok(Reply::Done)
-    }
-
-    /// Saves a video whose copies changed, either in the library or in the trash.
-    fn put_original(&mut self, context: &mut Context, video: Video) {
-        if self.video(video.id).is_some() {
-            self.put_video(context, video);
-        } else {
-            self.put_trashed(context, video);
-        }
     }
 
     /// Rejects a name that another permanent member uses; `except` is the node to be renamed.
@@ -508,20 +461,6 @@ impl Catalog {
             });
         }
         Ok(node)
-    }
-
-    fn video_with_blob(&self, id: VideoId, blob: BlobHash) -> Result<Video, Rejection> {
-        let video = self.original(id).cloned();
-        let video = video.ok_or_else(|| Rejection::NotFound {
-            what: format!("video {id}"),
-        })?;
-        if video.blob != Some(blob) {
-            return Err(Rejection::WrongState {
-                what: format!("video {id}"),
-                state: "of another original".to_owned(),
-            });
-        }
-        Ok(video)
     }
 }
 

@@ -95,6 +95,7 @@ impl Record {
             | Self::People(Only(UserRecord::Credential(_))) => return None,
             Self::Video(mut video) => {
                 video.copies.clear();
+                video.damaged_copies.clear();
                 Self::Video(video)
             }
             Self::InPlace(Only(record)) => {

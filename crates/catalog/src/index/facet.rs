@@ -8,6 +8,7 @@ use protocol::media::probe::Recording;
 
 use super::folded;
 use crate::library::video::Video;
+use crate::placement::Holding;
 
 /// A property that many videos share, used as a list filter.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -20,6 +21,7 @@ pub(crate) enum Facet {
     Rate(u32, u32),
     /// The node has a copy of the original.
     Holder(NodeId),
+    Holding(Arc<Holding>),
     Project(ProjectId),
     /// Camera make and model.
     Camera(Arc<str>),
@@ -43,6 +45,7 @@ pub(super) fn facets(video: &Video) -> Vec<Facet> {
     let cards: BTreeSet<_> = video.slots.iter().map(|slot| slot.card).collect();
     facets.extend(cards.into_iter().map(Facet::Card));
     facets.extend(video.copies.iter().copied().map(Facet::Holder));
+    facets.extend(Holding::of(video).map(Arc::new).map(Facet::Holding));
     facets.push(Facet::Project(*video.project));
     let rules = video.rules.iter();
     facets.extend(rules.map(|(rule, revision)| Facet::Rule(*rule, *revision)));

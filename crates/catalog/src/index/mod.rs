@@ -6,6 +6,7 @@
 mod clips;
 mod facet;
 mod generations;
+mod holdings;
 mod in_place;
 mod jobs;
 mod markers;
@@ -75,12 +76,14 @@ impl DerefMut for SharedIndex {
 
 impl Index {
     pub(super) fn link_trash(&mut self, video: &Video) {
+        self.videos.holdings.link_trash(video);
         if let Some(blob) = video.blob {
             link(&mut self.trash_by_hash, blob, video.id);
         }
     }
 
     pub(super) fn unlink_trash(&mut self, video: &Video) {
+        self.videos.holdings.unlink_trash(video);
         if let Some(blob) = video.blob {
             unlink(&mut self.trash_by_hash, &blob, &video.id);
         }

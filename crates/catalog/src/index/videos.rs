@@ -7,6 +7,7 @@ use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::media::probe::Probe;
 
 use super::facet::facets;
+use super::holdings::HoldingIndex;
 use super::names::{NameEntry, NameIndex};
 use super::tags::TagIndex;
 use crate::library::video::Video;
@@ -30,6 +31,7 @@ pub(crate) struct VideoIndex {
     /// Audio-only files.
     pub(crate) recordings: BTreeSet<VideoId>,
     pub(crate) tags: TagIndex,
+    pub(crate) holdings: HoldingIndex,
     /// The index for video lists and for substring search in names.
     pub(crate) by_text: NameIndex,
 }
@@ -58,6 +60,7 @@ impl VideoIndex {
         self.update_card_paths(None, Some(new));
         self.update_recordings(None, Some(new));
         self.tags.updated(None, Some(new));
+        self.holdings.updated(None, Some(new));
         self.update_bytes(None, Some(new));
     }
 
@@ -84,6 +87,7 @@ impl VideoIndex {
         self.update_references(old, new);
         self.update_recordings(old, new);
         self.tags.updated(old, new);
+        self.holdings.updated(old, new);
         self.update_bytes(old, new);
     }
 

@@ -249,13 +249,9 @@ impl Catalog {
     }
 
     /// Number of copies of the original that the cluster should store. In-place media is copied
-    /// only if its project sets a number of copies.
+    /// only if its project sets a number of copies or requires a site.
     pub fn copies_wanted(&self, video: &Video) -> u32 {
-        if video.in_place.is_none() {
-            return self.copies_in(*video.project);
-        }
-        let project = self.project(*video.project);
-        project.and_then(|project| project.copies).unwrap_or(0)
+        self.copies_for(*video.project, video.source())
     }
 
     pub(crate) fn change_in_place(

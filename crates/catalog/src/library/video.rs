@@ -60,6 +60,8 @@ pub struct Video {
     pub in_place: Since<2, Option<Box<InPlace>>>,
     /// The camera proxy that the video is rendered from, if its own file cannot be decoded.
     pub shown_from: Since<2, Option<VideoId>>,
+    /// The nodes in `copies` whose file is damaged or missing on disk, in order.
+    pub damaged_copies: Since<3, Vec<NodeId>>,
 }
 
 /// Status of a video. Append only.

@@ -107,7 +107,7 @@ impl Catalog {
     }
 
     /// The clips for which `proxy` is the camera proxy.
-    fn clips_of(&self, proxy: &Slot) -> impl Iterator<Item = (&Slot, &Arc<Video>)> {
+    pub(crate) fn clips_of(&self, proxy: &Slot) -> impl Iterator<Item = (&Slot, &Arc<Video>)> {
         let path = proxy.path.clone();
         self.files_from(proxy, card::clip_path_prefixes(&proxy.path))
             .filter(move |(slot, _)| card::is_proxy_of(&path, &slot.path))

@@ -13,6 +13,7 @@ use super::{Group, Identity, Invitation, Member, SsoSignIn};
 use crate::Catalog;
 use crate::context::Context;
 use crate::outcome::{Rejection, Reply};
+use crate::placement::SiteRulesChange;
 
 /// Changes to users, groups and projects. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -141,6 +142,7 @@ pub struct ChangeProject {
     pub preset: Option<String>,
     /// Replaces the pools that can render the project while it is sealed.
     pub pools: Since<3, Option<BTreeSet<String>>>,
+    pub sites: Since<3, SiteRulesChange>,
 }
 
 /// Sets the role of a project member, or removes the member.

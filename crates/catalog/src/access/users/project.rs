@@ -15,6 +15,7 @@ use crate::access::caller::Principal;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::placement::SiteRules;
 
 /// Name of the default project, which holds every video that is not in another project.
 pub const LIBRARY_NAME: &str = "Library";
@@ -65,6 +66,7 @@ pub struct Project {
     pub preset: Option<String>,
     /// The pools that can render it while it is sealed.
     pub pools: Since<3, BTreeSet<String>>,
+    pub sites: Since<3, SiteRules>,
 }
 
 /// A member of a project.
@@ -93,6 +95,7 @@ impl Project {
             share: SHARE_DEFAULT,
             preset: None,
             pools: Since::default(),
+            sites: Since::default(),
         }
     }
 }
@@ -211,6 +214,7 @@ impl Catalog {
             }
             project.pools = Since(pools);
         }
+        project.sites = Since(self.changed_site_rules(&old.sites, command.sites.0)?);
         if project == old {
             return Ok(Reply::Already);
         }

@@ -20,6 +20,7 @@ use super::video::{Status, Video};
 use crate::Catalog;
 use crate::index::{Facet, Key, Sort, folded};
 use crate::limits::count;
+use crate::placement::SafetyFilter;
 use crate::review::pending_approval::ReviewerFilter;
 
 pub use jobs::{JobCursor, JobQuery};
@@ -48,6 +49,8 @@ pub struct VideoQuery {
     pub rate: Option<FrameRate>,
     /// A site with a copy of the original.
     pub site: Option<String>,
+    /// Whether the original is safe.
+    pub original: Option<SafetyFilter>,
     /// Camera make and model.
     pub camera: Option<String>,
     pub reel: Option<String>,
@@ -227,6 +230,9 @@ impl Catalog {
                 .filter_map(|node| index.with(&Facet::Holder(node.id)));
             found &= there.union();
         }
+        if let Some(filter) = &query.original {
+            found &= self.with_safety(filter);
+        }
         if let Some(projects) = &query.projects {
             found &= self.in_projects(projects);
         }
@@ -244,6 +250,19 @@ impl Catalog {
             found &= index.created_between(query.from, query.to);
         }
         found
+    }
+
+    fn with_safety(&self, filter: &SafetyFilter) -> RoaringBitmap {
+        let is_online = |node| filter.online.contains(&node);
+        let facets = self.index.videos.by_text.facets();
+        let matching = facets.filter_map(|(facet, set)| match facet {
+            Facet::Holding(holding) => {
+                let state = self.safety_state(holding, &is_online);
+                filter.states.contains(&state).then_some(set)
+            }
+            _ => None,
+        });
+        matching.union()
     }
 
     /// The videos that match `word`, which must be folded and without accents. Searches the name,
@@ -270,6 +289,7 @@ impl Catalog {
                 Facet::Card(id) => self.card(*id).is_some_and(|card| has_word(&card.name)),
                 Facet::Rate(..)
                 | Facet::Holder(_)
+                | Facet::Holding(_)
                 | Facet::Project(_)
                 | Facet::Hdr(_)
                 | Facet::Bits(_)

@@ -1,0 +1,193 @@
+//! Pure: commands that record, flag and remove the copies of originals.
+
+use std::collections::BTreeSet;
+
+use bincode::{Decode, Encode};
+use protocol::id::{BlobHash, NodeId, VideoId};
+
+use super::Holding;
+use crate::Catalog;
+use crate::cluster::membership::{AddCopy, DropCopy};
+use crate::context::Context;
+use crate::library::video::Video;
+use crate::limits::{self, count};
+use crate::outcome::{Rejection, Reply};
+
+/// Number of originals that fit into one [`MarkDamaged`].
+pub const DAMAGED_PER_COMMAND: usize = 500;
+
+/// Reports copies that are damaged or missing on a node's disk. They stay recorded, because a
+/// damaged file is better than none, but don't count until [`AddCopy`] reports them intact.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct MarkDamaged {
+    pub node: NodeId,
+    pub blobs: Vec<BlobHash>,
+}
+
+/// Removes the record of a surplus copy. It is rejected unless the copies on `keepers` are still
+/// recorded and sufficient, so two nodes can't each rely on the other's copy.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct RetireCopy {
+    pub video: VideoId,
+    pub blob: BlobHash,
+    pub node: NodeId,
+    /// The nodes that have just verified their copies by reading them.
+    pub keepers: BTreeSet<NodeId>,
+}
+
+impl Video {
+    /// Records an intact copy on `node`.
+    pub(super) fn add_copy(&mut self, node: NodeId) {
+        self.remove_copy(node);
+        self.copies.push(node);
+        self.copies.sort_unstable();
+    }
+
+    fn remove_copy(&mut self, node: NodeId) {
+        self.copies.retain(|holder| *holder != node);
+        self.damaged_copies.retain(|holder| *holder != node);
+    }
+}
+
+impl Catalog {
+    /// Number of originals of which no node other than `node` has an intact copy.
+    pub fn sole_copies(&self, node: NodeId) -> usize {
+        let holdings = self.holdings();
+        let sole = holdings.filter(|(holding, _)| holding.depends_on(node));
+        sole.map(|(_, videos)| videos.len()).sum()
+    }
+
+    pub(crate) fn add_copy(
+        &mut self,
+        context: &mut Context,
+        command: AddCopy,
+    ) -> Result<Reply, Rejection> {
+        let AddCopy { video, blob, node } = command;
+        self.permanent_member_or_refuse(node)?;
+        let mut video = self.video_with_blob(video, blob)?;
+        if video.intact_copies().any(|holder| holder == node) {
+            return Ok(Reply::Already);
+        }
+        self.repair_originals(context, blob, &[node]);
+        // The repair may have changed this video too.
+        video = self.original(video.id).cloned().unwrap_or(video);
+        video.add_copy(node);
+        self.put_original(context, video);
+        Ok(Reply::Done)
+    }
+
+    pub(crate) fn drop_copy(
+        &mut self,
+        context: &mut Context,
+        command: DropCopy,
+    ) -> Result<Reply, Rejection> {
+        let DropCopy { video, blob, node } = command;
+        let mut video = self.video_with_blob(video, blob)?;
+        // The last copy can only be dropped for in-place media, whose file remains on external
+        // storage.
+        let is_last = Holding::of(&video).is_some_and(|holding| holding.depends_on(node));
+        if is_last && video.state_in_place().is_none() {
+            return Err(refusal(&video, node, "the last one"));
+        }
+        video.remove_copy(node);
+        self.put_original(context, video);
+        Ok(Reply::Done)
+    }
+
+    pub(crate) fn retire_copy(
+        &mut self,
+        context: &mut Context,
+        command: &RetireCopy,
+    ) -> Result<Reply, Rejection> {
+        let (node, keepers) = (command.node, &command.keepers);
+        let mut video = self.video_with_blob(command.video, command.blob)?;
+        if !video.copies.contains(&node) {
+            return Ok(Reply::Already);
+        }
+        let is_surplus = Holding::of(&video).is_some_and(|holding| {
+            keepers.iter().all(|keeper| holding.intact.contains(keeper))
+                && self.policy(&holding).allows_removal(node, keepers)
+        });
+        if !is_surplus {
+            return Err(refusal(&video, node, "still needed"));
+        }
+        video.remove_copy(node);
+        self.put_original(context, video);
+        Ok(Reply::Done)
+    }
+
+    pub(crate) fn mark_damaged(
+        &mut self,
+        context: &mut Context,
+        command: &MarkDamaged,
+    ) -> Result<Reply, Rejection> {
+        let (given, limit) = (count(command.blobs.len()), count(DAMAGED_PER_COMMAND));
+        limits::at_most("the number of files", given, limit)?;
+        let mut reply = Reply::Already;
+        for blob in &command.blobs {
+            let affected: Vec<Video> = (self.originals_of_blob(blob))
+                .filter(|video| video.intact_copies().any(|node| node == command.node))
+                .cloned()
+                .collect();
+            for mut video in affected {
+                video.damaged_copies.push(command.node);
+                video.damaged_copies.sort_unstable();
+                self.put_original(context, video);
+                reply = Reply::Done;
+            }
+        }
+        Ok(reply)
+    }
+
+    /// Removes all copies of a node that has left the cluster.
+    pub(crate) fn remove_copies_on(&mut self, context: &mut Context, node: NodeId) {
+        let held = self.holdings().filter(|(holding, _)| {
+            holding.intact.contains(&node) || holding.damaged.contains(&node)
+        });
+        let held: BTreeSet<VideoId> = held.flat_map(|(_, videos)| videos).copied().collect();
+        let mut lost = Vec::new();
+        for id in held {
+            let Some(mut video) = self.original(id).cloned() else {
+                continue;
+            };
+            video.remove_copy(node);
+            if self.lacks_original(&video) {
+                lost.push(id);
+            }
+            self.put_original(context, video);
+        }
+        for id in lost {
+            self.original_lost(context, id);
+        }
+    }
+
+    /// Saves a video whose copies changed, either in the library or in the trash.
+    pub(super) fn put_original(&mut self, context: &mut Context, video: Video) {
+        if self.video(video.id).is_some() {
+            self.put_video(context, video);
+        } else {
+            self.put_trashed(context, video);
+        }
+    }
+
+    fn video_with_blob(&self, id: VideoId, blob: BlobHash) -> Result<Video, Rejection> {
+        let video = self.original(id).cloned();
+        let video = video.ok_or_else(|| Rejection::NotFound {
+            what: format!("video {id}"),
+        })?;
+        if video.blob != Some(blob) {
+            return Err(Rejection::WrongState {
+                what: format!("video {id}"),
+                state: "of another original".to_owned(),
+            });
+        }
+        Ok(video)
+    }
+}
+
+fn refusal(video: &Video, node: NodeId, state: &str) -> Rejection {
+    Rejection::WrongState {
+        what: format!("the copy of video {} on node {node}", video.id),
+        state: state.to_owned(),
+    }
+}

@@ -1,0 +1,12 @@
+//! Pure: where the copies of originals belong, and whether originals are safe.
+
+mod copies;
+mod policy;
+mod repair;
+mod safety;
+mod site_rules;
+
+pub use copies::{DAMAGED_PER_COMMAND, MarkDamaged, RetireCopy};
+pub use policy::{Policy, Presence};
+pub use safety::{Holding, SafetyFilter, Source};
+pub use site_rules::{SiteRules, SiteRulesChange};

@@ -1,0 +1,179 @@
+//! Pure: handles the loss of an original, and repairs its videos when the file returns.
+
+use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::failure::{Failure, FailureClass};
+use protocol::id::{BlobHash, JobId, NodeId, VideoId};
+
+use crate::Catalog;
+use crate::access::api_token::Charge;
+use crate::access::users::Permission;
+use crate::context::Context;
+use crate::library::tags::{BINS_PER_VIDEO_MAX, TAGS_PER_VIDEO_MAX};
+use crate::library::video::Video;
+use crate::render::job::{Phase, State};
+use crate::upload::card::SLOTS_PER_VIDEO_MAX;
+
+/// The failure code of a job that can't get its original.
+const ORIGINAL_MISSING: &str = "original_missing";
+
+impl Catalog {
+    /// Repairs the videos that lack the original of a completed upload. `upload` is the upload's
+    /// video with its hash and copies, and must not be stored in that state yet.
+    ///
+    /// If one of the repaired videos takes the place of `upload`, this returns its id, and the
+    /// caller must not store `upload`. That requires the same project, so it reveals nothing.
+    pub(crate) fn repair_with_upload(
+        &mut self,
+        context: &mut Context,
+        upload: &Video,
+    ) -> Option<VideoId> {
+        let repaired = self.repair_originals(context, upload.blob?, &upload.copies);
+        if repaired.is_empty() || !self.is_replaceable(upload) {
+            return None;
+        }
+        let repaired = repaired.into_iter().filter_map(|id| self.video(id));
+        let mut video = repaired
+            .filter(|video| video.project == upload.project)
+            .filter_map(|video| merged(video, upload))
+            .min_by_key(|video| video.filename != upload.filename)?;
+        let (id, charge) = (video.id, self.charge(upload.id).copied());
+        let stored = self.video_or_refuse(upload.id).ok();
+        if let Some(mut stored) = stored {
+            // Release the upload id and the card paths first, so that deleting the video leaves
+            // them alone.
+            stored.upload = None;
+            stored.slots.clear();
+            self.load_video(stored);
+            drop(self.delete_video(context, upload.id));
+        }
+        if let Some(open) = upload.upload {
+            self.remove_upload(context, open);
+            video.upload = Some(open);
+            video.is_upload_terminated = Since(false);
+        }
+        // Only the owner of a video can query its upload.
+        if let Some(charge) = charge {
+            self.release_charge(id);
+            self.load_charge(Charge {
+                video: id,
+                ..charge
+            });
+        }
+        if video.is_kept {
+            self.update_is_kept(context, video);
+        } else {
+            self.put_video(context, video);
+        }
+        Some(id)
+    }
+
+    /// Records copies on `nodes` for the videos that lack `blob`, and retries the jobs that failed
+    /// without it. Returns these videos.
+    pub(super) fn repair_originals(
+        &mut self,
+        context: &mut Context,
+        blob: BlobHash,
+        nodes: &[NodeId],
+    ) -> Vec<VideoId> {
+        if self.level() < FormatLevel::THIRD || nodes.is_empty() {
+            return Vec::new();
+        }
+        let lost = self.originals_of_blob(&blob);
+        let lost = lost.filter(|video| self.lacks_original(video));
+        let lost: Vec<Video> = lost.cloned().collect();
+        let ids = lost.iter().map(|video| video.id).collect();
+        for mut video in lost {
+            for node in nodes {
+                video.add_copy(*node);
+            }
+            let jobs = self.jobs_reading(&video);
+            self.put_original(context, video);
+            for id in jobs {
+                let has_failed = self.job(id).is_some_and(|job| {
+                    let code = job.failure.as_ref().map(|failure| failure.code.as_str());
+                    job.state == State::Failed && code == Some(ORIGINAL_MISSING)
+                });
+                if has_failed {
+                    // A failed job can always be retried.
+                    drop(self.retry_job(context, id));
+                }
+            }
+        }
+        ids
+    }
+
+    /// Handles a video whose last intact copy was removed with its node. Another video with the
+    /// same original may have copies elsewhere. Otherwise, its unfinished jobs fail.
+    pub(super) fn original_lost(&mut self, context: &mut Context, id: VideoId) {
+        let video = self.original(id).filter(|video| self.lacks_original(video));
+        let Some((video, blob)) = video.and_then(|video| Some((video, video.blob?))) else {
+            return;
+        };
+        let jobs = self.jobs_reading(video);
+        let others = self.originals_of_blob(&blob);
+        let nodes: Vec<NodeId> = others.flat_map(Video::intact_copies).collect();
+        if !nodes.is_empty() {
+            self.repair_originals(context, blob, &nodes);
+            return;
+        }
+        let failure = Failure::new(
+            FailureClass::Resource,
+            ORIGINAL_MISSING,
+            "The original was lost with its node. Upload the file again, and this job will be retried.",
+            "",
+        );
+        for id in jobs {
+            // Failing one job cancels the others of its video.
+            if let Ok(mut job) = self.job_or_refuse(id)
+                && matches!(job.state.phase(), Phase::Waiting | Phase::Running)
+            {
+                job.failure = Some(failure.clone());
+                self.give_up(context, job, State::Failed, failure.clone());
+            }
+        }
+    }
+
+    /// The jobs that read the original of `file`. Those of a camera proxy belong to its raw clips.
+    fn jobs_reading(&self, file: &Video) -> Vec<JobId> {
+        let mut jobs = Vec::new();
+        if file.shown_from.is_none() {
+            jobs.extend(self.job_ids_of_video(file.id));
+        }
+        for slot in file.slots.iter().filter(|_| file.is_kept) {
+            let clips = self.clips_of(slot).map(|(_, clip)| clip);
+            for clip in clips.filter(|clip| *clip.shown_from == Some(file.id)) {
+                jobs.extend(self.job_ids_of_video(clip.id));
+            }
+        }
+        jobs
+    }
+
+    /// Whether the uploader can still edit the project, and users have added nothing to the new
+    /// video that would be lost with it.
+    fn is_replaceable(&self, upload: &Video) -> bool {
+        let id = upload.id;
+        let can_edit = self.owner(id).is_none_or(|owner| {
+            self.permits(&self.rights(&owner), Permission::Edit, *upload.project)
+        });
+        can_edit
+            && self.marker_ids_of_video(id).is_empty()
+            && self.clip_ids_of_video(id).is_empty()
+            && !self.has_versions(id)
+            && !self.shares().any(|share| share.videos.contains(&id))
+    }
+}
+
+/// Adds the card paths, tags and bins of `upload` to `video`; `None` if that exceeds a limit.
+fn merged(video: &Video, upload: &Video) -> Option<Video> {
+    let mut video = video.clone();
+    video.slots.extend(upload.slots.iter().cloned());
+    if !video.is_kept {
+        let labels = &upload.labels;
+        video.labels.tags.extend(labels.tags.iter().cloned());
+        video.labels.bins.extend(labels.bins.iter().copied());
+    }
+    let fits = video.slots.len() <= SLOTS_PER_VIDEO_MAX
+        && video.labels.tags.len() <= TAGS_PER_VIDEO_MAX
+        && video.labels.bins.len() <= BINS_PER_VIDEO_MAX;
+    fits.then_some(video)
+}

@@ -1,0 +1,264 @@
+//! Pure: whether originals have the copies that their projects require.
+//!
+//! Safety depends only on a video's [`Holding`]. A library has few different ones, so summaries and
+//! filters evaluate each holding once instead of each video.
+
+use std::collections::BTreeSet;
+use std::ops::Bound;
+
+use protocol::http::library::original::{OriginalSafety, SafetyState, SafetySummary};
+use protocol::id::{NodeId, ProjectId, VideoId};
+
+use crate::Catalog;
+use crate::library::video::Video;
+use crate::limits::count;
+
+/// Where an original is stored, and which rules apply to it.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Holding {
+    pub project: ProjectId,
+    pub source: Source,
+    /// The nodes with an intact copy.
+    pub intact: Vec<NodeId>,
+    /// The nodes whose copy is damaged or missing on disk.
+    pub damaged: Vec<NodeId>,
+    /// False for sidecar files and for videos in the trash, which video lists leave out.
+    pub is_listed: bool,
+}
+
+/// Where an original came from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Source {
+    Uploaded,
+    InPlace,
+    /// In-place media whose file is no longer on the external storage.
+    InPlaceMissing,
+}
+
+/// Selects videos by the safety of their originals.
+#[derive(Debug, Clone, Default)]
+pub struct SafetyFilter {
+    pub states: BTreeSet<SafetyState>,
+    /// The nodes whose copies count.
+    pub online: BTreeSet<NodeId>,
+}
+
+/// The figures behind an [`OriginalSafety`].
+struct Assessment<'a> {
+    state: SafetyState,
+    /// The configured number of copies, which may exceed the number of nodes.
+    configured: usize,
+    required: usize,
+    available: usize,
+    /// The available copies on nodes that will keep them.
+    lasting: usize,
+    missing_sites: Vec<&'a str>,
+}
+
+impl Holding {
+    /// The holding of a video that isn't in the trash; `None` until its upload is complete.
+    pub fn of(video: &Video) -> Option<Self> {
+        video.blob.is_some().then(|| Self {
+            project: *video.project,
+            source: video.source(),
+            intact: video.intact_copies().collect(),
+            damaged: video.damaged_copies.0.clone(),
+            is_listed: !video.is_kept,
+        })
+    }
+
+    /// Whether `node` has a copy, and no other node has an intact one.
+    pub fn depends_on(&self, node: NodeId) -> bool {
+        self.intact == [node] || (self.intact.is_empty() && self.damaged.contains(&node))
+    }
+}
+
+impl Video {
+    /// The nodes with a copy that isn't known to be damaged or missing.
+    pub fn intact_copies(&self) -> impl Iterator<Item = NodeId> {
+        let copies = self.copies.iter().copied();
+        copies.filter(|node| !self.damaged_copies.contains(node))
+    }
+
+    pub(crate) fn source(&self) -> Source {
+        match self.in_place.as_deref() {
+            None => Source::Uploaded,
+            Some(place) if place.missing.is_none() => Source::InPlace,
+            Some(_) => Source::InPlaceMissing,
+        }
+    }
+}
+
+impl Catalog {
+    /// All holdings, each with its videos, sidecar files and videos in the trash.
+    pub fn holdings(&self) -> impl Iterator<Item = (&Holding, &BTreeSet<VideoId>)> {
+        self.index.videos.holdings.iter()
+    }
+
+    /// Whether the original is lost: neither a node nor external storage has it intact.
+    pub fn lacks_original(&self, video: &Video) -> bool {
+        video.blob.is_some()
+            && video.source() != Source::InPlace
+            && video.intact_copies().next().is_none()
+    }
+
+    /// Whether a video's original is safe; `None` until its upload is complete.
+    pub fn safety(
+        &self,
+        video: &Video,
+        is_online: &impl Fn(NodeId) -> bool,
+    ) -> Option<OriginalSafety> {
+        let holding = Holding::of(video)?;
+        let found = self.assess(&holding, is_online);
+        let number = |count| u32::try_from(count).unwrap_or(u32::MAX);
+        Some(OriginalSafety {
+            state: found.state,
+            required_copies: number(found.required),
+            available_copies: number(found.available),
+            missing_sites: (found.missing_sites.iter())
+                .map(|site| (*site).to_owned())
+                .collect(),
+            detail: self.safety_detail(&holding, &found),
+        })
+    }
+
+    pub fn safety_state(
+        &self,
+        holding: &Holding,
+        is_online: &impl Fn(NodeId) -> bool,
+    ) -> SafetyState {
+        self.assess(holding, is_online).state
+    }
+
+    /// Counts the originals that aren't safe, including sidecar files and the trash.
+    pub fn safety_summary(
+        &self,
+        is_visible: impl Fn(ProjectId) -> bool,
+        is_online: impl Fn(NodeId) -> bool,
+    ) -> SafetySummary {
+        let mut summary = SafetySummary::default();
+        for (holding, videos) in self.holdings() {
+            if !is_visible(holding.project) {
+                continue;
+            }
+            match self.safety_state(holding, &is_online) {
+                SafetyState::AtRisk => summary.at_risk += count(videos.len()),
+                SafetyState::Unreachable => summary.unreachable += count(videos.len()),
+                SafetyState::Lost => summary.lost += count(videos.len()),
+                SafetyState::Safe | SafetyState::External => {}
+            }
+        }
+        summary
+    }
+
+    /// The first `limit` originals after `after`, in id order, whose holding passes `filter`, and
+    /// the number of such originals on all pages.
+    pub fn page_of_originals(
+        &self,
+        filter: impl Fn(&Holding) -> bool,
+        after: Option<VideoId>,
+        limit: usize,
+    ) -> (Vec<&Video>, u64) {
+        let from = after.map_or(Bound::Unbounded, Bound::Excluded);
+        let (mut ids, mut total) = (Vec::<VideoId>::new(), 0);
+        for (_, videos) in self.holdings().filter(|(holding, _)| filter(holding)) {
+            total += count(videos.len());
+            ids.extend(videos.range((from, Bound::Unbounded)).take(limit));
+        }
+        ids.sort_unstable();
+        let videos = ids.into_iter().filter_map(|id| self.original(id));
+        (videos.take(limit).collect(), total)
+    }
+
+    fn assess(&self, holding: &Holding, is_online: &impl Fn(NodeId) -> bool) -> Assessment<'_> {
+        let policy = self.policy(holding);
+        let mut available = holding.intact.clone();
+        available.retain(|node| is_online(*node));
+        // If every node is draining, the copies have nowhere better to go.
+        let will_keep = |node: &&NodeId| policy.nodes.is_empty() || policy.nodes.contains_key(node);
+        let lasting = available.iter().filter(will_keep).count();
+        let has_copy = |site: &str| {
+            let mut nodes = available.iter().filter_map(|node| self.node(*node));
+            nodes.any(|node| node.site == site)
+        };
+        let sites = self.site_rules(holding.project).originals.iter();
+        let missing_sites: Vec<&str> = sites
+            .map(String::as_str)
+            .filter(|site| !has_copy(site))
+            .collect();
+        let required = policy.required().max(policy.copies.min(1));
+        let state = if policy.copies == 0 {
+            SafetyState::External
+        } else if lasting >= required && missing_sites.is_empty() {
+            SafetyState::Safe
+        } else if !available.is_empty() || holding.source == Source::InPlace {
+            SafetyState::AtRisk
+        } else if holding.intact.is_empty() {
+            SafetyState::Lost
+        } else {
+            SafetyState::Unreachable
+        };
+        Assessment {
+            state,
+            configured: policy.copies,
+            required,
+            available: available.len(),
+            lasting,
+            missing_sites,
+        }
+    }
+
+    fn safety_detail(&self, holding: &Holding, found: &Assessment<'_>) -> String {
+        let names = |nodes: &[NodeId]| {
+            let nodes = nodes.iter().filter_map(|node| self.node(*node));
+            let names: Vec<&str> = nodes.map(|node| node.name.as_str()).collect();
+            names.join(", ")
+        };
+        let has = format!("The original has {}", verified_copies(found.available));
+        match found.state {
+            SafetyState::External => {
+                "The original is on external storage, and the cluster needs no copy of it.".to_owned()
+            }
+            SafetyState::Safe if found.available < found.configured => format!(
+                "{has}. The setting of {} copies needs more nodes that can store it.",
+                found.configured
+            ),
+            SafetyState::Safe => format!("{has}."),
+            SafetyState::AtRisk => {
+                let sites = match found.missing_sites.join(", ") {
+                    sites if sites.is_empty() => sites,
+                    sites => format!(", including one at each of these sites: {sites}"),
+                };
+                let leaving = if found.lasting < found.available {
+                    " Copies on workers, on draining nodes and at excluded sites don't count."
+                } else {
+                    ""
+                };
+                format!("{has} online and needs {}{sites}.{leaving}", found.required)
+            }
+            SafetyState::Unreachable => format!(
+                "Every node with a copy of the original is offline: {}.",
+                names(&holding.intact)
+            ),
+            SafetyState::Lost if !holding.damaged.is_empty() => format!(
+                "The original is damaged or missing on every node that stored it: {}. Upload the file again to repair it.",
+                names(&holding.damaged)
+            ),
+            SafetyState::Lost if holding.source == Source::InPlaceMissing => {
+                "The original is missing from external storage, and no node has a copy. Restore the file."
+                    .to_owned()
+            }
+            SafetyState::Lost => {
+                "No node has a copy of the original. Upload the file again to repair it.".to_owned()
+            }
+        }
+    }
+}
+
+fn verified_copies(count: usize) -> String {
+    match count {
+        0 => "no verified copy".to_owned(),
+        1 => "1 verified copy".to_owned(),
+        _ => format!("{count} verified copies"),
+    }
+}
