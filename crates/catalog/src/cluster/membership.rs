@@ -386,7 +386,12 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    fn remove_node(&mut self, context: &mut Context, id: NodeId, is_lost: bool) -> Result<Reply, Rejection> {
+    fn remove_node(
+        &mut self,
+        context: &mut Context,
+        id: NodeId,
+        is_lost: bool,
+    ) -> Result<Reply, Rejection> {
         if self.pool_worker(id).is_some() || self.was_removed_from_pool(id) {
             return Ok(self.remove_worker(context, id, Departure::Left));
         }

@@ -54,6 +54,13 @@ impl Policy {
         self.copies.min(self.nodes.len())
     }
 
+    /// The number of copies that are missing, wherever they belong.
+    pub fn missing(&self, holders: &[NodeId], presence: &impl Fn(NodeId) -> Presence) -> usize {
+        let counted = (holders.iter().copied())
+            .filter(|node| self.nodes.contains_key(node) && presence(*node) != Presence::Gone);
+        self.required().saturating_sub(counted.count())
+    }
+
     /// The nodes that should hold a copy now.
     pub fn target(
         &self,
@@ -78,15 +85,13 @@ impl Policy {
         target: &BTreeSet<NodeId>,
         presence: &impl Fn(NodeId) -> Presence,
     ) -> Vec<NodeId> {
-        let counted = (holders.iter().copied())
-            .filter(|node| self.nodes.contains_key(node) && presence(*node) != Presence::Gone);
-        let is_short = counted.count() < self.required();
+        let is_short = self.missing(holders, presence) > 0;
         let awaited = target.iter().filter(|node| !holders.contains(node));
         let destinations = self.sites_of(awaited.copied());
         let sources = holders.iter().filter(|node| presence(**node).responds());
         let sources = self.sites_of(sources.copied());
         let mut nodes: Vec<_> = (self.nodes.iter())
-            .filter(|(node, _)| !holders.contains(node) && !target.contains(node))
+            .filter(|(node, _)| !holders.contains(node) && !target.contains(*node))
             .filter(|(node, _)| presence(**node) == Presence::Ready)
             .filter(|(_, site)| is_short || destinations.contains(site.as_str()))
             .collect();
@@ -167,7 +172,7 @@ impl Policy {
     }
 
     fn sites_of(&self, nodes: impl Iterator<Item = NodeId>) -> BTreeSet<&str> {
-        let site = |node| self.nodes.get(&node).or_else(|| self.draining.get(&node));
+        let site = |node: NodeId| self.nodes.get(&node).or_else(|| self.draining.get(&node));
         nodes.filter_map(site).map(String::as_str).collect()
     }
 }

@@ -1,51 +1,57 @@
 //! Pure: handles the loss of an original, and repairs its videos when the file returns.
 
+use std::collections::BTreeSet;
+
 use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, JobId, NodeId, VideoId};
 
 use crate::Catalog;
 use crate::access::api_token::Charge;
-use crate::access::users::Permission;
 use crate::context::Context;
 use crate::library::tags::{BINS_PER_VIDEO_MAX, TAGS_PER_VIDEO_MAX};
 use crate::library::video::Video;
-use crate::render::job::{Phase, State};
+use crate::render::job::{Job, Phase, State};
+use crate::review::review_link::ShareItem;
 use crate::upload::card::SLOTS_PER_VIDEO_MAX;
 
-/// The failure code of a job that can't get its original.
+/// The failure codes of jobs that can't get their original.
 const ORIGINAL_MISSING: &str = "original_missing";
+const ORIGINAL_DAMAGED: &str = "original_damaged";
 
 impl Catalog {
-    /// Repairs the videos that lack the original of a completed upload. `upload` is the upload's
-    /// video with its hash and copies, and must not be stored in that state yet.
+    /// Repairs the videos that lack `blob`, which has just been uploaded to `nodes`. `upload` is
+    /// the video of that upload, which is still open.
     ///
-    /// If one of the repaired videos takes the place of `upload`, this returns its id, and the
-    /// caller must not store `upload`. That requires the same project, so it reveals nothing.
+    /// If `can_edit` says that the uploader can edit the project, a repaired video in it takes the
+    /// place of `upload`, and this returns its id. Otherwise the caller completes the upload.
     pub(crate) fn repair_with_upload(
         &mut self,
         context: &mut Context,
-        upload: &Video,
+        upload: VideoId,
+        blob: BlobHash,
+        nodes: &[NodeId],
+        can_edit: bool,
     ) -> Option<VideoId> {
-        let repaired = self.repair_originals(context, upload.blob?, &upload.copies);
-        if repaired.is_empty() || !self.is_replaceable(upload) {
+        let repaired = self.repair_originals(context, blob, nodes);
+        if repaired.is_empty() || !can_edit || self.has_user_work(upload) {
             return None;
         }
+        let upload = self.video_or_refuse(upload).ok()?;
         let repaired = repaired.into_iter().filter_map(|id| self.video(id));
         let mut video = repaired
             .filter(|video| video.project == upload.project)
-            .filter_map(|video| merged(video, upload))
+            .filter_map(|video| merged(video, &upload))
             .min_by_key(|video| video.filename != upload.filename)?;
         let (id, charge) = (video.id, self.charge(upload.id).copied());
-        let stored = self.video_or_refuse(upload.id).ok();
-        if let Some(mut stored) = stored {
-            // Release the upload id and the card paths first, so that deleting the video leaves
-            // them alone.
-            stored.upload = None;
-            stored.slots.clear();
-            self.load_video(stored);
-            drop(self.delete_video(context, upload.id));
-        }
+        // Release the upload id and the card paths first, so that deleting the video leaves them
+        // alone. Deleting an unfinished upload can't fail.
+        self.load_video(Video {
+            upload: None,
+            slots: BTreeSet::new(),
+            ..upload.clone()
+        });
+        drop(self.delete_video(context, upload.id));
         if let Some(open) = upload.upload {
             self.remove_upload(context, open);
             video.upload = Some(open);
@@ -91,7 +97,8 @@ impl Catalog {
             for id in jobs {
                 let has_failed = self.job(id).is_some_and(|job| {
                     let code = job.failure.as_ref().map(|failure| failure.code.as_str());
-                    job.state == State::Failed && code == Some(ORIGINAL_MISSING)
+                    job.state == State::Failed
+                        && matches!(code, Some(ORIGINAL_MISSING | ORIGINAL_DAMAGED))
                 });
                 if has_failed {
                     // A failed job can always be retried.
@@ -116,21 +123,29 @@ impl Catalog {
             self.repair_originals(context, blob, &nodes);
             return;
         }
-        let failure = Failure::new(
-            FailureClass::Resource,
-            ORIGINAL_MISSING,
-            "The original was lost with its node. Upload the file again, and this job will be retried.",
-            "",
-        );
         for id in jobs {
             // Failing one job cancels the others of its video.
-            if let Ok(mut job) = self.job_or_refuse(id)
+            if let Ok(job) = self.job_or_refuse(id)
                 && matches!(job.state.phase(), Phase::Waiting | Phase::Running)
             {
-                job.failure = Some(failure.clone());
-                self.give_up(context, job, State::Failed, failure.clone());
+                self.fail_without_original(context, job);
             }
         }
+    }
+
+    /// Whether `job` can't succeed, because the original that it reads is lost.
+    pub(crate) fn needs_lost_original(&self, job: &Job) -> bool {
+        let footage = self.video(job.video).map(|video| self.footage(video));
+        self.level() >= FormatLevel::THIRD
+            && footage.is_some_and(|file| file.in_place.is_none() && self.lacks_original(file))
+    }
+
+    pub(crate) fn fail_without_original(&mut self, context: &mut Context, mut job: Job) {
+        let message =
+            "No node has the original. Upload the file again, and this job will be retried.";
+        let failure = Failure::new(FailureClass::Resource, ORIGINAL_MISSING, message, "");
+        job.failure = Some(failure.clone());
+        self.give_up(context, job, State::Failed, failure);
     }
 
     /// The jobs that read the original of `file`. Those of a camera proxy belong to its raw clips.
@@ -148,18 +163,13 @@ impl Catalog {
         jobs
     }
 
-    /// Whether the uploader can still edit the project, and users have added nothing to the new
-    /// video that would be lost with it.
-    fn is_replaceable(&self, upload: &Video) -> bool {
-        let id = upload.id;
-        let can_edit = self.owner(id).is_none_or(|owner| {
-            self.permits(&self.rights(&owner), Permission::Edit, *upload.project)
-        });
-        can_edit
-            && self.marker_ids_of_video(id).is_empty()
-            && self.clip_ids_of_video(id).is_empty()
-            && !self.has_versions(id)
-            && !self.shares().any(|share| share.videos.contains(&id))
+    /// Whether users have added something to a video that would be lost with it.
+    fn has_user_work(&self, id: VideoId) -> bool {
+        let is_named = |item: &ShareItem| matches!(item, ShareItem::Video(video) | ShareItem::NewestOf(video) if *video == id);
+        !self.marker_ids_of_video(id).is_empty()
+            || !self.clip_ids_of_video(id).is_empty()
+            || self.has_versions(id)
+            || self.shares().any(|share| share.items.iter().any(is_named))
     }
 }
 

@@ -175,7 +175,8 @@ impl Catalog {
         let mut available = holding.intact.clone();
         available.retain(|node| is_online(*node));
         // If every node is draining, the copies have nowhere better to go.
-        let will_keep = |node: &&NodeId| policy.nodes.is_empty() || policy.nodes.contains_key(node);
+        let will_keep =
+            |node: &&NodeId| policy.nodes.is_empty() || policy.nodes.contains_key(*node);
         let lasting = available.iter().filter(will_keep).count();
         let has_copy = |site: &str| {
             let mut nodes = available.iter().filter_map(|node| self.node(*node));

@@ -9,7 +9,7 @@ mod jobs;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use protocol::id::{BinId, CardId, ProjectId, VideoId};
+use protocol::id::{BinId, CardId, NodeId, ProjectId, VideoId};
 use protocol::media::FrameRate;
 use protocol::name::{fold_for_search, without_accents};
 use protocol::review_link::ReviewState;
@@ -253,7 +253,7 @@ impl Catalog {
     }
 
     fn with_safety(&self, filter: &SafetyFilter) -> RoaringBitmap {
-        let is_online = |node| filter.online.contains(&node);
+        let is_online = |node: NodeId| filter.online.contains(&node);
         let facets = self.index.videos.by_text.facets();
         let matching = facets.filter_map(|(facet, set)| match facet {
             Facet::Holding(holding) => {
