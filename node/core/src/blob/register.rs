@@ -54,11 +54,12 @@ async fn register_once(catalog: &Handle, store: &Store, damaged: &mut BTreeSet<B
         let videos: Vec<VideoId> = catalog.read(|catalog| {
             let videos = catalog.originals_of_blob(&hash);
             // A copy of in-place media may just have been fetched for a job, so it does not count.
-            let is_lost = |video: &&Video| video.copies.is_empty() && video.in_place.is_none();
+            let is_lost =
+                |video: &&Video| catalog.lacks_original(video) && video.in_place.is_none();
             let lost = videos.filter(is_lost);
             lost.map(|video| video.id).collect()
         });
-        if videos.is_empty() || damaged.contains(&hash) {
+        if videos.is_empty() || damaged.contains(&hash) || store.is_damaged(&hash) {
             continue;
         }
         let read = store.clone();

@@ -6,12 +6,16 @@ use catalog::Catalog;
 use catalog::library::video::Status;
 use catalog::render::job::Phase;
 use coordinator::raft::Handle;
+use node_base::runtime::now;
 use protocol::id::{BlobHash, NodeId};
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
 use super::Store;
 use super::gc::{self, LocalStatus, UnknownOriginals};
+use super::replicate::reachable;
+use crate::node_status::Table;
 
 /// Time between two sweeps.
 const EVERY: Duration = Duration::from_mins(10);
@@ -21,14 +25,20 @@ const EVERY: Duration = Duration::from_mins(10);
 const GRACE: Duration = Duration::from_mins(10);
 
 /// Decides whether to keep an original. It is kept if this node is a designated holder, is using
-/// it, or may have the only copy.
-fn local_status(catalog: &Catalog, hash: &BlobHash, me: NodeId) -> LocalStatus {
+/// it, or may have the only copy that is intact and reachable.
+fn local_status(
+    catalog: &Catalog,
+    hash: &BlobHash,
+    me: NodeId,
+    is_reachable: &impl Fn(NodeId) -> bool,
+) -> LocalStatus {
     let mut videos = catalog.originals_of_blob(hash).peekable();
     if videos.peek().is_none() {
         return LocalStatus::Unknown;
     }
     let is_needed = videos.any(|video| {
-        catalog.holders(video).is_empty()
+        let mut holders = catalog.holders(video).into_iter();
+        !holders.any(|node| is_reachable(node) && !video.damaged_copies.contains(&node))
             || video.copies.contains(&me)
             || !matches!(video.status, Status::Ready | Status::Failed | Status::Kept)
             || catalog
@@ -46,6 +56,7 @@ pub async fn run(
     catalog: Handle,
     blobs: Store,
     unknown_originals: UnknownOriginals,
+    statuses: watch::Receiver<Table>,
     shutdown: CancellationToken,
 ) {
     while shutdown
@@ -59,6 +70,9 @@ pub async fn run(
             continue;
         }
         let me = catalog.node();
+        let is_reachable = reachable(&catalog, &statuses.borrow(), now());
+        // A node without a replica only has files that it fetched, and gets few status reports.
+        let is_cache = catalog.has_no_replica();
         let (catalog, blobs, unknown_originals) =
             (catalog.clone(), blobs.clone(), unknown_originals.clone());
         let sweep = tokio::task::spawn_blocking(move || {
@@ -67,7 +81,15 @@ pub async fn run(
                 SystemTime::now(),
                 GRACE,
                 &unknown_originals,
-                |hash| catalog.read(|catalog| local_status(catalog, hash, me)),
+                |hash| {
+                    // The order matters. An import adds the video before it removes the pending
+                    // item, so one of these two checks finds the original.
+                    if catalog.pending().holds_blob(hash) {
+                        return LocalStatus::Keep;
+                    }
+                    let counts = |node| is_cache || is_reachable(node);
+                    catalog.read(|catalog| local_status(catalog, hash, me, &counts))
+                },
             )
         });
         match sweep.await {
@@ -75,5 +97,32 @@ pub async fn run(
             Ok(Err(error)) => warn!(%error, "cannot delete unreferenced originals"),
             Err(error) => warn!(%error, "the task that deletes unreferenced originals failed"),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use catalog::Command;
+    use testkit::world::{World, at_ms, blob};
+
+    use super::super::fixture;
+    use super::*;
+
+    #[test]
+    fn an_unrecorded_copy_stays_while_no_holder_is_reachable() {
+        let (holder, me) = (NodeId(1), NodeId(2));
+        let mut world = World::default();
+        let (video, commands) = fixture::upload(1, blob(1), 1, holder);
+        for command in commands {
+            world.apply(at_ms(0), command).reply.unwrap();
+        }
+        let job = world.catalog.jobs_of_video(video).next().unwrap().id;
+        world
+            .apply(at_ms(0), Command::CancelJob { job })
+            .reply
+            .unwrap();
+        let status = |is_up: bool| local_status(&world.catalog, &blob(1), me, &|_| is_up);
+        assert_eq!(status(true), LocalStatus::Remove);
+        assert_eq!(status(false), LocalStatus::Keep);
     }
 }

@@ -15,11 +15,13 @@ use protocol::cluster::format_level::FormatLevel;
 use protocol::cluster::node_status::StatusReport;
 use protocol::http::cluster::node::Node;
 use protocol::http::cluster::pool::Pool;
+use protocol::http::library::original::SafetySummary;
 use protocol::time::Timestamp;
 
 pub const BACKUP_TIME: &str = "reelmesh_backup_timestamp_seconds";
 pub const BUILD_INFO: &str = "reelmesh_build_info";
 pub const CERTIFICATE_END: &str = "reelmesh_certificate_not_after_timestamp_seconds";
+pub const DISCONNECTED: &str = "reelmesh_disconnected";
 pub const EDGE_BYTES: &str = "reelmesh_edge_cached_bytes";
 pub const EDGE_READS: &str = "reelmesh_edge_reads_total";
 pub const HTTP_DURATION: &str = "http_server_request_duration_seconds";
@@ -36,6 +38,8 @@ pub const ORIGIN_FAILURES: &str = "reelmesh_origin_failures_total";
 pub const ORIGIN_DURATION: &str = "reelmesh_origin_request_duration_seconds";
 pub const ORIGIN_UP: &str = "reelmesh_origin_up";
 pub const ORIGINALS_DAMAGED: &str = "reelmesh_originals_damaged";
+pub const ORIGINALS_LOST: &str = "reelmesh_originals_lost";
+pub const ORIGINALS_UNREACHABLE: &str = "reelmesh_originals_unreachable";
 pub const ORIGINALS_UNDER_REPLICATED: &str = "reelmesh_originals_under_replicated";
 pub const FETCHED_BYTES: &str = "reelmesh_originals_fetched_bytes_total";
 pub const POOL_JOBS_QUEUED: &str = "reelmesh_pool_jobs_queued";
@@ -51,6 +55,10 @@ pub const PROGRAM_LEVEL: &str = "reelmesh_program_level";
 pub const RAFT_IS_LEADER: &str = "reelmesh_raft_is_leader";
 pub const RAFT_VOTERS: &str = "reelmesh_raft_voters";
 pub const READY: &str = "reelmesh_ready";
+pub const SITE_BACKLOG: &str = "reelmesh_site_link_backlog_bytes";
+pub const SITE_TRAFFIC: &str = "reelmesh_site_link_bytes_per_second";
+pub const UPLOADS_HELD: &str = "reelmesh_uploads_held";
+pub const UPLOADS_PENDING: &str = "reelmesh_uploads_waiting_to_sync";
 pub const UPLOADED_BYTES: &str = "reelmesh_upload_bytes_total";
 pub const UPLOADS_OPEN: &str = "reelmesh_uploads_open";
 pub const VIDEOS: &str = "reelmesh_videos";
@@ -241,7 +249,36 @@ fn describe() {
     );
     describe_gauge!(
         ORIGINALS_UNDER_REPLICATED,
-        "Originals that have fewer copies than cluster.copies requires."
+        "Originals that lack a required copy on the nodes that this node can reach, including unreachable and lost ones."
+    );
+    describe_gauge!(
+        ORIGINALS_UNREACHABLE,
+        "Originals whose copies are all on nodes that this node cannot reach."
+    );
+    describe_gauge!(
+        ORIGINALS_LOST,
+        "Originals of which no node has an intact copy."
+    );
+    describe_gauge!(
+        DISCONNECTED,
+        "1 if this node cannot reach a majority of the voters; otherwise 0."
+    );
+    describe_gauge!(
+        UPLOADS_HELD,
+        "Uploads from a disconnected site that are held in the trash for a manager to review."
+    );
+    describe_gauge!(
+        UPLOADS_PENDING,
+        "Uploads that this node accepted while disconnected and that are not in the catalogue yet."
+    );
+    describe_gauge!(
+        SITE_TRAFFIC,
+        "This node's current traffic over its site's link, by direction."
+    );
+    describe_gauge!(
+        SITE_BACKLOG,
+        Unit::Bytes,
+        "Data that this node has yet to transfer over its site's link, by direction and kind."
     );
     describe_gauge!(POOL_JOBS_QUEUED, "Queued jobs that the pool can render.");
     describe_gauge!(POOL_WORKERS, "Running workers in the pool.");
@@ -395,7 +432,8 @@ pub struct Counts {
     pub jobs: [(&'static str, u64); 5],
     pub videos: [(&'static str, u64); 5],
     pub uploads_open: usize,
-    pub originals_under_replicated: u64,
+    pub uploads_held: usize,
+    pub originals: SafetySummary,
 }
 
 pub fn counted(counts: &Counts) {
@@ -406,7 +444,19 @@ pub fn counted(counts: &Counts) {
         gauge!(VIDEOS, "status" => status).set(float(count));
     }
     gauge!(UPLOADS_OPEN).set(float(counts.uploads_open as u64));
-    gauge!(ORIGINALS_UNDER_REPLICATED).set(float(counts.originals_under_replicated));
+    gauge!(UPLOADS_HELD).set(float(counts.uploads_held as u64));
+    let SafetySummary {
+        at_risk,
+        unreachable,
+        lost,
+    } = counts.originals;
+    gauge!(ORIGINALS_UNDER_REPLICATED).set(float(at_risk + unreachable + lost));
+    gauge!(ORIGINALS_UNREACHABLE).set(float(unreachable));
+    gauge!(ORIGINALS_LOST).set(float(lost));
+}
+
+pub fn disconnected(is_disconnected: bool) {
+    gauge!(DISCONNECTED).set(u32::from(is_disconnected));
 }
 
 /// A gauge's name, and the name and value of its label.
@@ -473,6 +523,18 @@ pub fn vitals(vitals: &StatusReport) {
     gauge!(NODE_DISK_FREE).set(float(vitals.disk_free_bytes));
     gauge!(NODE_DISK_TOTAL).set(float(vitals.disk_total_bytes));
     gauge!(NODE_MEMORY_USED).set(float(vitals.memory_used_bytes));
+    let traffic = &vitals.site_traffic;
+    gauge!(UPLOADS_PENDING).set(float(traffic.waiting_to_sync));
+    gauge!(SITE_TRAFFIC, "direction" => "in").set(float(traffic.received_bytes_per_s));
+    gauge!(SITE_TRAFFIC, "direction" => "out").set(float(traffic.sent_bytes_per_s));
+    for (direction, kind, bytes) in [
+        ("in", "originals", traffic.originals_to_receive_bytes),
+        ("out", "originals", traffic.originals_to_send_bytes),
+        ("in", "renditions", traffic.renditions_to_receive_bytes),
+        ("out", "renditions", traffic.renditions_to_send_bytes),
+    ] {
+        gauge!(SITE_BACKLOG, "direction" => direction, "kind" => kind).set(float(bytes));
+    }
 }
 
 /// Counts clients connected to the event stream: `change` is 1 or -1.

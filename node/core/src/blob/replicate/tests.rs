@@ -1,0 +1,215 @@
+//! Tests of the replication queues, in virtual time, and of the audit.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use catalog::Catalog;
+use catalog::cluster::node::Node;
+use protocol::cluster::format_level::FormatLevel;
+use protocol::id::BlobHash;
+use testkit::cluster::{status_report, voter};
+use testkit::world::{World, at_ms, blob};
+
+use super::*;
+use crate::blob::{Store, fixture};
+
+const GB: u64 = 1_000_000_000;
+
+/// A cluster whose nodes are numbered from 1.
+struct Cluster {
+    world: World,
+    trackers: BTreeMap<u64, Tracker>,
+    /// The nodes that stopped reporting at time 0.
+    offline: Vec<u64>,
+    full: Vec<u64>,
+}
+
+impl Cluster {
+    fn new(sites: &[&str]) -> Self {
+        let mut cluster = Self {
+            world: World {
+                catalog: Catalog::at_level(FormatLevel::THIRD),
+                log: Vec::new(),
+            },
+            trackers: BTreeMap::new(),
+            offline: Vec::new(),
+            full: Vec::new(),
+        };
+        for (id, site) in (1..).zip(sites) {
+            let node = Box::new(Node {
+                site: (*site).to_owned(),
+                ..voter(NodeId(id))
+            });
+            cluster.apply(Command::AnnounceNode { node });
+        }
+        cluster
+    }
+
+    fn apply(&mut self, command: Command) {
+        self.world.apply(at_ms(0), command).reply.unwrap();
+    }
+
+    fn upload(&mut self, number: u64, size_bytes: u64, holders: &[u64]) -> VideoId {
+        let (video, commands) =
+            fixture::upload(number, blob(number), size_bytes, NodeId(holders[0]));
+        for command in commands {
+            self.apply(command);
+        }
+        for holder in holders {
+            self.copy(video, *holder);
+        }
+        video
+    }
+
+    fn copy(&mut self, video: VideoId, node: u64) {
+        let blob = self.world.catalog.video(video).unwrap().blob.unwrap();
+        let node = NodeId(node);
+        let copy = AddCopy { video, blob, node };
+        self.apply(Command::Cluster(ClusterCommand::AddCopy(copy)));
+    }
+
+    /// The tasks that node `me` starts at this time.
+    fn poll(&mut self, me: u64, secs: i64) -> Vec<Task> {
+        let (catalog, now) = (&self.world.catalog, at_ms(secs * 1000));
+        let online = catalog.nodes().map(|node| node.id);
+        let online = online.filter(|id| !self.offline.contains(&id.0));
+        let reports = online.map(|id| {
+            let mut report = status_report(id, now);
+            if self.full.contains(&id.0) {
+                report.disk_free_bytes = 0;
+            }
+            (id, report)
+        });
+        let reports: Table = Arc::new(reports.collect());
+        let view = View {
+            me: NodeId(me),
+            now,
+            began: at_ms(0),
+            reachable: reachable_nodes(NodeId(me), &reports, now),
+            reports,
+            speeds: BTreeMap::new(),
+        };
+        let tracker = self.trackers.entry(me).or_default();
+        tracker.poll(catalog, &view);
+        tracker.start(catalog, &view)
+    }
+
+    fn started(&mut self, me: u64, secs: i64) -> Vec<VideoId> {
+        self.poll(me, secs).iter().map(|task| task.video).collect()
+    }
+}
+
+#[test]
+fn new_originals_are_copied_at_once_and_old_ones_after_ten_minutes() {
+    let mut cluster = Cluster::new(&["berlin", "berlin", "lyon"]);
+    let old = cluster.upload(1, 1, &[1, 3]);
+    let new = cluster.upload(2, 1, &[1]);
+    cluster.offline = vec![3];
+    assert_eq!(cluster.started(2, 20), [new]);
+    assert!(cluster.started(2, 590).is_empty());
+    assert_eq!(cluster.started(2, 600), [old]);
+}
+
+#[test]
+fn a_slow_link_gets_a_local_copy_first_which_is_removed_later() {
+    let mut cluster = Cluster::new(&["berlin", "berlin", "lyon"]);
+    let video = cluster.upload(1, GB, &[1]);
+    assert_eq!(cluster.poll(3, 0)[0].work, Work::Fetch { is_remote: true });
+    assert!(cluster.poll(1, 0).is_empty() && cluster.poll(2, 0).is_empty());
+    assert_eq!(cluster.trackers[&3].backlog(), (GB, 0));
+    assert_eq!(cluster.trackers[&1].backlog(), (0, GB));
+    assert_eq!(cluster.poll(2, 5)[0].work, Work::Fetch { is_remote: false });
+    cluster.copy(video, 2);
+    let tracker = cluster.trackers.get_mut(&2).unwrap();
+    tracker.finished(video, true, at_ms(6000));
+    assert!(cluster.poll(1, 20).is_empty() && cluster.poll(2, 20).is_empty());
+
+    cluster.copy(video, 3);
+    let tasks: Vec<Task> = [1, 2]
+        .into_iter()
+        .flat_map(|me| cluster.poll(me, 30))
+        .collect();
+    let [
+        Task {
+            work: Work::Retire { keepers },
+            ..
+        },
+    ] = &tasks[..]
+    else {
+        panic!("{tasks:?}");
+    };
+    assert!(keepers.len() == 2 && keepers.contains(&NodeId(3)));
+}
+
+#[test]
+fn a_full_or_stuck_node_does_not_block_the_others() {
+    for is_full in [true, false] {
+        let mut cluster = Cluster::new(&["berlin", "lyon", "berlin"]);
+        let video = cluster.upload(1, 1, &[1]);
+        cluster.full = if is_full { vec![2] } else { Vec::new() };
+        assert_eq!(cluster.started(3, 0).len(), usize::from(is_full));
+        assert_eq!(cluster.started(3, 5).contains(&video), !is_full);
+    }
+    let mut cluster = Cluster::new(&["berlin"; 3]);
+    let video = cluster.upload(1, 1, &[1]);
+    let first = [2, 3].map(|me| cluster.started(me, 0).len());
+    let other = if first == [1, 0] { 3 } else { 2 };
+    assert_eq!(first.iter().sum::<usize>(), 1);
+    assert!(cluster.started(other, 59).is_empty());
+    assert_eq!(cluster.started(other, 63), [video]);
+}
+
+#[test]
+fn small_files_pass_large_ones_and_need_no_pause() {
+    let mut cluster = Cluster::new(&["berlin", "berlin"]);
+    for number in 0..505 {
+        cluster.upload(number, if number < 5 { GB } else { 1 }, &[1]);
+    }
+    let mut copied = 0;
+    loop {
+        let mut tasks = cluster.poll(2, 0);
+        tasks.retain(|task| task.size_bytes == 1);
+        if tasks.is_empty() {
+            break;
+        }
+        for task in tasks {
+            cluster.copy(task.video, 2);
+            let tracker = cluster.trackers.get_mut(&2).unwrap();
+            tracker.finished(task.video, true, at_ms(0));
+            copied += 1;
+        }
+    }
+    assert_eq!(copied, 500);
+}
+
+#[test]
+fn originals_with_the_fewest_copies_go_first() {
+    let mut cluster = Cluster::new(&["berlin", "berlin", "lyon"]);
+    for number in 0..10 {
+        cluster.upload(number, GB, &[1, 2]);
+    }
+    let single = cluster.upload(10, GB, &[1]);
+    assert_eq!(cluster.started(3, 0)[0], single);
+}
+
+#[tokio::test]
+async fn a_missing_file_stops_counting_until_it_is_back() {
+    let (me, dir) = (NodeId(1), tempfile::tempdir().unwrap());
+    let catalog = Handle::in_memory(me);
+    let store = Store::open(dir.path().join("blobs")).unwrap();
+    let hash = BlobHash::of(b"original");
+    let (video, uploaded) = fixture::upload(1, hash, 8, me);
+    for command in [fixture::announce(me, "")].into_iter().chain(uploaded) {
+        catalog.propose(Caller::Node, command).await.unwrap();
+    }
+    let is_lost = || catalog.read(|all| all.lacks_original(all.video(video).unwrap()));
+    audit::audit(&catalog, &store).await.unwrap();
+    assert!(is_lost());
+    for (bytes, is_damaged) in [(b"orig1nal", true), (b"original", false)] {
+        let from = dir.path().join("from");
+        std::fs::write(&from, bytes).unwrap();
+        store.adopt(&from, &hash).unwrap();
+        audit::audit(&catalog, &store).await.unwrap();
+        assert_eq!(is_lost(), is_damaged);
+    }
+}
