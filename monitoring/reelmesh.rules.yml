@@ -136,7 +136,61 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} originals have fewer copies than configured."
-          description: "Start the offline nodes, and check that every node has free disk space. If a node is permanently lost, remove it and add a replacement."
+          description: "Run reelmesh ls --original unsafe to list them. Start the offline nodes, and check that every node has free disk space. If a node is permanently lost, remove it and add a replacement."
+      - alert: ReelmeshOriginalsUnreachable
+        expr: |-
+          min by (job) (reelmesh_originals_unreachable) > 0
+        for: 15m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} originals are only on nodes that are offline."
+          description: "Run reelmesh ls --original unreachable to list them, and start their nodes. If a node is permanently lost, run reelmesh nodes rm NAME --lost."
+      - alert: ReelmeshOriginalsLost
+        expr: |-
+          max by (job) (reelmesh_originals_lost) > 0
+        for: 15m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No node has an intact copy of {{ $value }} originals."
+          description: "Run reelmesh ls --original lost to list them. Upload the files again to repair the videos."
+      - alert: ReelmeshDisconnected
+        expr: |-
+          reelmesh_disconnected == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach a majority of the voters."
+          description: "Check the network link to the other sites. They may still be working, so do not run reelmesh cluster recover."
+      - alert: ReelmeshUploadsNotSynced
+        expr: |-
+          reelmesh_uploads_waiting_to_sync > 0 and reelmesh_disconnected == 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is connected, but {{ $value }} uploads are still waiting to sync."
+          description: "Check this node's log, and keep its data folder: these uploads are not in the catalogue yet."
+      - alert: ReelmeshUploadsHeld
+        expr: |-
+          max by (job) (reelmesh_uploads_held) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} uploads from a disconnected site are held in the trash."
+          description: "Run reelmesh trash ls to see why. A manager of the project must restore or delete them."
+      - alert: ReelmeshSiteLinkStalled
+        expr: |-
+          sum by (job, instance) (reelmesh_site_link_backlog_bytes{direction="in"}) > 0 and sum by (job, instance) (reelmesh_site_link_bytes_per_second{direction="in"}) == 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has data to fetch from other sites, but is receiving none."
+          description: "Run reelmesh sites ls, and check the site's link, its bandwidth schedule and the node's free disk space."
       - alert: ReelmeshBackupOld
         expr: |-
           max by (job) (max_over_time(reelmesh_backup_timestamp_seconds[7d])) < time() - 129600

@@ -108,6 +108,31 @@ const ROWS = [
     ["CPU usage", "percentunit", ['reelmesh_node_cpu_ratio{job="$job"}', "{{instance}}"]],
     ["Memory usage", "bytes", ['reelmesh_node_memory_used_bytes{job="$job"}', "{{instance}}"]],
   ],
+  [
+    [
+      "Originals that are not safe",
+      "short",
+      ['max(reelmesh_originals_under_replicated{job="$job"})', "missing a copy"],
+      ['min(reelmesh_originals_unreachable{job="$job"})', "unreachable"],
+      ['max(reelmesh_originals_lost{job="$job"})', "lost"],
+    ],
+    [
+      "Uploads at disconnected sites",
+      "short",
+      ['reelmesh_uploads_waiting_to_sync{job="$job"}', "{{instance}} waiting to sync"],
+      ['max(reelmesh_uploads_held{job="$job"})', "held"],
+    ],
+    [
+      "Site link traffic",
+      "Bps",
+      ['reelmesh_site_link_bytes_per_second{job="$job"}', "{{instance}} {{direction}}"],
+    ],
+    [
+      "Site link backlog",
+      "bytes",
+      ['reelmesh_site_link_backlog_bytes{job="$job"}', "{{instance}} {{kind}} {{direction}}"],
+    ],
+  ],
 ];
 
 const datasource = { type: "prometheus", uid: "${datasource}" };

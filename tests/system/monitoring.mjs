@@ -177,6 +177,36 @@ const CASES = {
     fires: { [`reelmesh_originals_under_replicated{${A}}`]: 3 },
     silent: { [`reelmesh_originals_under_replicated{${A}}`]: "3x60 0x90" },
   },
+  ReelmeshOriginalsUnreachable: {
+    minutes: 20,
+    fires: { [`reelmesh_originals_unreachable{${A}}`]: 2 },
+    silent: { [`reelmesh_originals_unreachable{${A}}`]: "2x5 0x15" },
+  },
+  ReelmeshOriginalsLost: {
+    minutes: 20,
+    fires: { [`reelmesh_originals_lost{${A}}`]: 2 },
+    silent: { [`reelmesh_originals_lost{${A}}`]: "2x5 0x15" },
+  },
+  ReelmeshDisconnected: {
+    minutes: 10,
+    fires: { [`reelmesh_disconnected{${A}}`]: 1 },
+    silent: { [`reelmesh_disconnected{${A}}`]: "1x2 0x8" },
+  },
+  ReelmeshUploadsNotSynced: {
+    minutes: 40,
+    fires: { [`reelmesh_uploads_waiting_to_sync{${A}}`]: 2, [`reelmesh_disconnected{${A}}`]: 0 },
+    silent: { [`reelmesh_uploads_waiting_to_sync{${A}}`]: 2, [`reelmesh_disconnected{${A}}`]: 1 },
+  },
+  ReelmeshUploadsHeld: {
+    minutes: 70,
+    fires: { [`reelmesh_uploads_held{${A}}`]: 1 },
+    silent: { [`reelmesh_uploads_held{${A}}`]: "1x30 0x40" },
+  },
+  ReelmeshSiteLinkStalled: {
+    minutes: 70,
+    fires: { [`reelmesh_site_link_backlog_bytes{${A},direction="in"}`]: 9, [`reelmesh_site_link_bytes_per_second{${A},direction="in"}`]: 0 },
+    silent: { [`reelmesh_site_link_backlog_bytes{${A},direction="in"}`]: 9, [`reelmesh_site_link_bytes_per_second{${A},direction="in"}`]: 5 },
+  },
   ReelmeshBackupOld: {
     minutes: 3000,
     // A node says 0 after its restart, also if it made the last backup.

@@ -1,11 +1,14 @@
 //! Serves `/api/v1/projects`: projects and their members.
 
+use std::collections::BTreeSet;
+
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use catalog::access::caller::Caller;
 use catalog::access::users::{
     ChangeProject, CreateProject, Member, MoveVideos, Permission, SetMember, UserCommand,
 };
+use catalog::placement::SiteRulesChange;
 use catalog::{Catalog, Command};
 use protocol::cluster::format_level::{Only, Since};
 use protocol::http::Page;
@@ -77,6 +80,9 @@ fn described(
         share: project.share,
         preset: project.preset.clone(),
         pools: project.pools.iter().cloned().collect(),
+        original_sites: project.sites.originals.iter().cloned().collect(),
+        excluded_sites: project.sites.excluded.iter().cloned().collect(),
+        rendition_sites: project.sites.renditions.iter().cloned().collect(),
     }
 }
 
@@ -170,6 +176,14 @@ pub(crate) async fn change(
     if change.pools.is_some() {
         require_third(&api, "Allowing a worker pool")?;
     }
+    let sites = SiteRulesChange {
+        originals: change.original_sites.map(BTreeSet::from_iter),
+        excluded: change.excluded_sites.map(BTreeSet::from_iter),
+        renditions: change.rendition_sites.map(BTreeSet::from_iter),
+    };
+    if sites != SiteRulesChange::default() {
+        require_third(&api, "Setting site rules")?;
+    }
     let change = UserCommand::ChangeProject(ChangeProject {
         project,
         name: change.name.map(|name| name.trim().to_owned()),
@@ -184,6 +198,7 @@ pub(crate) async fn change(
         share: change.share,
         preset: change.preset,
         pools: Since(change.pools.map(|names| names.into_iter().collect())),
+        sites: Since(sites),
     });
     propose(&api, caller, change).await?;
     changed(&api, &access, project)

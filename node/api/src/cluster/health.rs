@@ -5,18 +5,16 @@ use std::collections::BTreeSet;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use catalog::Catalog;
-use catalog::cluster::node::{Node, Role};
+use catalog::cluster::node::Role;
 use catalog::library::video::{Status, Video};
 use catalog::render::generation::{Stage, UnitState};
 use catalog::render::job::Phase;
-use coordinator::raft::Handle;
 use coordinator::raft::error::DISK_FULL;
 use node_core::cluster::settings;
 use node_core::telemetry::metrics;
 use protocol::cluster::format_level::FormatLevel;
 use protocol::gpu::GpuState;
-use protocol::id::{NodeId, VideoId};
+use protocol::id::NodeId;
 use protocol::time::Span;
 use serde::Serialize;
 
@@ -281,9 +279,9 @@ fn damaged_originals(api: &Api) -> Vec<String> {
 }
 
 /// All metrics in the Prometheus text format.
-pub(crate) async fn prometheus(State(api): State<Api>) -> Response {
+pub(crate) fn prometheus(api: &Api) -> Response {
     let handle = &api.metrics;
-    measure(&api).await;
+    measure(api);
     handle.run_upkeep();
     let mut response = uncached((StatusCode::OK, handle.render()));
     let kind = HeaderValue::from_static("text/plain; version=0.0.4; charset=utf-8");
@@ -308,8 +306,9 @@ const VIDEO_STATUSES: [(&str, Status); 5] = [
 ];
 
 /// Updates gauges that are computed when they are read.
-async fn measure(api: &Api) {
+fn measure(api: &Api) {
     metrics::ready(reasons(api).is_empty());
+    metrics::disconnected(api.catalog.is_disconnected());
     metrics::origin_up(origin_problem(api).is_none());
     metrics::originals_damaged(api.blobs.damaged().borrow().len());
     let (memory_bytes, disk_bytes) = api.edge.used_bytes();
@@ -329,55 +328,17 @@ async fn measure(api: &Api) {
         // This node's partial catalogue would give wrong counts for the library.
         return;
     }
-    let originals_under_replicated = under_replicated(&api.catalog).await;
     let counts = api.catalog.read(|catalog| metrics::Counts {
         jobs: JOB_PHASES.map(|(label, phase)| (label, catalog.count_of_jobs(phase))),
         videos: VIDEO_STATUSES.map(|(label, status)| (label, catalog.count_of_videos(status))),
         uploads_open: catalog.uploads().count(),
-        originals_under_replicated,
+        uploads_held: catalog.held_uploads().count(),
+        originals: catalog.safety_summary(|_| true, |node| figures.reachable.contains(&node)),
     });
     metrics::counted(&counts);
     let voters = nodes.iter().filter(|node| node.member == "voter");
     let up = voters.clone().filter(|node| node.state == "up").count();
     metrics::voters(up, voters.count());
-}
-
-/// Number of videos counted per catalogue read, because a read blocks writers.
-const PER_READ: usize = 2_000;
-
-/// Number of originals with fewer copies than configured.
-async fn under_replicated(catalog: &Handle) -> u64 {
-    let mut count = 0;
-    let mut after = None;
-    loop {
-        let (found, last) = catalog.read(|catalog| under_replicated_after(catalog, after));
-        count += found;
-        if last.is_none() {
-            return count;
-        }
-        after = last;
-        tokio::task::yield_now().await;
-    }
-}
-
-/// Counts under-replicated originals in the next [`PER_READ`] videos, and returns the count with
-/// the last video's id. The required number of copies is capped at the number of nodes that can
-/// store one. Copies on draining nodes don't count.
-fn under_replicated_after(catalog: &Catalog, after: Option<VideoId>) -> (u64, Option<VideoId>) {
-    let keeps = |node: &&Node| node.role != Role::Worker && !node.draining;
-    let keepers: BTreeSet<NodeId> = (catalog.permanent_members().filter(keeps))
-        .map(|node| node.id)
-        .collect();
-    let (mut count, mut last) = (0, None);
-    for video in catalog.videos_after(after).take(PER_READ) {
-        let held = video.copies.iter().filter(|&node| keepers.contains(node));
-        let copies = usize::try_from(catalog.copies_wanted(video)).unwrap_or(usize::MAX);
-        if video.blob.is_some() && held.count() < copies.min(keepers.len()) {
-            count += 1;
-        }
-        last = Some(video.id);
-    }
-    (count, last)
 }
 
 fn uncached(response: impl IntoResponse) -> Response {
@@ -386,33 +347,4 @@ fn uncached(response: impl IntoResponse) -> Response {
         .headers_mut()
         .insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
     response
-}
-
-#[cfg(test)]
-mod tests {
-    use catalog::access::caller::Caller;
-    use node_core::blob::fixture;
-    use protocol::id::BlobHash;
-
-    use super::*;
-
-    #[tokio::test]
-    async fn a_second_node_makes_a_second_copy_necessary() {
-        let first = NodeId(1);
-        let catalog = Handle::in_memory(first);
-        let (_, uploaded) = fixture::upload(1, BlobHash::of(b"a"), 1, first);
-        for command in [fixture::announce(first, "")].into_iter().chain(uploaded) {
-            catalog
-                .propose(Caller::Node, command)
-                .await
-                .expect("accepted");
-        }
-        assert_eq!(under_replicated(&catalog).await, 0);
-        let second = fixture::announce(NodeId(2), "");
-        catalog
-            .propose(Caller::Node, second)
-            .await
-            .expect("accepted");
-        assert_eq!(under_replicated(&catalog).await, 1);
-    }
 }

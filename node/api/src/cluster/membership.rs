@@ -21,11 +21,12 @@ use protocol::http::cluster::{Applied, Apply, CreateToken, Drain, JoinToken, Unu
 use protocol::http::problem::Problem;
 use protocol::id::{BlobHash, NodeId};
 use protocol::time::{Span, Timestamp};
+use serde::Deserialize;
 
 use super::format_level::require_third;
 use crate::access::permissions::Access;
 use crate::error::Error;
-use crate::server::extract::Json;
+use crate::server::extract::{Json, Query};
 use crate::server::local_client::Local;
 use crate::state::Api;
 
@@ -314,21 +315,34 @@ pub(crate) async fn restart(
     Ok(StatusCode::ACCEPTED)
 }
 
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct RemoveQuery {
+    /// Remove a node that is offline even if it has the only copy of some originals. Their videos
+    /// stay, with a `lost` original. `GET /originals/files?only_on=NAME` lists them.
+    lost: Option<bool>,
+}
+
 /// Remove a node permanently
 ///
 /// A pool worker that is still running joins again as a new worker.
 #[utoipa::path(delete, path = "/api/v1/nodes/{name}", tag = "nodes",
-    params(("name" = String, Path)),
+    params(("name" = String, Path), RemoveQuery),
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn remove(
     State(api): State<Api>,
     caller: Caller,
     _: Local,
     Path(name): Path<String>,
+    Query(query): Query<RemoveQuery>,
 ) -> Result<StatusCode, Error> {
     let node = find(&api, &name)?;
+    let is_lost = query.lost == Some(true);
+    if is_lost {
+        check_lost(&api, node, &name)?;
+    }
     let sole = api.catalog.read(|catalog| catalog.sole_copies(node));
-    if sole > 0 {
+    if sole > 0 && !is_lost {
         return Err(Rejection::WrongState {
             what: format!("node {name}"),
             state: format!(
@@ -348,7 +362,11 @@ pub(crate) async fn remove(
             return Err(error.into());
         }
     }
-    let remove = ClusterCommand::RemoveNode { node };
+    let remove = if is_lost {
+        ClusterCommand::RemoveLostNode(Only(node))
+    } else {
+        ClusterCommand::RemoveNode { node }
+    };
     api.catalog
         .propose(caller, Command::Cluster(remove))
         .await?;
@@ -356,6 +374,25 @@ pub(crate) async fn remove(
         api.catalog.change(Change::Remove { node }).await?;
     }
     Ok(StatusCode::NO_CONTENT)
+}
+
+/// Refuses to give up the originals of a node that still responds.
+fn check_lost(api: &Api, node: NodeId, name: &str) -> Result<(), Error> {
+    require_third(api, "Removing a lost node")?;
+    let shown = super::node::matching(api, |_, other| other.id == node);
+    let detail = if api.live.reachable().contains(&node) || shown.iter().any(|it| it.state == "up")
+    {
+        format!(
+            "Node {name} is still responding, so it is not lost. Run `reelmesh nodes drain {name}` to copy its originals to other nodes, then remove it without `--lost`."
+        )
+    } else if api.catalog.has_just_started() {
+        format!(
+            "This node has just started, so it can't tell yet whether node {name} is offline. Try again in a minute."
+        )
+    } else {
+        return Ok(());
+    };
+    Err(Error::conflict("node_not_lost", detail))
 }
 
 /// Changes the role of a node and returns its previous role. Returns `None` and changes nothing if
@@ -377,7 +414,7 @@ async fn place(api: &Api, caller: Caller, id: NodeId, role: Role) -> Result<Opti
     Ok(Some(node.role))
 }
 
-fn find(api: &Api, name: &str) -> Result<NodeId, Error> {
+pub(crate) fn find(api: &Api, name: &str) -> Result<NodeId, Error> {
     api.catalog.read(|catalog| {
         let mut members = catalog.members();
         members

@@ -12,5 +12,5 @@ pub(crate) async fn prometheus(State(api): State<Api>) -> Response {
     if !api.catalog.has_no_replica() {
         metrics::farm(&pool::all(&api), &node::all(&api));
     }
-    health::prometheus(State(api)).await
+    health::prometheus(&api)
 }

@@ -14,6 +14,7 @@ use catalog::access::caller::{Caller, Principal};
 use futures::stream::BoxStream;
 use media::checksum::Algorithm;
 use node_core::blob;
+use protocol::http::library::original::SafetyState;
 use protocol::http::problem::Problem;
 use protocol::id::{BlobHash, VideoId};
 
@@ -104,10 +105,33 @@ pub(crate) async fn find(api: &Api, id: VideoId) -> Result<OpenOriginal, Error> 
     })?;
     let original = api.originals.open(hash, size_bytes).await;
     Ok(OpenOriginal {
-        original: original.map_err(|error| Error::original(&filename, &error))?,
+        original: original.map_err(|error| match error {
+            blob::reading::Error::Away(_) => {
+                unavailable(api, id).unwrap_or_else(|| Error::original(&filename, &error))
+            }
+            _ => Error::original(&filename, &error),
+        })?,
         filename,
         hash,
         size_bytes,
+    })
+}
+
+/// The error for an uploaded original that is lost, or whose nodes are all offline.
+fn unavailable(api: &Api, id: VideoId) -> Option<Error> {
+    let online = api.live.reachable();
+    api.catalog.read(|catalog| {
+        let video = catalog.video(id).filter(|video| video.in_place.is_none())?;
+        let safety = catalog.safety(video, &|node| online.contains(&node))?;
+        let detail = format!(
+            "{:?} can't be downloaded. {}",
+            video.filename, safety.detail
+        );
+        match safety.state {
+            SafetyState::Lost => Some(Error::original_lost(detail)),
+            SafetyState::Unreachable => Some(Error::original_away(detail)),
+            SafetyState::Safe | SafetyState::AtRisk | SafetyState::External => None,
+        }
     })
 }
 

@@ -19,6 +19,7 @@ use catalog::library::in_place::InPlaceCommand;
 use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
 use catalog::library::tags::TAGS_PER_VIDEO_MAX;
 use catalog::library::video::Status;
+use catalog::placement::SafetyFilter;
 use catalog::review::pending_approval::ReviewerFilter;
 use catalog::{Catalog, Command};
 use protocol::cluster::format_level::Only;
@@ -76,6 +77,9 @@ pub(crate) struct List {
     blake3: Option<String>,
     /// Only videos whose original is stored at this site.
     site: Option<String>,
+    /// Only videos whose original is `at_risk`, `unreachable` or `lost`; `unsafe` means any of them.
+    /// `/originals/files` also lists sidecar files and the trash.
+    original: Option<String>,
     /// Only videos from this camera, by make and model as listed in `facets`.
     camera: Option<String>,
     /// Only videos from this reel.
@@ -143,6 +147,7 @@ pub(crate) async fn list(
             "The search text (`q`) can be at most {TEXT_MAX} characters long."
         )));
     }
+    let states = list.original.as_deref().map(super::safety::states);
     let query = VideoQuery {
         status: list.status.map(status),
         text,
@@ -152,6 +157,10 @@ pub(crate) async fn list(
         folder: list.folder,
         rate: list.rate.as_deref().map(rate).transpose()?,
         site: list.site,
+        original: states.transpose()?.map(|states| SafetyFilter {
+            states,
+            online: api.live.reachable(),
+        }),
         camera: list.camera,
         reel: list.reel,
         shot: list.shot,

@@ -43,6 +43,12 @@ const PARALLEL: usize = 32;
 /// safer, because cameras record their own proxies there.
 const PROXIES: &str = "Proxies";
 
+/// The file in an archive that lists the originals that it lacks.
+const MISSING_LIST: &str = "MISSING FILES.txt";
+
+/// Maximum number of further files that an error names.
+const NAMED_MAX: usize = 20;
+
 #[derive(Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct WantedArchive {
@@ -64,7 +70,7 @@ pub(crate) struct WantedArchive {
 ///
 /// Files from a camera card are placed in a folder named after the card, under their original
 /// paths. Videos that don't have the requested file, such as those still being uploaded, are
-/// skipped.
+/// skipped. Originals that no reachable node has are listed in `MISSING FILES.txt`.
 #[utoipa::path(post, path = "/api/v1/archive", tag = "videos",
     request_body(content = WantedArchive, content_type = "application/x-www-form-urlencoded"),
     responses(
@@ -96,7 +102,7 @@ pub(crate) async fn of_videos(
     })?;
     let files = stream::iter(ids).map(|id| File::of_video(&api, id, wanted.media));
     let files: Vec<Option<File>> = files.buffered(PARALLEL).try_collect().await?;
-    let files: Vec<File> = files.into_iter().flatten().collect();
+    let (mut files, missing) = available(&api, files.into_iter().flatten().collect()).await?;
     if files.is_empty() {
         return Err(Error::no_files(match wanted.media {
             MediaFiles::Originals => "None of these videos has finished uploading.",
@@ -107,16 +113,19 @@ pub(crate) async fn of_videos(
         return Ok(axum::Json(ArchiveSummary {
             files: files.len() as u64,
             size_bytes: files.iter().map(|file| file.size_bytes).sum(),
+            unavailable: missing.into_iter().map(|(path, _)| path).collect(),
         })
         .into_response());
     }
+    files.extend(missing_list(&missing, api.catalog.time_of_day()));
     let name = wanted.name.as_deref().unwrap_or("videos");
     answer(&api, caller, name, files).await
 }
 
 /// Download all files of a card as a ZIP archive
 ///
-/// The files are placed in a folder named after the card, under their original paths.
+/// The files are placed in a folder named after the card, under their original paths. Files that no
+/// reachable node has are listed in `MISSING FILES.txt`.
 #[utoipa::path(get, path = "/api/v1/cards/{id}/archive", tag = "cards",
     params(("id" = CardId, Path)),
     responses((status = 200, content_type = "application/zip"), (status = 404, body = Problem)))]
@@ -127,36 +136,77 @@ pub(crate) async fn of_card(
 ) -> Result<Response, Error> {
     let (name, files) = api.catalog.read(|catalog| {
         let card = catalog.card(id).ok_or_else(|| Error::card_not_found(id))?;
-        let on_card = |path: &str, content| File {
+        let on_card = |path: &str, size_bytes, content| File {
             card: Some((id, card.name.clone())),
             path: path.to_owned(),
-            size_bytes: 0,
+            size_bytes,
             modified_at: card.created_at,
             content,
         };
         let kept = catalog.files_of_card(id);
         let mut files: Vec<_> = kept
-            .map(|(path, video)| {
-                let content = Content::Original(video.id);
-                (Some(video.id), on_card(path, content))
-            })
+            .map(|(path, video)| on_card(path, video.size_bytes, Content::Original(video.id)))
             .collect();
-        files.extend((card.empty.iter()).map(|path| (None, on_card(path, Content::Empty))));
+        files.extend((card.empty.iter()).map(|path| on_card(path, 0, Content::Text(Bytes::new()))));
         Ok::<_, Error>((card.name.clone(), files))
     })?;
-    let files = stream::iter(files).map(|(video, file)| sized(&api, video, file));
-    let mut files: Vec<File> = files.buffered(PARALLEL).try_collect().await?;
+    let (mut files, missing) = available(&api, files).await?;
     files.sort_by(|one, other| one.path.cmp(&other.path));
+    files.extend(missing_list(&missing, api.catalog.time_of_day()));
     answer(&api, caller, &name, files).await
 }
 
-/// Checks that a file on a card can be read, and fills in its size.
-async fn sized(api: &Api, video: Option<VideoId>, file: File) -> Result<File, Error> {
-    let size_bytes = match video {
-        Some(video) => original::find(api, video).await?.size_bytes,
-        None => 0,
+/// Separates the files that can be read from the originals that no reachable node has, which are
+/// returned with their paths. Fails if that leaves no file.
+async fn available(api: &Api, all: Vec<File>) -> Result<(Vec<File>, Vec<(String, Error)>), Error> {
+    let checks = stream::iter(all).map(|file| check(api, file));
+    let checked: Vec<_> = checks.buffered(PARALLEL).collect().await;
+    let (mut files, mut missing) = (Vec::new(), Vec::new());
+    for (file, error) in checked {
+        match error {
+            None => files.push(file),
+            Some(error) if error.is_original_unavailable() => missing.push((file.path, error)),
+            Some(error) => return Err(error),
+        }
+    }
+    if files.is_empty() && !missing.is_empty() {
+        let (_, error) = missing.remove(0);
+        let others = missing
+            .iter()
+            .take(NAMED_MAX)
+            .map(|(path, _)| format!("{path:?}"));
+        let others = others.collect::<Vec<_>>().join(", ");
+        return Err(match missing.len() {
+            0 => error,
+            count => error.followed_by(&format!(
+                "The other files ({count}) are unavailable too, including {others}."
+            )),
+        });
+    }
+    Ok((files, missing))
+}
+
+/// Returns the file with the reason why it can't be read, if it is such an original.
+async fn check(api: &Api, file: File) -> (File, Option<Error>) {
+    let error = match file.content {
+        Content::Original(video) => original::find(api, video).await.err(),
+        Content::Text(_) | Content::Proxy(_) => None,
     };
-    Ok(File { size_bytes, ..file })
+    (file, error)
+}
+
+fn missing_list(missing: &[(String, Error)], now: Timestamp) -> Option<File> {
+    let mut text = "These files could not be included in the archive.\n".to_owned();
+    for (path, error) in missing {
+        text.extend(["\n", path.as_str(), "\n    ", error.detail(), "\n"]);
+    }
+    (!missing.is_empty()).then(|| File {
+        card: None,
+        path: MISSING_LIST.to_owned(),
+        size_bytes: text.len() as u64,
+        modified_at: now,
+        content: Content::Text(text.into()),
+    })
 }
 
 /// A file to include in an archive.
@@ -173,14 +223,14 @@ struct File {
 
 #[derive(Debug, Clone)]
 enum Content {
-    Empty,
+    Text(Bytes),
     Original(VideoId),
     /// Key of an edit proxy in the origin.
     Proxy(String),
 }
 
 impl File {
-    /// Finds the file of a video, if there is one, and checks that it can be read.
+    /// Finds the file of a video, if there is one.
     async fn of_video(api: &Api, id: VideoId, media: MediaFiles) -> Result<Option<Self>, Error> {
         let (mut file, is_whole, proxy) = api.catalog.read(|catalog| {
             let video = catalog
@@ -203,9 +253,7 @@ impl File {
             Ok::<_, Error>((file, video.blob.is_some(), proxy))
         })?;
         match media {
-            MediaFiles::Originals if is_whole => {
-                original::find(api, id).await?;
-            }
+            MediaFiles::Originals if is_whole => {}
             MediaFiles::Originals => return Ok(None),
             MediaFiles::Proxies => {
                 let Some(proxy) = proxy else { return Ok(None) };
@@ -227,7 +275,7 @@ impl Content {
         size_bytes: u64,
     ) -> Result<BoxStream<'static, io::Result<Bytes>>, Error> {
         match self {
-            Self::Empty => Ok(stream::empty().boxed()),
+            Self::Text(text) => Ok(stream::iter([Ok(text.clone())]).boxed()),
             Self::Original(id) => original::find(api, *id).await?.bytes(0..size_bytes).await,
             Self::Proxy(key) => {
                 let reading = api.edge.origin().open_object(key, None).await?;
@@ -246,7 +294,7 @@ async fn answer(
     if caller.by().is_some() {
         let originals = files.iter().filter_map(|file| match file.content {
             Content::Original(video) => Some(AuditCommand::Original { video }),
-            Content::Empty | Content::Proxy(_) => None,
+            Content::Text(_) | Content::Proxy(_) => None,
         });
         let originals: Vec<AuditCommand> = originals.collect();
         let noted = stream::iter(originals).map(|note| audit_log::record(api, caller, note));
@@ -261,7 +309,7 @@ async fn answer(
         .map(|(file, path)| {
             let path = match file.content {
                 Content::Proxy(_) => format!("{PROXIES}/{path}"),
-                Content::Empty | Content::Original(_) => path,
+                Content::Text(_) | Content::Original(_) => path,
             };
             let entry = Entry {
                 path,

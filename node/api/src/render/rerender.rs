@@ -96,15 +96,25 @@ async fn all_renditions(api: &Api, caller: Caller, id: VideoId) -> Result<Render
     })
 }
 
-/// Fails if no node has a copy of the original or can read it from external storage.
+/// Fails if no reachable node has an intact copy of the original or can read it from external
+/// storage.
 fn check_original(api: &Api, id: VideoId) -> Result<(), Error> {
+    let online = api.live.reachable();
     api.catalog.read(|catalog| {
         let video = catalog
             .video(id)
             .ok_or_else(|| Error::video_not_found(id))?;
         let footage = catalog.footage(video);
-        if !catalog.holders(footage).is_empty() {
+        let name = &video.filename;
+        let mut holders = catalog.holders(footage);
+        holders.retain(|node| !footage.damaged_copies.contains(node));
+        if holders.iter().any(|node| online.contains(node)) {
             return Ok(());
+        }
+        if !holders.is_empty() {
+            return Err(Error::original_away(format!(
+                "{name:?} can't be rendered, because every node that has its original is offline. Its renditions are unchanged. Start one of these nodes, then try again."
+            )));
         }
         let place = footage.in_place.as_deref();
         let (why, fix) = match place.map(|place| place.missing.map(|missing| missing.why)) {
@@ -119,7 +129,6 @@ fn check_original(api: &Api, id: VideoId) -> Result<(), Error> {
             Some(None) => ("no node can read its external storage", "Mount the storage"),
             None => ("no node has a copy of its original", "Upload the file again"),
         };
-        let name = &video.filename;
         let detail = format!(
             "{name:?} can't be rendered, because {why}. Its renditions are unchanged. {fix}, then try again."
         );

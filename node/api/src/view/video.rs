@@ -145,7 +145,9 @@ pub(crate) fn video(
         tags: video.labels.tags.iter().cloned().collect(),
         bins: video.labels.bins.iter().copied().collect(),
         open_markers: catalog.count_of_open_markers(video.id),
-        copies: copies(catalog, video),
+        copies: copies(catalog, figures, video),
+        original: catalog.safety(video, &|node| figures.reachable.contains(&node)),
+        waiting_to_sync: catalog.is_waiting_to_sync(video.id),
         at_work: at_work(catalog, video),
         waiting_because: Vec::new(),
         remarks: remarks(video),
@@ -158,17 +160,20 @@ pub(crate) fn video(
         verdicts: verdicts(catalog, video.id),
         review: catalog.review_state(video.id),
         waits_for: awaited(catalog, video.id),
-        cards: (video.slots.iter())
-            .filter_map(|slot| {
-                Some(body::library::video::CardPlace {
-                    card: slot.card,
-                    name: catalog.card(slot.card)?.name.clone(),
-                    path: slot.path.clone(),
-                })
-            })
-            .collect(),
+        cards: cards(catalog, video),
         in_place: place(catalog, video),
     }
+}
+
+fn cards(catalog: &Catalog, video: &Video) -> Vec<body::library::video::CardPlace> {
+    let places = video.slots.iter().filter_map(|slot| {
+        Some(body::library::video::CardPlace {
+            card: slot.card,
+            name: catalog.card(slot.card)?.name.clone(),
+            path: slot.path.clone(),
+        })
+    });
+    places.collect()
 }
 
 /// URL of the multivariant playlist, once there is something to play.
@@ -292,15 +297,20 @@ fn at_work(catalog: &Catalog, video: &Video) -> Vec<String> {
     nodes.into_iter().collect()
 }
 
-fn copies(catalog: &Catalog, video: &Video) -> Vec<body::library::video::Copy> {
-    let copy = |id: &NodeId| {
-        let site = catalog.node(*id).map(|node| node.site.clone());
+fn copies(
+    catalog: &Catalog,
+    figures: &LiveStats,
+    video: &Video,
+) -> Vec<body::library::video::Copy> {
+    let copy = |id: NodeId| {
+        let site = catalog.node(id).map(|node| node.site.clone());
         body::library::video::Copy {
-            node: node_name(catalog, *id),
+            node: node_name(catalog, id),
             site: site.unwrap_or_default(),
+            is_offline: !figures.reachable.contains(&id),
         }
     };
-    video.copies.iter().map(copy).collect()
+    video.intact_copies().map(copy).collect()
 }
 
 pub(super) fn error(failure: &Failure) -> body::library::video::VideoError {

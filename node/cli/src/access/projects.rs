@@ -40,7 +40,7 @@ enum Projects {
         name: String,
     },
     /// Change a project's quota, number of copies, scheduling weight or other settings.
-    #[command(after_help = examples!("projects set Documentary --quota 2TB --preset dnxhr-lb", "projects set Documentary --allow-pool night"))]
+    #[command(after_help = examples!("projects set Documentary --quota 2TB --preset dnxhr-lb", "projects set Documentary --allow-pool night", "projects set Documentary --originals-at berlin,lyon --renditions-at lyon"))]
     Set {
         /// Name or ID of the project.
         project: String,
@@ -132,6 +132,18 @@ pub(crate) struct Settings {
     /// Undo `--allow-pool`.
     #[arg(long = "deny-pool", value_name = "POOL")]
     denied_pools: Vec<String>,
+    /// Sites that must each hold a copy of every original, separated by commas, or "none". Replaces
+    /// the current list.
+    #[arg(long, value_name = "SITES", value_delimiter = ',')]
+    originals_at: Vec<String>,
+    /// Sites that must not store or render the originals, separated by commas, or "none". Copies
+    /// there are moved to other sites.
+    #[arg(long, value_name = "SITES", value_delimiter = ',')]
+    no_originals_at: Vec<String>,
+    /// Sites that get the renditions in advance, so that they play there without the origin,
+    /// separated by commas, or "none".
+    #[arg(long, value_name = "SITES", value_delimiter = ',')]
+    renditions_at: Vec<String>,
 }
 
 pub(crate) async fn find_project(client: &Client, name: &str) -> Result<Project, Error> {
@@ -267,6 +279,9 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
                 .copies
                 .map_or_else(String::new, |copies| copies.to_string()),
         ),
+        ("originals at", project.original_sites.join(", ")),
+        ("no originals at", project.excluded_sites.join(", ")),
+        ("renditions at", project.rendition_sites.join(", ")),
         ("weight", project.share.to_string()),
         ("preset", project.preset.clone().unwrap_or_default()),
         ("pools", project.pools.join(", ")),
@@ -375,6 +390,9 @@ fn change(settings: Settings) -> Result<ProjectChange, Error> {
         share,
         preset,
         lock,
+        originals_at,
+        no_originals_at,
+        renditions_at,
         ..
     } = settings;
     // Zero is ambiguous: in this API it means no quota, but for a token it means no uploads.
@@ -391,8 +409,20 @@ fn change(settings: Settings) -> Result<ProjectChange, Error> {
         share,
         preset: preset.map(|name| if name == "none" { String::new() } else { name }),
         locked_until: lock.map(|span| now() + protocol::time::Span::from(span)),
+        original_sites: site_list(originals_at),
+        excluded_sites: site_list(no_originals_at),
+        rendition_sites: site_list(renditions_at),
         ..ProjectChange::default()
     })
+}
+
+/// The new list of sites; `None` if the option was omitted.
+fn site_list(names: Vec<String>) -> Option<Vec<String>> {
+    match &names[..] {
+        [] => None,
+        [name] if name == "none" => Some(Vec::new()),
+        _ => Some(names),
+    }
 }
 
 #[expect(clippy::print_stderr, reason = "a warning beside the output")]
@@ -519,6 +549,9 @@ mod tests {
                 lock: None,
                 allowed_pools: Vec::new(),
                 denied_pools: Vec::new(),
+                originals_at: Vec::new(),
+                no_originals_at: Vec::new(),
+                renditions_at: Vec::new(),
             };
             change(settings).map(|change| change.quota_bytes)
         };

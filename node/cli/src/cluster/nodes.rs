@@ -8,13 +8,15 @@ use protocol::http::Page;
 use protocol::http::cluster::node::{Gpu, Node};
 use protocol::http::cluster::pool::Pool;
 use protocol::http::cluster::{ClusterLevel, Drain};
+use protocol::http::library::original::OriginalFile;
 use protocol::time::Timestamp;
 use reqwest::Method;
 
 use super::pools;
 use super::status::Readiness;
 use crate::client::Client;
-use crate::{Error, Kind, Shared, examples, table};
+use crate::library::originals;
+use crate::{Error, Kind, Shared, examples, prompt, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -59,11 +61,18 @@ enum Action {
         name: String,
     },
     /// Remove nodes from the cluster permanently.
-    #[command(after_help = examples!("nodes rm node-2", "nodes rm render-1 render-2"))]
+    #[command(after_help = examples!("nodes rm node-2", "nodes rm render-1 render-2", "nodes rm node-2 --lost"))]
     Rm {
         /// Node names.
         #[arg(required = true, value_name = "NAME")]
         names: Vec<String>,
+        /// Remove an offline node even if it has the only copy of some originals. Their videos keep
+        /// their comments, subclips and renditions, and are repaired if you upload the files again.
+        #[arg(long)]
+        lost: bool,
+        /// With `--lost`, do not ask for confirmation. Scripts are never asked.
+        #[arg(long, requires = "lost")]
+        yes: bool,
     },
 }
 
@@ -81,7 +90,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             no_wait,
         }) => drain(shared, &client, &name, !undo, no_wait).await,
         Some(Action::Restart { name }) => restart(shared, &client, &name).await,
-        Some(Action::Rm { names }) => remove(shared, &client, &names).await,
+        Some(Action::Rm { names, lost, yes }) => remove(shared, &client, &names, lost, yes).await,
     }
 }
 
@@ -115,6 +124,10 @@ async fn drain(
                     "Node {name} is drained: it has no jobs, and all its originals have copies on other nodes."
                 )
             }
+            (_, 1..) if node.state != "up" => format!(
+                "Node {name} is offline and has {} with no other copy, so it can't finish draining. Start it, or if it is permanently lost, run `reelmesh nodes rm {name} --lost`.",
+                table::count(sole, "original")
+            ),
             (busy, sole) => format!(
                 "Node {name} is draining: {} still running, {} with no other copy.",
                 table::count(busy.into(), "job"),
@@ -154,7 +167,13 @@ async fn restart(shared: &Shared, client: &Client, name: &str) -> Result<(), Err
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-async fn remove(shared: &Shared, client: &Client, names: &[String]) -> Result<(), Error> {
+async fn remove(
+    shared: &Shared,
+    client: &Client,
+    names: &[String],
+    is_lost: bool,
+    is_confirmed: bool,
+) -> Result<(), Error> {
     // Look up all names first, so that a typo removes nothing.
     let mut nodes: Vec<Node> = Vec::new();
     for name in names {
@@ -163,9 +182,16 @@ async fn remove(shared: &Shared, client: &Client, names: &[String]) -> Result<()
         }
     }
     for Node { name, pool, .. } in &nodes {
-        client.delete(&format!("/nodes/{name}")).await?;
+        let mut result = serde_json::json!({ "removed": name });
+        if is_lost {
+            let lost = confirm_loss(shared, client, name, is_confirmed).await?;
+            client.delete(&format!("/nodes/{name}?lost=true")).await?;
+            result["lost"] = serde_json::json!(lost);
+        } else {
+            client.delete(&format!("/nodes/{name}")).await?;
+        }
         if shared.json {
-            println!("{}", serde_json::json!({ "removed": name }));
+            println!("{result}");
         } else if let Some(pool) = pool {
             println!(
                 "Removed worker {name} from pool {pool}. If it is still running, it joins again as a new worker. To prevent that, stop it or revoke its token."
@@ -187,6 +213,56 @@ async fn remove(shared: &Shared, client: &Client, names: &[String]) -> Result<()
         }
     }
     Ok(())
+}
+
+/// Lists the originals that are only on a node, and asks whether to give them up.
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+async fn confirm_loss(
+    shared: &Shared,
+    client: &Client,
+    name: &str,
+    is_confirmed: bool,
+) -> Result<Vec<OriginalFile>, Error> {
+    // Fetch the node again, because removing another one may have left it with more sole copies.
+    let node: Node = client.fetch(&format!("/nodes/{name}"), &[]).await?;
+    if node.state == "up" {
+        let message = format!("node {name} is still responding, so it is not lost");
+        return Err(Error::new(Kind::Refused, message).hint(format!(
+            "run `reelmesh nodes drain {name}`, then remove it without `--lost`"
+        )));
+    }
+    let files = originals::find(client, &[("only_on", name.to_owned())], usize::MAX).await?;
+    let total = node.sole_originals.unwrap_or(0).max(files.len() as u64);
+    if total == 0 {
+        return Ok(files);
+    }
+    if !shared.json {
+        println!(
+            "Node {name} has the only copy of {}.",
+            table::count(total, "original")
+        );
+        if !files.is_empty() {
+            originals::print(&files);
+        }
+        let hidden = total - files.len() as u64;
+        if hidden > 0 {
+            println!(
+                "Not listed: {} in restricted or archived projects that you can't see.",
+                table::count(hidden, "original")
+            );
+        }
+        println!(
+            "The videos keep their comments, subclips and renditions. To repair them, upload the files again; `reelmesh ls --original lost` lists them."
+        );
+    }
+    let question = format!("Remove node {name} and mark these originals as lost?");
+    if is_confirmed || !prompt::is_interactive() || prompt::confirm(&question) {
+        return Ok(files);
+    }
+    Err(Error::new(
+        Kind::Refused,
+        format!("node {name} was not removed"),
+    ))
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]

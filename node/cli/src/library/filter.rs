@@ -25,6 +25,15 @@ pub(crate) struct Filter {
         PossibleValue::new("stored").alias("kept"),
     ])]
     status: Option<String>,
+    /// Only videos whose original lacks a required copy (`at-risk`), is only on offline nodes
+    /// (`unreachable`), or is on no node (`lost`). `unsafe` means any of these.
+    #[arg(long, value_name = "STATE", value_parser = [
+        PossibleValue::new("at-risk").alias("at_risk"),
+        PossibleValue::new("unreachable"),
+        PossibleValue::new("lost"),
+        PossibleValue::new("unsafe"),
+    ])]
+    original: Option<String>,
     /// Only videos with this tag. Repeat the option for several tags.
     #[arg(long, value_name = "TAG")]
     tag: Vec<String>,
@@ -114,6 +123,7 @@ impl Filter {
             set("bin", Some(super::bins::id_of(&bins, name)?.to_string()));
         }
         set("status", self.status.as_deref().map(api_value));
+        set("original", self.original.as_deref().map(api_value));
         set("folder", self.folder.clone());
         set("camera", self.camera.clone());
         set("reel", self.reel.clone());
@@ -134,6 +144,7 @@ fn api_value(status: &str) -> String {
     let value = match status {
         "analysing" => "probing",
         "stored" => "kept",
+        "at-risk" => "at_risk",
         "pending" => "waiting",
         "changes-requested" => "needs_changes",
         same => same,
@@ -155,7 +166,8 @@ fn start_of(day: Date, later: i64) -> Result<String, Error> {
 }
 
 /// Query parameters that mean the same in the web UI's library URL and in the API.
-const SAME: [&str; 17] = [
+const SAME: [&str; 18] = [
+    "original",
     "q",
     "status",
     "bin",

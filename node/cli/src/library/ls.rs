@@ -1,10 +1,12 @@
 //! `reelmesh ls`: lists the videos of the library.
 
 use protocol::http::Page;
+use protocol::http::library::original::{OriginalFile, SafetyState};
 use protocol::http::library::video::{PlaceState, Video, VideoStatus};
 use protocol::media::probe::VideoTrack;
 
 use super::filter::Filter;
+use super::originals;
 use crate::client::Client;
 use crate::{Error, Shared, table};
 
@@ -35,14 +37,19 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         }
     }
     let is_filtered = filter.iter().any(|(name, _)| *name != "sort");
-    let videos = find(&client, &filter, args.limit.unwrap_or(usize::MAX)).await?;
+    let limit = args.limit.unwrap_or(usize::MAX);
+    let videos = find(&client, &filter, limit).await?;
+    let others = unlisted(&client, filter, limit.saturating_sub(videos.len())).await?;
     if shared.json {
         for video in &videos {
             println!("{}", serde_json::json!(video));
         }
+        for file in &others {
+            println!("{}", serde_json::json!(file));
+        }
         return Ok(());
     }
-    if videos.is_empty() {
+    if videos.is_empty() && others.is_empty() {
         println!(
             "{}",
             if is_filtered {
@@ -54,11 +61,37 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         return Ok(());
     }
     let rows: Vec<_> = videos.iter().map(row).collect();
-    table::print_released(
-        ["ID", "STATUS", "LENGTH", "RESOLUTION", "SIZE", "NAME"],
-        &rows,
-    );
+    if !rows.is_empty() {
+        table::print_released(
+            ["ID", "STATUS", "LENGTH", "RESOLUTION", "SIZE", "NAME"],
+            &rows,
+        );
+    }
+    if !others.is_empty() {
+        if !rows.is_empty() {
+            println!();
+        }
+        originals::print(&others);
+    }
     Ok(())
+}
+
+/// The card files and videos in the trash that match `--original`. Apart from `--project`, the
+/// other filters apply only to the library, so they leave these files out.
+async fn unlisted(
+    client: &Client,
+    mut filter: Vec<(&'static str, String)>,
+    limit: usize,
+) -> Result<Vec<OriginalFile>, Error> {
+    filter.retain(|(name, _)| *name != "sort");
+    let names = || filter.iter().map(|(name, _)| *name);
+    if names().all(|name| name != "original")
+        || !names().all(|name| matches!(name, "original" | "project"))
+    {
+        return Ok(Vec::new());
+    }
+    filter.push(("unlisted", "true".to_owned()));
+    originals::find(client, &filter, limit).await
 }
 
 /// The first `limit` videos that match the query parameters `filter`.
@@ -91,12 +124,21 @@ fn row(video: &Video) -> [String; 6] {
     let resolution = resolution.filter(|_| !(is_audio && table::is_terminal()));
     [
         video.id.to_string(),
-        status(video),
+        status(video) + table::term(&marker(video), ""),
         length.map_or_else(String::new, |(frames, rate)| table::length(frames, rate)),
         resolution.map_or_else(String::new, |(width, height)| format!("{width}x{height}")),
         table::bytes(video.size_bytes),
         video.filename.clone(),
     ]
+}
+
+/// The text after the status of a video that is waiting to sync, or whose original isn't safe.
+fn marker(video: &Video) -> String {
+    match video.original.as_ref().map(|original| original.state) {
+        _ if video.waiting_to_sync => ", waiting to sync".to_owned(),
+        None | Some(SafetyState::Safe | SafetyState::External) => String::new(),
+        Some(state) => format!(", original {}", originals::state(state)),
+    }
 }
 
 fn is_listed(video: &Video) -> bool {

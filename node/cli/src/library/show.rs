@@ -8,7 +8,7 @@ use protocol::http::review::{Facets, Marker};
 use protocol::media::VideoCodec;
 use protocol::media::probe::VideoTrack;
 
-use super::ls;
+use super::{ls, originals};
 use crate::client::Client;
 use crate::editing::{proxy, subclip};
 use crate::render::jobs;
@@ -225,6 +225,31 @@ fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
             .as_ref()
             .map(|error| format!("{} ({})", error.message, error.code)),
     );
+    facts.extend(safety(video));
+    facts
+}
+
+/// The state of the original, and the nodes that have a copy.
+fn safety(video: &Video) -> Vec<(&'static str, String)> {
+    let mut facts = Vec::new();
+    if video.waiting_to_sync {
+        let text = "waiting to sync: it is only at this site, and can't be edited yet";
+        facts.push(("sync", text.to_owned()));
+    }
+    if let Some(original) = &video.original {
+        let text = format!("{}. {}", originals::state(original.state), original.detail);
+        facts.push(("original", table::printable(&text)));
+    }
+    for copy in &video.copies {
+        let site = Some(copy.site.as_str()).filter(|site| !site.is_empty());
+        let parts = [
+            Some(copy.node.as_str()),
+            site,
+            copy.is_offline.then_some("offline"),
+        ];
+        let parts: Vec<&str> = parts.into_iter().flatten().collect();
+        facts.push(("copy", table::printable(&parts.join(", "))));
+    }
     facts
 }
 

@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::id::{ProjectId, VideoId};
+
 /// Whether an original has the copies that its project requires. Only verified copies on nodes
 /// that the responding node can reach are counted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,4 +41,20 @@ pub struct SafetySummary {
     pub at_risk: u64,
     pub unreachable: u64,
     pub lost: u64,
+}
+
+/// A video or a card file, with the safety of its original.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct OriginalFile {
+    pub id: VideoId,
+    pub filename: String,
+    pub size_bytes: u64,
+    pub project: ProjectId,
+    /// `null` in a cluster without users, which has no projects.
+    pub project_name: Option<String>,
+    /// Whether it is a card file that is only stored.
+    pub is_sidecar: bool,
+    pub is_in_trash: bool,
+    pub original: OriginalSafety,
 }

@@ -325,9 +325,12 @@ pub struct VideoChange {
 }
 
 /// The number and total size of the files that an archive would contain.
-#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ArchiveSummary {
     pub files: u64,
     pub size_bytes: u64,
+    /// Names of the videos that are left out because no reachable node has their original.
+    #[serde(default)]
+    pub unavailable: Vec<String>,
 }

@@ -1,0 +1,60 @@
+//! Lists originals with their safety, including sidecar files and videos in the trash.
+
+use protocol::http::Page;
+use protocol::http::library::original::{OriginalFile, SafetyState};
+
+use crate::client::Client;
+use crate::{Error, table};
+
+/// The first `limit` originals that match the query parameters `filter`.
+pub(crate) async fn find(
+    client: &Client,
+    filter: &[(&'static str, String)],
+    limit: usize,
+) -> Result<Vec<OriginalFile>, Error> {
+    let mut cursor: Option<String> = None;
+    let mut files: Vec<OriginalFile> = Vec::new();
+    while files.len() < limit {
+        let mut query = filter.to_vec();
+        query.push(("limit", (limit - files.len()).min(200).to_string()));
+        query.extend(cursor.take().map(|cursor| ("cursor", cursor)));
+        let page: Page<OriginalFile> = client.fetch("/originals/files", &query).await?;
+        files.extend(page.items);
+        cursor = page.next_cursor;
+        if cursor.is_none() {
+            break;
+        }
+    }
+    Ok(files)
+}
+
+pub(crate) fn print(files: &[OriginalFile]) {
+    let row = |file: &OriginalFile| {
+        let kind = match (file.is_sidecar, file.is_in_trash) {
+            (false, false) => "video",
+            (false, true) => "video in the trash",
+            (true, false) => "card file",
+            (true, true) => "card file in the trash",
+        };
+        [
+            file.id.to_string(),
+            kind.to_owned(),
+            state(file.original.state).to_owned(),
+            table::printable(file.project_name.as_deref().unwrap_or_default()),
+            table::bytes(file.size_bytes),
+            table::printable(&file.filename),
+        ]
+    };
+    let rows: Vec<_> = files.iter().map(row).collect();
+    table::print(["ID", "TYPE", "ORIGINAL", "PROJECT", "SIZE", "NAME"], &rows);
+}
+
+pub(super) const fn state(state: SafetyState) -> &'static str {
+    match state {
+        SafetyState::Safe => "safe",
+        SafetyState::AtRisk => "at risk",
+        SafetyState::Unreachable => "unreachable",
+        SafetyState::Lost => "lost",
+        SafetyState::External => "on external storage",
+    }
+}
