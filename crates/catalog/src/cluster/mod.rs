@@ -6,4 +6,5 @@ pub mod node;
 pub mod pool;
 pub(crate) mod restore;
 pub mod settings;
+pub mod site;
 pub mod thin_worker;

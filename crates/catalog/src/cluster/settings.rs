@@ -9,6 +9,7 @@ use protocol::media::Ladder;
 use protocol::time::Span;
 use protocol::upload::card::is_raw;
 
+use super::site::{self, Site};
 use crate::Catalog;
 use crate::outcome::{Rejection, Reply};
 
@@ -54,6 +55,8 @@ pub struct Settings {
     pub trash_kept_for: Since<2, Option<Span>>,
     /// File extensions of the camera raw formats that nodes can decode.
     pub raw: Since<2, BTreeSet<String>>,
+    /// The sites that have a `[[site]]` section, sorted by name.
+    pub sites: Since<3, Vec<Site>>,
 }
 
 impl Default for Settings {
@@ -72,6 +75,7 @@ impl Default for Settings {
             delivery_private: false,
             trash_kept_for: Since(None),
             raw: Since::default(),
+            sites: Since::default(),
         }
     }
 }
@@ -140,17 +144,18 @@ impl Settings {
                 state: "not known".to_owned(),
             });
         }
+        site::check(&self.sites)?;
         let length = u64::try_from(self.delivery_base_url.len()).unwrap_or(u64::MAX);
         let longest = u64::try_from(BASE_URL_MAX_BYTES).unwrap_or(u64::MAX);
         within("the length of the base URL", length, 0, longest)
     }
 }
 
-fn within_range(what: &str, given: u64, bounds: &RangeInclusive<u64>) -> Result<(), Rejection> {
+pub(super) fn within_range(what: &str, given: u64, bounds: &RangeInclusive<u64>) -> Result<(), Rejection> {
     within(what, given, *bounds.start(), *bounds.end())
 }
 
-fn within(what: &str, given: u64, lowest: u64, highest: u64) -> Result<(), Rejection> {
+pub(super) fn within(what: &str, given: u64, lowest: u64, highest: u64) -> Result<(), Rejection> {
     let refused = |limit| Rejection::Limit {
         what: what.to_owned(),
         given,
