@@ -21,6 +21,9 @@ pub(crate) const FAR: &str = "10.77.0.2";
 pub(crate) const NEAR_NAMESPACE: &str = "rm-links-near";
 pub(crate) const FAR_NAMESPACE: &str = "rm-links-far";
 
+/// The QUIC port of node 0; the other nodes have the following ones.
+pub(crate) const FIRST_QUIC_PORT: u16 = 7_443;
+
 const MTU: u32 = 1_500;
 
 /// Maximum number of packets to read in a row before writing the packets that are due for delivery.
@@ -47,6 +50,8 @@ pub(crate) struct Counts {
     pub(crate) lost: AtomicU64,
     /// Packets dropped because the buffer was full.
     pub(crate) dropped: AtomicU64,
+    /// Bytes that entered the link, including headers: from nodes 0 and 1, and from anything else.
+    pub(crate) bytes_by_node: [AtomicU64; 3],
 }
 
 /// A running link, torn down when dropped.
@@ -201,6 +206,10 @@ impl Pump {
                 let Ok(length) = self.from.read(&mut buffer) else {
                     break;
                 };
+                // The source port follows the 20 bytes of the IPv4 header.
+                let port = u16::from_be_bytes([buffer[20], buffer[21]]);
+                let node = usize::from(port.wrapping_sub(FIRST_QUIC_PORT)).min(2);
+                self.counts.bytes_by_node[node].fetch_add(length as u64, Ordering::Relaxed);
                 let Some(due) = self.admit(length, &mut free_at) else {
                     continue;
                 };

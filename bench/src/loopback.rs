@@ -257,7 +257,7 @@ fn median(mut measure: impl FnMut() -> anyhow::Result<u64>) -> anyhow::Result<u6
 }
 
 /// Writes a file of incompressible random bytes, which stays in the page cache.
-fn noise(path: &Path, bytes: u64) -> anyhow::Result<()> {
+pub(crate) fn noise(path: &Path, bytes: u64) -> anyhow::Result<()> {
     let mut from = File::open("/dev/urandom")?.take(bytes);
     let mut to = File::create(path)?;
     std::io::copy(&mut from, &mut to)?;

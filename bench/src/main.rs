@@ -3,12 +3,16 @@
 //! Run it as root. `links [PROFILE]` prints the comparison table. The links are emulated in
 //! userspace between two network namespaces, which the benchmark creates and removes.
 //! `links loopback PROGRAM` benchmarks the binary on loopback, where only the CPU limits it.
+//! `links throughput PROGRAM [upload|replication]` and `links limit PROGRAM [near|far]` run real
+//! nodes at two sites, and exit with 1 if they miss their goal.
 
 #![expect(clippy::print_stdout, reason = "a table is its result")]
 
+mod cluster;
 mod flow;
 mod link;
 mod loopback;
+mod sites;
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;
@@ -86,9 +90,20 @@ fn main() -> anyhow::Result<()> {
             node_base::authority::Identity::open(keys.path())?;
             loopback::measure(&Path::new(program).canonicalize()?, keys.path())
         }
+        ["throughput", program] | ["throughput", program, _] => {
+            let keys = tempfile::tempdir()?;
+            let program = Path::new(program).canonicalize()?;
+            sites::throughput(&program, keys.path(), words.get(2).copied())
+        }
+        ["limit", program] | ["limit", program, "near" | "far"] => {
+            let site = words.get(2).unwrap_or(&"near");
+            sites::limit(&Path::new(program).canonicalize()?, site)
+        }
         [] => table(""),
         [name] => table(name),
-        _ => anyhow::bail!("usage: links [part of a profile's name] | links loopback PROGRAM"),
+        _ => anyhow::bail!(
+            "usage: links [part of a profile's name] | links loopback PROGRAM | links throughput PROGRAM [upload|replication] | links limit PROGRAM [near|far]"
+        ),
     }
 }
 

@@ -6,6 +6,8 @@
 
 use bincode::{Decode, Encode};
 
+use crate::cluster::bandwidth::Class;
+use crate::cluster::format_level::Since;
 use crate::id::BlobHash;
 
 /// Requests a byte range of an original; one request per stream.
@@ -15,6 +17,21 @@ pub struct ReadRange {
     pub offset: u64,
     /// Maximum number of bytes to return.
     pub length: u64,
+    pub pacing: Since<3, Pacing>,
+}
+
+/// How a range is sent over a link with a bandwidth limit.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
+pub struct Pacing {
+    pub class: Class,
+    /// Whether the sender must wait for [`Credit`] frames, which follow the request on its stream.
+    pub needs_credit: bool,
+}
+
+/// Allows the sender of a range to send more bytes of it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct Credit {
+    pub bytes: u64,
 }
 
 /// The response to a [`ReadRange`]. `Found` is followed by the data, and then the stream ends.

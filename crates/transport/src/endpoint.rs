@@ -23,7 +23,7 @@ const SOCKET_BUFFER_BYTES: usize = 4 << 20;
 
 /// Flow control window of one stream. A stream with more than about this much reordered data ends
 /// the connection ("too many gaps in stream buffer"), so throughput needs many streams.
-const STREAM_WINDOW_BYTES: u32 = 1 << 20;
+pub(super) const STREAM_WINDOW_BYTES: u32 = 1 << 20;
 
 /// Flow control window of one connection, which bounds the memory that a peer can use.
 const RECEIVE_WINDOW_BYTES: u32 = 32 << 20;

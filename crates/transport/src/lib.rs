@@ -9,6 +9,7 @@ pub mod pool;
 pub mod router;
 pub mod stream;
 mod threads;
+pub mod window;
 
 pub use endpoint::{bind, bind_client};
 pub use pool::{DialError, Pool};

@@ -151,7 +151,11 @@ impl Settings {
     }
 }
 
-pub(super) fn within_range(what: &str, given: u64, bounds: &RangeInclusive<u64>) -> Result<(), Rejection> {
+pub(super) fn within_range(
+    what: &str,
+    given: u64,
+    bounds: &RangeInclusive<u64>,
+) -> Result<(), Rejection> {
     within(what, given, *bounds.start(), *bounds.end())
 }
 

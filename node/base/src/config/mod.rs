@@ -4,6 +4,7 @@
 //! `cluster.toml` at the top of the repository lists all keys with their defaults.
 
 mod auth;
+mod backup;
 mod bucket;
 mod cluster;
 mod delivery;
@@ -22,6 +23,7 @@ mod provider;
 mod render;
 pub mod rule;
 pub mod shared;
+mod site;
 mod store;
 mod units;
 mod watch;
@@ -34,6 +36,7 @@ use protocol::name::folded;
 use serde::{Deserialize, Serialize};
 
 pub use auth::Auth;
+pub use backup::Backup;
 pub use bucket::Bucket;
 pub use cluster::Cluster;
 pub use delivery::{Delivery, Signature};
@@ -50,8 +53,9 @@ pub use origin::{Addressing, Checksum, ConditionalPut, Origin};
 pub use provider::Provider;
 pub use render::{Hardware, Render, Sandbox};
 pub use rule::Rule;
+pub use site::{Bandwidth, Days, Hours, Period, Site};
 pub use store::{S3, Store};
-pub use units::{ByteSize, Span};
+pub use units::{BitRate, ByteSize, Span};
 pub use watch::{After, Watch};
 pub use web_origin::WebOrigin;
 
@@ -68,6 +72,7 @@ pub struct Config {
     pub auth: Auth,
     pub oidc: Oidc,
     pub limits: Limits,
+    pub backup: Backup,
     #[serde(skip_serializing_if = "Notify::is_default")]
     pub notify: Notify,
     #[serde(skip_serializing_if = "Mail::is_default")]
@@ -75,6 +80,9 @@ pub struct Config {
     /// One section for each machine.
     #[serde(rename = "node")]
     pub nodes: Vec<Node>,
+    /// Bandwidth limits of sites. Not serialised if empty, like `watches`.
+    #[serde(rename = "site", skip_serializing_if = "Vec::is_empty")]
+    pub sites: Vec<Site>,
     /// Watched folders. Not serialised if there are none, because `watches = []` would prevent a
     /// `[[watch]]` section from being added below it.
     #[serde(rename = "watch", skip_serializing_if = "Vec::is_empty")]
@@ -102,9 +110,11 @@ impl Default for Config {
             auth: Auth::default(),
             oidc: Oidc::default(),
             limits: Limits::default(),
+            backup: Backup::default(),
             notify: Notify::default(),
             mail: Mail::default(),
             nodes: vec![Node::default()],
+            sites: Vec::new(),
             watches: Vec::new(),
             delivery_folders: Vec::new(),
             places: Vec::new(),
@@ -251,6 +261,8 @@ impl Config {
                 ));
             }
         }
+        site::check(&self.sites)?;
+        site::check_names(&self.sites, &self.nodes)?;
         self.cluster.check()?;
         if self.nodes.len() > 1 {
             self.check_cluster()?;
@@ -262,6 +274,7 @@ impl Config {
         self.http.check()?;
         self.oidc.check()?;
         self.limits.check()?;
+        self.backup.check()?;
         self.mail.check()?;
         // Also run the catalogue's own check. If the cluster rejected these settings, this node
         // could not register.

@@ -317,9 +317,8 @@ impl TryFrom<String> for Work {
                 }
                 Some(_) => return None,
             };
-            let (from, to) = range.split_once('-')?;
-            let (from, to) = (minute_of_day(from)?, minute_of_day(to)?);
-            (from != to).then_some(Self::Hours { from, to, zone })
+            let (from, to) = parse_hours(range)?;
+            Some(Self::Hours { from, to, zone })
         };
         match text.as_str() {
             "always" => Ok(Self::Always),
@@ -333,12 +332,11 @@ impl TryFrom<String> for Work {
 
 impl From<Work> for String {
     fn from(work: Work) -> Self {
-        let time = |minute: u16| format!("{:02}:{:02}", minute / 60, minute % 60);
         match work {
             Work::Always => "always".to_owned(),
             Work::Idle => "idle".to_owned(),
             Work::Hours { from, to, zone } => {
-                let range = format!("{}-{}", time(from), time(to));
+                let range = format_hours(from, to);
                 match zone {
                     Zone::Utc => range,
                     Zone::Local => format!("{range} local"),
@@ -347,6 +345,18 @@ impl From<Work> for String {
             }
         }
     }
+}
+
+/// Parses `HH:MM-HH:MM` into two different times in minutes after midnight.
+pub(super) fn parse_hours(text: &str) -> Option<(u16, u16)> {
+    let (from, to) = text.split_once('-')?;
+    let (from, to) = (minute_of_day(from)?, minute_of_day(to)?);
+    (from != to).then_some((from, to))
+}
+
+pub(super) fn format_hours(from: u16, to: u16) -> String {
+    let time = |minute: u16| format!("{:02}:{:02}", minute / 60, minute % 60);
+    format!("{}-{}", time(from), time(to))
 }
 
 /// Parses `HH:MM` into minutes after midnight.

@@ -10,13 +10,14 @@ use protocol::preset::Preset;
 use serde_json::{Value, json};
 
 use super::rule::{self, Rule};
+use super::site::{self, Site};
 use super::{ByteSize, Cluster, Config, Delivery, Error, Limits, Render, Span};
 
 /// Settings by key, such as `delivery.private`, with values as in the file. The preset named `x`
 /// has the key `render.presets.x`, the rule named `x` the key `rule.x`.
 pub type Shared = BTreeMap<String, Value>;
 
-/// All cluster-wide keys except the presets and rules.
+/// All cluster-wide keys except the presets, rules and sites.
 pub const KEYS: [&str; 18] = [
     "cluster.copies",
     "delivery.base_url",
@@ -41,6 +42,9 @@ pub const KEYS: [&str; 18] = [
 const PRESETS: &str = "render.presets.";
 /// Key prefix of rules. Unlike other settings, a rule can be absent.
 pub const RULES: &str = "rule.";
+/// Key of all `[[site]]` sections together, so that a section that is removed from the file is
+/// removed from the cluster. Without sections its value is null, which older nodes accept.
+pub const SITES: &str = "site";
 
 impl Config {
     /// Converts the file's settings to those of the catalogue.
@@ -60,6 +64,7 @@ impl Config {
             // setting.
             trash_kept_for: Since(Some(self.limits.trash.into()).filter(|time| *time != KEPT_FOR)),
             raw: Since(self.render.raw.clone()),
+            sites: Since(site::to_catalog(&self.sites)),
             ..Settings::default()
         }
     }
@@ -67,6 +72,7 @@ impl Config {
     /// The cluster-wide settings of the file.
     pub fn shared(&self) -> Shared {
         let mut shared = by_key(self);
+        shared.extend([sites_entry(&self.settings())]);
         shared.extend(self.render.presets().iter().map(preset_entry));
         shared.extend(self.rules.iter().map(|rule| rule_entry(&rule.plain())));
         shared
@@ -76,6 +82,7 @@ impl Config {
 /// The settings of the cluster.
 pub fn of_cluster(catalog: &Catalog) -> Shared {
     let mut shared = by_key(&sections(catalog.settings()));
+    shared.extend([sites_entry(catalog.settings())]);
     shared.extend(catalog.presets().iter().map(preset_entry));
     shared.extend(rule::of_cluster(catalog).map(|rule| rule_entry(&rule)));
     shared
@@ -88,8 +95,15 @@ pub fn of_cluster(catalog: &Catalog) -> Shared {
 pub fn change(settings: &Settings, changes: &Shared) -> Result<(Settings, Vec<Preset>), Error> {
     let mut file = to_json(&sections(settings));
     let mut presets = Vec::new();
+    let mut sites = settings.sites.clone();
     for (key, value) in changes {
-        if let Some(name) = key.strip_prefix(PRESETS) {
+        if key == SITES {
+            let sections: Option<Vec<Site>> = serde_json::from_value(value.clone())
+                .map_err(|error| Error::invalid(key, error.to_string()))?;
+            let sections = sections.unwrap_or_default();
+            site::check(&sections)?;
+            sites = Since(site::to_catalog(&sections));
+        } else if let Some(name) = key.strip_prefix(PRESETS) {
             let mut preset = value.clone();
             if let Some(preset) = preset.as_object_mut() {
                 preset.insert("name".to_owned(), json!(name));
@@ -113,6 +127,7 @@ pub fn change(settings: &Settings, changes: &Shared) -> Result<(Settings, Vec<Pr
     let changed = Settings {
         // Keep the current value, because `cluster.toml` has no key for this setting.
         max_lost_attempts: settings.max_lost_attempts,
+        sites,
         ..config.settings()
     };
     Ok((changed, config.render.presets()))
@@ -122,6 +137,7 @@ pub fn change(settings: &Settings, changes: &Shared) -> Result<(Settings, Vec<Pr
 pub fn text(value: &Value) -> String {
     match toml::Value::try_from(value) {
         Ok(value) => value.to_string(),
+        Err(_) if value.is_null() => "not set".to_owned(),
         Err(_) => value.to_string(),
     }
 }
@@ -171,6 +187,11 @@ fn preset_entry(preset: &Preset) -> (String, Value) {
         value["lut"] = json!(lut.to_string());
     }
     (format!("{PRESETS}{}", preset.name), value)
+}
+
+fn sites_entry(settings: &Settings) -> (String, Value) {
+    let sites = Some(site::from_catalog(&settings.sites)).filter(|sites| !sites.is_empty());
+    (SITES.to_owned(), json!(sites))
 }
 
 fn rule_entry(rule: &Rule) -> (String, Value) {
@@ -257,6 +278,10 @@ mod tests {
         [delivery]
         base_url = "https://cdn.example.com"
         private = true
+        [[site]]
+        name = "here"
+        bandwidth = "100Mbit/s"
+        schedule = [{ days = "mon-fri", hours = "08:00-19:00", bandwidth = "20Mbit/s" }]
     "#;
 
     #[test]

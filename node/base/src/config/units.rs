@@ -1,4 +1,4 @@
-//! Sizes and durations with units, such as `4MiB`, `15s` and `7d`.
+//! Sizes, durations and bit rates with units, such as `4MiB`, `15s` and `100Mbit/s`.
 //!
 //! Fractions such as `1.5GB` are rejected.
 
@@ -108,6 +108,23 @@ quantity!(
         ("ms", 1),
     ]
 );
+quantity!(
+    /// A bit rate, in powers of 1000.
+    BitRate,
+    "bit rate",
+    "\"100Mbit/s\"",
+    &[("Gbit/s", 125_000_000), ("Mbit/s", 125_000), ("kbit/s", 125)]
+);
+
+impl BitRate {
+    pub const fn from_bytes_per_s(bytes: u64) -> Self {
+        Self(bytes)
+    }
+
+    pub const fn as_bytes_per_s(self) -> u64 {
+        self.0
+    }
+}
 
 impl ByteSize {
     pub const fn from_bytes(bytes: u64) -> Self {

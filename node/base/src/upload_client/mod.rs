@@ -8,7 +8,7 @@ mod source;
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::{AtomicU32, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -26,11 +26,16 @@ use tokio::task::JoinSet;
 
 use crate::runtime::blocking;
 pub use source::Source;
-use transport::level;
 use transport::stream::{self, read_frame, write_frame_at};
+use transport::{level, window};
 
-/// Chunks in flight at once. One connection needs about ten to hide the latency of the disk.
+/// Chunks in flight at once. One connection needs about ten to hide the latency of the disk. A long,
+/// fast path gets more.
 pub const STREAMS: usize = 12;
+
+/// Number of streams of all uploads in this process. Parallel uploads share the path, so they get
+/// additional streams only while their total is too low.
+static OPEN_STREAMS: AtomicUsize = AtomicUsize::new(0);
 
 /// A node that sends nothing for this long counts as lost.
 const SILENCE_MAX: Duration = Duration::from_secs(30);
@@ -287,6 +292,22 @@ pub async fn open(connection: &Connection, source: &Source, begin: Begin) -> Res
     }
 }
 
+/// Counts as one of [`OPEN_STREAMS`] until it is dropped.
+struct OpenStream;
+
+impl OpenStream {
+    fn new() -> Self {
+        OPEN_STREAMS.fetch_add(1, Ordering::Relaxed);
+        Self
+    }
+}
+
+impl Drop for OpenStream {
+    fn drop(&mut self) {
+        OPEN_STREAMS.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
 async fn send_missing(
     connection: &Connection,
     source: &Arc<Source>,
@@ -298,12 +319,13 @@ async fn send_missing(
     let missing = blocking(move || shared.in_order(missing)).await;
     let missing: Arc<[u32]> = missing.into();
     let next = Arc::new(AtomicU32::new(0));
-    let mut streams = JoinSet::new();
-    for _ in 0..STREAMS.min(missing.len()) {
+    let stream = || {
         let (connection, source) = (connection.clone(), Arc::clone(source));
         let (missing, next) = (Arc::clone(&missing), Arc::clone(&next));
         let (upload, on_event) = (opened.upload, Arc::clone(on_event));
-        streams.spawn(async move {
+        let open = OpenStream::new();
+        async move {
+            let _open = open;
             loop {
                 let turn = next.fetch_add(1, Ordering::Relaxed) as usize;
                 let Some(&index) = missing.get(turn) else {
@@ -327,13 +349,45 @@ async fn send_missing(
                     copies,
                 });
             }
-        });
+        }
+    };
+    let mut streams: JoinSet<_> = (0..STREAMS.min(missing.len())).map(|_| stream()).collect();
+    loop {
+        match tokio::time::timeout(window::ADJUST_EVERY, streams.join_next()).await {
+            Ok(None) => return Ok(()),
+            // Dropping the set at the first error stops the other streams.
+            Ok(Some(ended)) => ended.map_err(|error| Error::Broken(error.to_string()))??,
+            Err(_) => {
+                let wanted = window::streams_to_send(connection, STREAMS);
+                let lacking = wanted.saturating_sub(OPEN_STREAMS.load(Ordering::Relaxed));
+                let unsent = missing
+                    .len()
+                    .saturating_sub(next.load(Ordering::Relaxed) as usize);
+                for _ in 0..lacking.min(unsent) {
+                    streams.spawn(stream());
+                }
+            }
+        }
     }
-    while let Some(stream) = streams.join_next().await {
-        // Dropping the set at the first error stops the other streams.
-        stream.map_err(|error| Error::Broken(error.to_string()))??;
+}
+
+/// Waits for `work` as long as the connection keeps sending data. On a slow link, a chunk is queued
+/// behind the earlier ones for longer than [`SILENCE_MAX`].
+async fn unless_stalled<T>(
+    connection: &Connection,
+    work: impl Future<Output = T>,
+) -> Result<T, Error> {
+    let sent = || connection.stats().frame_tx.stream;
+    let mut work = std::pin::pin!(work);
+    loop {
+        let before = sent();
+        if let Ok(done) = tokio::time::timeout(SILENCE_MAX, &mut work).await {
+            return Ok(done);
+        }
+        if sent() == before {
+            return Err(Error::Broken("the node did not respond in time".to_owned()));
+        }
     }
-    Ok(())
 }
 
 /// Sends one chunk, with retries. `turn` is its position in the sending order.
@@ -368,29 +422,24 @@ async fn try_chunk(
     // Give earlier chunks priority, so that playback can start before the whole file has arrived.
     drop(send.set_priority(-i32::try_from(turn).unwrap_or(i32::MAX)));
     let write = async {
-        write_frame_at(
-            level(connection),
-            &mut send,
-            &Request::Put(put),
-            SILENCE_MAX,
-        )
-        .await?;
+        let request = Request::Put(put);
+        let header = write_frame_at(level(connection), &mut send, &request, Duration::MAX);
+        unless_stalled(connection, header).await??;
         while !bytes.is_empty() {
             let piece = bytes.split_to(PIECE_BYTES.min(bytes.len()));
-            let written = tokio::time::timeout(SILENCE_MAX, send.write_chunk(piece));
-            match written.await {
+            match unless_stalled(connection, send.write_chunk(piece)).await? {
                 // The node refuses the rest and sends its reason on the other half of the stream.
-                Ok(Err(quinn::WriteError::Stopped(_))) => return Ok(()),
-                Ok(Err(error)) => return Err(Error::Broken(error.to_string())),
-                Err(_) => return Err(Error::Broken("the node did not respond in time".to_owned())),
-                Ok(Ok(())) => {}
+                Err(quinn::WriteError::Stopped(_)) => return Ok(()),
+                Err(error) => return Err(Error::Broken(error.to_string())),
+                Ok(()) => {}
             }
         }
         drop(send.finish());
         Ok(())
     };
     write.await?;
-    match read_frame(&mut recv, ANSWER_MAX, SILENCE_MAX).await? {
+    let answer = read_frame(&mut recv, ANSWER_MAX, Duration::MAX);
+    match unless_stalled(connection, answer).await?? {
         Answer::Stored { index, copies } if index == put.index => Ok(copies),
         Answer::Refused(refused) => Err(refused.into()),
         _ => Err(Error::Protocol),

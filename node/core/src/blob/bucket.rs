@@ -14,7 +14,8 @@ use protocol::id::BlobHash;
 
 use super::Fetcher;
 use super::file_hash::hash_file;
-use super::transfer::{self, io, resume};
+use super::ranges::resume;
+use super::transfer::{self, io};
 use crate::origin::{self, ObjectStream, Origin};
 
 /// Maximum consecutive attempts without progress.

@@ -158,11 +158,11 @@ impl Fetcher {
         let end = size_bytes.saturating_add(ChunkHashes::encoded_bytes(layout));
         for (node, address) in holders {
             let read = async {
-                let connection = self.connect(node, &address).await?;
+                let peer = self.connect(node, &address).await?;
                 let mut list = Vec::new();
                 let mut offset = size_bytes;
                 while offset < end {
-                    list.extend(transfer::read_part(&connection, hash, offset, end).await?);
+                    list.extend(peer.read_part(hash, offset, end).await?);
                     offset = offset.saturating_add(PART_BYTES);
                 }
                 Ok::<_, transfer::PeerError>(list)

@@ -1,27 +1,34 @@
 //! Serves ranges of the originals on this node's disk to other nodes.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use coordinator::raft::Handle;
 use futures::future::BoxFuture;
 use node_base::runtime::blocking;
-use protocol::blob::{MESSAGE_MAX, PART_BYTES, RangeResponse, ReadRange};
+use protocol::blob::{Credit, MESSAGE_MAX, PART_BYTES, Pacing, RangeResponse, ReadRange};
 use protocol::id::{BlobHash, NodeId};
-use quinn::{Connection, RecvStream, SendStream};
+use quinn::{Connection, RecvStream, SendStream, VarInt};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tracing::debug;
 use transport::{Admit, Handler, stream as frames};
 
-use super::transfer::{FRAME_TIMEOUT, PART_TIMEOUT};
+use super::ranges::{FRAME_TIMEOUT, STALL_TIMEOUT};
 use super::{Store, reading};
+use crate::link::{Direction, Link, Meter};
 
 /// Bytes written to a stream at once.
-const WRITE_BYTES: usize = 256 << 10;
+const WRITE_BYTES: u64 = 256 << 10;
+
+/// Concurrent streams of one peer: enough for each class to have its maximum.
+const STREAMS_MAX: u32 = 192;
 
 /// Serves originals to other nodes.
 pub struct Server {
     pub store: Store,
     pub catalog: Handle,
+    pub link: Link,
     pub admit: Admit,
 }
 
@@ -36,11 +43,14 @@ impl Server {
         let Some(node) = (self.admit)(&connection) else {
             return;
         };
+        connection.set_max_concurrent_bi_streams(VarInt::from_u32(STREAMS_MAX));
+        let meter = self.link.meter(node, &connection);
         let tasks = TaskTracker::new();
         while let Ok((send, receive)) = connection.accept_bi().await {
             let (store, catalog) = (self.store.clone(), self.catalog.clone());
+            let meter = meter.clone();
             tasks.spawn(async move {
-                if let Err(error) = send_range(store, &catalog, node, send, receive).await {
+                if let Err(error) = send_range(store, &catalog, node, &meter, send, receive).await {
                     debug!(%node, %error, "cannot send a range of an original");
                 }
             });
@@ -86,6 +96,7 @@ async fn send_range(
     store: Store,
     catalog: &Handle,
     node: NodeId,
+    meter: &Meter,
     mut send: SendStream,
     mut receive: RecvStream,
 ) -> Result<(), frames::Error> {
@@ -102,7 +113,7 @@ async fn send_range(
         debug!(%node, blob = %want.blob, "refused an original that the worker's jobs don't read");
         None
     };
-    let Some((size_bytes, mut bytes)) = found else {
+    let Some((size_bytes, bytes)) = found else {
         frames::write_frame(&mut send, &RangeResponse::Missing, FRAME_TIMEOUT).await?;
         drop(send.finish());
         return Ok(());
@@ -110,13 +121,40 @@ async fn send_range(
     let length = bytes.len() as u64;
     let have = RangeResponse::Found { size_bytes, length };
     frames::write_frame(&mut send, &have, FRAME_TIMEOUT).await?;
-    while !bytes.is_empty() {
-        let next = bytes.split_to(bytes.len().min(WRITE_BYTES));
-        tokio::time::timeout(PART_TIMEOUT, send.write_chunk(next))
-            .await
-            .map_err(|_| frames::Error::Deadline)??;
+    // Stop waiting for credit as soon as the peer cancels the range.
+    let stopped = send.stopped();
+    tokio::select! {
+        sent = send_data(meter, *want.pacing, bytes, &mut send, &mut receive) => sent?,
+        _ = stopped => {}
     }
     drop(send.finish());
+    Ok(())
+}
+
+/// Sends `bytes` within the bandwidth limits of both sites.
+async fn send_data(
+    meter: &Meter,
+    pacing: Pacing,
+    mut bytes: Bytes,
+    send: &mut SendStream,
+    receive: &mut RecvStream,
+) -> Result<(), frames::Error> {
+    let mut peer_credit = if pacing.needs_credit { 0 } else { u64::MAX };
+    while !bytes.is_empty() {
+        while peer_credit == 0 {
+            // The peer may be queued for any length of time. If it dies, the connection closes.
+            let credit: Credit = frames::read_frame(receive, MESSAGE_MAX, Duration::MAX).await?;
+            peer_credit = credit.bytes;
+        }
+        let wanted = peer_credit.min(WRITE_BYTES).min(bytes.len() as u64);
+        let length = meter.credit(Direction::Out, pacing.class, wanted).await;
+        peer_credit -= length;
+        let next = bytes.split_to(usize::try_from(length).expect("at most one write"));
+        tokio::time::timeout(STALL_TIMEOUT, send.write_chunk(next))
+            .await
+            .map_err(|_| frames::Error::Deadline)??;
+        meter.record(Direction::Out, length);
+    }
     Ok(())
 }
 

@@ -21,6 +21,7 @@ use transport::{Pool, Router, bind};
 
 use super::transfer::{Error, Fetcher};
 use super::{Server, Store, fixture};
+use crate::link::Link;
 
 const HOLDER: NodeId = NodeId(1);
 const ME: NodeId = NodeId(2);
@@ -52,6 +53,7 @@ async fn world(bytes: &[u8], said: &[u8]) -> World {
     let server = Server {
         store: holder.clone(),
         catalog: raft::Handle::in_memory(HOLDER),
+        link: Link::unlimited(),
         admit: Box::new(|_| Some(ME)),
     };
     let shutdown = CancellationToken::new();

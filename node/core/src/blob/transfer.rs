@@ -1,45 +1,39 @@
 //! Fetches originals from other nodes, whole or in ranges.
 //!
-//! Ranges of 4 MiB are requested on parallel streams and written in order, so that an interrupted
-//! transfer resumes where it stopped. The hash of the whole file is computed from disk before it
-//! enters the store, so wrong data from a peer is never accepted.
+//! The hash of the whole file is computed from disk before it enters the store, so wrong data from
+//! a peer is never accepted.
 //!
 //! If an original is damaged on this disk, only its damaged chunks are fetched again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
-use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use catalog::cluster::node::Node;
 use coordinator::raft;
 use futures::future::{BoxFuture, FutureExt, Shared};
-use futures::stream::{self, StreamExt};
 use node_base::runtime::blocking;
-use protocol::blob::{MESSAGE_MAX, PART_BYTES, RangeResponse, ReadRange};
+use protocol::blob::PART_BYTES;
 use protocol::cluster::alpn::peer_name;
 use protocol::id::{BlobHash, ClusterId, NodeId};
-use quinn::Connection;
+use tokio::sync::watch;
 use tracing::{debug, info, warn};
 use transport::{DialError, Pool, stream as frames};
 
 use super::file_hash::hash_file;
 use super::link_speed::LinkSpeeds;
 use super::partial::{self, Partials};
+use super::ranges::Peer;
 use super::reading::{self, lost_chunks};
 use super::{Store, store};
-use crate::telemetry::metrics;
+use crate::link::{Class, Link};
 
-/// Ranges requested at once: a single stream is limited by its flow-control window.
-const PARTS_AT_ONCE: usize = 4;
-/// Timeout for sending a request, and for receiving the header of its response.
-pub(super) const FRAME_TIMEOUT: Duration = Duration::from_secs(10);
-/// Timeout for one range; allows for slow links.
-pub(super) const PART_TIMEOUT: Duration = Duration::from_mins(1);
+/// Time for which a node that could not be reached is asked after the others.
+const UNREACHABLE_FOR: Duration = Duration::from_secs(30);
 
 /// Why an original could not be fetched.
 #[derive(Debug, thiserror::Error)]
@@ -105,13 +99,25 @@ struct Inner {
     folder: PathBuf,
     reserve_bytes: u64,
     speeds: LinkSpeeds,
-    /// A lock for each original that is being fetched, so that it is fetched only once.
-    in_progress: Mutex<BTreeMap<BlobHash, Weak<tokio::sync::Mutex<()>>>>,
+    link: OnceLock<Link>,
+    connections: Mutex<BTreeMap<NodeId, Arc<Peer>>>,
+    /// When the last attempt to connect to a node failed.
+    failed_at: Mutex<BTreeMap<NodeId, Instant>>,
+    /// The originals that are being fetched, so that each is fetched only once.
+    in_progress: Mutex<BTreeMap<BlobHash, Weak<Transfer>>>,
     /// Originals that are being verified as a whole because a range of them was requested.
     verifications: Mutex<BTreeMap<BlobHash, Verification>>,
     /// Nodes that sent corrupt data; they are asked last.
     distrusted: Mutex<BTreeSet<(NodeId, BlobHash)>>,
     partials: Partials,
+}
+
+/// The state that all callers who want the same original share.
+#[derive(Debug)]
+struct Transfer {
+    lock: tokio::sync::Mutex<()>,
+    /// The highest class among the callers, which the holder of the lock inherits.
+    class: watch::Sender<Class>,
 }
 
 /// Resolves to whether the original is undamaged; `None` if the disk fails.
@@ -162,12 +168,23 @@ impl Fetcher {
                 folder,
                 reserve_bytes,
                 speeds: LinkSpeeds::default(),
+                link: OnceLock::new(),
+                connections: Mutex::default(),
+                failed_at: Mutex::default(),
                 in_progress: Mutex::default(),
                 verifications: Mutex::default(),
                 distrusted: Mutex::default(),
                 partials: Partials::default(),
             }),
         }
+    }
+
+    /// Applies the bandwidth limit of `link` to this fetcher and its clones. Call it once, before
+    /// the first transfer.
+    #[must_use]
+    pub fn with_link(self, link: Link) -> Self {
+        self.inner.link.get_or_init(|| link);
+        self
     }
 
     /// Measured speed of transfers from other nodes in bytes per second; 0 before the first one.
@@ -193,22 +210,26 @@ impl Fetcher {
     /// # Errors
     /// No node supplies it, or this disk cannot store it.
     pub async fn ensure(&self, hash: BlobHash) -> Result<(), Error> {
+        self.ensure_as(hash, Class::Proxy).await
+    }
+
+    async fn ensure_as(&self, hash: BlobHash, class: Class) -> Result<(), Error> {
         if self.has_undamaged(hash).await {
             return Ok(());
         }
         if self.is_unread(hash) {
             return Err(Error::Unread);
         }
-        let lock = self.lock(hash);
-        let _guard = lock.lock().await;
+        let transfer = self.transfer(hash, class);
+        let _guard = transfer.lock.lock().await;
         if self.has_undamaged(hash).await {
             return Ok(());
         }
         if self.inner.store.contains(&hash) {
-            let repaired = self.repair(hash).await;
+            let repaired = self.repair(hash, &transfer).await;
             return repaired.map_err(|error| Error::Damaged(Box::new(error)));
         }
-        self.fetch(hash).await
+        self.fetch(hash, &transfer).await
     }
 
     /// Like [`Self::ensure`], for an original that this node must store itself: in-place media is
@@ -220,13 +241,13 @@ impl Fetcher {
         let store = self.inner.store.clone();
         let lies = blocking(move || (!store.stores(&hash)).then(|| store.readable(&hash)));
         let Some(Some(from)) = lies.await else {
-            return self.ensure(hash).await;
+            return self.ensure_as(hash, Class::Original).await;
         };
         if self.is_unread(hash) {
             return Err(Error::Unread);
         }
-        let lock = self.lock(hash);
-        let _guard = lock.lock().await;
+        let transfer = self.transfer(hash, Class::Original);
+        let _guard = transfer.lock.lock().await;
         let to = self.incoming(hash);
         let (size_bytes, _) = self.holders(hash)?;
         self.check_space(size_bytes)?;
@@ -239,14 +260,54 @@ impl Fetcher {
         Err(Error::Alone)
     }
 
-    /// Returns the lock that is held while the original is fetched.
-    fn lock(&self, hash: BlobHash) -> Arc<tokio::sync::Mutex<()>> {
+    /// Like [`Self::keep`], for an original on `node` that the catalogue doesn't have to list.
+    ///
+    /// # Errors
+    /// The node doesn't supply it, or this disk cannot store it.
+    pub async fn keep_from(
+        &self,
+        hash: BlobHash,
+        size_bytes: u64,
+        node: NodeId,
+    ) -> Result<(), Error> {
+        let transfer = self.transfer(hash, Class::Original);
+        let _guard = transfer.lock.lock().await;
+        let store = self.inner.store.clone();
+        if blocking(move || store.stores(&hash) && !store.is_damaged(&hash)).await {
+            return Ok(());
+        }
+        self.check_space(size_bytes)?;
+        let address =
+            (self.inner.catalog).read(|catalog| Some(catalog.node(node)?.address.clone()));
+        let address = address.filter(|address| !address.is_empty());
+        let failed = |why: String| Error::NoHolder(format!("node {node}: {why}"));
+        let address = address.ok_or_else(|| failed("its address is not known".to_owned()))?;
+        match self
+            .fetch_from(hash, size_bytes, node, &address, &transfer)
+            .await
+        {
+            Ok(()) => Ok(()),
+            Err(PeerError::Local(error)) => Err(error),
+            Err(error) => Err(failed(error.to_string())),
+        }
+    }
+
+    /// Joins the transfer of an original, and raises its priority to `class`.
+    fn transfer(&self, hash: BlobHash, class: Class) -> Arc<Transfer> {
         let mut in_progress = self.inner.in_progress.lock().expect("never poisoned");
-        in_progress.retain(|_, lock| lock.strong_count() > 0);
+        in_progress.retain(|_, transfer| transfer.strong_count() > 0);
         let known = in_progress.get(&hash).and_then(Weak::upgrade);
-        let lock = known.unwrap_or_default();
-        in_progress.insert(hash, Arc::downgrade(&lock));
-        lock
+        let transfer = known.unwrap_or_else(|| {
+            Arc::new(Transfer {
+                lock: tokio::sync::Mutex::default(),
+                class: watch::Sender::new(class),
+            })
+        });
+        if class < *transfer.class.borrow() {
+            transfer.class.send_replace(class);
+        }
+        in_progress.insert(hash, Arc::downgrade(&transfer));
+        transfer
     }
 
     /// Whether the original is in-place media whose hash has not been computed yet.
@@ -264,7 +325,7 @@ impl Fetcher {
     }
 
     /// Fetches the damaged chunks of an original.
-    async fn repair(&self, hash: BlobHash) -> Result<(), Error> {
+    async fn repair(&self, hash: BlobHash, transfer: &Transfer) -> Result<(), Error> {
         let (size_bytes, _) = self.holders(hash)?;
         // Check that another node can help before reading the whole original, which may take long.
         self.read(hash, 0, 1).await?;
@@ -278,7 +339,7 @@ impl Fetcher {
         });
         let Some((hashes, lost)) = found.await? else {
             // Without chunk hashes the damaged chunks are unknown: fetch the whole file.
-            return self.fetch(hash).await;
+            return self.fetch(hash, transfer).await;
         };
         let layout = hashes.layout();
         for &index in &lost {
@@ -318,7 +379,7 @@ impl Fetcher {
     }
 
     /// Fetches the whole original from the first node that supplies it.
-    async fn fetch(&self, hash: BlobHash) -> Result<(), Error> {
+    async fn fetch(&self, hash: BlobHash, transfer: &Transfer) -> Result<(), Error> {
         let (size_bytes, holders) = self.holders(hash)?;
         let object = self.inner.store.object(&hash);
         if holders.is_empty() && object.is_none() {
@@ -327,7 +388,10 @@ impl Fetcher {
         self.check_space(size_bytes)?;
         let mut failed = Vec::new();
         for (node, address) in holders {
-            match self.fetch_from(hash, size_bytes, node, &address).await {
+            match self
+                .fetch_from(hash, size_bytes, node, &address, transfer)
+                .await
+            {
                 Ok(()) => {
                     info!(blob = %hash, from = %node, size_bytes, "fetched an original");
                     return Ok(());
@@ -367,12 +431,18 @@ impl Fetcher {
         Ok(())
     }
 
-    /// Returns the size of the original and the nodes that have it, those at this site first. If
-    /// this node can read the original from a bucket itself, only nodes with their own copy are
-    /// listed.
+    /// Returns the size of the original and the nodes that have it: reachable ones first, and among
+    /// them those at this site. If this node can read the original from a bucket itself, only nodes
+    /// with their own copy are listed.
     pub(super) fn holders(&self, hash: BlobHash) -> Result<(u64, Vec<(NodeId, String)>), Error> {
         let me = self.inner.catalog.node();
         let is_in_bucket = self.inner.store.object(&hash).is_some();
+        let mut unreachable = self.inner.catalog.offline_nodes();
+        {
+            let mut failed_at = self.inner.failed_at.lock().expect("never poisoned");
+            failed_at.retain(|_, at| at.elapsed() < UNREACHABLE_FOR);
+            unreachable.extend(failed_at.keys());
+        }
         self.inner.catalog.read(|catalog| {
             let video = catalog
                 .originals_of_blob(&hash)
@@ -388,7 +458,8 @@ impl Fetcher {
                 .collect();
             let rank = |node: &Node| {
                 let is_wrong = distrusted.contains(&(node.id, hash));
-                (is_wrong, Some(&node.site) != site.as_ref())
+                let is_remote = Some(&node.site) != site.as_ref();
+                (is_wrong, unreachable.contains(&node.id), is_remote)
             };
             holders.sort_by_key(|node| (rank(node), node.id));
             if me.is_pool_worker() {
@@ -409,32 +480,13 @@ impl Fetcher {
         size_bytes: u64,
         node: NodeId,
         address: &str,
+        transfer: &Transfer,
     ) -> Result<(), PeerError> {
-        let connection = self.connect(node, address).await?;
+        let peer = self.connect(node, address).await?;
         let path = self.incoming(hash);
-        let resumed_at = {
-            let path = path.clone();
-            blocking(move || resume(&path, size_bytes)).await?
-        };
         let started = Instant::now();
-        let offsets = (resumed_at..size_bytes).step_by(usize::try_from(PART_BYTES).expect("4 MiB"));
-        let parts = stream::iter(offsets)
-            .map(|offset| read_part(&connection, hash, offset, size_bytes))
-            .buffered(PARTS_AT_ONCE);
-        tokio::pin!(parts);
-        while let Some(bytes) = parts.next().await {
-            let bytes = bytes?;
-            let path = path.clone();
-            blocking(move || {
-                let mut file = File::options()
-                    .append(true)
-                    .open(&path)
-                    .map_err(io("cannot open", &path))?;
-                file.write_all(&bytes).map_err(io("cannot write", &path))
-            })
-            .await?;
-        }
-        let received = size_bytes.saturating_sub(resumed_at);
+        let class = transfer.class.subscribe();
+        let received = peer.download(hash, size_bytes, &path, class).await?;
         self.inner.speeds.record(node, received, started.elapsed());
         if self.adopt(hash, size_bytes, path).await? {
             return Ok(());
@@ -465,10 +517,25 @@ impl Fetcher {
         &self,
         node: NodeId,
         address: &str,
-    ) -> Result<Connection, PeerError> {
+    ) -> Result<Arc<Peer>, PeerError> {
         let (cluster, pool) = self.inner.peers.as_ref().ok_or(PeerError::Missing)?;
         let name = peer_name(node, *cluster);
-        Ok(pool.connection(address, &name).await?)
+        let connected = pool.connection(address, &name).await;
+        let connection = connected.inspect_err(|_| {
+            let mut failed_at = self.inner.failed_at.lock().expect("never poisoned");
+            failed_at.insert(node, Instant::now());
+        })?;
+        let mut connections = self.inner.connections.lock().expect("never poisoned");
+        let known = connections.get(&node);
+        if let Some(peer) =
+            known.filter(|peer| peer.connection.stable_id() == connection.stable_id())
+        {
+            return Ok(Arc::clone(peer));
+        }
+        let link = self.inner.link.get_or_init(Link::unlimited);
+        let peer = Arc::new(Peer::new(link, node, connection));
+        connections.insert(node, Arc::clone(&peer));
+        Ok(peer)
     }
 
     /// Reads a range of an original from a node that has it.
@@ -498,9 +565,9 @@ impl Fetcher {
         let mut failed = Vec::new();
         for (node, address) in holders {
             let read = async {
-                let connection = self.connect(node, &address).await?;
+                let peer = self.connect(node, &address).await?;
                 let started = Instant::now();
-                let bytes = read_part(&connection, hash, offset, end).await?;
+                let bytes = peer.read_part(hash, offset, end).await?;
                 let received = bytes.len() as u64;
                 self.inner.speeds.record(node, received, started.elapsed());
                 let (verify_chunk, read) = (verify_chunk.clone(), bytes.clone());
@@ -536,67 +603,6 @@ impl Fetcher {
     fn distrust(&self, node: NodeId, hash: BlobHash) {
         let mut distrusted = self.inner.distrusted.lock().expect("never poisoned");
         distrusted.insert((node, hash));
-    }
-}
-
-/// Prepares the file of an interrupted transfer, and returns the offset to continue from: it keeps
-/// the complete parts, or nothing if the file is too long.
-pub(super) fn resume(path: &Path, size_bytes: u64) -> Result<u64, Error> {
-    let file = File::options()
-        .create(true)
-        .append(true)
-        .open(path)
-        .map_err(io("cannot create", path))?;
-    let found = file
-        .metadata()
-        .map_err(io("cannot read the metadata of", path))?
-        .len();
-    let whole = found - found % PART_BYTES;
-    let keep = if found > size_bytes { 0 } else { whole };
-    if keep != found {
-        file.set_len(keep).map_err(io("cannot truncate", path))?;
-    }
-    Ok(keep)
-}
-
-/// Reads the part of an original at `offset`, which ends at `end` at the latest.
-pub(super) async fn read_part(
-    connection: &Connection,
-    blob: BlobHash,
-    offset: u64,
-    end: u64,
-) -> Result<Bytes, PeerError> {
-    let wanted = PART_BYTES.min(end - offset);
-    let exchange = async {
-        let (mut send, mut receive) = connection.open_bi().await?;
-        let want = ReadRange {
-            blob,
-            offset,
-            length: wanted,
-        };
-        frames::write_frame(&mut send, &want, FRAME_TIMEOUT).await?;
-        drop(send.finish());
-        let have: RangeResponse =
-            frames::read_frame(&mut receive, MESSAGE_MAX, FRAME_TIMEOUT).await?;
-        match have {
-            RangeResponse::Missing => return Err(PeerError::Missing),
-            RangeResponse::Found { length, .. } if length != wanted => {
-                return Err(PeerError::Wrong);
-            }
-            RangeResponse::Found { .. } => {}
-        }
-        let limit = usize::try_from(wanted).expect("at most a part");
-        match receive.read_to_end(limit).await {
-            Ok(bytes) if bytes.len() == limit => {
-                metrics::fetched(wanted);
-                Ok(Bytes::from(bytes))
-            }
-            _ => Err(PeerError::Wrong),
-        }
-    };
-    match tokio::time::timeout(PART_TIMEOUT, exchange).await {
-        Ok(result) => result,
-        Err(_) => Err(PeerError::Timeout),
     }
 }
 

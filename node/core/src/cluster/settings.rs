@@ -4,7 +4,7 @@ use catalog::access::caller::Caller;
 use catalog::editing::proxy::ProxyCommand;
 use catalog::{Catalog, Command};
 use coordinator::raft::{self, Handle};
-use node_base::config::shared::{self, RULES, Shared};
+use node_base::config::shared::{self, RULES, SITES, Shared};
 use node_base::config::{self, rule};
 use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::media::Lazy;
@@ -75,11 +75,13 @@ pub async fn apply(catalog: &Handle, caller: Caller, file: &Shared) -> Result<Ve
     let (settings, presets) = shared::change(&before, &changes.into_iter().collect())?;
     if settings != before {
         let lazy = *settings.ladder.lazy;
+        let has_sites = !settings.sites.is_empty();
         let command = Command::SetSettings { settings };
         // Check the format level afterwards, because a proposal waits for one that is being raised.
         let proposed = catalog.propose(caller, command).await;
         if let Err(raft::Error::Rejected(_)) = &proposed {
             check_lazy(lazy, catalog.level())?;
+            check_sites(has_sites, catalog.level())?;
         }
         proposed?;
     }
@@ -101,14 +103,27 @@ pub async fn apply(catalog: &Handle, caller: Caller, file: &Shared) -> Result<Ve
 }
 
 fn check_lazy(lazy: Lazy, level: FormatLevel) -> Result<(), config::Error> {
-    if lazy == Lazy::Never || level >= FormatLevel::THIRD {
+    check_level(lazy != Lazy::Never, "render.lazy", "lazy rendering", level)
+}
+
+fn check_sites(has_sites: bool, level: FormatLevel) -> Result<(), config::Error> {
+    check_level(has_sites, SITES, "a [[site]] section", level)
+}
+
+fn check_level(
+    is_used: bool,
+    key: &str,
+    feature: &str,
+    level: FormatLevel,
+) -> Result<(), config::Error> {
+    if !is_used || level >= FormatLevel::THIRD {
         return Ok(());
     }
     let problem = format!(
-        "lazy rendering requires format level 3, but the cluster is at format level {}; upgrade all nodes, then run `reelmesh cluster finalise`",
+        "{feature} requires format level 3, but the cluster is at format level {}; upgrade all nodes, then run `reelmesh cluster finalise`",
         level.number()
     );
-    Err(config::Error::invalid("render.lazy", problem))
+    Err(config::Error::invalid(key, problem))
 }
 
 impl Difference {
@@ -221,6 +236,30 @@ mod tests {
                 "{refused}"
             );
         }
+    }
+
+    #[tokio::test]
+    async fn a_site_is_applied_and_removed_and_needs_format_level_3() {
+        let catalog = Handle::in_memory(NodeId(1));
+        let limit = || catalog.read(|catalog| catalog.site("here")?.bytes_per_s);
+        let file = read("[[site]]\nname = \"here\"\nbandwidth = \"8000kbit/s\"").shared();
+        apply(&catalog, Caller::Node, &file).await.unwrap();
+        assert_eq!((limit(), warning(&catalog, &file)), (Some(1_000_000), None));
+        let told = apply(&catalog, Caller::Node, &read("").shared()).await;
+        let told = told.unwrap();
+        assert!(
+            told[0].starts_with("site is now not set; it was"),
+            "{told:?}"
+        );
+        assert_eq!(limit(), None);
+
+        check_sites(false, FormatLevel::SECOND).unwrap();
+        let error = check_sites(true, FormatLevel::SECOND).unwrap_err();
+        assert!(
+            error
+                .to_string()
+                .contains("[[site]] section requires format level 3")
+        );
     }
 
     #[tokio::test]

@@ -52,7 +52,11 @@ impl<T> Bucket<T> {
 
     /// Passes the requests that are due to `grant`, which returns false for one that was cancelled.
     /// Returns when the next one is due, or `None` if none is queued.
-    pub(super) fn grant(&mut self, now: Duration, mut grant: impl FnMut(T) -> bool) -> Option<Duration> {
+    pub(super) fn grant(
+        &mut self,
+        now: Duration,
+        mut grant: impl FnMut(T) -> bool,
+    ) -> Option<Duration> {
         self.free_at = self.free_at.max(now.saturating_sub(BURST));
         loop {
             let queue = self.queues.iter_mut().find(|queue| !queue.is_empty())?;

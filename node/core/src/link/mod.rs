@@ -11,7 +11,7 @@ mod meter;
 mod schedule;
 mod sharing;
 #[cfg(test)]
-pub(crate) mod tests;
+mod tests;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
@@ -102,7 +102,8 @@ impl Link {
 
     /// This node's throughput and backlog. `waiting_to_sync` is always 0.
     pub fn traffic(&self) -> SiteTraffic {
-        let rate = |direction: Direction| self.inner.rates[direction as usize].load(Ordering::Relaxed);
+        let rate =
+            |direction: Direction| self.inner.rates[direction as usize].load(Ordering::Relaxed);
         let backlog = |queue: Queue| self.inner.backlogs[queue as usize].load(Ordering::Relaxed);
         SiteTraffic {
             sent_bytes_per_s: rate(Direction::Out),
@@ -117,7 +118,12 @@ impl Link {
 
     /// Waits for credit to transfer data to or from a remote origin, and counts it as transferred.
     /// Returns its size: between 1 and `bytes`.
-    pub(crate) async fn origin_credit(&self, direction: Direction, class: Class, bytes: usize) -> usize {
+    pub(crate) async fn origin_credit(
+        &self,
+        direction: Direction,
+        class: Class,
+        bytes: usize,
+    ) -> usize {
         let most = self.limit().map_or(u64::MAX, bucket::credit_bytes);
         let bytes = bytes.min(usize::try_from(most).unwrap_or(usize::MAX));
         let wire_bytes = bytes as u64 + bytes as u64 / TCP_PAYLOAD_RATIO;
@@ -172,7 +178,9 @@ impl Inner {
 
     /// Adds the bytes of the last `elapsed` time to the moving averages, with weight 1/4.
     fn measure(&self, elapsed: Duration) {
-        let millis = u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX).max(1);
+        let millis = u64::try_from(elapsed.as_millis())
+            .unwrap_or(u64::MAX)
+            .max(1);
         for (bytes, rate) in self.bytes.iter().zip(&self.rates) {
             let sample = bytes.swap(0, Ordering::Relaxed).saturating_mul(1000) / millis;
             let average = (rate.load(Ordering::Relaxed) * 3 + sample) / 4;

@@ -39,9 +39,8 @@ pub(super) struct Members {
 
 impl Members {
     pub(super) fn of(catalog: &Catalog, site: &str) -> Self {
-        let nodes = || {
-            (catalog.nodes()).filter(|node| node.site == site && node.removed_at.is_none())
-        };
+        let nodes =
+            || (catalog.nodes()).filter(|node| node.site == site && node.removed_at.is_none());
         let mut arbiters: Vec<_> = nodes()
             .filter(|node| !node.id.is_pool_worker() && !*node.no_replica)
             .map(|node| (node.role == Role::Worker, node.id))

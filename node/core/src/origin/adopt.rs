@@ -19,43 +19,62 @@ pub(super) fn adopt<'a>(
     parts: impl Iterator<Item = &'a str>,
     source: &Path,
 ) -> io::Result<()> {
+    let target = prepare(folder, parts)?;
+    let (draft, ()) = draft(&target, |draft| fs::hard_link(source, draft))?;
+    publish(&draft, &target)
+}
+
+/// Whether `part` is a plain name. `object_store` percent-encodes other characters, so it would
+/// look for the object at a different path.
+pub(super) fn is_plain(part: &str) -> bool {
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-');
+    part.bytes().all(is_allowed) && !part.starts_with('.') && !part.is_empty()
+}
+
+/// Returns the path of the object at `parts`, and creates its parent folders.
+pub(super) fn prepare<'a>(
+    folder: &Path,
+    parts: impl Iterator<Item = &'a str>,
+) -> io::Result<PathBuf> {
     let mut target = folder.to_owned();
     for part in parts {
-        // Accept only plain names. `object_store` percent-encodes other characters, so it would
-        // look for the object at a different path.
-        let plain = part
-            .bytes()
-            .all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_' | b'-'));
-        if !plain || part.starts_with('.') || part.is_empty() {
+        if !is_plain(part) {
             return Err(io::Error::from(io::ErrorKind::InvalidInput));
         }
         target.push(part);
     }
-    let within = target.parent().unwrap_or(folder);
-    make(folder, within)?;
-    let draft = link(source, &target)?;
+    make(folder, target.parent().unwrap_or(folder))?;
+    Ok(target)
+}
+
+/// Renames a synced temporary file to `target`, or else deletes it. Durable once this returns.
+pub(super) fn publish(draft: &Path, target: &Path) -> io::Result<()> {
     // Atomic: readers get either the old object or the new one.
-    if let Err(error) = fs::rename(&draft, &target) {
-        drop(fs::remove_file(&draft));
+    if let Err(error) = fs::rename(draft, target) {
+        drop(fs::remove_file(draft));
         return Err(error);
     }
     // Renaming between two links to the same file does nothing (rename(2)), so the temporary one
     // may remain.
-    match fs::remove_file(&draft) {
+    match fs::remove_file(draft) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         _ => {}
     }
-    sync(within)
+    target.parent().map_or(Ok(()), sync)
 }
 
-/// Links `source` to a temporary name of the form that `object_store` uses and omits from listings.
-fn link(source: &Path, target: &Path) -> io::Result<PathBuf> {
+/// Calls `create` with a free temporary name of the form that `object_store` uses and omits from
+/// listings.
+pub(super) fn draft<T>(
+    target: &Path,
+    create: impl Fn(&Path) -> io::Result<T>,
+) -> io::Result<(PathBuf, T)> {
     for number in 1..=DRAFTS_MAX {
         let mut name = target.as_os_str().to_owned();
         name.push(format!("#{number}"));
         let draft = PathBuf::from(name);
-        match fs::hard_link(source, &draft) {
-            Ok(()) => return Ok(draft),
+        match create(&draft) {
+            Ok(created) => return Ok((draft, created)),
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
             Err(error) => return Err(error),
         }

@@ -25,6 +25,8 @@ use tokio::time::Sleep;
 
 use super::Error;
 use super::flow::{ConcurrencyLimit, CountedBody, SentCounter};
+use super::pacing::SharedLink;
+use crate::link::Class;
 
 /// Time limit for establishing a connection.
 pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -46,6 +48,7 @@ pub(super) struct Connector {
     /// Maximum time without progress.
     stall_timeout: Duration,
     flow: Arc<ConcurrencyLimit>,
+    pub(super) link: SharedLink,
 }
 
 impl Connector {
@@ -59,6 +62,7 @@ impl Connector {
             certificates: certificates(&section.ca_file)?,
             stall_timeout: section.request_timeout.into(),
             flow: Arc::new(ConcurrencyLimit::new(section.requests_at_once)),
+            link: SharedLink::default(),
         })
     }
 
@@ -103,6 +107,7 @@ impl HttpConnector for Connector {
             http: client,
             stall_timeout: self.stall_timeout,
             flow: Arc::clone(&self.flow),
+            link: self.link.clone(),
         }))
     }
 }
@@ -128,6 +133,7 @@ struct Client {
     http: reqwest::Client,
     stall_timeout: Duration,
     flow: Arc<ConcurrencyLimit>,
+    link: SharedLink,
 }
 
 impl HttpService for Client {
@@ -151,15 +157,20 @@ impl Client {
         let mut request = reqwest::Request::new(parts.method, url);
         *request.headers_mut() = parts.headers;
         let size = body.content_length();
+        // The parts of a multipart upload have no class, so they count as proxies.
+        let class = parts.extensions.get().copied().unwrap_or(Class::Proxy);
         let moved = SentCounter::default();
         let body = if let Some(bytes) = body.as_bytes() {
             bytes.clone().into()
         } else {
             let chunks: Vec<Bytes> = body.into_data_stream().try_collect().await?;
-            reqwest::Body::wrap(CountedBody::new(chunks, moved.clone()))
+            let credits = self.link.credits(class, size);
+            reqwest::Body::wrap(CountedBody::new(chunks, moved.clone(), credits))
         };
         *request.body_mut() = Some(body);
-        let permit = if size >= LARGE_BYTES {
+        // The uploads that hold the permits may be queued behind this one.
+        let has_priority = class == Class::Viewer && self.link.limit().is_some();
+        let permit = if size >= LARGE_BYTES && !has_priority {
             Some(self.flow.enter().await)
         } else {
             None

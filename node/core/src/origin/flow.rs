@@ -7,12 +7,13 @@
 use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::pin::Pin;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::task::{Context, Poll};
+use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use bytes::{Buf as _, Bytes};
+use futures::stream::{BoxStream, StreamExt as _};
 use hyper::body::{Body, Frame, SizeHint};
 use tokio::sync::{Semaphore, SemaphorePermit};
 
@@ -109,16 +110,26 @@ impl SentCounter {
 pub(super) struct CountedBody {
     chunks: VecDeque<Bytes>,
     left: u64,
+    /// Credits of a limited link. The mutex only makes the body `Sync`.
+    credits: Option<Mutex<BoxStream<'static, usize>>>,
+    /// Bytes that can be sent without a new credit.
+    credit: usize,
     moved: SentCounter,
 }
 
 impl CountedBody {
-    pub(super) fn new(chunks: Vec<Bytes>, moved: SentCounter) -> Self {
+    pub(super) fn new(
+        chunks: Vec<Bytes>,
+        moved: SentCounter,
+        credits: Option<BoxStream<'static, usize>>,
+    ) -> Self {
         let mut chunks = VecDeque::from(chunks);
         chunks.retain(|chunk| !chunk.is_empty());
         Self {
             left: chunks.iter().map(|chunk| chunk.len() as u64).sum(),
             chunks,
+            credits: credits.map(Mutex::new),
+            credit: 0,
             moved,
         }
     }
@@ -130,15 +141,27 @@ impl Body for CountedBody {
 
     fn poll_frame(
         mut self: Pin<&mut Self>,
-        _: &mut Context<'_>,
+        context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, Infallible>>> {
+        if self.credit == 0 && self.left > 0 {
+            let next = match &mut self.credits {
+                Some(credits) => {
+                    let credits = credits.get_mut().expect("never locked");
+                    ready!(credits.poll_next_unpin(context))
+                }
+                None => None,
+            };
+            self.credit = next.unwrap_or(usize::MAX);
+        }
+        let most = self.credit.min(CHUNK_BYTES);
         let Some(front) = self.chunks.front_mut() else {
             return Poll::Ready(None);
         };
-        let bytes = front.split_to(front.remaining().min(CHUNK_BYTES));
+        let bytes = front.split_to(front.remaining().min(most));
         if front.is_empty() {
             self.chunks.pop_front();
         }
+        self.credit -= bytes.len();
         self.left -= bytes.len() as u64;
         let part = Part {
             bytes,

@@ -14,6 +14,7 @@ mod folder;
 mod health;
 mod mark;
 mod open;
+mod pacing;
 mod read;
 mod unfinished;
 mod write;
@@ -39,6 +40,7 @@ use tokio::sync::{Semaphore, watch};
 pub use unfinished::{Unfinished, UnfinishedList};
 pub use write::{Headers, PutReceipt};
 
+use crate::link::{self, Link};
 use crate::mount::Mount;
 use crate::telemetry::metrics;
 
@@ -55,6 +57,8 @@ pub struct Origin {
     inner: Arc<Inner>,
     /// See [`Self::urgent`].
     is_urgent: bool,
+    /// See [`Self::as_class`].
+    class: Option<link::Class>,
 }
 
 struct Inner {
@@ -79,7 +83,9 @@ struct Inner {
     part_bytes: u64,
     writes: Semaphore,
     urgent_writes: Semaphore,
-    reads: Semaphore,
+    /// One limit for each class, so that a viewer never waits for a queued read of a lower class.
+    reads: [Semaphore; 3],
+    link: pacing::SharedLink,
     /// Why the store is currently unavailable.
     trouble: watch::Sender<Option<String>>,
     memory: mark::MarkCache,
@@ -148,6 +154,7 @@ impl Origin {
             folder: None,
             provider: None,
             unused_credentials: None,
+            link: pacing::SharedLink::default(),
         };
         let memory = mark::MarkCache::default();
         Self::new(opened, "memory".to_owned(), 8 << 20, 16, memory)
@@ -162,6 +169,7 @@ impl Origin {
     ) -> Self {
         Self {
             is_urgent: false,
+            class: None,
             inner: Arc::new(Inner {
                 store: opened.store,
                 prefix: opened.prefix,
@@ -179,7 +187,8 @@ impl Origin {
                 part_bytes,
                 writes: Semaphore::new(requests_at_once),
                 urgent_writes: Semaphore::new(requests_at_once),
-                reads: Semaphore::new(requests_at_once * READS_FOR_A_WRITE),
+                reads: [requests_at_once * READS_FOR_A_WRITE; 3].map(Semaphore::new),
+                link: opened.link,
                 trouble: watch::Sender::new(None),
                 memory,
                 health: health::Health::default(),
@@ -194,7 +203,33 @@ impl Origin {
         Self {
             inner: Arc::clone(&self.inner),
             is_urgent: true,
+            class: Some(link::Class::Viewer),
         }
+    }
+
+    /// A handle whose traffic has this priority on a limited link. By default, reads are for
+    /// viewers and writes are proxies.
+    #[must_use]
+    pub fn as_class(&self, class: link::Class) -> Self {
+        Self {
+            class: Some(class),
+            ..self.clone()
+        }
+    }
+
+    /// Applies the bandwidth limit of `link` to this origin and its clones. Call it once.
+    #[must_use]
+    pub fn with_link(self, link: Link) -> Self {
+        self.inner.link.set(link);
+        self
+    }
+
+    fn read_class(&self) -> link::Class {
+        self.class.unwrap_or(link::Class::Viewer)
+    }
+
+    fn write_class(&self) -> link::Class {
+        self.class.unwrap_or(link::Class::Proxy)
     }
 
     fn writes(&self) -> &Semaphore {
@@ -256,7 +291,7 @@ impl Origin {
     where
         F: Future<Output = Result<T, object_store::Error>>,
     {
-        let _permit = self.inner.reads.acquire().await;
+        let _permit = self.inner.reads[self.read_class() as usize].acquire().await;
         let began = Instant::now();
         let done = call().await.map_err(Error::of(action, key));
         self.record("read", began, done)

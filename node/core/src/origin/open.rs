@@ -20,6 +20,7 @@ use super::client::{CONNECT_TIMEOUT, Connector};
 use super::credentials;
 use super::credentials::Profile;
 use super::folder::FolderStore;
+use super::pacing::SharedLink;
 use crate::mount::Mount;
 
 /// Initial and maximum delay of the exponential backoff, which has random jitter.
@@ -49,6 +50,7 @@ pub(super) struct Opened {
     pub(super) provider: Option<Provider>,
     /// Why configured credentials are not used.
     pub(super) unused_credentials: Option<String>,
+    pub(super) link: SharedLink,
 }
 
 /// Environment variables from which `object_store` reads S3 credentials.
@@ -120,6 +122,7 @@ fn folder(path: &FilePath) -> Result<Opened, Error> {
         keeps_headers: false,
         conditional_put: false,
         folder: Some(mount),
+        link: SharedLink::default(),
         provider: None,
         unused_credentials: None,
     })
@@ -212,6 +215,7 @@ fn bucket(
         keeps_headers: true,
         conditional_put: s3.conditional_put,
         folder: None,
+        link: connector.link.clone(),
         provider: Some(s3.provider),
         unused_credentials: match profile(environment) {
             Some(Profile::Unsupported(why)) => {
@@ -255,6 +259,7 @@ fn google(
         keeps_headers: true,
         conditional_put: true,
         folder: None,
+        link: connector.link.clone(),
         provider: Some(Provider::Gcs),
         unused_credentials: None,
     })
@@ -301,6 +306,7 @@ fn azure(
         keeps_headers: true,
         conditional_put: true,
         folder: None,
+        link: connector.link.clone(),
         provider: Some(Provider::Azure),
         unused_credentials: None,
     })

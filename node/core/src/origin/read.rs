@@ -83,7 +83,7 @@ impl Origin {
             size_bytes: found.meta.size,
             range: found.range.clone(),
             modified_ms: found.meta.last_modified.timestamp_millis(),
-            stream: found.into_stream(),
+            stream: self.inner.link.pace(self.read_class(), found.into_stream()),
         })
     }
 
@@ -98,7 +98,14 @@ impl Origin {
             if found.meta.size > max_bytes {
                 return Ok(Err(found.meta.size));
             }
-            found.bytes().await.map(Ok)
+            if self.inner.link.remote().is_none() {
+                return found.bytes().await.map(Ok);
+            }
+            let size_bytes = found.meta.size;
+            let body = self.inner.link.pace(self.read_class(), found.into_stream());
+            object_store::collect_bytes(body, Some(size_bytes))
+                .await
+                .map(Ok)
         });
         read.await?.map_err(|size_bytes| Error::TooLarge {
             key: key.to_owned(),

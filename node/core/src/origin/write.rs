@@ -48,9 +48,7 @@ impl Origin {
     /// # Errors
     /// The store fails.
     pub async fn put(&self, key: &str, bytes: Bytes) -> Result<(), Error> {
-        self.put_mode(key, bytes, None, PutMode::Overwrite)
-            .await
-            .map(drop)
+        self.overwrite(key, bytes, None).await.map(drop)
     }
 
     /// Like [`Self::put`], with headers for clients that read the store directly.
@@ -63,8 +61,7 @@ impl Origin {
         bytes: Bytes,
         headers: Headers,
     ) -> Result<PutReceipt, Error> {
-        self.put_mode(key, bytes, Some(headers), PutMode::Overwrite)
-            .await
+        self.overwrite(key, bytes, Some(headers)).await
     }
 
     /// Writes the object only if its current version is `standing`, or if it does not exist and
@@ -117,6 +114,7 @@ impl Origin {
         let options = self.put_options(Some(headers), mode);
         let size_bytes = bytes.len();
         let written = self.write_request("write", key, || async {
+            self.acquire_write(size_bytes).await;
             let payload = PutPayload::from_bytes(bytes);
             match self.inner.store.put_opts(&path, payload, options).await {
                 Ok(_) => Ok(true),
@@ -131,17 +129,22 @@ impl Origin {
         written.inspect_err(|error| self.note_failed_write(error, size_bytes))
     }
 
-    async fn put_mode(
+    async fn overwrite(
         &self,
         key: &str,
         bytes: Bytes,
         headers: Option<Headers>,
-        mode: PutMode,
     ) -> Result<PutReceipt, Error> {
         let path = self.path(key)?;
-        let options = self.put_options(headers, mode);
+        if let Some(mount) = self.limited_mount(key) {
+            return self
+                .put_paced(mount, key, &bytes[..], bytes.len() as u64)
+                .await;
+        }
+        let options = self.put_options(headers, PutMode::Overwrite);
         let size_bytes = bytes.len();
         let put = self.write_request("write", key, || async {
+            self.acquire_write(size_bytes).await;
             let payload = PutPayload::from_bytes(bytes);
             self.inner.store.put_opts(&path, payload, options).await
         });
@@ -153,11 +156,14 @@ impl Origin {
     }
 
     fn put_options(&self, headers: Option<Headers>, mode: PutMode) -> PutOptions {
-        PutOptions {
+        let mut options = PutOptions {
             mode,
             attributes: self.attributes(headers),
             ..PutOptions::default()
-        }
+        };
+        // The HTTP client reads the class from the request.
+        options.extensions.insert(self.write_class());
+        options
     }
 
     fn attributes(&self, headers: Option<Headers>) -> Attributes {
@@ -188,6 +194,9 @@ impl Origin {
         };
         let mut file = tokio::fs::File::open(source).await.map_err(unreadable)?;
         let size_bytes = file.metadata().await.map_err(unreadable)?.len();
+        if let Some(mount) = self.limited_mount(key) {
+            return self.put_paced(mount, key, file, size_bytes).await;
+        }
         if size_bytes <= self.inner.part_bytes {
             let mut bytes = Vec::new();
             file.read_to_end(&mut bytes).await.map_err(unreadable)?;
@@ -216,6 +225,7 @@ impl Origin {
                     if let Err(error) = writer.wait_for_capacity(PARTS_AT_ONCE).await {
                         break Err(Error::of("write a part of", key)(error));
                     }
+                    self.acquire_write(length).await;
                     writer.write(&buffer[..length]);
                 }
                 Err(error) => break Err(unreadable(error)),
