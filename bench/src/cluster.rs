@@ -120,10 +120,11 @@ impl Cluster {
             .map(drop)
     }
 
-    /// The Raft term of node 0.
-    pub(crate) fn term(&self) -> anyhow::Result<u64> {
-        let url = format!("http://127.0.0.1:{FIRST_HTTP_PORT}/metrics");
-        let mut curl = inside(NEAR_NAMESPACE, Path::new("curl"));
+    /// The Raft term of `node`.
+    pub(crate) fn term(&self, node: usize) -> anyhow::Result<u64> {
+        let port = usize::from(FIRST_HTTP_PORT) + node;
+        let url = format!("http://127.0.0.1:{port}/metrics");
+        let mut curl = inside(self.members[node].place().1, Path::new("curl"));
         let output = curl.args(["-fsS", "--noproxy", "*", &url]).output()?;
         let metrics = String::from_utf8(output.stdout)?;
         let term = (metrics.lines()).find_map(|line| line.strip_prefix("reelmesh_raft_term "));

@@ -133,7 +133,7 @@ pub(crate) fn limit(program: &Path, site: &str) -> anyhow::Result<()> {
     cluster.apply(1, &section)?;
     // Each node looks up the limit once per second.
     std::thread::sleep(Duration::from_secs(2));
-    let term_before = cluster.term()?;
+    let term_before = cluster.term(0)?;
     cluster.apply(2, &section)?;
     let sent = || (link.forth.bytes_by_node.each_ref()).map(|bytes| bytes.load(Ordering::Relaxed));
     let idle = sent();
@@ -145,7 +145,7 @@ pub(crate) fn limit(program: &Path, site: &str) -> anyhow::Result<()> {
     let bytes: Vec<u64> = (sent().iter().zip(before))
         .map(|(now, before)| now - before)
         .collect();
-    let (total, term_after) = (bytes.iter().sum(), cluster.term()?);
+    let (total, term_after) = (bytes.iter().sum(), cluster.term(0)?);
     let deviation = percent(total, expected) - 100.0;
     println!(
         "limit of {LIMIT_MBIT} Mbit/s at the {site} site, {}: {:.2} Mbit/s on the wire in {LIMIT_SECONDS} s ({:.2} + {:.2}), deviation {deviation:+.1} %; Raft term {term_before} before and {term_after} after",
