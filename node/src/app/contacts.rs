@@ -1,10 +1,13 @@
-//! Stores the nodes that a worker without a catalogue replica contacts at startup.
+//! Finds the addresses at which a node contacts the others at startup. A worker without a catalogue
+//! replica stores them in a file.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use catalog::Catalog;
 use coordinator::raft::{Peer, SaveContacts};
 use node_base::config::{self, Config};
 use node_core::cluster::ANY;
@@ -29,6 +32,15 @@ pub(super) fn find(data_dir: &Path, config: &Config, node: &config::Node) -> Vec
     let others = others.filter(|other| other.role == config::Role::Voter);
     let others = others.filter_map(config::Node::peer_address);
     known.chain(others.map(anybody_at)).collect()
+}
+
+/// The address that the configuration file has for each node of the cluster, matched by name.
+pub(super) fn configured(config: &Config, catalog: &Catalog) -> BTreeMap<NodeId, String> {
+    let addresses = catalog.permanent_members().filter_map(|member| {
+        let section = config.nodes.iter().find(|node| node.name == member.name)?;
+        Some((member.id, section.peer_address()?))
+    });
+    addresses.collect()
 }
 
 /// Stores the addresses from a join token, for use until the worker knows the voters.

@@ -1,5 +1,6 @@
 //! Tests of a real three-node cluster on loopback: set-up, uploads, playback and node loss.
 
+mod addresses;
 mod pool;
 mod recovery;
 

@@ -1,14 +1,17 @@
 //! Sends Raft requests to peers, one stream per request to avoid head-of-line blocking.
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
+use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use coordinator::raft::{CallError, Network, Peer};
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, Either, select};
 use protocol::cluster::alpn::{SERVER_NAME, peer_name};
 use protocol::cluster::raft::{Answer, MESSAGE_MAX, Request};
 use protocol::id::{ClusterId, NodeId};
+use quinn::Connection;
 use tokio::sync::watch;
 use tokio::time::timeout;
 use tracing::error;
@@ -28,6 +31,8 @@ pub struct Client {
     pool: Pool,
     cluster: ClusterId,
     trouble: Arc<watch::Sender<Option<String>>>,
+    /// The peers' addresses in the configuration file.
+    configured: Arc<Mutex<BTreeMap<NodeId, String>>>,
 }
 
 impl Client {
@@ -37,8 +42,38 @@ impl Client {
             pool,
             cluster,
             trouble: Arc::new(trouble),
+            configured: Arc::default(),
         };
         (client, seen)
+    }
+
+    /// Also dials each peer at its address in `addresses`, if that differs from the one in the Raft
+    /// membership. Only a leader can update the membership, so voters that have all moved could
+    /// otherwise never elect one. A wrong address is harmless, because the certificate names the
+    /// node.
+    pub fn set_configured_addresses(&self, addresses: BTreeMap<NodeId, String>) {
+        *self.configured.lock().expect("never poisoned") = addresses;
+    }
+
+    /// Dials both addresses at once, because a vote times out before a dial to a silent address.
+    async fn connect(&self, peer: &Peer, name: &str) -> Result<Connection, DialError> {
+        let configured = {
+            let addresses = self.configured.lock().expect("never poisoned");
+            let address = addresses.get(&peer.node);
+            address.filter(|address| **address != peer.address).cloned()
+        };
+        let recorded = pin!(self.pool.connection(&peer.address, name));
+        let Some(address) = configured else {
+            return recorded.await;
+        };
+        let configured = pin!(self.pool.connection(&address, name));
+        match select(recorded, configured).await {
+            Either::Left((Ok(connection), _)) | Either::Right((Ok(connection), _)) => {
+                Ok(connection)
+            }
+            Either::Left((Err(error), configured)) => configured.await.or(Err(error)),
+            Either::Right((Err(_), recorded)) => recorded.await,
+        }
     }
 
     async fn exchange(
@@ -53,8 +88,7 @@ impl Client {
             node => peer_name(node, self.cluster),
         };
         let connection = self
-            .pool
-            .connection(&peer.address, &name)
+            .connect(peer, &name)
             .await
             .map_err(|error| self.unreachable(&error))?;
         let opened = connection.open_bi().await;
