@@ -83,6 +83,7 @@ impl Links {
                 pause = SOON;
                 continue;
             };
+            let is_leaderless = catalog.leader().is_none();
             let others: Vec<Peer> = catalog.read(|catalog| {
                 let others = catalog.permanent_members().filter(|node| node.id != me);
                 let others = others.filter(|node| !node.address.is_empty());
@@ -90,6 +91,7 @@ impl Links {
                     id: node.id,
                     address: node.address.clone(),
                     is_voter: node.role == Role::Voter,
+                    can_relay: is_leaderless && neighbours::can_relay(catalog, me, node),
                 });
                 peers.collect()
             });

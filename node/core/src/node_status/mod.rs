@@ -28,7 +28,7 @@ use node_base::config::{Work, Zone};
 use node_base::runtime::{Reading, blocking, now};
 use protocol::cluster::format_level::Since;
 use protocol::cluster::node_status::{
-    Hold, PauseReason, StatusReport, VitalsReply, WrongPasswords,
+    Hold, PauseReason, SiteTraffic, StatusReport, VitalsReply, WrongPasswords,
 };
 use protocol::cluster::throughput::Throughput;
 use protocol::gpu::{GpuState, GpuStatus};
@@ -103,6 +103,8 @@ pub struct Options {
     pub wrong_passwords: Reading<Vec<WrongPasswords>>,
     /// Why this node can't write to the origin, if it can't.
     pub publish_problem: Reading<Option<String>>,
+    /// This node's use of its site's link.
+    pub site_traffic: Reading<SiteTraffic>,
     pub share: Share,
 }
 
@@ -202,11 +204,17 @@ impl Handle {
             return VitalsReply { now, reports };
         }
         let is_member = || catalog.members().iter().any(|member| member.node == asker);
-        let reports = self.table.borrow().len();
-        if neighbours::forwards_all_reports(reports, || catalog.is_leader() && is_member()) {
+        let table = Arc::clone(&self.table.borrow());
+        let is_up = |id: NodeId| table.get(&id).is_some_and(|report| is_online(report, now));
+        let me = catalog.node();
+        let relays = || match catalog.leader() {
+            Some(leader) => leader == me,
+            None => catalog.read(|catalog| neighbours::is_relay(catalog, me, is_up)),
+        };
+        if neighbours::forwards_all_reports(table.len(), || relays() && is_member()) {
             return self.statuses(now);
         }
-        let reports = self.of(catalog.node()).into_iter().collect();
+        let reports = self.of(me).into_iter().collect();
         VitalsReply { now, reports }
     }
 
@@ -221,11 +229,18 @@ impl Handle {
                 }
                 let age = statuses.now.since(report.at);
                 report.at = now - age;
+                // A forwarded report seems newer by its transit time. Without a margin, the last
+                // report of an offline node would keep moving forward as nodes pass it around.
+                let margin = if is_online(&report, now) {
+                    Span::default()
+                } else {
+                    OFFLINE_AFTER
+                };
                 // Also replace a stored report with a timestamp in the future: it was stored before
                 // this machine's clock was set back.
                 let newer = table
                     .get(&report.node)
-                    .is_none_or(|known| known.at < report.at || known.at > now);
+                    .is_none_or(|known| known.at + margin < report.at || known.at > now);
                 if newer {
                     table.insert(report.node, report);
                 }
@@ -338,6 +353,12 @@ impl Service {
         vitals.gpus = Since(self.rendering.gpus.borrow().clone());
         vitals.throughputs = Since(self.rendering.throughputs.borrow().clone());
         vitals.hold = Since(*self.rendering.hold.borrow());
+        let pending = options.catalog.pending().own_items();
+        let uploads = pending.iter().filter(|item| item.as_file().is_some());
+        vitals.site_traffic = Since(SiteTraffic {
+            waiting_to_sync: uploads.count() as u64,
+            ..options.site_traffic.read()
+        });
         let problem = options.publish_problem.read();
         vitals.publish_problem =
             Since(problem.map(|text| text.chars().take(PROBLEM_CHARS_MAX).collect()));
@@ -416,6 +437,26 @@ mod tests {
         assert!(handle.of(worker).is_some());
         handle.review(&catalog, now, now + OFFLINE_AFTER);
         assert!(handle.of(worker).is_none() && handle.of(NodeId(1)).is_some());
+    }
+
+    #[test]
+    fn the_last_report_of_an_offline_node_keeps_its_time_when_it_is_passed_around() {
+        let handles = [(); 2].map(|()| Handle {
+            table: Arc::new(watch::channel(Table::default()).0),
+            rest: watch::channel(None).1,
+        });
+        let mut now = Timestamp::default();
+        handles[0].take(vitals(3, 0), now);
+        // A day of exchanges, each 100 ms in transit.
+        for round in 0..43_200 {
+            let reply = handles[round % 2].statuses(now);
+            handles[1 - round % 2].merge(NodeId(1), reply, now + Span::from_millis(100));
+            now = now + Span::from_secs(2);
+        }
+        for handle in handles {
+            let at = handle.of(NodeId(3)).unwrap().at;
+            assert!(at < Timestamp::from_millis(2_000), "{at}");
+        }
     }
 
     #[test]
