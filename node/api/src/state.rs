@@ -21,7 +21,7 @@ use node_render::preview::{rendering, uploading};
 use protocol::cluster::node_status::StatusReport;
 use protocol::id::{GenerationId, JobId, NodeId, UploadId};
 use protocol::job::Progress;
-use protocol::time::Span;
+use protocol::time::{Span, Timestamp};
 use quick_cache::sync::Cache;
 use tokio::sync::{Semaphore, watch};
 
@@ -127,6 +127,8 @@ pub struct Api {
     pub mailer: Option<Mailer>,
     /// How long this node keeps serving users after it has lost contact with the other nodes.
     pub stale_for: Duration,
+    /// How long users can still sign in after that loss of contact; zero if they can't.
+    pub offline_sign_in: Duration,
     /// Time since a quorum last confirmed that this node's catalogue is current.
     pub out_of_contact: Reading<Duration>,
     /// Why the cluster rejects this node, if it does.
@@ -140,6 +142,8 @@ pub struct Api {
     /// Warnings from services, as full sentences. They need an operator's attention but don't stop
     /// the node from serving.
     pub warnings: Vec<watch::Receiver<Vec<String>>>,
+    /// Time of this node's last scheduled backup.
+    pub last_backup: watch::Receiver<Option<Timestamp>>,
     /// Reads the logs of job attempts from any node.
     pub logs: job_log::Reader,
     /// Garbage collection of the origin.
@@ -221,6 +225,7 @@ impl Api {
             oidc: None,
             mailer: None,
             stale_for: Duration::from_hours(1),
+            offline_sign_in: Duration::ZERO,
             out_of_contact: {
                 let catalog = catalog.clone();
                 Reading::new(move || catalog.out_of_contact_for())
@@ -241,6 +246,7 @@ impl Api {
             unannounced: watch::channel(None).1,
             strangers: watch::channel(Vec::new()).1,
             warnings: Vec::new(),
+            last_backup: watch::channel(None).1,
             sweeping: SweepSettings {
                 sweeper: node_publish::sweep::Sweeper::default(),
                 grace: Duration::from_hours(48),

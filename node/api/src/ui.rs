@@ -9,7 +9,7 @@ use std::sync::LazyLock;
 
 use axum::body::Body;
 use axum::extract::{Request, State};
-use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header};
 use axum::response::{Html, IntoResponse, Response};
 use bytes::Bytes;
 use catalog::Catalog;
@@ -26,6 +26,7 @@ use super::state::Api;
 use crate::access::authenticate::Owner;
 use crate::access::permissions::Access;
 use crate::access::session;
+use crate::cluster::connection;
 use crate::editing::{preset, proxy};
 use crate::library::video;
 use crate::render::job;
@@ -148,15 +149,29 @@ fn with_initial_data(api: &Api, request: &Request) -> Option<Response> {
     }
     // Read before the data, so that the page's event stream reports every change after this point.
     let at = *api.catalog.changes().borrow();
-    let (path, query) = (request.uri().path(), request.uri().query());
-    let (head, mut data) = if path == "/" {
+    let connection = connection::Snapshot::of(api).shown(&access.0);
+    // Other pages have initial data only if they must show a notice about the connection.
+    let only_notice = || (String::new(), serde_json::json!({}));
+    let (head, mut data) = contents(api, &access, request.uri())
+        .or_else(|| (!connection::is_normal(&connection)).then(only_notice))?;
+    data["at"] = at.into();
+    data["me"] = serde_json::json!(session::describe(api, &access));
+    data["connection"] = serde_json::json!(connection);
+    let page = with(PAGE, &head, &data)?;
+    Some(generated_response(page, request.headers()))
+}
+
+/// The `<head>` elements and the data of the library or a video page.
+fn contents(api: &Api, access: &Access, uri: &Uri) -> Option<(String, serde_json::Value)> {
+    let (path, query) = (uri.path(), uri.query());
+    if path == "/" {
         if query.is_some_and(|query| !query.is_empty()) {
             return None;
         }
-        let page = video::newest(api, &access, VIDEOS);
+        let page = video::newest(api, access, VIDEOS);
         let preload = |video: &Video| html::preload_image(&video.thumbnails, &PRELOADS.card_sizes);
         let head: String = page.items.iter().take(POSTERS).map(preload).collect();
-        (head, serde_json::json!({ "videos": page }))
+        Some((head, serde_json::json!({ "videos": page })))
     } else {
         let id = path.strip_prefix("/videos/")?.parse().ok()?;
         let may = |catalog: &Catalog| access.check(catalog, Permission::Watch, id).is_ok();
@@ -164,12 +179,8 @@ fn with_initial_data(api: &Api, request: &Request) -> Option<Response> {
             .ok()
             .filter(|_| api.catalog.read(may))?;
         let head = preload_poster(&video.thumbnails) + &preload_files(&PRELOADS.video);
-        (head, with_video(api, id, &video))
-    };
-    data["at"] = at.into();
-    data["me"] = serde_json::json!(session::describe(api, &access));
-    let page = with(PAGE, &head, &data)?;
-    Some(generated_response(page, request.headers()))
+        Some((head, with_video(api, id, &video)))
+    }
 }
 
 /// The page `name` with its placeholders filled.

@@ -15,7 +15,7 @@ use protocol::id::{ProjectId, VideoId};
 use serde::Deserialize;
 
 use super::permissions::Access;
-use crate::error::Error;
+use crate::error::{Blocked, Error};
 use crate::library::video;
 use crate::server::extract::Query;
 use crate::state::Api;
@@ -42,7 +42,13 @@ pub(crate) async fn record(api: &Api, caller: Caller, note: AuditCommand) -> Res
             tracing::warn!(%error, "cannot record a download in the audit log");
         }
         noted => {
-            noted?;
+            let is_download = matches!(note, AuditCommand::Original { .. });
+            let blocked = if is_download {
+                Blocked::Download
+            } else {
+                Blocked::Read
+            };
+            noted.map_err(|error| Error::from(error).during(blocked))?;
         }
     }
     Ok(())

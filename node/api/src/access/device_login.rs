@@ -12,9 +12,10 @@ use serde::Deserialize;
 
 use super::authenticate::Identity;
 use super::permissions::Access;
-use super::session;
+use super::{offline_sign_in, session};
 use crate::error::Error;
 use crate::html::escaped;
+use crate::server::outage;
 use crate::state::Api;
 
 /// A sign-in request from the CLI.
@@ -96,14 +97,21 @@ pub(crate) async fn allow(
             own.and_then(|own| *own.sso_session),
         )
     });
+    let life = directory_until.map_or(session::TOKEN_VALID_FOR, |until| until.since(now));
+    // The browser's session may have been revoked at another site. A token from it must then not
+    // outlast the period in which the session works here.
+    let life = offline_sign_in::time_left(&api).map_or(life, |left| left.min(life));
     let sign_in = session::NewSignIn {
         person,
         label: format!("reelmesh on {}", terminal.name),
-        life: directory_until.map_or(session::TOKEN_VALID_FOR, |until| until.since(now)),
+        life,
         is_by_directory: directory_until.is_some(),
         sso_session,
     };
-    session::store(&api, key, sign_in).await?;
+    if let Err(error) = session::store(&api, key, sign_in).await {
+        let body = format!("<p>{}</p>", escaped(&outage::text_for_page(&api, &error)));
+        return Ok((error.status(), page("The CLI is not signed in", &body)).into_response());
+    }
     let body = "<p>You can close this page and return to your terminal.</p>";
     Ok(page("The CLI is signed in", body).into_response())
 }

@@ -4,6 +4,7 @@ pub(crate) mod api_token;
 pub(crate) mod audit_log;
 pub(crate) mod authenticate;
 pub(crate) mod device_login;
+mod offline_sign_in;
 pub(crate) mod permissions;
 pub(crate) mod project;
 pub(crate) mod return_url;

@@ -60,6 +60,14 @@ pub(crate) fn check(
     Err(refusal(kind, act))
 }
 
+/// Rejects an edit of a video that is not in the catalogue yet.
+pub(crate) fn check_synced(catalog: &Catalog, video: VideoId) -> Result<(), Error> {
+    if catalog.is_waiting_to_sync(video) {
+        return Err(Error::waiting_to_sync());
+    }
+    Ok(())
+}
+
 fn refusal(kind: Object, act: Permission) -> Error {
     if kind == Object::Job && act == Permission::Edit {
         return Error::not_allowed(

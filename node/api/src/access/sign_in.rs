@@ -8,9 +8,10 @@ use catalog::Catalog;
 use protocol::api_token::Secret;
 use serde::Deserialize;
 
-use super::{return_url, session, sso};
+use super::{offline_sign_in, return_url, session, sso};
 use crate::error::Error;
 use crate::html;
+use crate::server::outage;
 use crate::state::Api;
 
 /// The sign-in form: a token, or a name and a password.
@@ -38,7 +39,10 @@ pub(crate) async fn ask(
     headers: HeaderMap,
     Query(NextQuery { next }): Query<NextQuery>,
 ) -> Response {
-    if sso::signs_in_automatically(&api, &headers) && api.catalog.read(Catalog::has_people) {
+    if sso::signs_in_automatically(&api, &headers)
+        && api.catalog.read(Catalog::has_people)
+        && !api.catalog.is_disconnected()
+    {
         let mut response = Redirect::to(&sso::address(&next)).into_response();
         // The identity provider may be down. If the user comes back, show the password form.
         sso::stop_automatic_sign_in(&mut response);
@@ -51,7 +55,13 @@ pub(crate) async fn ask(
 pub(crate) fn page(api: &Api, message: &str, next: &str) -> Html<String> {
     let has_people = api.catalog.read(Catalog::has_people);
     let message = if message.is_empty() {
-        String::new()
+        let notice = offline_sign_in::notice(api).filter(|_| has_people);
+        notice.map_or_else(String::new, |text| {
+            format!(
+                "<p class=\"wrong\" role=\"status\">{}</p>",
+                html::escaped(&text)
+            )
+        })
     } else {
         let text = html::escaped(message);
         format!("<p class=\"wrong\" role=\"alert\">{text}</p>")
@@ -95,7 +105,10 @@ pub(crate) async fn sign_in(
         }
         // An API client that signs in with a token needs the error code, not an HTML page.
         Err(error) if form.name.is_empty() && !accepts_pages(&headers) => error.into_response(),
-        Err(error) => (error.status(), page(&api, error.detail(), &next)).into_response(),
+        Err(error) => {
+            let text = outage::text_for_page(&api, &error);
+            (error.status(), page(&api, &text, &next)).into_response()
+        }
     }
 }
 

@@ -5,7 +5,7 @@ use axum::http::header::{self, HeaderMap, HeaderValue};
 use axum::http::{StatusCode, Uri};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use catalog::access::caller::Caller;
-use catalog::access::users::{Identity, UserCommand};
+use catalog::access::users::{Identity, SsoSignIn, UserCommand};
 use catalog::{Catalog, Command};
 use node_core::auth::oidc::policy::{self, Attempt, Decision, Denial};
 use node_core::auth::oidc::{self, Account, Flow, Provider, form_encoded};
@@ -18,10 +18,11 @@ use tracing::warn;
 
 use super::authenticate::SIGN_IN;
 use super::permissions::Access;
-use super::{return_url, session, sign_in};
-use crate::error::{Error, sentence};
+use super::{offline_sign_in, return_url, session, sign_in};
+use crate::error::{Blocked, Error, sentence};
 use crate::html;
 use crate::server::cookie::{self, Cookie};
+use crate::server::outage;
 use crate::state::Api;
 
 /// Session lifetime. A user who leaves the organisation loses access after this time. Other users
@@ -288,7 +289,7 @@ pub(crate) async fn finish(
             set_cookie(&mut response, &here, AUTO_SIGN_IN_COOKIE, "oidc", life_s);
             response
         }
-        Err(error) => failed(&api, error.detail()),
+        Err(error) => failed(&api, &outage::text_for_page(&api, &error)),
     }
 }
 
@@ -312,6 +313,9 @@ pub(crate) async fn enter(
         Decision::Allow(command) => command,
         Decision::Deny { reason, revoke } => {
             warn!(subject = account.subject, groups = ?account.groups, ?reason, "single sign-on was denied");
+            if api.catalog.is_disconnected() {
+                return Err(denied(reason));
+            }
             // Revoke access in a separate task, so that closing the connection cannot interrupt it.
             let catalog = api.catalog.clone();
             let revoked = tokio::spawn(async move {
@@ -331,6 +335,23 @@ pub(crate) async fn enter(
             return Err(denied(reason));
         }
     };
+    let person = if offline_sign_in::is_open(api) {
+        offline_sign_in::sso_user(api, &command)?
+    } else {
+        update_user(api, &account, command).await?
+    };
+    let sign_in = session::NewSignIn {
+        person,
+        label: session::browser(headers),
+        life: SIGNED_IN_FOR,
+        is_by_directory: true,
+        sso_session: account.session,
+    };
+    Ok(session::create_session(api, sign_in).await?.0)
+}
+
+/// Creates or updates the user as the identity provider describes them.
+async fn update_user(api: &Api, account: &Account, command: SsoSignIn) -> Result<PersonId, Error> {
     let (identity, join) = (account.identity(), command.join);
     let command = UserCommand::SsoSignIn(command);
     let entered = api
@@ -345,23 +366,15 @@ pub(crate) async fn enter(
     {
         let detail = format!(
             "An account named {:?} already exists, but it isn't connected to single sign-on. Sign in with its password, then connect single sign-on in your account settings.",
-            account.name.unwrap_or_default()
+            account.name.as_deref().unwrap_or_default()
         );
         return Err(Error::bad_request("not_connected", detail));
     }
-    entered?;
+    entered.map_err(|error| Error::from(error).during(Blocked::SignIn))?;
     let person = api
         .catalog
         .read(|catalog| catalog.user_by_identity(&identity).map(|person| person.id));
-    let person = person.ok_or_else(Error::sign_in_refused)?;
-    let sign_in = session::NewSignIn {
-        person,
-        label: session::browser(headers),
-        life: SIGNED_IN_FOR,
-        is_by_directory: true,
-        sso_session: account.session,
-    };
-    Ok(session::create_session(api, sign_in).await?.0)
+    person.ok_or_else(Error::sign_in_refused)
 }
 
 fn denied(reason: Denial) -> Error {

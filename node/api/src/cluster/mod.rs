@@ -1,6 +1,7 @@
 //! Nodes, membership and cluster-wide settings.
 
 pub(crate) mod backup;
+pub(crate) mod connection;
 pub(crate) mod format_level;
 pub(crate) mod health;
 pub mod membership;
@@ -9,3 +10,4 @@ pub(crate) mod node;
 pub(crate) mod node_urls;
 pub mod origin_sweep;
 pub(crate) mod pool;
+pub(crate) mod sites;

@@ -101,7 +101,9 @@ pub(crate) fn all(api: &Api) -> Vec<Node> {
 /// The nodes and pool workers that pass `filter`.
 pub(super) fn matching(api: &Api, filter: impl Fn(&Catalog, &NodeRecord) -> bool) -> Vec<Node> {
     let figures = api.live.snapshot();
+    let last_backup_at = *api.last_backup.borrow();
     let observer = Observer {
+        last_backup_at,
         me: api.catalog.node(),
         leader: api.catalog.leader(),
         now: now(),

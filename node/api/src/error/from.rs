@@ -8,13 +8,16 @@ use node_core::auth::password;
 use node_core::edge;
 use node_core::origin;
 
-use super::{Error, sentence};
+use super::{Blocked, Error, sentence};
 
 impl From<raft::Error> for Error {
     fn from(error: raft::Error) -> Self {
         match error {
             raft::Error::Rejected(rejection) => rejection.into(),
-            raft::Error::NotLeader { .. } => Self::unavailable("not_leader", sentence(&error)),
+            raft::Error::NotLeader { .. } => Self {
+                blocked: Some(Blocked::Change),
+                ..Self::unavailable("not_leader", sentence(&error))
+            },
             raft::Error::Timeout => {
                 let detail = "The cluster did not respond in time. The change may or may not have been saved, so check before trying again.";
                 Self::new(StatusCode::GATEWAY_TIMEOUT, "timeout", detail)

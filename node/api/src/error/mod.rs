@@ -17,6 +17,8 @@ use protocol::id::{
 };
 use tracing::error;
 
+use crate::server::outage::MissingVideo;
+
 /// An error response as a problem document.
 #[derive(Debug)]
 pub struct Error {
@@ -24,6 +26,19 @@ pub struct Error {
     code: &'static str,
     detail: String,
     header: Option<(HeaderName, HeaderValue)>,
+    /// Set if the request found no leader.
+    blocked: Option<Blocked>,
+}
+
+/// The kind of request that found no leader. It is also an extension of the response.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Blocked {
+    Change,
+    Read,
+    /// A download that needs an entry in the audit log.
+    Download,
+    SignIn,
+    SignOut,
 }
 
 impl Error {
@@ -33,7 +48,18 @@ impl Error {
             code,
             detail: detail.into(),
             header: None,
+            blocked: None,
         }
+    }
+
+    /// Says what kind of request failed, if this error means that there is no leader.
+    pub(super) fn during(mut self, blocked: Blocked) -> Self {
+        self.blocked = self.blocked.and(Some(blocked));
+        self
+    }
+
+    pub(super) const fn blocked(&self) -> Option<Blocked> {
+        self.blocked
     }
 
     fn with(mut self, name: HeaderName, value: impl Into<HeaderValue>) -> Self {
@@ -360,6 +386,11 @@ impl Error {
         Self::unavailable("out_of_contact", detail)
     }
 
+    pub(super) fn waiting_to_sync() -> Self {
+        let detail = "This video is waiting to sync, because it was uploaded while its site was disconnected. You can watch it now. Try again when it has synced.";
+        Self::unavailable("disconnected", detail)
+    }
+
     pub(super) fn sign_in_refused() -> Self {
         let detail = "Incorrect username or password.";
         Self::new(StatusCode::UNAUTHORIZED, "sign_in_refused", detail)
@@ -517,6 +548,13 @@ pub(super) fn sentence(error: &dyn std::fmt::Display) -> String {
 
 impl IntoResponse for Error {
     fn into_response(self) -> Response {
+        // A rejection names the missing object only in its text.
+        let missing = (self.code == "not_found").then(|| {
+            let mut words = self
+                .detail
+                .split(|c: char| !c.is_ascii_hexdigit() && c != '-');
+            words.find_map(|word| word.parse().ok())
+        });
         let problem = Problem {
             kind: "about:blank".to_owned(),
             title: self.status.canonical_reason().unwrap_or("Error").to_owned(),
@@ -526,6 +564,12 @@ impl IntoResponse for Error {
         };
         let body = serde_json::to_vec(&problem).expect("a problem is always JSON");
         let mut response = (self.status, body).into_response();
+        if let Some(blocked) = self.blocked {
+            response.extensions_mut().insert(blocked);
+        }
+        if let Some(video) = missing.flatten() {
+            response.extensions_mut().insert(MissingVideo(video));
+        }
         let headers = response.headers_mut();
         headers.insert(
             header::CONTENT_TYPE,

@@ -23,6 +23,7 @@ use changed::Changed;
 use futures::Stream;
 use node_core::telemetry::metrics;
 use pace::Pauses;
+use protocol::http::cluster::site::Connection;
 use protocol::http::event::Event;
 use protocol::http::problem::Problem;
 use round::{Audience, EncodedEvent};
@@ -37,6 +38,7 @@ use super::error::Error;
 use super::state::Api;
 use crate::access::authenticate::Identity;
 use crate::access::permissions::Access;
+use crate::cluster::connection::is_normal;
 use crate::server::extract::Query;
 
 /// Minimum interval between two events about the same object.
@@ -115,6 +117,10 @@ impl Handle {
         let round = round::events(api, changed, &self.subscribers);
         let (mut of_one, mut of_all) = (0, 0);
         for text in &round {
+            if matches!(text.audience, Audience::Connection(_)) {
+                // Streams send it only when it has changed, which is rare.
+                continue;
+            }
             let readers = text.topic.map(|topic| self.subscribers.of(topic));
             of_all += text.data.len() as u64 * readers.unwrap_or(streams);
             // Node statistics don't count towards a client's data rate: they are sent at a fixed
@@ -179,6 +185,7 @@ pub(super) async fn follow(
     let stream = async_stream::stream! {
         let _open = (StreamGauge::new(), slot);
         let mut number = 0_u64;
+        let mut last_connection = None;
         let mut frame = move |text: &EncodedEvent| {
             number += 1;
             Frame::default().id(number.to_string()).event(&text.name).data(&text.data)
@@ -217,6 +224,11 @@ pub(super) async fn follow(
                         yield Ok(frame(&EncodedEvent::of(&Event::Node(Box::new(node)))));
                     }
                     Audience::Pools(pools) => yield Ok(frame(&EncodedEvent::of_pools(pools, &rights))),
+                    Audience::Connection(snapshot) => {
+                        if let Some(event) = connection_event(snapshot.shown(&rights), &mut last_connection) {
+                            yield Ok(frame(&event));
+                        }
+                    }
                     Audience::Project(project) if rights.sees(*project) => yield Ok(frame(text)),
                     Audience::Person(user) if rights.person == Some(*user) => {
                         yield Ok(frame(text));
@@ -240,6 +252,16 @@ pub(super) async fn follow(
         }
     };
     Ok(response(stream))
+}
+
+/// The event for `current` if it differs from `last`. A new stream assumes the normal state.
+fn connection_event(current: Connection, last: &mut Option<Connection>) -> Option<EncodedEvent> {
+    let is_known = (last.as_ref()).map_or_else(|| is_normal(&current), |last| *last == current);
+    if is_known {
+        return None;
+    }
+    *last = Some(current.clone());
+    Some(EncodedEvent::of(&Event::Connection(Box::new(current))))
 }
 
 /// Builds a server-sent events response from `stream`.

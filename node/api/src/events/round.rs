@@ -14,7 +14,7 @@ use protocol::id::{PersonId, ProjectId, VideoId};
 use super::changed::Changed;
 use super::topic::{Subscribers, Topic};
 use crate::cluster::node::{self, FileNames};
-use crate::cluster::pool;
+use crate::cluster::{connection, pool};
 use crate::render::stalled;
 use crate::state::{Api, LiveStats};
 use crate::view::{self, WaitReasons};
@@ -40,6 +40,8 @@ pub(super) enum Audience {
     Named(Box<Node>, Arc<FileNames>),
     /// All clients, with projects and tokens filtered by each client's permissions.
     Pools(Vec<Pool>),
+    /// The clients that last got a different state.
+    Connection(Box<connection::Snapshot>),
     /// Clients with access to the project.
     Project(ProjectId),
     Person(PersonId),
@@ -122,6 +124,10 @@ pub(super) fn events(api: &Api, changed: &Changed, subscribers: &Subscribers) ->
     });
     if changed.nodes {
         round.extend(nodes(api, subscribers.of(Topic::Nodes) > 0));
+        let snapshot = connection::Snapshot::of(api);
+        let event = Event::Connection(Box::new(snapshot.shown(&Permissions::NONE)));
+        let audience = Audience::Connection(Box::new(snapshot));
+        round.push(EncodedEvent::to(&event, None, audience));
     }
     if (changed.pools || changed.pool_load) && subscribers.of(Topic::Nodes) > 0 {
         let items = pool::all(api);

@@ -15,7 +15,7 @@ use protocol::id::{ProjectId, ShareId};
 use protocol::time::Timestamp;
 
 use super::guest::link;
-use crate::access::permissions::Access;
+use crate::access::permissions::{Access, check_synced};
 use crate::access::session::new_secret;
 use crate::access::sign_in::is_tls;
 use crate::cluster::node_urls::url_for_links;
@@ -210,6 +210,9 @@ fn place(
         let project = catalog.project_of_item(*item);
         if !project.is_some_and(|project| access.0.sees(project)) {
             return Err(missing(item));
+        }
+        if let ShareItem::Video(id) | ShareItem::NewestOf(id) = item {
+            check_synced(catalog, *id)?;
         }
     }
     let first = items.first().ok_or_else(|| {

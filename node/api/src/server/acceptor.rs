@@ -29,7 +29,7 @@ use super::local_client::Peer;
 use crate::cluster::health;
 
 /// Prefixes of the requests that this thread answers itself.
-const CHECKS: [&[u8]; 2] = [b"GET /healthz ", b"GET /readyz "];
+const CHECKS: [&[u8]; 3] = [b"GET /healthz ", b"GET /readyz ", b"GET /readyz?"];
 /// Length of the longest prefix in [`CHECKS`].
 const HEAD: usize = 13;
 /// Maximum connections that have not sent a request yet. Browsers open some in advance.
@@ -275,6 +275,7 @@ mod tests {
         for (head, expected) in [
             ("GET /healthz HT", Some(true)),
             ("GET /readyz H", Some(true)),
+            ("GET /readyz?a", Some(true)),
             ("GET /health", None),
             ("G", None),
             ("GET /healthz?a", Some(false)),

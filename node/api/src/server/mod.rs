@@ -12,6 +12,7 @@ pub(crate) mod immutable;
 pub(crate) mod local_client;
 pub(crate) mod local_socket;
 pub(crate) mod middleware;
+pub(crate) mod outage;
 pub(crate) mod range;
 pub mod thin_worker;
 pub(crate) mod tls_buffer;
@@ -269,9 +270,10 @@ pub fn router(api: Api, uploads: Router, quic: Router, loopback: bool) -> Router
         out_of_contact: api.out_of_contact.clone(),
     };
     routes::router(&api)
-        .with_state(api)
+        .with_state(api.clone())
         .merge(uploads)
         .merge(quic)
+        .layer(from_fn_with_state(api, outage::explain))
         .layer(from_fn(error::plain::to_problem))
         .layer(from_fn_with_state(gate, authenticate::authenticate_request))
         .layer(middleware::compression())

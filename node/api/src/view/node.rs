@@ -30,6 +30,7 @@ pub(crate) struct Observer<'a> {
     /// The nodes that delay a rolling restart, each with the reason as a clause.
     pub(crate) restart_obstacles: &'a [(NodeId, String)],
     pub(crate) pages: &'a Pages,
+    pub(crate) last_backup_at: Option<Timestamp>,
 }
 
 pub(crate) fn node(
@@ -118,6 +119,7 @@ pub(crate) fn node(
             .collect(),
         cache_bytes: vitals.map(|vitals| vitals.cache_bytes),
         scratch_bytes: vitals.map(|vitals| vitals.scratch_bytes),
+        last_backup_at: observer.last_backup_at.filter(|_| node.id == observer.me),
         links: (vitals.filter(|_| up).into_iter())
             .flat_map(|vitals| &vitals.links)
             .filter_map(|link| linked(catalog, link))

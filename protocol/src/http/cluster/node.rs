@@ -100,6 +100,10 @@ pub struct Node {
     pub cache_bytes: Option<u64>,
     /// Disk space used by unfinished work.
     pub scratch_bytes: Option<u64>,
+    /// Time of its last scheduled backup of the catalogue; `null` if there is none, and except for
+    /// the responding node.
+    #[serde(default)]
+    pub last_backup_at: Option<Timestamp>,
     /// Connections to other nodes, as measured by this node.
     pub links: Vec<Link>,
 }

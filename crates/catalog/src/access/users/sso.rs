@@ -77,6 +77,24 @@ impl Catalog {
             .collect()
     }
 
+    /// Whether `command` is for a known user, and leaves their identities, groups and administrator
+    /// role as they are.
+    pub fn is_sso_user_unchanged(&self, command: &SsoSignIn) -> bool {
+        let Some(user) = self.user_by_identity(&command.identity) else {
+            return false;
+        };
+        let changes_role = match command.is_admin {
+            Some(true) => !user.is_admin,
+            Some(false) => user.is_admin_by_sso && self.check_other_admin(user.id).is_ok(),
+            None => false,
+        };
+        let changes_groups = (command.groups.as_ref()).is_some_and(|listed| {
+            self.groups()
+                .any(|group| is_outdated(group, user.id, listed))
+        });
+        command.join.is_none() && !changes_role && !changes_groups
+    }
+
     pub(super) fn sso_sign_in(
         &mut self,
         context: &mut Context,
@@ -178,10 +196,7 @@ impl Catalog {
 
     /// Adds a user to the mapped groups in `listed`, and removes them from all other mapped groups.
     fn set_sso_groups(&mut self, user: PersonId, listed: &BTreeSet<String>) {
-        let is_wrong = |group: &&Group| {
-            let name = group.directory_name.as_ref();
-            name.is_some_and(|name| listed.contains(name) != group.members.contains(&user))
-        };
+        let is_wrong = |group: &&Group| is_outdated(group, user, listed);
         let wrong: Vec<_> = self.groups().filter(is_wrong).map(|one| one.id).collect();
         for id in wrong {
             if let Some(group) = self.people.groups.get_mut(&id)
@@ -202,4 +217,10 @@ impl Catalog {
         context.wake(Effect::AccessChanged);
         Reply::Done
     }
+}
+
+/// Whether `group` is mapped, and the membership of `user` differs from the provider's list.
+fn is_outdated(group: &Group, user: PersonId, listed: &BTreeSet<String>) -> bool {
+    let name = group.directory_name.as_ref();
+    name.is_some_and(|name| listed.contains(name) != group.members.contains(&user))
 }

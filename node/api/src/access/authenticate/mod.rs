@@ -45,6 +45,9 @@ const SESSION: &str = "/api/v1/session";
 /// Path at which invited users choose a password.
 const INVITATION: &str = "/api/v1/invitation";
 
+/// Path of the route that tells users why a disconnected node no longer serves them.
+const CONNECTION: &str = "/api/v1/connection";
+
 /// The API token or user account that a request was authenticated with.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Owner(pub(crate) BlobHash);
@@ -130,7 +133,7 @@ pub(crate) async fn authenticate_request(
         return Error::forbidden().into_response();
     };
     let is_public = permission.is_public();
-    let (owner, rights, home) = gate.catalog.read(|catalog| {
+    let (owner, mut rights, home) = gate.catalog.read(|catalog| {
         let rights = identity.rights(catalog, now);
         let home = catalog.home(&rights).unwrap_or_default();
         (identity.account(catalog, now), rights, home)
@@ -138,7 +141,12 @@ pub(crate) async fn authenticate_request(
     // Reject users once this node has been out of contact with the cluster for too long, because
     // their permissions may have been revoked.
     if has_people && local.is_none() && !is_public && gate.out_of_contact.read() > gate.stale_for {
-        return Error::out_of_contact().into_response();
+        if !is_api && request.extensions().get::<MatchedPath>().is_none() {
+            // Serve the web UI without any data, so that it can say why.
+            rights = Permissions::NONE;
+        } else if path != CONNECTION {
+            return Error::out_of_contact().into_response();
+        }
     }
     if secret.is_some() && owner.is_none() && !signs_in && !(is_public && has_people) {
         return refuse(&request, Error::token_unknown());

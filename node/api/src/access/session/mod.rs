@@ -22,13 +22,14 @@ use serde::Deserialize;
 use super::authenticate::{self, Identity};
 use super::permissions::Access;
 use super::sign_in::is_tls;
-use super::sso;
 use super::users::shown;
-use crate::error::Error;
+use super::{offline_sign_in, sso};
+use crate::error::{Blocked, Error};
 use crate::html::escaped;
 use crate::server::cookie::Cookie;
 use crate::server::extract::Json;
 use crate::server::local_client::Peer;
+use crate::server::outage;
 use crate::state::Api;
 
 /// How long a browser stays signed in.
@@ -162,7 +163,7 @@ pub(crate) async fn store(
 ) -> Result<Timestamp, Error> {
     let valid_until = api.catalog.now() + sign_in.life;
     let label = sign_in.label.chars().filter(|letter| !letter.is_control());
-    let sign_in = UserCommand::SignIn(Remember {
+    let session = Remember {
         credential,
         person: sign_in.person,
         label: label.take(LABEL_MAX_CHARS).collect(),
@@ -173,11 +174,24 @@ pub(crate) async fn store(
                 .sso_session
                 .filter(|_| api.catalog.level() >= FormatLevel::THIRD),
         ),
-    });
-    api.catalog
-        .propose(Caller::Node, Command::People(Only(sign_in)))
-        .await?;
+    };
+    if offline_sign_in::is_open(api) {
+        offline_sign_in::store(api, session).await?;
+    } else {
+        let command = Command::People(Only(UserCommand::SignIn(session)));
+        let stored = api.catalog.propose(Caller::Node, command).await;
+        stored.map_err(|error| Error::from(error).during(Blocked::SignIn))?;
+    }
     Ok(valid_until)
+}
+
+/// Revokes the session for the secret whose hash is `credential`.
+async fn revoke(api: &Api, credential: BlobHash) -> Result<(), Error> {
+    if !offline_sign_in::end(api, credential).await? {
+        let command = Command::People(Only(UserCommand::SignOut { credential }));
+        api.catalog.propose(Caller::Node, command).await?;
+    }
+    Ok(())
 }
 
 pub(crate) fn new_secret() -> Result<Secret, Error> {
@@ -226,22 +240,26 @@ pub(crate) fn browser(headers: &HeaderMap) -> String {
 }
 
 /// Sign out
-#[utoipa::path(delete, path = "/api/v1/session", tag = "access", responses((status = 204)))]
+///
+/// The response deletes the session cookie even if the session can't be revoked.
+#[utoipa::path(delete, path = "/api/v1/session", tag = "access",
+    responses((status = 204), (status = 503, body = Problem)))]
 pub(crate) async fn sign_out(
     State(api): State<Api>,
     Extension(identity): Extension<Identity>,
     headers: HeaderMap,
-) -> Result<Response, Error> {
-    if let Some(credential) = identity.secret {
-        let sign_out = UserCommand::SignOut { credential };
-        api.catalog
-            .propose(Caller::Node, Command::People(Only(sign_out)))
-            .await?;
-    }
-    let mut response = StatusCode::NO_CONTENT.into_response();
+) -> Response {
+    let revoked = match identity.secret {
+        Some(credential) => revoke(&api, credential).await,
+        None => Ok(()),
+    };
+    let mut response = match revoked {
+        Ok(()) => StatusCode::NO_CONTENT.into_response(),
+        Err(error) => error.during(Blocked::SignOut).into_response(),
+    };
     cookie(is_tls(&headers), "").set(&mut response);
     sso::stop_automatic_sign_in(&mut response);
-    Ok(response)
+    response
 }
 
 /// Get the current account
@@ -420,10 +438,7 @@ pub(crate) async fn end_session(
     });
     let credential = found
         .ok_or_else(|| Error::bad_id("Session not found. It may already have been signed out."))?;
-    let sign_out = UserCommand::SignOut { credential };
-    api.catalog
-        .propose(Caller::Node, Command::People(Only(sign_out)))
-        .await?;
+    revoke(&api, credential).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -480,7 +495,7 @@ pub(crate) async fn choose_password(
     match choose(&api, &headers, &user, chosen).await {
         Ok(response) => response,
         Err(error) => {
-            let text = escaped(error.detail());
+            let text = escaped(&outage::text_for_page(&api, &error));
             let message = format!("  <p class=\"wrong\" role=\"alert\">{text}</p>\n");
             let page = invitation(&api, &user, &code, &message);
             (error.status(), page).into_response()

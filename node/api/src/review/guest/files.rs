@@ -12,7 +12,7 @@ use protocol::review_link::Download;
 
 use super::link::Guest;
 use crate::editing::{colour_transform, proxy, subclip};
-use crate::error::Error;
+use crate::error::{Blocked, Error};
 use crate::library::{original, thumbnail};
 use crate::server::extract::Id;
 use crate::state::Api;
@@ -61,7 +61,8 @@ pub(super) async fn original(
     guest.check_download(&api, Download::Original, video)?;
     if original::needs_entry(&api, guest.who(), video, &headers) {
         let note = Command::AuditCommand(Only(AuditCommand::Original { video }));
-        guest.propose(&api, note).await?;
+        let noted = guest.propose(&api, note).await;
+        noted.map_err(|error| error.during(Blocked::Download))?;
     }
     original::send(&api, video, &headers).await
 }

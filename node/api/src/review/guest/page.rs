@@ -23,7 +23,10 @@ pub(super) async fn page(
     let (status, head, data) = match &guest {
         Ok(guest) => {
             let review = view::review(&api, guest);
-            let data = json!({ "link": guest.path, "review": review, "passphrase": false });
+            let data = json!({
+                "link": guest.path, "review": review, "passphrase": false,
+                "connected": !api.catalog.is_disconnected(),
+            });
             (StatusCode::OK, head(&review), data)
         }
         Err(error) if error.status() == StatusCode::UNAUTHORIZED => {

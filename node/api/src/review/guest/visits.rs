@@ -99,10 +99,11 @@ pub(crate) async fn run(api: Api, shutdown: CancellationToken) {
             () = tokio::time::sleep(EVERY) => false,
             () = shutdown.cancelled() => true,
         };
-        api.transient
-            .visits
-            .flush(|visits| store(&api, visits))
-            .await;
+        // A batch that can't be stored is lost, so keep them all until the majority is back.
+        if !api.catalog.is_disconnected() {
+            let visits = &api.transient.visits;
+            visits.flush(|visits| store(&api, visits)).await;
+        }
         if is_last {
             return;
         }

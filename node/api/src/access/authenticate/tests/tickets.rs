@@ -39,7 +39,10 @@ async fn a_ticket_resumes_an_upload_without_a_sign_in() {
     assert_eq!(ask(&format!("HEAD {path}"), &ticket, "").await, (200, true));
     let sent = ask(&format!("PATCH {path}"), &ticket, "01234").await;
     assert_eq!(sent, (204, true), "each response has a new ticket");
+    let ahead = ask(&format!("PUT {path}/chunks/0"), &ticket, "").await;
+    assert_ne!(ahead.0, 401);
     for closed in [
+        format!("PUT {other}/chunks/0"),
         format!("HEAD {other}"),
         format!("GET {path}"),
         "GET /api/v1/uploads".to_owned(),
