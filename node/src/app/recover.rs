@@ -2,11 +2,12 @@
 //!
 //! The node's own replica of the catalogue is restored like a backup.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
 use anyhow::Context;
+use catalog::cluster::node::Role;
 use coordinator::raft::{self, Backup};
 use futures::future::join_all;
 use node_base::authority::Identity;
@@ -18,6 +19,7 @@ use protocol::id::{BlobHash, NodeId};
 use protocol::time::Timestamp;
 use transport::{DialError, Pool, bind_client};
 
+use super::contacts;
 use super::data_folder::DataFolder;
 use super::restore::{self, ItemCounts, Restored, restore};
 
@@ -35,6 +37,10 @@ pub(crate) struct Remaining {
     pub without_original: Named,
     /// Unfinished uploads.
     pub uploads: Named,
+    /// Uploads that this node accepted while it was disconnected.
+    pub waiting_to_sync: Named,
+    /// The other sites that have voters or learners.
+    pub other_sites: BTreeSet<String>,
 }
 
 /// The number of items, and the names of the first ones.
@@ -63,7 +69,10 @@ impl Remaining {
     /// # Errors
     /// Another node of the cluster responds, this node is the only voter, or its folder cannot be
     /// read.
-    pub(crate) async fn inspect(node: &config::Node) -> Result<Self, restore::Error> {
+    pub(crate) async fn inspect(
+        config: &Config,
+        node: &config::Node,
+    ) -> Result<Self, restore::Error> {
         let folder = DataFolder::open(&node.data_dir)?;
         let data_dir = folder.path().to_owned();
         restore::finish(&data_dir)?;
@@ -88,7 +97,10 @@ impl Remaining {
                     .to_owned(),
             ));
         }
-        if let Some(other) = answering(&stopped.members, &identity).await? {
+        // The others may have moved since this node last heard from them.
+        let configured = contacts::configured(config, &stopped.backup.catalog);
+        let addresses: BTreeSet<_> = stopped.members.iter().chain(&configured).collect();
+        if let Some(other) = answering(&addresses, &identity).await? {
             return Err(refused(format!(
                 "belongs to a cluster in which {other} is still running: start this node to rejoin the cluster, or stop the other nodes first if too few are left for a majority"
             )));
@@ -102,7 +114,13 @@ impl Remaining {
         let away = away.filter(|video| video.blob.as_ref().is_some_and(is_away));
         let uploads = catalog.uploads();
         let uploads = uploads.filter_map(|upload| catalog.video(upload.video));
+        let waiting = coordinator::offline::stored_filenames(&data_dir);
+        let waiting = waiting.context("cannot read the uploads that are waiting to sync")?;
+        let elsewhere = (catalog.permanent_members())
+            .filter(|other| other.role != Role::Worker && other.site != node.site);
         Ok(Self {
+            waiting_to_sync: Named::of(waiting.into_iter()),
+            other_sites: elsewhere.map(|other| other.site.clone()).collect(),
             holds: ItemCounts::of(catalog),
             as_of: catalog.at(),
             without_original: Named::of(away.map(|video| video.filename.clone())),
@@ -126,12 +144,12 @@ impl Remaining {
 
 /// Address of another node of the cluster that is running.
 async fn answering(
-    members: &BTreeMap<NodeId, String>,
+    members: &BTreeSet<(&NodeId, &String)>,
     identity: &Identity,
 ) -> anyhow::Result<Option<String>> {
     let others =
         (members.iter()).filter(|(id, address)| **id != identity.node() && !address.is_empty());
-    let asked = others.map(|(&id, address)| answers(id, address, identity));
+    let asked = others.map(|(id, address)| answers(**id, address, identity));
     let answers = join_all(asked).await;
     let answers: Vec<Option<String>> = answers.into_iter().collect::<anyhow::Result<_>>()?;
     Ok(answers.into_iter().flatten().next())

@@ -8,6 +8,7 @@ use std::process::Command;
 use node_base::config::{self, Config};
 use node_base::runtime::now;
 use node_cli::client::Client;
+use node_cli::cluster::findings::{self, Severity};
 use node_cli::cluster::nodes::describe_level;
 use node_cli::{Error, Kind, Shared};
 use node_core::origin::check::{Outcome, Step};
@@ -215,9 +216,28 @@ async fn cluster(client: &Client, running: Option<Readiness>) -> Vec<Step> {
                     steps.push(step("level", Outcome::Ok, sentence, None));
                 }
             }
-            for node in page.items {
-                let (outcome, seen, mend) = check_node(&node);
-                steps.push(step("cluster", outcome, seen, mend));
+            for node in &page.items {
+                let is_cut_off = findings::is_site_unreachable(&page.items, &node.site);
+                let (outcome, seen, mend) = check_node(node);
+                // The finding about its site says what to do.
+                steps.push(step("cluster", outcome, seen, mend.filter(|_| !is_cut_off)));
+            }
+            if let Some(seen) = findings::last_backup(&page.items, now()) {
+                steps.push(step("backup", Outcome::Ok, seen, None));
+            }
+            match findings::all(client, &page.items).await {
+                Ok(found) => steps.extend(found.into_iter().map(|finding| {
+                    let outcome = match finding.severity {
+                        Severity::Advice => Outcome::Ok,
+                        Severity::Warning => Outcome::Warning,
+                        Severity::Failure => Outcome::Failed,
+                    };
+                    step(finding.check, outcome, finding.text, Some(finding.hint))
+                })),
+                Err(error) => {
+                    let (outcome, mend) = unanswered(error.kind());
+                    steps.push(step("originals", outcome, error.to_string(), mend));
+                }
             }
         }
     }

@@ -19,8 +19,9 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let (config, node) = args.machine.load()?;
-    let left = Remaining::inspect(&node).await.map_err(refused)?;
+    let left = Remaining::inspect(&config, &node).await.map_err(refused)?;
     print(shared, &left);
+    warn_about_other_sites(&left);
     if !args.others_are_gone {
         return Err(Error::new(
             Kind::Refused,
@@ -54,6 +55,9 @@ fn print(shared: &Shared, left: &Remaining) {
                 "without_original": left.without_original.names,
                 "without_original_count": left.without_original.count,
                 "uploads": left.uploads.names, "uploads_count": left.uploads.count,
+                "waiting_to_sync": left.waiting_to_sync.names,
+                "waiting_to_sync_count": left.waiting_to_sync.count,
+                "other_sites": left.other_sites,
             })
         );
         return;
@@ -77,6 +81,25 @@ fn print(shared: &Shared, left: &Remaining) {
             listed(&left.uploads)
         );
     }
+    if left.waiting_to_sync.count > 0 {
+        println!(
+            "{} waiting to sync: {}. Recovery keeps them, and adds them to the catalogue when this node starts.",
+            count(left.waiting_to_sync.count, "upload is", "uploads are"),
+            listed(&left.waiting_to_sync)
+        );
+    }
+}
+
+#[expect(clippy::print_stderr, reason = "a warning beside the output")]
+fn warn_about_other_sites(left: &Remaining) {
+    if left.other_sites.is_empty() {
+        return;
+    }
+    let sites: Vec<&str> = left.other_sites.iter().map(String::as_str).collect();
+    eprintln!(
+        "warning: no node in {} responds, but the link may be down and the nodes there may still be working. Recovering would then create a second cluster that can never be merged with them. Check with someone on site that those machines are permanently lost.",
+        sites.join(" or ")
+    );
 }
 
 fn listed(named: &Named) -> String {

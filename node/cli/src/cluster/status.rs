@@ -7,6 +7,7 @@ use protocol::http::cluster::pool::Pool;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 
+use super::findings::{self, Finding, Severity};
 use super::pools;
 use crate::access::users::print;
 use crate::access::whoami::account;
@@ -35,6 +36,8 @@ struct Status {
     nodes: Vec<Node>,
     pools: Vec<Pool>,
     alerts: Vec<String>,
+    /// Weaknesses of the set-up that cause no problem now.
+    advice: Vec<String>,
     jobs: JobCounts,
     videos: VideoCounts,
 }
@@ -70,7 +73,12 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
     let responding = nodes.iter().find(|node| node.watches.is_some());
     let responding = responding.or_else(|| nodes.iter().find(|node| node.leader));
     let mut all_alerts = alerts(&client).await;
+    let pools = pools::all(&client).await?;
+    let (advice, problems): (Vec<_>, Vec<_>) = (findings::all(&client, &nodes).await?.into_iter())
+        .partition(|finding| finding.severity == Severity::Advice);
+    all_alerts.extend(problems.iter().map(Finding::sentences));
     all_alerts.extend(offline_alerts(&nodes));
+    all_alerts.extend(paused_alert(&nodes, &pools));
     all_alerts.extend(gpu_alerts(&nodes));
     all_alerts.extend(publish_alerts(&nodes));
     let status = Status {
@@ -78,8 +86,9 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
         version: responding.map(|node| node.version.clone()),
         me,
         nodes,
-        pools: pools::all(&client).await?,
+        pools,
         alerts: all_alerts,
+        advice: advice.iter().map(Finding::sentences).collect(),
         jobs: JobCounts {
             waiting: count(&client, "/jobs", Some(("state", "waiting"))).await?,
             running: count(&client, "/jobs", Some(("state", "running"))).await?,
@@ -115,6 +124,20 @@ fn offline_alerts(nodes: &[Node]) -> Vec<String> {
         alerts.push("If another voter fails, the cluster will become read-only.".to_owned());
     }
     alerts
+}
+
+/// An alert if there are online nodes or pool workers that could render, and all are paused.
+fn paused_alert(nodes: &[Node], pools: &[Pool]) -> Option<String> {
+    let renderers = nodes.iter().filter(|node| {
+        node.state == "up" && !node.draining && !node.encoders.is_empty() && node.total_slots() > 0
+    });
+    let mut paused: Vec<bool> = renderers.map(|node| node.resting.is_some()).collect();
+    let pools = pools.iter().filter(|pool| pool.workers > 0);
+    paused.extend(pools.map(|pool| pool.workers_paused >= pool.workers));
+    (!paused.is_empty() && !paused.contains(&false)).then(|| {
+        "All rendering nodes are paused, so no jobs can run. Run `reelmesh nodes ls` to see why."
+            .to_owned()
+    })
 }
 
 /// The disabled GPUs of other nodes. `/readyz` reports those of the responding node.
@@ -200,12 +223,16 @@ fn describe(shared: &Shared, status: &Status) -> Vec<String> {
         lines.push(format!("{label:<9}{}: {}", pool.name, pools::summary(pool)));
     }
     lines.extend(describe_gpus(&status.nodes).map(|gpus| format!("GPUs     {gpus}")));
+    let backup = findings::last_backup(&status.nodes, node_base::runtime::now());
+    lines.extend(backup.map(|backup| format!("Backup   {backup}")));
     if status.alerts.is_empty() {
         lines.push("Alerts   none".to_owned());
     }
-    for (index, alert) in status.alerts.iter().enumerate() {
-        let label = if index == 0 { "Alerts" } else { "" };
-        lines.push(format!("{label:<9}{alert}"));
+    for (label, texts) in [("Alerts", &status.alerts), ("Advice", &status.advice)] {
+        for (index, text) in texts.iter().enumerate() {
+            let label = if index == 0 { label } else { "" };
+            lines.push(format!("{label:<9}{text}"));
+        }
     }
     lines
 }
@@ -270,6 +297,20 @@ mod tests {
         assert!(offline_alerts(&nodes).is_empty());
         let alert = "Node a can't publish: the origin is full.";
         assert_eq!(publish_alerts(&nodes), [alert]);
+    }
+
+    #[test]
+    fn it_is_an_alert_if_every_online_renderer_is_paused() {
+        let mut nodes = ["up", "up", "away", "up"].map(|state| voter("a", state, &[]));
+        assert_eq!(paused_alert(&nodes, &[]), None);
+        for node in &mut nodes[..3] {
+            node.slots = 1;
+            node.encoders = vec!["x264enc".to_owned()];
+        }
+        nodes[0].resting = Some("in_use".to_owned());
+        assert_eq!(paused_alert(&nodes, &[]), None);
+        nodes[1].resting = Some("off_hours".to_owned());
+        assert!(paused_alert(&nodes, &[]).is_some());
     }
 
     #[test]

@@ -1,0 +1,289 @@
+//! Checks of sites and originals that `reelmesh status` and `reelmesh doctor` share.
+
+use std::collections::BTreeMap;
+
+use protocol::http::Page;
+use protocol::http::cluster::node::Node;
+use protocol::http::cluster::site::Connection;
+use protocol::http::library::original::SafetySummary;
+use protocol::http::library::trash::TrashedVideo;
+use protocol::time::Timestamp;
+use serde::de::DeserializeOwned;
+
+use crate::client::Client;
+use crate::{Error, Kind, table};
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Severity {
+    /// Nothing is wrong now.
+    Advice,
+    Warning,
+    Failure,
+}
+
+/// A result of a check.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Finding {
+    /// Name of the check.
+    pub check: &'static str,
+    pub severity: Severity,
+    /// What was found, as a clause.
+    pub text: String,
+    /// What to do, as a clause.
+    pub hint: String,
+}
+
+impl Finding {
+    fn new(check: &'static str, severity: Severity, text: String, hint: &str) -> Self {
+        let hint = hint.to_owned();
+        Self {
+            check,
+            severity,
+            text,
+            hint,
+        }
+    }
+
+    /// The text and the hint as two sentences.
+    pub(super) fn sentences(&self) -> String {
+        let sentence = |clause: &String| -> String {
+            let mut chars = clause.chars();
+            let first = chars.next().into_iter().flat_map(char::to_uppercase);
+            first.chain(chars).chain(['.']).collect()
+        };
+        [&self.text, &self.hint].map(sentence).join(" ")
+    }
+}
+
+/// Runs all checks. `nodes` is the list from the same `client`.
+pub async fn all(client: &Client, nodes: &[Node]) -> Result<Vec<Finding>, Error> {
+    let mut findings = unreachable_sites(nodes);
+    let summary: Option<SafetySummary> = optional(client, "/originals").await?;
+    findings.extend(originals(summary.unwrap_or_default()));
+    let connection: Option<Connection> = optional(client, "/connection").await?;
+    let waiting = connection.map_or(0, |connection| connection.waiting_to_sync);
+    let trash: Option<Page<TrashedVideo>> = optional(client, "/trash").await?;
+    let trash = trash.into_iter().flat_map(|page| page.items);
+    let held = trash.filter(|video| video.held_because.is_some()).count();
+    findings.extend(uploads(waiting, held as u64));
+    findings.extend(voter_layout(nodes));
+    Ok(findings)
+}
+
+/// Fetches from a route that older nodes don't have.
+async fn optional<T: DeserializeOwned>(client: &Client, path: &str) -> Result<Option<T>, Error> {
+    match client.fetch(path, &[]).await {
+        Err(error) if error.kind() == Kind::NotFound => Ok(None),
+        found => found.map(Some),
+    }
+}
+
+/// Describes the last scheduled backup of the node that responded, as a clause. `/readyz` reports
+/// failed backups.
+pub fn last_backup(nodes: &[Node], now: Timestamp) -> Option<String> {
+    let (node, at) = (nodes.iter()).find_map(|node| Some((node, node.last_backup_at?)))?;
+    let age = match now.since(at).as_millis() / 60_000 {
+        minutes @ ..120 => table::count(minutes, "minute"),
+        minutes @ 120..2880 => table::count(minutes / 60, "hour"),
+        minutes => table::count(minutes / 1440, "day"),
+    };
+    Some(format!("{} backed up the catalogue {age} ago", node.name))
+}
+
+/// Whether no voter or learner at `site` responds, so that its link may be down.
+pub fn is_site_unreachable(nodes: &[Node], site: &str) -> bool {
+    let members = || (nodes.iter()).filter(|node| node.site == site && node.role != "worker");
+    // Only the node that responds reports its watch folders.
+    let is_local = (nodes.iter()).any(|node| node.site == site && node.watches.is_some());
+    !is_local && members().next().is_some() && members().all(|node| node.state != "up")
+}
+
+/// The voters and learners of each site.
+fn by_site(nodes: &[Node]) -> BTreeMap<&str, Vec<&Node>> {
+    let mut sites = BTreeMap::<&str, Vec<&Node>>::new();
+    for node in nodes.iter().filter(|node| node.role != "worker") {
+        sites.entry(&node.site).or_default().push(node);
+    }
+    sites
+}
+
+fn unreachable_sites(nodes: &[Node]) -> Vec<Finding> {
+    let sites = by_site(nodes).into_iter();
+    let sites = sites.filter(|(site, _)| is_site_unreachable(nodes, site));
+    let finding = |(site, members): (&str, Vec<&Node>)| {
+        let seen_at = members.iter().filter_map(|node| node.seen_at).max();
+        // A node that has just started has no reports yet.
+        let (severity, since) = match seen_at {
+            Some(at) => (Severity::Failure, format!(" since {}", table::time(at))),
+            None => (Severity::Warning, String::new()),
+        };
+        let text = format!(
+            "no connection to site {site}{since}; the link may be down, and that site may still be working"
+        );
+        let hint = "check the link; don't run `reelmesh cluster recover` or `reelmesh nodes rm` while that site's machines may still be running, because that would split the cluster or discard their uploads";
+        Finding::new("sites", severity, text, hint)
+    };
+    sites.map(finding).collect()
+}
+
+fn originals(summary: SafetySummary) -> Vec<Finding> {
+    let states = [
+        (
+            summary.lost,
+            Severity::Failure,
+            "lost",
+            "with no copy on any node",
+        ),
+        (
+            summary.unreachable,
+            Severity::Warning,
+            "unreachable",
+            "only on nodes that don't respond",
+        ),
+        (
+            summary.at_risk,
+            Severity::Warning,
+            "at-risk",
+            "at risk, without all required copies",
+        ),
+    ];
+    let states = states.into_iter().filter(|(count, ..)| *count > 0);
+    let findings = states.map(|(count, severity, state, meaning)| {
+        let text = format!("{} {meaning}", table::count(count, "original"));
+        let hint = format!("list them with `reelmesh ls --original {state}`");
+        Finding::new("originals", severity, text, &hint)
+    });
+    findings.collect()
+}
+
+fn uploads(waiting: u64, held: u64) -> Vec<Finding> {
+    let states = [
+        (
+            waiting,
+            "waiting to sync",
+            "keep the data folders at this site; they sync automatically when the connection is back",
+        ),
+        (
+            held,
+            "held in the trash for a project manager to restore or delete",
+            "list them with `reelmesh trash ls`",
+        ),
+    ];
+    let states = states.into_iter().filter(|(count, ..)| *count > 0);
+    let findings = states.map(|(count, meaning, hint)| {
+        let text = format!("{} {meaning}", table::count(count, "upload"));
+        Finding::new("uploads", Severity::Warning, text, hint)
+    });
+    findings.collect()
+}
+
+/// Advice for each site without whose voters the other sites have no majority.
+fn voter_layout(nodes: &[Node]) -> Vec<Finding> {
+    let sites = by_site(nodes);
+    if sites.len() < 2 {
+        return Vec::new();
+    }
+    let voters = |members: &[&Node]| members.iter().filter(|node| node.role == "voter").count();
+    let all: usize = sites.values().map(|members| voters(members)).sum();
+    let findings = sites.iter().filter_map(|(site, members)| {
+        let own = voters(members);
+        (own > 0 && all - own <= all / 2).then(|| {
+            let text = format!(
+                "if site {site} fails, the other sites can't save changes, because it has {own} of {}",
+                table::count(all as u64, "voter")
+            );
+            let hint = "to survive the failure of any site, spread the voters over three or more sites, with fewer than half at each";
+            Finding::new("sites", Severity::Advice, text, hint)
+        })
+    });
+    findings.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::id::NodeId;
+    use serde_json::json;
+
+    use super::*;
+
+    /// Builds nodes from `SITE ROLE STATE`. The first one is the node that responds.
+    fn nodes(lines: &[&str]) -> Vec<Node> {
+        let node = |(index, line): (usize, &&str)| {
+            let words: Vec<&str> = line.split(' ').collect();
+            let node = json!({
+                "id": NodeId(1), "name": "", "site": words[0], "role": words[1], "member": "",
+                "leader": false, "address": "", "draining": false, "version": "", "state": words[2],
+                "lag": 0, "slots": 0, "slots_busy": 0, "cpu_cores": 1, "encoders": [], "sandbox": "",
+                "barred": [], "links": [], "seen_at": "2030-03-04T14:02:00Z",
+                "watches": (index == 0).then(|| json!([])),
+            });
+            serde_json::from_value(node).unwrap()
+        };
+        lines.iter().enumerate().map(node).collect()
+    }
+
+    #[test]
+    fn a_site_is_unreachable_if_none_of_its_voters_and_learners_responds() {
+        let cut = nodes(&["lyon voter up", "berlin voter away", "berlin learner away"]);
+        let found = unreachable_sites(&cut);
+        assert_eq!((found.len(), found[0].severity), (1, Severity::Failure));
+        let text = found[0].sentences();
+        assert!(
+            text.starts_with("No connection to site berlin since 2030-03-04T14:02:00.000Z; the link may be down, and that site may still be working. Check the link; don't run `reelmesh cluster recover` or `reelmesh nodes rm`"),
+            "{text}"
+        );
+        for fine in [
+            &["lyon voter up", "berlin voter away", "berlin learner up"],
+            &["lyon voter up", "lyon voter away", "home worker away"],
+            &["lyon worker up", "lyon voter away", "berlin voter up"],
+        ] {
+            assert_eq!(unreachable_sites(&nodes(fine)), [], "{fine:?}");
+        }
+    }
+
+    #[test]
+    fn the_last_backup_is_shown_with_its_age() {
+        let mut nodes = nodes(&["lyon voter up"]);
+        let now = Timestamp::from_millis(26 * 3_600_000);
+        assert_eq!(last_backup(&nodes, now), None);
+        "lyon-1".clone_into(&mut nodes[0].name);
+        nodes[0].last_backup_at = Some(Timestamp::default());
+        let text = last_backup(&nodes, now).unwrap();
+        assert_eq!(text, "lyon-1 backed up the catalogue 26 hours ago");
+    }
+
+    #[test]
+    fn advice_names_each_site_that_the_majority_depends_on() {
+        let critical = |lines: &[&str]| -> Vec<String> {
+            let findings = voter_layout(&nodes(lines)).into_iter();
+            findings.map(|it| it.text[8..9].to_owned()).collect()
+        };
+        let (a, b, c) = ("a voter up", "b voter up", "c voter up");
+        assert!(critical(&[a, a, a, "b worker up"]).is_empty());
+        assert_eq!(critical(&[a, a, b]), ["a"]);
+        assert_eq!(critical(&[a, "b learner up"]), ["a"]);
+        assert_eq!(critical(&[a, a, b, b]), ["a", "b"]);
+        assert!(critical(&[a, b, c]).is_empty());
+        assert!(critical(&[a, a, b, b, c]).is_empty());
+    }
+
+    #[test]
+    fn unsafe_originals_and_pending_uploads_come_with_the_command_that_lists_them() {
+        assert!(originals(SafetySummary::default()).is_empty() && uploads(0, 0).is_empty());
+        let summary = SafetySummary {
+            at_risk: 2,
+            unreachable: 0,
+            lost: 1,
+        };
+        let found = [originals(summary), uploads(0, 3)].concat();
+        assert_eq!(
+            found.iter().map(Finding::sentences).collect::<Vec<_>>(),
+            [
+                "1 original with no copy on any node. List them with `reelmesh ls --original lost`.",
+                "2 originals at risk, without all required copies. List them with `reelmesh ls --original at-risk`.",
+                "3 uploads held in the trash for a project manager to restore or delete. List them with `reelmesh trash ls`.",
+            ]
+        );
+        assert_eq!(found[0].severity, Severity::Failure);
+    }
+}
