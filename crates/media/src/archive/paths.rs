@@ -46,7 +46,7 @@ pub fn portable_name(name: &str) -> String {
 
 /// Sanitises `path`: replaces characters and names that Windows, macOS or Linux reject, and drops
 /// `..` components.
-fn portable(path: &str) -> String {
+pub fn portable(path: &str) -> String {
     let parts = path.split('/').map(portable_part);
     let parts: Vec<String> = parts.filter(|part| !part.is_empty()).collect();
     if parts.is_empty() {
@@ -83,21 +83,19 @@ fn portable_part(part: &str) -> String {
 /// Adds a number to `path` if it is taken. The comparison is case-insensitive, as on Windows and
 /// macOS.
 fn unique(taken: &mut BTreeSet<String>, path: &str) -> String {
-    if taken.insert(folded(path)) {
+    let paths = (1_u64..).map(|number| numbered(path, number));
+    let mut free = paths.filter(|path| taken.insert(folded(path)));
+    free.next().expect("there are enough numbers")
+}
+
+/// Returns `path` for number 1, and otherwise adds the number to its file name: `a/b-2.mov`.
+pub fn numbered(path: &str, number: u64) -> String {
+    if number == 1 {
         return path.to_owned();
     }
-    let (folder, name) = path.rsplit_once('/').unwrap_or(("", path));
+    let (folder, name) = path.split_at(path.rfind('/').map_or(0, |slash| slash + 1));
     let (stem, extension) = split(name);
-    let numbered = (2_u64..).map(|number| {
-        let name = fitted(stem, &format!("-{number}{extension}"));
-        if folder.is_empty() {
-            name
-        } else {
-            format!("{folder}/{name}")
-        }
-    });
-    let mut free = numbered.filter(|path| taken.insert(folded(path)));
-    free.next().expect("there are enough numbers")
+    format!("{folder}{}", fitted(stem, &format!("-{number}{extension}")))
 }
 
 /// Splits a name into its stem and its extension, including the dot. A long suffix or a leading dot

@@ -11,6 +11,7 @@ pub mod file_hash;
 pub mod gc;
 mod hash_lists;
 pub mod in_place;
+pub mod labels;
 mod link_speed;
 mod partial;
 pub mod reading;

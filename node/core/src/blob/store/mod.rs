@@ -3,11 +3,12 @@
 //! A file is synced first and then renamed into the store, so every file in it is complete.
 //! Temporary files that a crash leaves behind are outside the folder.
 //!
-//! The chunk hashes of the originals and the list of damaged ones are stored beside the folder.
+//! Each original has a label file next to it. The chunk hashes of the originals and the list of
+//! damaged ones are stored beside the folder.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File, Permissions};
-use std::io;
+use std::io::{self, Write as _};
 use std::num::NonZeroU64;
 use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
@@ -16,7 +17,7 @@ use std::time::{Duration, SystemTime};
 
 use catalog::library::video::Video;
 use protocol::chunk_hashes::{self, ChunkHashes};
-use protocol::id::BlobHash;
+use protocol::id::{BlobHash, ClusterId};
 use protocol::upload::{ChunkHash, Layout};
 use rustix::fs::{Advice, CWD, RenameFlags};
 use rustix::io::Errno;
@@ -28,6 +29,8 @@ use super::damage::Damage;
 use super::file_hash::{FileHasher, hash_file};
 use super::hash_lists::ChunkHashStore;
 use super::in_place::InPlace;
+use super::labels::Label;
+use super::labels::named_folder::{self, Method};
 use crate::mount::Mount;
 
 /// Bytes read at once when a file is verified: enough for BLAKE3 to use wide instructions.
@@ -80,6 +83,15 @@ pub struct Store {
     damage: Damage,
     /// Locates in-place media on external storage. Unset until the catalogue is open.
     in_place: Arc<OnceLock<(InPlace, Vec<Mount>)>>,
+    /// Unset on workers without a replica, which write no labels.
+    labelling: Arc<OnceLock<Labelling>>,
+}
+
+#[derive(Debug)]
+struct Labelling {
+    cluster: ClusterId,
+    /// Blobs that were added since the label service last checked.
+    adopted: Mutex<Vec<BlobHash>>,
 }
 
 impl Store {
@@ -104,6 +116,7 @@ impl Store {
             lists: ChunkHashStore::new(beside),
             damage,
             in_place: Arc::default(),
+            labelling: Arc::default(),
         })
     }
 
@@ -174,7 +187,61 @@ impl Store {
             sync_dir(parent)?;
         }
         self.damage.note(hash, false);
+        if let Some(labelling) = self.labelling.get() {
+            let mut adopted = labelling.adopted.lock().expect("no holder panics");
+            adopted.push(*hash);
+        }
         Ok(to)
+    }
+
+    /// Starts recording new blobs for [`Self::take_adopted`].
+    pub(super) fn start_labelling(&self, cluster: ClusterId) {
+        self.labelling.get_or_init(|| Labelling {
+            cluster,
+            adopted: Mutex::default(),
+        });
+    }
+
+    /// Returns the blobs that were added since the last call.
+    pub(super) fn take_adopted(&self) -> Vec<BlobHash> {
+        self.labelling.get().map_or_else(Vec::new, |labelling| {
+            std::mem::take(&mut *labelling.adopted.lock().expect("no holder panics"))
+        })
+    }
+
+    /// Reads the blob's label, which is empty if there is none.
+    pub(super) fn label(&self, hash: &BlobHash) -> Result<Label, Error> {
+        let blob = self.path(hash);
+        Label::read(&blob).map_err(Error::io("cannot read the label of", &blob))
+    }
+
+    /// Whether the blob's label has a name from another cluster, such as the one before a restore.
+    pub(super) fn is_from_other_cluster(&self, hash: &BlobHash) -> bool {
+        let both = self.labelling.get().zip(self.label(hash).ok());
+        both.is_some_and(|(own, label)| label.files.iter().any(|file| file.cluster != own.cluster))
+    }
+
+    /// Replaces the blob's label atomically and durably, unless the blob has been removed.
+    pub(super) fn write_label(&self, hash: &BlobHash, label: &Label) -> Result<(), Error> {
+        let blob = self.path(hash);
+        let folder = blob.parent().expect("a blob is in a subfolder");
+        // Labels are written one at a time, so one name is enough and crashes can't pile up files.
+        let temporary = folder.join("label.tmp");
+        let write = || {
+            let mut text = serde_json::to_vec_pretty(label)?;
+            text.push(b'\n');
+            let mut file = File::create(&temporary)?;
+            file.write_all(&text)?;
+            file.sync_all()?;
+            let _closed = self.entrance();
+            if blob.is_file() {
+                fs::rename(&temporary, Label::path(&blob))
+            } else {
+                fs::remove_file(&temporary)
+            }
+        };
+        write().map_err(Error::io("cannot write the label of", &blob))?;
+        sync_dir(folder)
     }
 
     /// Stores the chunk hashes that were computed when the whole blob was read.
@@ -256,8 +323,7 @@ impl Store {
 
     /// Path of the blob, whether it exists or not.
     pub fn path(&self, hash: &BlobHash) -> PathBuf {
-        let name = hash.to_string();
-        self.root.join(&name[..2]).join(name)
+        path(&self.root, hash)
     }
 
     /// Whether this node can read the blob, from the store or in place.
@@ -371,8 +437,8 @@ impl Store {
         }
     }
 
-    /// Removes the blob if it exists. Only for the garbage collector, once the catalogue no longer
-    /// refers to it.
+    /// Removes the blob and its label if they exist. Only for the garbage collector, once the
+    /// catalogue no longer refers to it.
     ///
     /// # Errors
     /// The disk fails.
@@ -380,6 +446,12 @@ impl Store {
         let path = self.path(hash);
         self.lists.remove(hash);
         self.damage.note(hash, false);
+        // The label goes first: after a crash, a label without a blob would never be found.
+        if let Err(error) = fs::remove_file(Label::path(&path))
+            && error.kind() != io::ErrorKind::NotFound
+        {
+            return Err(Error::io("cannot remove the label of", &path)(error));
+        }
         match fs::remove_file(&path) {
             Ok(()) => sync_dir(path.parent().expect("a blob is in a subfolder")),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
@@ -395,19 +467,16 @@ impl Store {
             .map_err(Error::io("cannot update the timestamp of", &path))
     }
 
-    /// Moves the blob into `folder` on the same file system, and returns its new path.
+    /// Moves the blob into `folder` under the names in its label, and returns the first new path.
     ///
     /// # Errors
     /// The blob does not exist, or the disk fails.
     pub(super) fn put_aside(&self, hash: &BlobHash, folder: &Path) -> Result<PathBuf, Error> {
-        let (from, to) = (self.path(hash), folder.join(hash.to_string()));
-        fs::create_dir_all(folder).map_err(Error::io("cannot create", folder))?;
-        fs::rename(&from, &to).map_err(Error::io("cannot move", &from))?;
-        self.lists.remove(hash);
-        self.damage.note(hash, false);
-        sync_dir(folder)?;
-        sync_dir(from.parent().expect("a blob is in a subfolder"))?;
-        Ok(to)
+        let from = self.path(hash);
+        let added = named_folder::add(&from, hash, folder, Method::Link);
+        let mut paths = added.map_err(Error::io("cannot move", &from))?;
+        self.remove(hash)?;
+        Ok(paths.swap_remove(0))
     }
 
     /// Lists every blob in order of hash. Files whose name is not a hash are ignored.
@@ -415,20 +484,7 @@ impl Store {
     /// # Errors
     /// The disk fails.
     pub fn list(&self) -> Result<Vec<BlobHash>, Error> {
-        let mut hashes = Vec::new();
-        for folder in entries(&self.root)? {
-            if !folder.is_dir() {
-                continue;
-            }
-            for path in entries(&folder)? {
-                let name = path.file_name().and_then(|name| name.to_str());
-                if let Some(hash) = name.and_then(|name| name.parse().ok()) {
-                    hashes.push(hash);
-                }
-            }
-        }
-        hashes.sort_unstable();
-        Ok(hashes)
+        list(&self.root)
     }
 
     /// Space on the disk.
@@ -446,6 +502,30 @@ impl Store {
     }
 }
 
+/// Path of a blob in the store at `root`.
+pub(super) fn path(root: &Path, hash: &BlobHash) -> PathBuf {
+    let name = hash.to_string();
+    root.join(&name[..2]).join(name)
+}
+
+/// Lists the blobs of the store at `root` in order of hash.
+pub(super) fn list(root: &Path) -> Result<Vec<BlobHash>, Error> {
+    let mut hashes = Vec::new();
+    for folder in entries(root)? {
+        if !folder.is_dir() {
+            continue;
+        }
+        for path in entries(&folder)? {
+            let name = path.file_name().and_then(|name| name.to_str());
+            if let Some(hash) = name.and_then(|name| name.parse().ok()) {
+                hashes.push(hash);
+            }
+        }
+    }
+    hashes.sort_unstable();
+    Ok(hashes)
+}
+
 fn hash_of(path: &Path) -> Result<BlobHash, Error> {
     let mut file = File::open(path).map_err(Error::io("cannot open", path))?;
     let hashed = hash_file(&mut file).map_err(Error::io("cannot read", path));
@@ -453,7 +533,7 @@ fn hash_of(path: &Path) -> Result<BlobHash, Error> {
 }
 
 /// Renames unless the target exists.
-fn rename_new(from: &Path, to: &Path) -> Result<(), Errno> {
+pub(super) fn rename_new(from: &Path, to: &Path) -> Result<(), Errno> {
     match rustix::fs::renameat_with(CWD, from, CWD, to, RenameFlags::NOREPLACE) {
         // Not supported by the file system: check first. This is safe, because only this process
         // adopts files, and two files with the same hash are equal.

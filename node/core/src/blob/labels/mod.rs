@@ -1,0 +1,124 @@
+//! Label files: `HASH.json` next to each original, with the names under which it is used.
+//!
+//! They identify the originals if the catalogue is lost. Earlier releases ignore them, because they
+//! list only files whose name is a hash.
+
+pub mod named_folder;
+pub mod service;
+#[cfg(test)]
+mod tests;
+
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use catalog::Catalog;
+use protocol::id::{BlobHash, CardId, ClusterId, ProjectId, VideoId};
+use serde::{Deserialize, Serialize};
+
+/// The contents of a label file.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Label {
+    pub files: Vec<Entry>,
+}
+
+/// One use of an original. A video that is on several cards has an entry for each.
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Entry {
+    pub name: String,
+    pub id: VideoId,
+    /// Name of the project.
+    pub project: String,
+    pub card: Option<CardPlace>,
+    /// The cluster that wrote the entry. A restore creates a new cluster.
+    pub cluster: ClusterId,
+}
+
+/// The location of a file on a camera card.
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct CardPlace {
+    pub id: CardId,
+    /// `None` if the card was deleted before the label was written.
+    pub name: Option<String>,
+    pub path: String,
+}
+
+impl Label {
+    /// The path of the label file for the original at `blob`.
+    pub(super) fn path(blob: &Path) -> PathBuf {
+        blob.with_extension("json")
+    }
+
+    /// Reads the label of the original at `blob`. It is empty if its file is missing or invalid.
+    pub(super) fn read(blob: &Path) -> io::Result<Self> {
+        match fs::read(Self::path(blob)) {
+            Ok(text) => Ok(serde_json::from_slice(&text).unwrap_or_default()),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Self::default()),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Replaces the entries of `cluster` with `current`. Entries of other clusters are kept unless
+    /// they are duplicates, because a restored catalogue can be older than they are.
+    fn updated(&self, cluster: ClusterId, current: &[Entry]) -> Self {
+        let mut files = current.to_vec();
+        // A card leaves the catalogue when its last file is moved to the trash.
+        for card in files.iter_mut().filter_map(|entry| entry.card.as_mut()) {
+            if card.name.is_none() {
+                let mut known = self.files.iter().filter_map(|entry| entry.card.as_ref());
+                let known = known.find(|known| known.id == card.id);
+                card.name = known.and_then(|known| known.name.clone());
+            }
+        }
+        let is_kept =
+            |old: &&Entry| old.cluster != cluster && !current.iter().any(|new| new.replaces(old));
+        files.extend(self.files.iter().filter(is_kept).cloned());
+        Self { files }
+    }
+}
+
+impl Entry {
+    /// Whether this is the same use as `old`, or the same file uploaded again.
+    fn replaces(&self, old: &Self) -> bool {
+        match (&self.card, &old.card) {
+            (_, None) => {
+                self.id == old.id || (self.name == old.name && self.project == old.project)
+            }
+            (Some(new), Some(old)) => {
+                new.path == old.path && (new.id == old.id || new.name == old.name)
+            }
+            (None, Some(_)) => false,
+        }
+    }
+}
+
+/// Lists the uses of an original in the catalogue, including those in the trash.
+fn entries(catalog: &Catalog, cluster: ClusterId, hash: &BlobHash) -> Vec<Entry> {
+    let mut entries = Vec::new();
+    for video in catalog.originals_of_blob(hash) {
+        let project = match catalog.project(*video.project) {
+            Some(project) => project.name.clone(),
+            // The default project has no record until the first user is created.
+            None if *video.project == ProjectId::LIBRARY => "Library".to_owned(),
+            None => (*video.project).to_string(),
+        };
+        let entry = |card| Entry {
+            name: video.filename.clone(),
+            id: video.id,
+            project: project.clone(),
+            card,
+            cluster,
+        };
+        if video.slots.is_empty() {
+            entries.push(entry(None));
+        }
+        entries.extend(video.slots.iter().map(|slot| {
+            entry(Some(CardPlace {
+                id: slot.card,
+                name: catalog.card(slot.card).map(|card| card.name.clone()),
+                path: slot.path.clone(),
+            }))
+        }));
+    }
+    entries
+}

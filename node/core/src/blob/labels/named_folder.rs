@@ -1,0 +1,212 @@
+//! Gives originals the names in their labels: `PROJECT/NAME` and `PROJECT/CARD/PATH`.
+//!
+//! Uploading the contents of a project's folder restores its videos and cards. An existing file is
+//! never replaced: a different file with the same name gets a number.
+
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Write as _};
+use std::os::unix::fs::MetadataExt as _;
+use std::path::{Path, PathBuf};
+
+use media::archive::paths::numbered;
+use protocol::id::BlobHash;
+use protocol::name::fitted;
+
+use super::{CardPlace, Entry, Label};
+use crate::blob::file_hash::hash_file;
+use crate::blob::store::{self, Error};
+
+/// Records which folder belongs to which card, because cameras give many cards the same name.
+const CARDS: &str = ".cards";
+
+/// How an original gets into the folder.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Method {
+    Copy,
+    /// Makes a hard link, or a copy if the file system can't.
+    Link,
+}
+
+/// Lists the originals in a `blobs` folder with their paths, without changing anything in it.
+///
+/// # Errors
+/// The folder cannot be read.
+pub fn originals_in(blobs: &Path) -> Result<impl Iterator<Item = (BlobHash, PathBuf)>, Error> {
+    let hashes = store::list(blobs)?.into_iter();
+    Ok(hashes.map(move |hash| (hash, store::path(blobs, &hash))))
+}
+
+/// Verifies the original at `blob`, and then adds it to `root` like [`add`].
+///
+/// # Errors
+/// The original is damaged, or a disk fails.
+pub fn extract(
+    blob: &Path,
+    hash: &BlobHash,
+    root: &Path,
+    method: Method,
+) -> io::Result<Vec<PathBuf>> {
+    if !has_hash(blob, hash)? {
+        let problem = "the original is damaged: it does not match its hash";
+        return Err(io::Error::new(ErrorKind::InvalidData, problem));
+    }
+    add(blob, hash, root, method)
+}
+
+/// Durably adds the original at `blob` to `root` under each of its names, or under its hash if it
+/// has no label. Returns at least one path.
+pub(in crate::blob) fn add(
+    blob: &Path,
+    hash: &BlobHash,
+    root: &Path,
+    method: Method,
+) -> io::Result<Vec<PathBuf>> {
+    create_folder(root)?;
+    let mut targets = Vec::new();
+    for entry in &Label::read(blob)?.files {
+        targets.push(target(root, entry)?);
+    }
+    if targets.is_empty() {
+        targets.push((root.to_owned(), hash.to_string()));
+    }
+    targets.sort();
+    targets.dedup();
+    let add = |(folder, name): &(PathBuf, String)| add_as(blob, hash, folder, name, method);
+    targets.iter().map(add).collect()
+}
+
+/// Creates the folder for `entry`, and returns it with the file name.
+fn target(root: &Path, entry: &Entry) -> io::Result<(PathBuf, String)> {
+    let project = subfolder(root, &component(&entry.project))?;
+    let Some(card) = &entry.card else {
+        return Ok((project, component(&entry.name)));
+    };
+    let mut folder = card_folder(root, &project, card)?;
+    let (parents, name) = card.path.rsplit_once('/').unwrap_or(("", &card.path));
+    for parent in parents.split('/').filter(|parent| !parent.is_empty()) {
+        folder = subfolder(&folder, &component(parent))?;
+    }
+    Ok((folder, component(name)))
+}
+
+fn card_folder(root: &Path, project: &Path, card: &CardPlace) -> io::Result<PathBuf> {
+    let records = subfolder(root, CARDS)?;
+    let project_name = project.file_name().unwrap_or_default();
+    let project_key = BlobHash::of(project_name.as_encoded_bytes()).short();
+    let record = records.join(format!("{}-{project_key}", card.id));
+    match fs::read_to_string(&record) {
+        Ok(name) if !name.is_empty() => return subfolder(project, &component(&name)),
+        Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
+        _ => {}
+    }
+    let name = (card.name.as_deref()).map_or_else(|| card.id.to_string(), component);
+    let name = first_free(&name, |name| match fs::create_dir(project.join(name)) {
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(false),
+        created => created.map(|()| true),
+    })?;
+    sync(project)?;
+    let mut file = File::create(&record)?;
+    file.write_all(name.as_bytes())?;
+    file.sync_all()?;
+    sync(&records)?;
+    Ok(project.join(name))
+}
+
+/// Opens or creates a subfolder. It gets a number if a file or a symbolic link has its name.
+fn subfolder(parent: &Path, name: &str) -> io::Result<PathBuf> {
+    let name = first_free(name, |name| match fs::create_dir(parent.join(name)) {
+        Ok(()) => sync(parent).map(|()| true),
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+            Ok(fs::symlink_metadata(parent.join(name))?.is_dir())
+        }
+        Err(error) => Err(error),
+    })?;
+    Ok(parent.join(name))
+}
+
+fn add_as(
+    blob: &Path,
+    hash: &BlobHash,
+    folder: &Path,
+    name: &str,
+    method: Method,
+) -> io::Result<PathBuf> {
+    let source = fs::metadata(blob)?;
+    let name = first_free(name, |name| {
+        let path = folder.join(name);
+        match fs::symlink_metadata(&path) {
+            Ok(found) if (found.dev(), found.ino()) == (source.dev(), source.ino()) => Ok(true),
+            Ok(found) => {
+                Ok(found.is_file() && found.len() == source.len() && has_hash(&path, hash)?)
+            }
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                if method == Method::Copy || fs::hard_link(blob, &path).is_err() {
+                    copy(blob, hash, folder, &path)?;
+                }
+                Ok(true)
+            }
+            Err(error) => Err(error),
+        }
+    })?;
+    sync(folder)?;
+    Ok(folder.join(name))
+}
+
+fn copy(blob: &Path, hash: &BlobHash, folder: &Path, path: &Path) -> io::Result<()> {
+    // A fixed name, so that the next attempt replaces the file that an interrupted one left.
+    let temporary = folder.join(format!(".reelmesh-{hash}.part"));
+    let write = || {
+        let mut file = File::create(&temporary)?;
+        io::copy(&mut File::open(blob)?, &mut file)?;
+        file.sync_all()?;
+        if !has_hash(&temporary, hash)? {
+            let problem = "the copy does not match the hash of the original";
+            return Err(io::Error::new(ErrorKind::InvalidData, problem));
+        }
+        Ok(store::rename_new(&temporary, path)?)
+    };
+    write().inspect_err(|_| drop(fs::remove_file(&temporary)))
+}
+
+/// Returns the first of `name`, `name-2` and so on that `accept` takes.
+fn first_free(name: &str, mut accept: impl FnMut(&str) -> io::Result<bool>) -> io::Result<String> {
+    let mut number = 1;
+    loop {
+        let name = numbered(name, number);
+        if accept(&name)? {
+            return Ok(name);
+        }
+        number += 1;
+    }
+}
+
+/// Turns a user's text into one path component, changing as little as possible. A leading dot is
+/// replaced because uploads skip hidden files.
+fn component(text: &str) -> String {
+    let text = text.replace(|c: char| c.is_control() || c == '/' || c == '\\', "_");
+    let text = match text.strip_prefix('.') {
+        Some(rest) => format!("_{rest}"),
+        None if text.is_empty() => "_".to_owned(),
+        None => text,
+    };
+    match text.rfind('.') {
+        Some(dot) if text.len() - dot <= 16 => fitted(&text[..dot], &text[dot..]),
+        _ => fitted(&text, ""),
+    }
+}
+
+fn has_hash(path: &Path, hash: &BlobHash) -> io::Result<bool> {
+    Ok(hash_file(&mut File::open(path)?)?.0 == *hash)
+}
+
+fn create_folder(folder: &Path) -> io::Result<()> {
+    if folder.is_dir() {
+        return Ok(());
+    }
+    fs::create_dir_all(folder)?;
+    sync(&folder.join(".."))
+}
+
+fn sync(folder: &Path) -> io::Result<()> {
+    File::open(folder)?.sync_all()
+}

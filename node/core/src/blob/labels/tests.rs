@@ -1,0 +1,245 @@
+//! Tests of label files, and of the folders that are built from them.
+
+use std::time::{Duration, SystemTime};
+
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::command::RenameVideo;
+use catalog::upload::card::{AddFile, CardCommand};
+use coordinator::raft::Handle;
+use protocol::id::NodeId;
+use protocol::upload::card::Place;
+use uuid::Uuid;
+
+use super::named_folder::{self, Method};
+use super::service::{Changes, Labeller};
+use super::*;
+use crate::blob::gc::{self, LocalStatus, UnknownOriginals};
+use crate::blob::{Store, fixture};
+
+const NODE: NodeId = NodeId(1);
+const OLD: ClusterId = ClusterId::from_uuid(Uuid::from_u128(1));
+const NEW: ClusterId = ClusterId::from_uuid(Uuid::from_u128(2));
+
+struct Node {
+    catalog: Handle,
+    store: Store,
+    labeller: Labeller,
+}
+
+impl Node {
+    async fn start(dir: &Path, cluster: ClusterId) -> Self {
+        let catalog = Handle::in_memory(NODE);
+        let store = Store::open(dir.join("blobs")).unwrap();
+        let labeller = Labeller::new(catalog.clone(), store.clone(), cluster, 0);
+        let node = Self {
+            catalog,
+            store,
+            labeller,
+        };
+        node.propose(fixture::announce(NODE, "127.0.0.1:1")).await;
+        node
+    }
+
+    async fn propose(&self, command: Command) {
+        self.catalog.propose(Caller::Node, command).await.unwrap();
+    }
+
+    async fn add_video(&self, number: u64, hash: BlobHash) -> VideoId {
+        let (video, commands) = fixture::upload(number, hash, 1, NODE);
+        for command in commands {
+            self.propose(command).await;
+        }
+        video
+    }
+
+    async fn rename(&self, video: VideoId, name: &str) {
+        let filename = name.to_owned();
+        let command = Command::RenameVideo(RenameVideo { video, filename });
+        self.propose(command).await;
+    }
+
+    fn settle(&mut self, videos: &[VideoId]) {
+        let mut changes = Changes {
+            videos: videos.iter().copied().collect(),
+            ..Changes::default()
+        };
+        while self.labeller.step(std::mem::take(&mut changes)).unwrap() {}
+    }
+
+    fn names(&self, hash: &BlobHash) -> Vec<String> {
+        let files = self.store.label(hash).unwrap().files;
+        files.into_iter().map(|entry| entry.name).collect()
+    }
+}
+
+fn adopt(store: &Store, content: &[u8]) -> BlobHash {
+    let (from, hash) = (store.root().with_file_name("from"), BlobHash::of(content));
+    fs::write(&from, content).unwrap();
+    store.adopt(&from, &hash).unwrap();
+    hash
+}
+
+/// Stores an original with a label of the cluster [`OLD`]. With a card number, `name` is its path.
+fn labelled(
+    store: &Store,
+    content: &[u8],
+    project: &str,
+    card: Option<u128>,
+    name: &str,
+) -> BlobHash {
+    let hash = adopt(store, content);
+    let entry = Entry {
+        name: name.to_owned(),
+        id: VideoId::LEAST,
+        project: project.to_owned(),
+        card: card.map(|number| CardPlace {
+            id: CardId::from_uuid(Uuid::from_u128(number)),
+            name: Some("A001".to_owned()),
+            path: name.to_owned(),
+        }),
+        cluster: OLD,
+    };
+    let label = Label { files: vec![entry] };
+    store.write_label(&hash, &label).unwrap();
+    hash
+}
+
+#[tokio::test]
+async fn a_label_follows_its_video_and_is_removed_with_the_original() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut node = Node::start(dir.path(), OLD).await;
+    node.settle(&[]);
+    let hash = adopt(&node.store, b"a");
+    node.settle(&[]);
+    assert!(node.names(&hash).is_empty());
+    // No effect is reported, as for an upload that is waiting to sync.
+    let video = node.add_video(1, hash).await;
+    node.settle(&[]);
+    assert_eq!(node.names(&hash), ["a.mov"]);
+
+    node.rename(video, "b.mov").await;
+    let place = Place {
+        card: CardId::of_key("card"),
+        name: "A001".to_owned(),
+        path: "CLIP/b.mov".to_owned(),
+    };
+    let file = AddFile {
+        video: Some(video),
+        place,
+    };
+    node.propose(Command::Card(CardCommand::File(file))).await;
+    node.settle(&[video]);
+    let text = fs::read(Label::path(&node.store.path(&hash))).unwrap();
+    let expected = serde_json::json!({ "files": [{
+        "name": "b.mov", "id": video, "project": "Library", "cluster": OLD,
+        "card": { "id": CardId::of_key("card"), "name": "A001", "path": "CLIP/b.mov" },
+    }]});
+    let found: serde_json::Value = serde_json::from_slice(&text).unwrap();
+    assert_eq!(found, expected);
+    assert_eq!(node.store.list().unwrap(), [hash]);
+
+    node.store.remove(&hash).unwrap();
+    let folder = node.store.path(&hash).with_file_name("");
+    assert_eq!(fs::read_dir(folder).unwrap().count(), 0);
+    adopt(&node.store, b"a");
+    node.settle(&[]);
+    assert_eq!(node.names(&hash), ["b.mov"]);
+}
+
+#[tokio::test]
+async fn existing_originals_are_labelled_in_batches() {
+    let dir = tempfile::tempdir().unwrap();
+    let before_upgrade = Store::open(dir.path().join("blobs")).unwrap();
+    let mut node = Node::start(dir.path(), OLD).await;
+    let mut hashes = Vec::new();
+    for number in 1..=70_u64 {
+        let hash = adopt(&before_upgrade, &number.to_be_bytes());
+        node.add_video(number, hash).await;
+        hashes.push(hash);
+    }
+    let labelled = |node: &Node| {
+        let has_label = |hash: &&BlobHash| !node.names(hash).is_empty();
+        hashes.iter().filter(has_label).count()
+    };
+    assert!(node.labeller.step(Changes::default()).unwrap());
+    assert_eq!(labelled(&node), 64);
+    node.settle(&[]);
+    assert_eq!(labelled(&node), 70);
+}
+
+#[tokio::test]
+async fn a_restored_catalogue_keeps_the_names_that_it_does_not_know() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut old = Node::start(dir.path(), OLD).await;
+    let (shared, newer) = (adopt(&old.store, b"a"), adopt(&old.store, b"b"));
+    old.add_video(1, shared).await;
+    let second = old.add_video(2, shared).await;
+    old.rename(second, "second.mov").await;
+    old.add_video(3, newer).await;
+    old.settle(&[]);
+
+    let mut restored = Node::start(dir.path(), NEW).await;
+    restored.add_video(1, shared).await;
+    restored.settle(&[]);
+    assert_eq!(restored.names(&shared), ["a.mov", "second.mov"]);
+    assert_eq!(restored.names(&newer), ["a.mov"]);
+}
+
+#[tokio::test]
+async fn unknown_originals_of_another_cluster_go_to_found_under_their_names() {
+    let dir = tempfile::tempdir().unwrap();
+    let store = Node::start(dir.path(), NEW).await.store;
+    labelled(&store, b"1", "Film", None, "a.mov");
+    labelled(&store, b"2", "Film", Some(1), "CLIP/C1.MXF");
+    labelled(&store, b"3", "Film", Some(1), "CLIP/C1.XML");
+    labelled(&store, b"4", "Film", Some(2), "CLIP/C1.MXF");
+    labelled(&store, b"5", "..", None, "../../x");
+    // The originals were copied to the disk after the node was created.
+    let unknown = UnknownOriginals {
+        folder: dir.path().join("found"),
+        before: SystemTime::UNIX_EPOCH,
+    };
+    let found = &unknown.folder;
+    fs::create_dir_all(found.join("Film")).unwrap();
+    fs::write(found.join("Film/a.mov"), b"x").unwrap();
+    let later = SystemTime::now() + Duration::from_hours(1);
+    let removed = gc::sweep(&store, later, Duration::ZERO, &unknown, |_| {
+        LocalStatus::Unknown
+    });
+    assert!(removed.unwrap().is_empty() && store.list().unwrap().is_empty());
+
+    let read = |path: &str| fs::read_to_string(found.join(path)).unwrap();
+    assert_eq!([read("Film/a.mov"), read("Film/a-2.mov")], ["x", "1"]);
+    assert_eq!(read("_./_._.._x"), "5");
+    let mut cards = ["Film/A001", "Film/A001-2"];
+    cards.sort_by_key(|card| read(&format!("{card}/CLIP/C1.MXF")));
+    assert_eq!(read(&format!("{}/CLIP/C1.XML", cards[0])), "3");
+    assert_eq!(read(&format!("{}/CLIP/C1.MXF", cards[1])), "4");
+}
+
+#[test]
+fn extraction_verifies_originals_and_can_be_repeated() {
+    let dir = tempfile::tempdir().unwrap();
+    let store = Store::open(dir.path().join("blobs")).unwrap();
+    labelled(&store, b"1", "Film", Some(1), "a.mov");
+    let unnamed = adopt(&store, b"2");
+    let damaged = store.path(&labelled(&store, b"3", "Film", None, "b.mov"));
+    fs::remove_file(&damaged).unwrap();
+    fs::write(&damaged, b"4").unwrap();
+    let out = dir.path().join("out");
+    let mut expected = vec![out.join("Film/A001/a.mov"), out.join(unnamed.to_string())];
+    expected.sort();
+    for method in [Method::Copy, Method::Link] {
+        let mut paths = Vec::new();
+        for (hash, blob) in named_folder::originals_in(store.root()).unwrap() {
+            let extracted = named_folder::extract(&blob, &hash, &out, method);
+            assert_eq!(extracted.is_err(), blob == damaged);
+            paths.extend(extracted.unwrap_or_default());
+        }
+        paths.sort();
+        assert_eq!(paths, expected);
+    }
+    assert_eq!(fs::read(out.join("Film/A001/a.mov")).unwrap(), b"1");
+    assert_eq!(store.list().unwrap().len(), 3);
+}
