@@ -128,6 +128,14 @@ impl Backup {
         })
     }
 
+    /// Verifies a backup without loading it into memory. Blocks.
+    ///
+    /// # Errors
+    /// The file is missing, truncated, damaged, or not a backup.
+    pub fn verify(path: &Path) -> io::Result<()> {
+        snapshots::verify(path)
+    }
+
     /// Creates the initial snapshot for the node in `options`, which becomes the only member of a
     /// new cluster at its first start. There must be no log yet. Blocks.
     ///

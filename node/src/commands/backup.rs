@@ -8,6 +8,7 @@ use node_base::config;
 use node_cli::client::Client;
 use node_cli::output::Part;
 use node_cli::{Error, Kind, Shared, table};
+use node_core::backups;
 
 use super::machine;
 use crate::app;
@@ -27,7 +28,7 @@ pub(crate) struct BackupArgs {
 pub(crate) struct RestoreArgs {
     #[command(flatten)]
     machine: machine::Args,
-    /// File written by `reelmesh backup`.
+    /// A scheduled backup, or a file written by `reelmesh backup`.
     file: PathBuf,
     /// Restore even if the data folder already has a database, intact or damaged. The old database
     /// is moved to the `replaced` subfolder.
@@ -46,6 +47,9 @@ pub(crate) async fn backup(shared: &Shared, args: BackupArgs) -> Result<(), Erro
         )
         .hint("write the backup to a regular file")
     })?;
+    let folder = temporary.parent().unwrap_or(&temporary);
+    backups::check_outside_origin(folder)
+        .map_err(|error| Error::new(Kind::Refused, error.to_string()))?;
     let path = if args.without_leader {
         "/cluster/backup?without_leader=true"
     } else {

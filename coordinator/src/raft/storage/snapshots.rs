@@ -316,7 +316,7 @@ pub(crate) fn load(path: &Path) -> io::Result<Loaded> {
 }
 
 /// Reads a whole snapshot without keeping its records.
-fn verify(path: &Path) -> io::Result<()> {
+pub(crate) fn verify(path: &Path) -> io::Result<()> {
     let mut reader = Reader::open(path)?;
     reader.meta()?;
     while reader.frame::<Record>()?.is_some() {}

@@ -1,0 +1,293 @@
+//! Scheduled backups of this node's replica of the catalogue.
+//!
+//! They need no leader. The files themselves record the schedule, so it survives a restart.
+
+mod plan;
+#[cfg(test)]
+mod tests;
+
+use std::fs::{self, DirBuilder, File};
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use coordinator::raft::{Backup, Clock, Handle};
+use node_base::config::{self, Config};
+use node_base::runtime::blocking;
+use protocol::id::ClusterId;
+use protocol::time::Timestamp;
+use rustix::fs::Advice;
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+use tracing::{info, warn};
+
+use crate::telemetry::metrics;
+pub use plan::Stored;
+
+/// Minimum time between the node's start and a backup, so that the replica can catch up.
+const START_DELAY: Duration = Duration::from_mins(1);
+/// Age of a new node at its first backup, in milliseconds.
+const FIRST_AFTER_MS: u64 = 3_600_000;
+/// Time until the next attempt after a failure.
+const RETRY_AFTER: Duration = Duration::from_mins(10);
+/// A backup that takes longer is reported, because its folder may be a hung mount.
+const STALLED_AFTER: Duration = Duration::from_mins(30);
+/// Estimated size of a backup for each video, if there is no earlier one.
+const BYTES_PER_FILE: u64 = 4096;
+
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error(transparent)]
+    Folder(#[from] config::Error),
+    #[error(
+        "{} is inside the origin {}, but backups contain secret keys; choose a private folder",
+        path.display(),
+        origin.display()
+    )]
+    InOrigin { path: PathBuf, origin: PathBuf },
+    #[error("the disk of {} has too little free space; free some, or change backup.folder", .0.display())]
+    NoSpace(PathBuf),
+    #[error("{action} {}: {source}", path.display())]
+    Io {
+        action: &'static str,
+        path: PathBuf,
+        source: io::Error,
+    },
+}
+
+impl Error {
+    fn io(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
+        move |source| Self::Io {
+            action,
+            path: path.to_owned(),
+            source,
+        }
+    }
+}
+
+pub struct Options {
+    /// The replica, without the uploads that are waiting to sync.
+    pub catalog: Handle,
+    pub cluster: ClusterId,
+    pub config: Config,
+    pub node: config::Node,
+    /// When this node was created.
+    pub created_at: Timestamp,
+    pub clock: Clock,
+}
+
+impl std::fmt::Debug for Options {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Options").finish_non_exhaustive()
+    }
+}
+
+/// Takes backups until `shutdown`. `warnings` reports a failure until a backup succeeds.
+pub async fn run(
+    options: Options,
+    warnings: watch::Sender<Vec<String>>,
+    shutdown: CancellationToken,
+) {
+    let schedule = Box::pin(schedule(Arc::new(options), warnings));
+    shutdown.run_until_cancelled(schedule).await;
+}
+
+async fn schedule(options: Arc<Options>, warnings: watch::Sender<Vec<String>>) {
+    let every = Duration::from(options.config.backup.every);
+    let mut last = None;
+    let fail = |problem: &str, last: Option<Timestamp>| {
+        warn!(problem, "the scheduled backup failed");
+        metrics::backup_failed((options.clock)());
+        let last = last.map_or_else(String::new, |at| format!(" The last backup is from {at}."));
+        warnings.send_replace(vec![format!(
+            "The scheduled backup of the catalogue failed: {problem}.{last}"
+        )]);
+    };
+    let own = Arc::clone(&options);
+    let listed = watched(move || own.list(), |problem| fail(problem, None)).await;
+    let now = (options.clock)();
+    let every_ms = options.config.backup.every.as_millis();
+    let wait_ms = match listed.as_deref() {
+        Ok([.., newest]) => {
+            last = Some(newest.at);
+            metrics::backed_up(newest.at.min(now));
+            plan::wait_ms(newest.at, every_ms, now)
+        }
+        Ok([]) => plan::wait_ms(options.created_at, every_ms.min(FIRST_AFTER_MS), now),
+        Err(error) => {
+            fail(&error.to_string(), None);
+            0
+        }
+    };
+    let mut wait = Duration::from_millis(wait_ms).max(START_DELAY.min(every));
+    loop {
+        // A monotonic timer, so that a step of the clock causes no extra backups.
+        tokio::time::sleep(wait).await;
+        let own = Arc::clone(&options);
+        let result = watched(move || own.back_up(), |problem| fail(problem, last)).await;
+        match result {
+            Ok(stored) => {
+                (last, wait) = (Some(stored.at), every);
+                metrics::backed_up(stored.at);
+                warnings.send_replace(Vec::new());
+            }
+            Err(error) => {
+                fail(&error.to_string(), last);
+                wait = RETRY_AFTER.min(every);
+            }
+        }
+    }
+}
+
+/// Runs blocking `work`, and calls `report` if it stalls.
+async fn watched<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+    report: impl FnOnce(&str),
+) -> T {
+    let mut work = Box::pin(blocking(work));
+    if let Ok(done) = tokio::time::timeout(STALLED_AFTER, &mut work).await {
+        return done;
+    }
+    report("the backup folder is not responding; check its disk or mount");
+    work.await
+}
+
+impl Options {
+    /// Lists this node's backups of this cluster, oldest first. A restore creates a new cluster, so
+    /// the backups from before it are never deleted.
+    fn list(&self) -> Result<Vec<Stored>, Error> {
+        let (_, mut stored) = list(&self.config, &self.node)?;
+        stored.retain(|backup| backup.cluster == self.cluster);
+        Ok(stored)
+    }
+
+    /// Writes and verifies a backup, and then deletes expired ones.
+    fn back_up(&self) -> Result<Stored, Error> {
+        let folder = config::Backup::folder_on(&self.config, &self.node)?;
+        // Outside the data folder, a missing parent can mean that a share is not mounted.
+        let is_local = folder.starts_with(&self.node.data_dir);
+        let mut builder = DirBuilder::new();
+        match builder.mode(0o700).recursive(is_local).create(&folder) {
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
+            created => (created.and_then(|()| sync(&folder.join(".."))))
+                .map_err(Error::io("cannot create", &folder))?,
+        }
+        check_outside_origin(&folder)?;
+        let name = &self.node.name;
+        let mut all = self.list()?;
+        let backup = Backup::of(&self.catalog);
+        let stored = Stored {
+            cluster: self.cluster,
+            number: all.last().map_or(1, |last| last.number.saturating_add(1)),
+            at: (self.clock)(),
+            files: backup.catalog.videos_after(None).count() as u64,
+        };
+        let previous =
+            (all.last()).and_then(|last| fs::metadata(folder.join(last.name(name))).ok());
+        let estimate_bytes = previous.map_or(stored.files * BYTES_PER_FILE, |found| found.len());
+
+        let temporary = folder.join(format!(".catalogue_{}_{name}.part", self.cluster));
+        // This file exists only if the node was killed during a backup.
+        drop(fs::remove_file(&temporary));
+        self.check_space(&folder, estimate_bytes)?;
+        let path = folder.join(stored.name(name));
+        let written = write(&backup, &temporary)
+            .map_err(Error::io("cannot write", &path))
+            .and_then(|()| self.check_space(&folder, 0))
+            .and_then(|()| {
+                let renamed = fs::rename(&temporary, &path).and_then(|()| sync(&folder));
+                renamed.map_err(Error::io("cannot write", &path))
+            });
+        written.inspect_err(|_| drop(fs::remove_file(&temporary)))?;
+        info!(path = %path.display(), "backed up the catalogue");
+
+        all.push(stored);
+        for old in plan::expired(&all, self.config.backup.keep as usize) {
+            let path = folder.join(old.name(name));
+            if let Err(error) = fs::remove_file(&path) {
+                warn!(path = %path.display(), %error, "cannot delete an old backup");
+            }
+        }
+        Ok(stored)
+    }
+
+    /// Checks that `size_bytes` fit into `folder`. The reserve applies on the data folder's disk.
+    fn check_space(&self, folder: &Path, size_bytes: u64) -> Result<(), Error> {
+        let stat = rustix::fs::statvfs(folder)
+            .map_err(|errno| Error::io("cannot read the free space of", folder)(errno.into()))?;
+        let device = |path: &Path| fs::metadata(path).map(|found| found.dev()).ok();
+        let reserve_bytes = if device(folder) == device(&self.node.data_dir) {
+            self.config.limits.disk_reserve.as_bytes()
+        } else {
+            0
+        };
+        let free_bytes = stat.f_bavail.saturating_mul(stat.f_frsize);
+        // Some network file systems report no size at all.
+        if stat.f_blocks > 0 && free_bytes < size_bytes.saturating_add(reserve_bytes) {
+            return Err(Error::NoSpace(folder.to_owned()));
+        }
+        Ok(())
+    }
+}
+
+/// Returns the backup folder of `node` and its scheduled backups of any cluster, in order of their
+/// sequence numbers. Blocks on the disk.
+///
+/// # Errors
+/// The folder is not allowed, or cannot be read.
+pub fn list(config: &Config, node: &config::Node) -> Result<(PathBuf, Vec<Stored>), Error> {
+    let folder = config::Backup::folder_on(config, node)?;
+    let mut stored = Vec::new();
+    match fs::read_dir(&folder) {
+        Err(error) if error.kind() == ErrorKind::NotFound => {}
+        entries => {
+            for entry in entries.map_err(Error::io("cannot list", &folder))? {
+                let name = entry
+                    .map_err(Error::io("cannot list", &folder))?
+                    .file_name();
+                stored.extend(Stored::parse(&name.to_string_lossy(), &node.name));
+            }
+        }
+    }
+    stored.sort_by_key(|backup| backup.number);
+    Ok((folder, stored))
+}
+
+/// Refuses an existing `path` inside a folder that any cluster uses as its origin. The origin is
+/// recognised by its mark, so this needs no configuration.
+///
+/// # Errors
+/// The path is inside an origin, or does not exist.
+pub fn check_outside_origin(path: &Path) -> Result<(), Error> {
+    let path = fs::canonicalize(path).map_err(Error::io("cannot open", path))?;
+    let is_origin = |folder: &&Path| {
+        let mut clusters = fs::read_dir(folder.join("nodes"))
+            .into_iter()
+            .flatten()
+            .flatten();
+        clusters.any(|cluster| cluster.path().join("origin.txt").is_file())
+    };
+    match path.ancestors().find(is_origin).map(Path::to_owned) {
+        Some(origin) => Err(Error::InOrigin { path, origin }),
+        None => Ok(()),
+    }
+}
+
+fn write(backup: &Backup, path: &Path) -> io::Result<()> {
+    let mut options = File::options();
+    let file = options
+        .write(true)
+        .create_new(true)
+        .mode(0o600)
+        .open(path)?;
+    backup.write(&file)?;
+    // Drop the cached pages, so that the verification reads from the disk.
+    let _ = rustix::fs::fadvise(&file, 0, None, Advice::DontNeed);
+    Backup::verify(path)
+}
+
+fn sync(folder: &Path) -> io::Result<()> {
+    File::open(folder)?.sync_all()
+}
