@@ -3,6 +3,7 @@
 pub(crate) mod bins_and_tags;
 pub(crate) mod checksum_file;
 pub(crate) mod folder;
+pub(crate) mod hidden_projects;
 pub(crate) mod original;
 pub(crate) mod probe;
 pub(crate) mod saved_search;

@@ -1,20 +1,24 @@
-//! `reelmesh download`: downloads several videos as a ZIP archive, or one as a plain file.
+//! `reelmesh download`: downloads one video as a plain file, or several as a ZIP archive.
 
 use std::path::{Path, PathBuf};
 
 use protocol::http::editing::proxy::{Proxies, ProxyStatus};
 use protocol::http::library::video::{ArchiveSummary, Video};
-use protocol::id::VideoId;
+use protocol::id::{ProjectId, VideoId};
 
 use super::filter::Filter;
-use super::ls;
+use super::{download_all, ls};
 use crate::client::Client;
 use crate::client::matching::{self, Accept};
 use crate::output::{self, Part};
 use crate::progress::{Bars, Progress};
 use crate::{Error, Kind, Shared, table};
 
+const ALL_HINT: &str =
+    "to download every video and card file, use `reelmesh download --all -o FOLDER`";
+
 #[derive(Debug, clap::Args)]
+#[expect(clippy::struct_excessive_bools, reason = "command-line flags")]
 pub(crate) struct Args {
     /// Exact name or full ID of a video, or search terms as in `reelmesh ls`.
     query: Option<String>,
@@ -24,20 +28,48 @@ pub(crate) struct Args {
     #[arg(long)]
     proxies: bool,
     /// Output file. To save a single video directly instead of as a ZIP archive, give this file the
-    /// same extension as the video (`.mov` with `--proxies`).
-    #[arg(short, long, value_name = "FILE", default_value = "videos.zip")]
-    output: PathBuf,
+    /// same extension as the video (`.mov` with `--proxies`). The default is `videos.zip`. With
+    /// `--all`, this is a folder.
+    #[arg(short, long, value_name = "PATH")]
+    output: Option<PathBuf>,
     /// Replace an existing file without asking.
     #[arg(long)]
     force: bool,
+    /// Download the whole library, or all of `--project`, to a folder: originals, all card files,
+    /// checksum files, and comments and subclips as JSON. Run it again to resume or to add new
+    /// files.
+    #[arg(long, requires = "output", conflicts_with_all = ["query", "proxies", "force"])]
+    all: bool,
+    /// With `--all`, hash the files that are already in the folder instead of comparing their size
+    /// and modification time.
+    #[arg(long, requires = "all")]
+    verify: bool,
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let filter = args.filter.parameters(&client).await?;
+    let target = args.output.unwrap_or_else(|| "videos.zip".into());
+    if args.all {
+        let project = only_project(&filter)?;
+        return Box::pin(download_all::run(
+            shared,
+            &client,
+            project,
+            &target,
+            args.verify,
+        ))
+        .await;
+    }
+    let is_for_card_files = filter.contains(&("status", "kept".to_owned()));
     let videos = Box::pin(select(&client, args.query.as_deref(), filter)).await?;
     if videos.is_empty() {
-        return Err(Error::new(Kind::NotFound, "no videos match"));
+        let error = Error::new(Kind::NotFound, "no videos match");
+        return Err(if is_for_card_files {
+            error.hint(ALL_HINT)
+        } else {
+            error
+        });
     }
     let is_plain = videos.iter().any(|video| {
         let name = if args.proxies {
@@ -45,18 +77,18 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         } else {
             &video.filename
         };
-        has_extension_of(&args.output, name)
+        has_extension_of(&target, name)
     });
     if is_plain && videos.len() > 1 {
         let message = format!(
             "{} videos match, but {} can hold only one",
             videos.len(),
-            args.output.display()
+            target.display()
         );
         return Err(Error::new(Kind::Usage, message)
             .hint("use an ID from `reelmesh ls`, or download to a .zip file"));
     }
-    let mut part = Part::replacing(&args.output)?.asking(args.force);
+    let mut part = Part::replacing(&target)?.asking(args.force);
     let ids: Vec<String> = videos.iter().map(|video| video.id.to_string()).collect();
     let media = if args.proxies { "proxies" } else { "originals" };
     let form = format!("media={media}&videos={}", ids.join(","));
@@ -73,8 +105,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             if args.proxies { "proxy" } else { "upload" }
         ));
     }
-    let name = args.output.display().to_string();
-    let progress = Progress::new(&bars, &args.output, &name, summary.size_bytes);
+    if !is_plain && !args.proxies && videos.iter().any(|video| !video.cards.is_empty()) {
+        bars.say("Other files on camera cards, such as sidecars and camera raw files, are not included. To get them, use `reelmesh cards download` or `reelmesh download --all -o FOLDER`.");
+    }
+    let name = target.display().to_string();
+    let progress = Progress::new(&bars, &target, &name, summary.size_bytes);
     let mut see = |bytes: &[u8]| {
         progress.advance(bytes.len() as u64);
     };
@@ -92,14 +127,28 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     part.commit()?;
     if shared.json {
         let line = serde_json::json!({
-            "file": args.output, "files": summary.files, "size_bytes": summary.size_bytes, "left_out": left_out
+            "file": target, "files": summary.files, "size_bytes": summary.size_bytes, "left_out": left_out
         });
-        output::report(Some(&args.output), line);
+        output::report(Some(&target), line);
     } else {
         let files = table::count(summary.files, "file");
-        output::report(Some(&args.output), format!("Downloaded {files} to {name}."));
+        output::report(Some(&target), format!("Downloaded {files} to {name}."));
     }
     Ok(())
+}
+
+/// Returns the project in `filter`, and refuses all other filters.
+fn only_project(filter: &[(&'static str, String)]) -> Result<Option<ProjectId>, Error> {
+    match filter {
+        [] => Ok(None),
+        // A saved search can contain any text as its project.
+        [("project", id)] => (id.parse::<ProjectId>().map(Some))
+            .map_err(|error| Error::new(Kind::Usage, error.to_string())),
+        _ => Err(Error::new(
+            Kind::Usage,
+            "the only filter that works with --all is --project",
+        )),
+    }
 }
 
 /// Returns the videos that match `filter` and have `query` as their id or name. Other text is
@@ -116,7 +165,7 @@ async fn select(
         }
         let message = "specify the videos to download with a name, search terms or a filter";
         let error = Error::new(Kind::Usage, message);
-        return Err(error.hint("to download all finished videos, use `--status ready`"));
+        return Err(error.hint(ALL_HINT));
     };
     if let Ok(id) = text.parse::<VideoId>() {
         if !is_filtered {

@@ -2,6 +2,7 @@
 
 pub(crate) mod bins;
 pub(crate) mod download;
+mod download_all;
 pub(crate) mod filter;
 pub(crate) mod ls;
 pub(crate) mod mv;

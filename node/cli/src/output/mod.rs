@@ -7,6 +7,7 @@
 
 mod folder;
 mod interrupt;
+pub(crate) mod mirror;
 mod part;
 mod platform;
 #[cfg(test)]

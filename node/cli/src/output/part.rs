@@ -248,6 +248,6 @@ fn parent(path: &Path) -> &Path {
 }
 
 /// Best effort: folders cannot be synced on Windows, on network shares, or if they are write-only.
-fn sync_folder(path: &Path) {
+pub(super) fn sync_folder(path: &Path) {
     drop(File::open(path).and_then(|folder| folder.sync_all()));
 }

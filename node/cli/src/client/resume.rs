@@ -1,0 +1,65 @@
+//! Requests for commands that run for days, and must survive the failure of a node.
+
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use reqwest::Response;
+use reqwest::header::HeaderValue;
+use serde::de::DeserializeOwned;
+use tokio::time::Instant;
+
+use super::endpoint::Request;
+use super::{Client, DOWNLOAD_MAX};
+use crate::{Error, Kind};
+
+/// How long to retry while no node can serve a request. A node restarts in less time.
+const RETRY_FOR: Duration = Duration::from_mins(2);
+const RETRY_EVERY: Duration = Duration::from_secs(1);
+
+impl Client {
+    /// Like [`Self::fetch`], but retries while the nodes are unreachable or failing.
+    pub(crate) async fn fetch_with_retry<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        query: &[(&str, String)],
+    ) -> Result<T, Error> {
+        let deadline = Instant::now() + RETRY_FOR;
+        loop {
+            match Box::pin(self.bytes(path, query)).await {
+                Err(error)
+                    if matches!(error.kind(), Kind::Unreachable | Kind::Failed)
+                        && Instant::now() < deadline =>
+                {
+                    tokio::time::sleep(RETRY_EVERY).await;
+                }
+                body => return self.parse(&body?),
+            }
+        }
+    }
+
+    /// Starts a download at `offset`, if the file has the entity tag `tag`. The status of the
+    /// response says whether it is the whole file instead.
+    pub(crate) async fn open_from(
+        &self,
+        path: &str,
+        offset: u64,
+        tag: &str,
+    ) -> Result<Response, Error> {
+        let tag = HeaderValue::try_from(format!("\"{tag}\"")).ok();
+        let request = Request {
+            timeout: Some(DOWNLOAD_MAX),
+            rest: tag.filter(|_| offset > 0).map(|tag| (offset, tag)),
+            ..Request::get(path, &[])
+        };
+        Box::pin(self.open(&request)).await
+    }
+
+    /// Moves on to the next node after a failed download, and waits until a node responds.
+    pub(crate) async fn fail_over(&self) -> Result<(), Error> {
+        let next = (self.current.load(Ordering::Relaxed) + 1) % self.nodes.len();
+        self.current.store(next, Ordering::Relaxed);
+        tokio::time::sleep(RETRY_EVERY).await;
+        let me = self.fetch_with_retry::<serde::de::IgnoredAny>("/me", &[]);
+        me.await.map(drop)
+    }
+}

@@ -1,0 +1,159 @@
+//! Reports what was downloaded, and everything that was not.
+
+use std::path::Path;
+
+use protocol::http::Page;
+use protocol::http::access::users::Project;
+use protocol::http::library::trash::TrashedVideo;
+use protocol::http::library::video::HiddenProjects;
+use protocol::id::{ProjectId, VideoId};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::transfer::Failure;
+use crate::client::Client;
+use crate::progress::Bars;
+use crate::{Error, Kind, output, table};
+
+#[derive(Debug, Default, Serialize)]
+pub(super) struct Totals {
+    /// Files that this run downloaded.
+    pub(super) downloaded: u64,
+    pub(super) downloaded_bytes: u64,
+    /// Files that were already in the folder.
+    pub(super) present: u64,
+    /// Files that were verified only by their size.
+    pub(super) unverified: u64,
+    missing: u64,
+    in_trash: u64,
+}
+
+#[derive(Debug)]
+pub(super) struct Report {
+    pub(super) bars: Bars,
+    pub(super) totals: Totals,
+}
+
+impl Report {
+    pub(super) fn notice(&self, text: &str) {
+        self.bars.say(&table::printable(text));
+        self.bars.event("notice", json!({ "message": text }));
+    }
+
+    fn missing(&mut self, name: &str, video: Option<VideoId>, reason: &str) {
+        self.totals.missing += 1;
+        let text = format!("Missing: {name}: {reason}");
+        self.bars.say(&table::printable(&text));
+        let fields = json!({ "name": name, "video": video, "reason": reason });
+        self.bars.event("missing", fields);
+    }
+
+    /// Reports a failure that concerns only the item `name`, and passes on a fatal one.
+    pub(super) fn check<T>(
+        &mut self,
+        name: &str,
+        video: Option<VideoId>,
+        result: Result<T, Failure>,
+    ) -> Result<Option<T>, Error> {
+        match result {
+            Ok(value) => Ok(Some(value)),
+            Err(Failure::Item(reason)) => {
+                self.missing(name, video, &reason);
+                Ok(None)
+            }
+            Err(Failure::Fatal(error)) => Err(error),
+        }
+    }
+
+    /// Reports the videos that no list contains: those in hidden projects and in the trash.
+    pub(super) async fn unlisted(
+        &mut self,
+        client: &Client,
+        projects: &[Project],
+        only: Option<ProjectId>,
+    ) -> Result<(), Error> {
+        #[derive(Deserialize)]
+        struct Readiness {
+            ready: bool,
+        }
+        let readiness = Box::pin(client.readiness::<Readiness>()).await;
+        if readiness.is_some_and(|node| !node.ready) {
+            self.notice(
+                "The node is not ready, so it may not know the latest videos and comments.",
+            );
+        }
+        let is_included = |id: ProjectId| only.is_none_or(|only| only == id);
+        for project in projects.iter().filter(|one| is_included(one.id)) {
+            if project.is_closed && project.videos > 0 {
+                let videos = table::count(project.videos, "video");
+                let reason = format!("it is archived; unarchive it to download its {videos}");
+                self.missing(&format!("project {}", project.name), None, &reason);
+            }
+        }
+        if only.is_none() {
+            match client.fetch_with_retry("/hidden-projects", &[]).await {
+                Ok(HiddenProjects { count: 0 }) => {}
+                Ok(HiddenProjects { count }) => self.missing(
+                    &table::count(count, "restricted project"),
+                    None,
+                    "you are not a member; a member must download the videos",
+                ),
+                // Only administrators get the number, and earlier releases don't have the route.
+                Err(error) if matches!(error.kind(), Kind::Refused | Kind::NotFound) => {
+                    self.notice("Only the projects that you can see are included.");
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        let trash = match client
+            .fetch_with_retry::<Page<TrashedVideo>>("/trash", &[])
+            .await
+        {
+            Ok(page) => page.items,
+            Err(error) if matches!(error.kind(), Kind::Refused | Kind::NotFound) => Vec::new(),
+            Err(error) => return Err(error),
+        };
+        for video in trash.iter().filter(|one| is_included(one.project)) {
+            if video.held_because.is_some() {
+                let reason = "the upload is held in the trash until a manager restores it";
+                self.missing(&video.filename, Some(video.id), reason);
+            } else {
+                self.totals.in_trash += 1;
+            }
+        }
+        Ok(())
+    }
+
+    /// Prints the totals, and fails if anything is missing.
+    pub(super) fn finish(&self, folder: &Path, is_json: bool) -> Result<(), Error> {
+        let totals = &self.totals;
+        self.bars.event("summary", json!(totals));
+        if !is_json {
+            let mut lines = vec![format!(
+                "Downloaded {} ({}) to {}.",
+                table::count(totals.downloaded, "file"),
+                table::bytes(totals.downloaded_bytes),
+                folder.display()
+            )];
+            let counts = [
+                ("Already in the folder", totals.present),
+                ("Verified by size only", totals.unverified),
+                ("In the trash, not downloaded", totals.in_trash),
+            ];
+            let counts = counts.into_iter().filter(|(_, count)| *count > 0);
+            lines.extend(
+                counts.map(|(label, count)| format!("{label}: {}.", table::count(count, "file"))),
+            );
+            output::report(None, lines.join("\n"));
+        }
+        if totals.missing == 0 {
+            return Ok(());
+        }
+        let message = format!(
+            "{} could not be downloaded",
+            table::count(totals.missing, "item")
+        );
+        Err(Error::new(Kind::Failed, message)
+            .hint("fix the problems listed above, then run the same command again to continue"))
+    }
+}

@@ -1,0 +1,128 @@
+//! Test of the ways to get data out of a node: `download --all`, `extract` and scheduled backups.
+
+use std::fs;
+use std::net::UdpSocket;
+use std::path::Path;
+
+use serde_json::Value;
+
+use super::{Cluster, done, eventually, reelmesh, refused};
+
+/// The files of a card, with a video that can't be decoded.
+const CARD: [(&str, &str); 4] = [
+    ("CLIP/C0001.MOV", "not a video"),
+    ("CLIP/C0001M01.XML", "<sidecar/>"),
+    ("CLIP/C0002.R3D", "camera raw"),
+    ("EMPTY.BIN", ""),
+];
+
+fn single_node() -> Cluster {
+    let mut cluster = Cluster::new();
+    let socket = UdpSocket::bind("127.0.0.1:0").expect("a port");
+    let text = format!(
+        "[limits]\ndisk_reserve = \"16MiB\"\n[render]\nsandbox = \"best-effort\"\n\
+         [backup]\nevery = \"10s\"\n\
+         [[node]]\nname = \"a\"\nhttp = \"{}\"\nquic = \"{}\"\ndata_dir = \"{}\"\n",
+        cluster.machines[0].url.trim_start_matches("http://"),
+        socket.local_addr().expect("bound"),
+        cluster.path("a").display()
+    );
+    drop(socket);
+    fs::write(cluster.file(), text).expect("written");
+    cluster.start(0, None);
+    eventually("the node is ready", || cluster.fetch(0, "/readyz"));
+    cluster
+}
+
+fn write(path: &Path, content: &str) {
+    fs::create_dir_all(path.parent().expect("not the root")).expect("created");
+    fs::write(path, content).expect("written");
+}
+
+/// Returns the exit code and the summary.
+fn download_all(cluster: &Cluster) -> (Option<i32>, Value) {
+    let (url, out) = (&cluster.machines[0].url, cluster.path("out"));
+    let out = out.to_str().expect("UTF-8");
+    let output = reelmesh(&["download", "--all", "-o", out, "--json", "--to", url]);
+    let text = String::from_utf8_lossy(&output.stdout);
+    let mut lines = text.lines().flat_map(serde_json::from_str::<Value>);
+    let summary = lines.find(|line| line["event"] == "summary");
+    (
+        output.status.code(),
+        summary.unwrap_or_else(|| panic!("{text}")),
+    )
+}
+
+#[test]
+fn every_file_can_be_downloaded_extracted_and_restored() {
+    let mut cluster = single_node();
+    let url = cluster.machines[0].url.clone();
+    let root = cluster.path("");
+    let path = |name: &str| root.join(name).display().to_string();
+    let read = |name: &str| fs::read_to_string(root.join(name)).expect(name);
+    for (name, content) in CARD {
+        write(&root.join("A001").join(name), content);
+    }
+    write(&root.join("one/take.mov"), "first");
+    write(&root.join("two/TAKE.mov"), "second");
+    done(&["__reel", &path("reel.mp4"), "--seconds", "1"]);
+    done(&["upload", "--to", &url, "--wait", &path("reel.mp4")]);
+    done(&["comments", "create", "reel.mp4", "Too dark", "--to", &url]);
+    done(&["tags", "add", "reel.mp4", "selects", "--to", &url]);
+    done(&["upload", "--to", &url, &path("A001")]);
+    done(&["upload", "--to", &url, &path("one/take.mov")]);
+
+    let (code, summary) = download_all(&cluster);
+    assert_eq!((code, &summary["downloaded"]), (Some(0), &6.into()));
+    for (name, content) in CARD {
+        assert_eq!(read(&format!("out/originals/Library/A001/{name}")), content);
+    }
+    let metadata: Value =
+        serde_json::from_str(&read("out/metadata/Library/reel.mp4.json")).expect("JSON");
+    assert_eq!(metadata["comments"][0]["text"], "Too dark");
+    assert_eq!(metadata["tags"][0], "selects");
+    assert_eq!(metadata["files"][0], "originals/Library/reel.mp4");
+    assert!(read("out/ascmhl/ascmhl_chain.xml").contains("0001_library_"));
+
+    done(&["upload", "--to", &url, &path("two/TAKE.mov")]);
+    done(&["rm", "reel.mp4", "--to", &url]);
+    let headers = [
+        ("Upload-Length", "9"),
+        ("Upload-Metadata", "filename bGF0ZS5tb3Y="),
+    ];
+    assert_eq!(
+        cluster.tus(0, ("POST", "/api/v1/uploads"), &headers, b"").0,
+        201
+    );
+    let (code, summary) = download_all(&cluster);
+    assert_eq!(code, Some(1), "an upload is unfinished");
+    let counts =
+        ["downloaded", "present", "missing", "in_trash"].map(|name| summary[name].as_u64());
+    assert_eq!(counts, [1, 5, 1, 1].map(Some));
+    assert_eq!(read("out/originals/Library/TAKE-2.mov"), "second");
+    assert!(root.join("out/originals/Library/reel.mp4").exists());
+
+    let public = refused(&["backup", &path("a/origin/x.backup"), "--to", &url]);
+    assert!(public.contains("inside the origin"), "{public}");
+    let backup = eventually("a scheduled backup", || {
+        let files = fs::read_dir(root.join("a/backups")).ok()?.flatten();
+        let mut paths = files.map(|file| file.path().display().to_string());
+        paths.find(|path| path.ends_with("-files.backup"))
+    });
+    eventually("the last upload has its label", || {
+        let hash = blake3::hash(b"second").to_hex();
+        fs::metadata(path(&format!("a/blobs/{}/{hash}.json", &hash[..2]))).ok()
+    });
+    cluster.machines[0].kill();
+    done(&["extract", &path("a"), "-o", &path("named")]);
+    assert_eq!(read("named/Library/TAKE.mov"), "second");
+    assert_eq!(read("named/Library/A001/CLIP/C0001M01.XML"), "<sidecar/>");
+    done(&[
+        "restore",
+        &backup,
+        "--config",
+        &cluster.file(),
+        "--data-dir",
+        &path("restored"),
+    ]);
+}
