@@ -122,6 +122,7 @@ fn samples() -> Vec<Vec<u8>> {
             finished: None,
             expires_at: Timestamp::from_millis(9),
             copies: 1,
+            storage: Since::default(),
         })),
         record(&Answer::Refused(Refused {
             code: error_code::ErrorCode::NoSpace,

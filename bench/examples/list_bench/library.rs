@@ -75,6 +75,7 @@ fn video(number: u64, filename: String) -> Video {
         rules: Since::default(),
         in_place: Since::default(),
         shown_from: Since::default(),
+        damaged_copies: Since::default(),
         project: Since::default(),
     }
 }
@@ -124,6 +125,7 @@ fn generation(video: &Video) -> Generation {
         has_subtitles: false,
         source: Since(None),
         is_lazy: Since(false),
+        rendered_offline_on: Since(None),
     }
 }
 

@@ -69,6 +69,17 @@ pub(crate) fn load(data_dir: &Path) -> Result<Loaded, OpenError> {
     Ok(loaded)
 }
 
+/// The names of the finished uploads that a stopped node has stored. Blocks.
+///
+/// # Errors
+/// The folder can't be read.
+pub fn stored_filenames(data_dir: &Path) -> Result<Vec<String>, OpenError> {
+    let records = load(data_dir)?.records;
+    let files = records.iter().filter_map(|record| record.item.as_file());
+    let finished = files.filter(|file| file.blob.is_some());
+    Ok(finished.map(|file| file.filename.clone()).collect())
+}
+
 fn read_all(folder: &Path) -> io::Result<Loaded> {
     let mut loaded = Loaded::default();
     let paths: Vec<PathBuf> = match fs::read_dir(folder) {

@@ -14,5 +14,6 @@ mod sync;
 mod tests;
 pub(crate) mod view;
 
+pub use folder::stored_filenames;
 pub use pending::{Error, ITEMS_MAX, Pending};
 pub use sync::{Hooks, Service};

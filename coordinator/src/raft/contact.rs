@@ -174,8 +174,9 @@ impl Handle {
             return answered.elapsed();
         }
         // Allow a grace period after start-up, because the nodes of a cluster that starts all at
-        // once need a moment to find each other.
-        if began.is_none_or(|began| began.elapsed() < STARTS_WITHIN) {
+        // once need a moment to find each other. A restart during an outage gets none.
+        let is_starting = began.is_none_or(|began| began.elapsed() < STARTS_WITHIN);
+        if is_starting && self.pending().disconnected_since().is_none() {
             return Duration::ZERO;
         }
         Duration::from_millis(self.time_of_day().since(self.last_contact()).as_millis())

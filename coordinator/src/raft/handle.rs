@@ -449,6 +449,18 @@ impl Handle {
         }
     }
 
+    /// The nodes that have no current status report, or that don't respond to Raft.
+    pub fn offline_nodes(&self) -> BTreeSet<NodeId> {
+        self.offline(&self.members())
+    }
+
+    /// The Raft term known to this node, which rises with every election; `None` without a replica.
+    pub fn term(&self) -> Option<u64> {
+        let metrics = self.raft()?.metrics();
+        let term = metrics.borrow_watched().current_term;
+        Some(term)
+    }
+
     /// The nodes that are offline. Where Raft knows whether a member responds, that decides.
     pub(crate) fn offline(&self, members: &[Member]) -> BTreeSet<NodeId> {
         let mut offline = self.inner.offline.lock().expect("never poisoned").clone();

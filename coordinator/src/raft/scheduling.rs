@@ -20,6 +20,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
 use catalog::Command;
+use catalog::cluster::site::Site;
 use catalog::render::job::Class;
 use catalog::render::scheduler::{Decision, History, View, plan_assignments};
 
@@ -29,6 +30,9 @@ use super::{Clock, Error, Handle};
 pub type ReportWatch = watch::Receiver<Reports>;
 
 pub type Reports = Arc<BTreeMap<NodeId, StatusReport>>;
+
+/// Returns the bandwidth limit of a site at a time, in bytes per second.
+pub type SiteLimit = fn(&Site, Timestamp) -> Option<u64>;
 
 /// Polling interval while the catalogue is unchanged, because leases and backoffs expire without an
 /// event.
@@ -64,6 +68,7 @@ pub struct Service {
     /// Time of the last round, on the local clock and in the catalogue's time.
     last_round: (Timestamp, Timestamp),
     history: History,
+    site_limit: SiteLimit,
     /// The queued jobs of requested segments that have been tried already.
     requested: BTreeSet<JobId>,
 }
@@ -81,8 +86,16 @@ impl Service {
             leading_since: None,
             last_round: (Timestamp::default(), Timestamp::default()),
             history: History::default(),
+            site_limit: |_, _| None,
             requested: BTreeSet::new(),
         }
+    }
+
+    /// Makes the scheduler account for the bandwidth limits of sites.
+    #[must_use]
+    pub fn with_site_limit(mut self, site_limit: SiteLimit) -> Self {
+        self.site_limit = site_limit;
+        self
     }
 
     /// Runs until `shutdown`, or until the catalogue is closed.
@@ -151,7 +164,10 @@ impl Service {
         let now = catalog.now();
         let reports = Arc::clone(&self.options.statuses.borrow());
         let reports = date(reports, (self.options.clock)(), now);
-        let mut view = catalog.read(|catalog| View::of_on_demand(catalog, &reports, now));
+        let time_of_day = catalog.time_of_day();
+        let limit = |site: &Site| (self.site_limit)(site, time_of_day);
+        let mut view =
+            catalog.read(|it| View::of_on_demand(it, &reports, now).with_site_limits(it, limit));
         view.leader_since = now - Span::from_millis(millis(since.elapsed()));
         if let Err(error) = propose_all(catalog, plan_assignments(&view, now)).await {
             debug!(%error, "cannot place requested segments before the next round");
@@ -171,7 +187,9 @@ impl Service {
             self.history.record_interruption();
         }
         let reports = date(reports, own, now);
-        let mut view = catalog.read(|catalog| View::of(catalog, &reports, now));
+        let time_of_day = catalog.time_of_day();
+        let limit = |site: &Site| (self.site_limit)(site, time_of_day);
+        let mut view = catalog.read(|it| View::of(it, &reports, now).with_site_limits(it, limit));
         if self.leading_since.is_none() {
             info!(node = %catalog.node(), "this node leads the cluster");
         }

@@ -15,6 +15,7 @@ pub mod outcome;
 pub mod wording;
 
 pub mod notify;
+pub mod placement;
 pub mod playback;
 pub mod review;
 pub mod upload;

@@ -19,12 +19,13 @@ use catalog::invariant;
 use catalog::library::bins::{CreateBin, RenameBin};
 use catalog::library::tags::SetLabels;
 use catalog::library::trash::TrashCommand;
-use catalog::render::generation::Stage;
+use catalog::render::generation::{Generation, Stage};
 use catalog::render::job::{Job, Kind, State};
 use catalog::review::comment::{ChangeComment, ChangeMarker, CreateComment, CreateMarker};
 use catalog::review::{OrderClips, ReviewCommand};
 use catalog::upload::OpenUpload;
 use catalog::upload::card::{AddFile, CardCommand};
+use catalog::upload::offline;
 use catalog::upload::resume::{
     AdoptOriginal, Gathered, IngestCommand, Mirror, MirrorUpload, MoveUpload, OpenWithKey,
 };
@@ -212,20 +213,42 @@ pub fn result_of(catalog: &Catalog, job: &Job) -> JobResult {
     match job.kind {
         Kind::Probe => JobResult::Probe(Box::new(probe(1920, 1080, 1500, true))),
         Kind::Unit { generation, unit } => {
-            let piece = |number: u32| {
-                let generation = catalog.generation(generation).expect("jobs have one");
-                generation.pieces[number as usize].len()
-            };
-            JobResult::Unit(UnitTotals {
-                objects: 3,
-                size_bytes: 1000,
-                frames: match unit {
-                    Unit::Piece(number) => piece(number),
-                    Unit::Clip | Unit::Proxy => piece(0),
-                    Unit::Audio(_) | Unit::Stills | Unit::Subtitles => 0,
-                },
-            })
+            let generation = catalog.generation(generation).expect("jobs have one");
+            JobResult::Unit(totals(generation, unit))
         }
+    }
+}
+
+/// The totals that a correct worker would report for `unit`.
+pub fn totals(generation: &Generation, unit: Unit) -> UnitTotals {
+    UnitTotals {
+        objects: 3,
+        size_bytes: 1000,
+        frames: match unit {
+            Unit::Piece(number) => generation.pieces[number as usize].len(),
+            Unit::Clip | Unit::Proxy => generation.pieces[0].len(),
+            Unit::Audio(_) | Unit::Stills | Unit::Subtitles => 0,
+        },
+    }
+}
+
+/// A complete upload that node 1 received while it was disconnected.
+pub fn offline_file(number: u64) -> offline::File {
+    offline::File {
+        upload: upload_id(number),
+        video: video_id(number),
+        filename: format!("{number}.mov"),
+        size_bytes: 10,
+        blob: Some(blob(number)),
+        by: None,
+        token: None,
+        key: None,
+        place: None,
+        at: at_ms(0),
+        node: NodeId(1),
+        copies: vec![NodeId(1)],
+        render: None,
+        failure: None,
     }
 }
 
@@ -388,6 +411,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
             CardCommand::File(AddFile {
                 video: (twist != 2).then(|| video_id(number)),
                 place: Place {
+                    files: Since(None),
                     card: card_id(number / 3),
                     name: "A001".to_owned(),
                     path: ["CLIP/1.MP4", "CLIP/1.XML", "SUB/1.MP4", "/"][usize::from(pick % 4)]

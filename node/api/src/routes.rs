@@ -19,14 +19,15 @@ use crate::access::permissions::Object::{
 };
 use crate::access::{api_token, audit_log, device_login, project, session, sign_in, sso, users};
 use crate::cluster::{backup, format_level, health, membership, metrics, node, origin_sweep, pool};
+use crate::cluster::{connection, sites};
 use crate::editing::timeline_import::one_step;
 use crate::editing::{
     audio_sync, colour_transform, export, marker_import, preset, proxy, proxy_rule, subclip,
     timeline_import,
 };
 use crate::library::{
-    bins_and_tags, checksum_file, folder, original, probe, saved_search, thumbnail, trash,
-    trash_comments, video, zip_download,
+    bins_and_tags, checksum_file, folder, hidden_projects, original, probe, safety, saved_search,
+    thumbnail, trash, trash_comments, video, zip_download,
 };
 use crate::notify::{unsubscribe, webhook};
 use crate::playback::{grants, hls, steering};
@@ -104,6 +105,8 @@ fn api() -> Vec<Route> {
 fn videos() -> Vec<Route> {
     vec![
         route!(video::list, CheckedByHandler, Safe),
+        route!(safety::summary, CheckedByHandler, Safe),
+        route!(safety::files, CheckedByHandler, Safe),
         route!(video::one, On(Video, Permission::Watch), Safe),
         route!(video::change, On(Video, Permission::Edit), Keyed),
         route!(video::remove, On(Video, Permission::Edit), Keyed),
@@ -225,6 +228,7 @@ fn reviews() -> Vec<Route> {
 fn projects() -> Vec<Route> {
     vec![
         route!(project::list, CheckedByHandler, Safe),
+        route!(hidden_projects::count_hidden, Admin, Safe),
         route!(project::create, Admin, Keyed),
         route!(project::one, CheckedByHandler, Safe),
         route!(project::change, CheckedByHandler, Keyed),
@@ -296,6 +300,9 @@ fn operations() -> Vec<Route> {
         route!(job::cancel, On(Job, Permission::Edit), Keyed),
         route!(job::prioritise, On(Job, Permission::Edit), Keyed),
         route!(job::log, On(Job, Permission::Edit), Safe),
+        route!(connection::connection, Account, Safe),
+        route!(connection::ping, Public("pages time it at nodes where they are not signed in"), Safe),
+        route!(sites::list_sites, Account, Safe),
         route!(node::list, Account, Safe),
         route!(node::one, Account, Safe),
         route!(membership::remove, Admin, Keyed),

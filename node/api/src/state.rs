@@ -1,6 +1,6 @@
 //! State shared by all handlers: service handles, and live statistics outside the catalogue.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -43,6 +43,8 @@ const GROWING_MAX: usize = 64;
 /// channel.
 #[derive(Debug, Clone)]
 pub struct Live {
+    /// This node, which is always reachable.
+    pub node: NodeId,
     /// Bytes on disk of each open upload whose spool is on this node.
     pub uploads: watch::Receiver<Arc<BTreeMap<UploadId, u64>>>,
     /// Progress of the attempts that run on this node.
@@ -62,6 +64,7 @@ impl Live {
     #[cfg(any(test, feature = "testing"))]
     pub fn none() -> Self {
         Self {
+            node: NodeId(1),
             uploads: watch::channel(Arc::default()).1,
             jobs: watch::channel(Arc::default()).1,
             vitals: watch::channel(Arc::default()).1,
@@ -71,8 +74,16 @@ impl Live {
         }
     }
 
+    /// The nodes whose copies of originals count.
+    pub(super) fn reachable(&self) -> BTreeSet<NodeId> {
+        let now = node_base::runtime::now();
+        blob::replicate::reachable_nodes(self.node, &self.vitals.borrow(), now)
+    }
+
     pub(super) fn snapshot(&self) -> LiveStats {
+        let reachable = self.reachable();
         LiveStats {
+            reachable,
             uploads: Arc::clone(&self.uploads.borrow()),
             jobs: Arc::clone(&self.jobs.borrow()),
             vitals: Arc::clone(&self.vitals.borrow()),
@@ -86,6 +97,7 @@ impl Live {
 /// Snapshot of [`Live`].
 #[derive(Debug, Clone, Default)]
 pub(super) struct LiveStats {
+    pub(super) reachable: BTreeSet<NodeId>,
     pub(super) uploads: Arc<BTreeMap<UploadId, u64>>,
     pub(super) jobs: Arc<BTreeMap<JobId, Progress>>,
     pub(super) vitals: Arc<BTreeMap<NodeId, StatusReport>>,

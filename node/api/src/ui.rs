@@ -148,7 +148,7 @@ fn with_initial_data(api: &Api, request: &Request) -> Option<Response> {
         return None;
     }
     // Read before the data, so that the page's event stream reports every change after this point.
-    let at = *api.catalog.changes().borrow();
+    let at = api.catalog.view_version();
     let connection = connection::Snapshot::of(api).shown(&access.0);
     // Other pages have initial data only if they must show a notice about the connection.
     let only_notice = || (String::new(), serde_json::json!({}));

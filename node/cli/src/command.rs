@@ -100,6 +100,9 @@ pub(crate) enum Command {
     /// List, drain, restart and remove nodes.
     #[command(alias = "node", after_help = examples!("nodes ls", "nodes drain node-2"))]
     Nodes(cluster::nodes::Args),
+    /// Show each site's link, traffic and backlog.
+    #[command(alias = "site", after_help = examples!("sites ls"))]
+    Sites(cluster::sites::Args),
     /// Manage worker pools, and show how many workers they need.
     #[command(alias = "pool", after_help = examples!("pools ls", "pools demand night"))]
     Pools(cluster::pools::Args),
@@ -125,7 +128,7 @@ pub(crate) enum VideoCommand {
     /// Upload videos, audio files or camera cards.
     ///
     /// To resume an interrupted upload, run the same command again.
-    #[command(after_help = examples!("upload interview.mov --wait", "upload /media/A001 --project Documentary"))]
+    #[command(after_help = examples!("upload interview.mov --wait", "upload /media/A001 --project Documentary --wait-safe"))]
     Upload(upload::Args),
     /// List and search videos.
     #[command(after_help = examples!("ls", "ls interview --tag selects --sort filename"))]
@@ -135,8 +138,9 @@ pub(crate) enum VideoCommand {
     Show(library::show::Args),
     /// Download originals or proxies.
     ///
-    /// Several videos are downloaded as one ZIP archive.
-    #[command(after_help = examples!("download interview.mov -o interview.mov", "download --bin Selects --proxies -o selects.zip"))]
+    /// Several videos are downloaded as one ZIP archive. With --all, a project or the whole library
+    /// is downloaded to a folder.
+    #[command(after_help = examples!("download interview.mov -o interview.mov", "download --bin Selects --proxies -o selects.zip", "download --all -o /mnt/archive", "download --all --project Documentary -o /mnt/archive --verify"))]
     Download(library::download::Args),
     /// Rename a video.
     #[command(after_help = examples!("rename A001C003.mov interview.mov"))]
@@ -212,6 +216,7 @@ impl Command {
             Self::Status(args) => block_on(cluster::status::run(shared, args)),
             Self::Jobs(args) => block_on(render::jobs::run(shared, args)),
             Self::Nodes(args) => block_on(cluster::nodes::run(shared, args)),
+            Self::Sites(args) => block_on(cluster::sites::run(shared, args)),
             Self::Pools(args) => block_on(cluster::pools::run(shared, args)),
             Self::SigningKeys(action) => block_on(playback::signing_keys::run(shared, action)),
             Self::Address(args) => cluster::address::run(shared, &args).map(|()| ExitCode::SUCCESS),

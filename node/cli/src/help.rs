@@ -31,7 +31,7 @@ pub const GROUPS: [(&str, &str); 6] = [
     ),
     (
         "Cluster",
-        "status jobs nodes pools serve work pause resume cluster join apply address backup restore origin signing-keys doctor",
+        "status jobs nodes sites pools serve work pause resume cluster join apply address backup restore extract origin signing-keys doctor",
     ),
     ("Other", "webhooks help version completions"),
 ];

@@ -100,13 +100,16 @@ impl App {
         start::storage::start(&core, &mut features)?;
         let ingest = start::ingest::start(&core, address.port(), &mut features)?;
         let publish = start::publish::start(&core, &mut features);
+        let backups = start::backups::start(&core, &mut features)?;
         start::notify::start(&core, &mut features);
         let render = start::render::start(&core, &ingest, &mut rendering)?;
+        start::sync::start(&core, &render, &mut features);
         let cluster =
             start::cluster::start(&core, options.file.clone(), &render.runner, &mut services);
         services.append(features.stopping_within(FEATURE_STOP_TIMEOUT));
         services.append(rendering);
         let handles = start::api::Handles {
+            backups,
             metrics,
             cluster,
             ingest,

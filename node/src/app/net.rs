@@ -9,17 +9,20 @@ use node_base::runtime::Reading;
 use node_core::auth::public_certificate::{Certificate, HTTP3};
 use node_core::blob;
 use node_core::cluster;
+use node_core::link::Link;
 use node_core::node_status;
 use node_core::origin::Origin;
 use node_ingest::upload;
+use protocol::cluster::alpn::BANDWIDTH;
 use protocol::cluster::alpn::Protocol;
+use protocol::cluster::alpn::RENDITION;
 use protocol::http::upload::quic::Quic;
 use transport::Threads;
 
 /// Maximum concurrent upload connections; each client has one.
 const UPLOADS_MAX: usize = 1024;
 /// Maximum connections from other nodes per protocol. Each node has one or two.
-const PEERS_MAX: usize = 4096;
+pub(crate) const PEERS_MAX: usize = 4096;
 /// Maximum connections from browsers and players.
 pub(crate) const PAGES_MAX: usize = 4096;
 
@@ -33,6 +36,18 @@ pub(crate) struct Net {
     pub(crate) public: Option<Certificate>,
 }
 
+/// Adds the exchange of the items that are waiting to sync.
+pub(crate) fn route_offline(
+    router: transport::Router,
+    peers: &cluster::Peers,
+    exchange: node_core::offline::Exchange,
+) -> transport::Router {
+    let peers = peers.clone();
+    let admit = Box::new(move |connection: &quinn::Connection| peers.admit(connection));
+    let server = cluster::rpc::Server::new(exchange, admit);
+    router.route(protocol::cluster::alpn::OFFLINE.names(), server, PEERS_MAX)
+}
+
 impl Net {
     pub(crate) fn open(identity: &Arc<Identity>, node: &config::Node) -> anyhow::Result<Self> {
         use protocol::cluster::alpn::{BLOB, JOIN, LOG, RAFT, RESULT, SPOOL, UPLOAD, VITALS};
@@ -41,6 +56,12 @@ impl Net {
         let mut tls = identity
             .server_config(protocols.concat())
             .context("cannot use this node's keys")?;
+        tls.alpn_protocols.extend(BANDWIDTH.names());
+        tls.alpn_protocols.extend(RENDITION.names());
+        tls.alpn_protocols
+            .extend(protocol::cluster::alpn::VERIFY.names());
+        tls.alpn_protocols
+            .extend(protocol::cluster::alpn::OFFLINE.names());
         let public = if node.certificate.as_os_str().is_empty() {
             None
         } else {
@@ -85,7 +106,7 @@ impl Net {
         peers: &cluster::Peers,
         uploads: &upload::Handle,
         vitals: &node_status::Handle,
-        blobs: &blob::Store,
+        (blobs, link): (&blob::Store, &Link),
         runner: &node_render::Handle,
         origin: &Origin,
     ) -> transport::Router {
@@ -102,6 +123,8 @@ impl Net {
         };
         let mut router = transport::Router::default();
         if !peers.catalog.has_no_replica() {
+            let arbiter = cluster::rpc::Server::new(link.clone(), admit_with_pool_workers());
+            router = router.route(BANDWIDTH.names(), arbiter, PEERS_MAX);
             let origin = origin.clone();
             let can_publish = Reading::new(move || origin.publish_problem().is_none());
             let receiver = runner.receiver(can_publish, admit_with_pool_workers());
@@ -122,6 +145,7 @@ impl Net {
                 BLOB.names(),
                 Arc::new(blob::Server {
                     store: blobs.clone(),
+                    link: link.clone(),
                     catalog: peers.catalog.clone(),
                     admit: admit_with_pool_workers(),
                 }),
@@ -175,4 +199,17 @@ impl Net {
             authority_pem: self.identity.authority_pem().to_owned(),
         })
     }
+}
+
+/// Adds the service that verifies this node's originals for other nodes.
+pub(crate) fn route_verifier(
+    router: transport::Router,
+    peers: &cluster::Peers,
+    blobs: &blob::Store,
+) -> transport::Router {
+    let verifier = blob::replicate::verify::Verifier::new(peers.catalog.clone(), blobs.clone());
+    let peers = peers.clone();
+    let admit = Box::new(move |connection: &quinn::Connection| peers.admit(connection));
+    let server = cluster::rpc::Server::new(verifier, admit);
+    router.route(protocol::cluster::alpn::VERIFY.names(), server, PEERS_MAX)
 }

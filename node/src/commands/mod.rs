@@ -3,6 +3,7 @@
 mod backup;
 mod cluster;
 mod doctor;
+mod extract;
 mod machine;
 mod origin;
 mod pause;
@@ -68,6 +69,12 @@ pub(crate) enum Command {
     /// Restore the cluster's database from a backup into an empty data folder.
     #[command(after_help = examples!("restore catalogue.backup --config cluster.toml --node node-1"))]
     Restore(backup::RestoreArgs),
+    /// Recover originals under their names from a data folder, without a catalogue or a node.
+    ///
+    /// Each original is verified and written to `PROJECT/NAME` or `PROJECT/CARD/PATH`. Run the
+    /// command again to resume, or to add the data folder of another node.
+    #[command(after_help = examples!("extract /var/lib/reelmesh -o /mnt/raid/recovered"))]
+    Extract(extract::Args),
     /// Check or clean up the origin (the bucket or folder that stores rendered files).
     #[command(subcommand, after_help = examples!("origin check --config cluster.toml"))]
     Origin(origin::Origin),
@@ -83,7 +90,7 @@ pub(crate) enum Command {
 }
 
 impl NodeCommands for Command {
-    const OFFLINE: &[&str] = &["serve", "work", "pause", "resume", "doctor"];
+    const OFFLINE: &[&str] = &["serve", "extract", "work", "pause", "resume", "doctor"];
 
     fn run(self, shared: &Shared) -> Result<ExitCode, Error> {
         match self {
@@ -100,6 +107,7 @@ impl NodeCommands for Command {
             Self::Apply(args) => block_on(cluster::apply(shared, args)),
             Self::Backup(args) => block_on(interruptible(backup::backup(shared, args))),
             Self::Restore(args) => block_on(backup::restore(shared, args)),
+            Self::Extract(args) => extract::run(shared, &args).map(|()| ExitCode::SUCCESS),
             Self::Origin(action) => block_on(origin::run(shared, action)),
             Self::Doctor(args) => {
                 let runtime = serve::runtime()?;

@@ -1,9 +1,11 @@
 //! Pure: nodes, membership and cluster-wide settings.
 
 pub mod alpn;
+pub mod bandwidth;
 pub mod format_level;
 pub mod join;
 pub mod node_status;
 pub mod raft;
+pub mod rendition;
 pub mod result;
 pub mod throughput;

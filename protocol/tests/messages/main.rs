@@ -44,8 +44,25 @@ fn chunk() -> ChunkHash {
     ChunkHash::from_bytes([7; 32])
 }
 
+fn finished_with_storage() -> upload::Answer {
+    let storage = upload::Storage {
+        nodes: vec!["lyon-1".to_owned(), "lyon-2".to_owned()],
+        required_copies: 2,
+        safe: true,
+        waiting_to_sync: true,
+        disconnected: true,
+        unreachable_sites: vec!["berlin".to_owned()],
+    };
+    upload::Answer::Finished {
+        video: video(),
+        hash: hash(),
+        storage: Since(Some(storage)),
+    }
+}
+
 fn place() -> card::Place {
     card::Place {
+        files: Since(None),
         card: CardId::derived(at(0), 5, 6),
         name: "A001 名".to_owned(),
         path: "CLIP/C0001.MP4".to_owned(),
@@ -120,6 +137,7 @@ fn uploads(golden: &mut Golden) {
         finished: Some(hash()),
         expires_at: at(1),
         copies: 2,
+        storage: Since(None),
     };
     let seen = upload::NodeUploadStatus {
         node: "berlin-1".to_owned(),
@@ -143,6 +161,7 @@ fn uploads(golden: &mut Golden) {
         (
             "finished",
             Answer::Finished {
+                storage: Since(None),
                 video: video(),
                 hash: hash(),
             },
@@ -159,10 +178,12 @@ fn uploads(golden: &mut Golden) {
         (
             "known",
             Answer::Known {
+                storage: Since(None),
                 video: video(),
                 was_there: true,
             },
         ),
+        ("finished_with_storage", finished_with_storage()),
         ("unknown", Answer::Unknown),
         ("filed", Answer::Filed),
     ] {
@@ -187,6 +208,7 @@ fn chunks(golden: &mut Golden) {
         blob: hash(),
         offset: 1 << 33,
         length: 4 << 20,
+        pacing: protocol::cluster::format_level::Since::default(),
     };
     golden.check("blob_request", &range);
     golden.check("blob_answer_missing", &RangeResponse::Missing);

@@ -106,6 +106,10 @@ impl Record {
                 pool.tokens.clear();
                 Self::Pool(Only(PoolRecord::Pool(pool)))
             }
+            Self::Generation(mut generation) => {
+                generation.rendered_offline_on = Since(None);
+                Self::Generation(generation)
+            }
             Self::Job(mut job) => {
                 job.last_node = None;
                 debug_assert!(!matches!(job.state, State::Running { .. }));

@@ -257,9 +257,11 @@ impl Catalog {
             return own;
         }
         own.take_node(self, node);
-        let voters = self
-            .voters_and_learners()
-            .filter(|other| other.role == Role::Voter);
+        let voters = self.voters_and_learners().filter(|other| {
+            // One of the nodes at its own site shares out the bandwidth limit.
+            let is_near = self.node(node).is_some_and(|own| own.site == other.site);
+            other.role == Role::Voter || (is_near && self.site(&other.site).is_some())
+        });
         own.nodes
             .extend(voters.map(|voter| (voter.id, Arc::clone(voter))));
         for job in self.jobs_running_on(node) {

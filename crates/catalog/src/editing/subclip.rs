@@ -225,6 +225,7 @@ impl Catalog {
                 stage: Stage::Building,
                 source: Since(None),
                 is_lazy: Since(false),
+                rendered_offline_on: Since(None),
             },
         );
         clip.rendering = Some(generation);

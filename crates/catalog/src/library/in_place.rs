@@ -418,6 +418,7 @@ impl Catalog {
             rules: Since::default(),
             in_place: Since(Some(Box::new(place))),
             shown_from: Since::default(),
+            damaged_copies: Since::default(),
         };
         self.put_video(context, video);
         true

@@ -252,6 +252,10 @@ impl Catalog {
         loss: Loss,
         reason: &str,
     ) {
+        if loss != Loss::Released && self.needs_lost_original(&job) {
+            self.fail_without_original(context, job);
+            return;
+        }
         if loss != Loss::Released {
             job.lost_attempts = job.lost_attempts.saturating_add(1);
         }

@@ -197,7 +197,12 @@ impl Catalog {
                 count(SLOTS_PER_VIDEO_MAX),
             )?;
         }
-        let stored = self.count_paths(card);
+        // A local view has no limits, and counting for each file would make it slow to build.
+        let stored = if self.is_local_view() {
+            0
+        } else {
+            self.count_paths(card)
+        };
         let mut updated = if let Some(known) = self.cards.get(&card) {
             limits::at_most(
                 "the card's number of files",

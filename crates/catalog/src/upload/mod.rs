@@ -1,5 +1,6 @@
 //! Pure: open uploads. The list of received chunks is kept by the node that stores them.
 
+mod admission;
 pub mod card;
 pub mod offline;
 pub mod resume;
@@ -167,6 +168,7 @@ impl Catalog {
                 rules: Since::default(),
                 in_place: Since::default(),
                 shown_from: Since::default(),
+                damaged_copies: Since::default(),
                 project: Since(project),
             },
         );
@@ -189,6 +191,10 @@ impl Catalog {
             });
         }
         let id = video.id;
+        let can_edit = self.can_keep_upload(id);
+        if let Some(video) = self.repair_with_upload(context, id, blob, &[node], can_edit) {
+            return Ok(Reply::UploadCompleted { video });
+        }
         self.store_original(context, video, blob, vec![node]);
         if !self.can_keep_upload(id) {
             self.change_trash(context, TrashCommand::Put { video: id })?;

@@ -235,7 +235,7 @@ impl Catalog {
         // may be none, and the file must then be uploaded.
         let known = || {
             let videos = self.originals_of_blob(&blob);
-            videos.filter(|video| !video.copies.is_empty())
+            videos.filter(|video| video.intact_copies().next().is_some())
         };
         let project = context.project();
         let same_name = known().find(|video| {
@@ -247,7 +247,7 @@ impl Catalog {
         }
         let known = known().next();
         let copies = match known {
-            Some(known) if known.size_bytes == size_bytes => known.copies.clone(),
+            Some(known) if known.size_bytes == size_bytes => known.intact_copies().collect(),
             _ => {
                 return Err(Rejection::NotFound {
                     what: "original with these bytes".to_owned(),
@@ -282,6 +282,7 @@ impl Catalog {
                 rules: Since::default(),
                 in_place: Since::default(),
                 shown_from: Since::default(),
+                damaged_copies: Since::default(),
                 project: Since(context.project()),
             },
         );

@@ -411,7 +411,7 @@ pub(super) const WRONG_STATE: &[(&str, &str, &str)] = &[
     (
         "node {name}",
         "the only one that holds the originals of {count} videos (drain it and wait until they are copied)",
-        "node {name} holds the only copy of some originals (videos affected: {count}); drain it and wait until they have been copied",
+        "node {name} holds the only copy of some originals (videos affected: {count}); drain it and wait until they have been copied, or if it is permanently lost, run `reelmesh nodes rm {name} --lost`",
     ),
     (
         "node {id}",

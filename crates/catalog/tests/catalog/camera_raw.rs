@@ -32,6 +32,7 @@ impl Card {
         let name = path.rsplit('/').next().expect("a name");
         add(&mut self.0, number, name, 1000);
         let place = Place {
+            files: protocol::cluster::format_level::Since(None),
             card: card_id(1),
             name: "A001".to_owned(),
             path: path.to_owned(),

@@ -12,6 +12,8 @@ mod mail;
 mod model;
 mod offline;
 mod on_demand;
+mod placement;
+mod placement_model;
 mod pool;
 mod proxy_rule;
 mod quarantine;

@@ -322,6 +322,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
         "file" => Command::Card(CardCommand::File(AddFile {
             video: (words[1] != "empty").then(|| video(words[1])),
             place: Place {
+                files: Since(None),
                 card: card_id(number(words[2])),
                 name: "A001".to_owned(),
                 path: words[3].to_owned(),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use axum::extract::State;
+use axum::extract::{RawQuery, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use catalog::cluster::node::Role;
@@ -18,6 +18,7 @@ use protocol::id::NodeId;
 use protocol::time::Span;
 use serde::Serialize;
 
+use super::connection;
 use super::node_urls::url_for_links;
 use crate::state::Api;
 
@@ -46,8 +47,14 @@ struct Readiness {
 }
 
 /// Readiness: whether this node should get requests, and if not, why.
-pub(crate) async fn readyz(State(api): State<Api>, headers: HeaderMap) -> Response {
-    let reasons = reasons(&api);
+///
+/// With `?allow=disconnected`, it needs no majority while it can serve uploads and playback.
+pub(crate) async fn readyz(
+    State(api): State<Api>,
+    RawQuery(query): RawQuery,
+    headers: HeaderMap,
+) -> Response {
+    let reasons = reasons_unless(&api, connection::is_ready_offline(&api, query.as_deref()));
     let ready = reasons.is_empty();
     let status = if ready {
         StatusCode::OK
@@ -76,12 +83,17 @@ pub(crate) fn starting() -> Response {
 
 /// Reasons why this node is not ready, as full sentences; empty if it is ready.
 fn reasons(api: &Api) -> Vec<String> {
+    reasons_unless(api, false)
+}
+
+/// Like [`reasons`], but `is_ready_offline` leaves out those that follow from a lost majority.
+fn reasons_unless(api: &Api, is_ready_offline: bool) -> Vec<String> {
     let mut reasons = Vec::new();
     // Don't report a missing leader if the cluster rejects this node. A removed node sees no leader
     // either, but its operator must not be advised to recover the cluster.
     if api.catalog.is_disk_full() {
         reasons.push(format!("No changes can be made because {DISK_FULL}."));
-    } else if !api.catalog.has_majority() && api.trouble.borrow().is_none() {
+    } else if !is_ready_offline && !api.catalog.has_majority() && api.trouble.borrow().is_none() {
         reasons.push(no_leader(api));
     }
     // If all nodes are affected, they stay ready, because uploads and cached playback still work.
@@ -90,7 +102,7 @@ fn reasons(api: &Api) -> Vec<String> {
     {
         reasons.push(format!("This node cannot serve playback: {problem}."));
     }
-    if !api.catalog.has_caught_up() {
+    if !api.catalog.has_caught_up() && !api.catalog.is_disconnected() {
         let reason = "This node has just started and is still catching up with the cluster.";
         reasons.push(reason.to_owned());
     }
@@ -179,6 +191,8 @@ fn no_leader(api: &Api) -> String {
     let names = names.join(", ");
     let advice = if api.catalog.has_just_started() {
         "This node has just started, so it may not have found the leader yet."
+    } else if !connection::unreachable_sites(api).is_empty() {
+        "A whole site is unreachable, so the link may be down and that site may still be working. Don't run `reelmesh cluster recover` or `reelmesh nodes rm` while its machines may still be running."
     } else {
         "If a majority is permanently lost, stop this node and run `reelmesh cluster recover` for instructions."
     };
@@ -228,6 +242,12 @@ const AHEAD_MAX: Span = Span::from_secs(60);
 fn warnings(api: &Api) -> Vec<String> {
     let mut warnings = clocks(api);
     warnings.extend(damaged_originals(api));
+    let damaged = api.catalog.pending().damaged().len();
+    if damaged > 0 {
+        warnings.push(format!(
+            "The folder `offline` in this node's data folder has damaged records ({damaged}), so uploads from an outage may be missing. Upload them again, move the `.damaged` files away and restart the node. Until then, it deletes no unused originals."
+        ));
+    }
     warnings.extend(disabled_gpus(api));
     let file = api.file.borrow().clone();
     warnings.extend(file.and_then(|file| settings::warning(&api.catalog, &file)));
@@ -316,7 +336,11 @@ fn measure(api: &Api) {
     let figures = api.live.snapshot();
     let me = api.catalog.node();
     metrics::levels(api.catalog.level(), FormatLevel::NEWEST);
-    metrics::raft(api.catalog.is_leader(), *api.catalog.changes().borrow());
+    metrics::raft(
+        api.catalog.is_leader(),
+        api.catalog.term(),
+        *api.catalog.changes().borrow(),
+    );
     let nodes = super::node::all(api);
     if let Some(node) = nodes.iter().find(|node| node.id == me) {
         metrics::slots(node.total_slots(), node.slots_busy);

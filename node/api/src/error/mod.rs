@@ -426,6 +426,20 @@ impl Error {
         Self::new(StatusCode::CONFLICT, code, detail)
     }
 
+    pub(super) fn original_away(detail: String) -> Self {
+        Self::unavailable("original_away", detail)
+    }
+
+    /// Whether this error says that no reachable node has an original.
+    pub(super) fn is_original_unavailable(&self) -> bool {
+        matches!(self.code, "original_away" | "original_not_found")
+    }
+
+    pub(super) fn followed_by(mut self, sentence: &str) -> Self {
+        self.detail.extend([" ", sentence]);
+        self
+    }
+
     pub(super) fn original_lost(detail: String) -> Self {
         Self::new(StatusCode::NOT_FOUND, "original_not_found", detail)
     }

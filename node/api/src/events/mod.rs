@@ -178,7 +178,7 @@ pub(super) async fn follow(
     let stopping = handle.stopping.clone();
     // Check whether the catalogue has changed since the client loaded its data. Do this after
     // subscribing, so that no change is missed in between.
-    let at = *api.catalog.changes().borrow();
+    let at = api.catalog.view_version();
     let missed = follow.since.is_some_and(|since| since != at);
     // Events are not stored, so a client that reconnects has to fetch everything again.
     let again = headers.contains_key(HeaderName::from_static("last-event-id"));

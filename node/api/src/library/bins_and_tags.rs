@@ -21,7 +21,7 @@ use protocol::http::review::{
 use protocol::id::{BinId, ProjectId, VideoId};
 use protocol::name::folded;
 
-use crate::access::permissions::Access;
+use crate::access::permissions::{Access, check_synced};
 use crate::error::Error;
 use crate::server::extract::{Id, Json};
 use crate::server::idempotency::new_id;
@@ -105,7 +105,8 @@ pub(crate) async fn label(
             video.is_some_and(|video| access.0.sees(*video.project))
         };
         wanted.videos.retain(sees);
-    });
+        (wanted.videos.iter()).try_for_each(|id| check_synced(catalog, *id))
+    })?;
     let (add_tags, remove_tags) = api.catalog.read(|catalog| {
         let scope = catalog.scope(catalog.visible(&access.0).as_ref());
         let known = |tag: &String| catalog.spelling_in(tag.trim(), &scope).map(str::to_owned);

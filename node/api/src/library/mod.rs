@@ -6,6 +6,7 @@ pub(crate) mod folder;
 pub(crate) mod hidden_projects;
 pub(crate) mod original;
 pub(crate) mod probe;
+pub(crate) mod safety;
 pub(crate) mod saved_search;
 pub(crate) mod thumbnail;
 pub(crate) mod trash;

@@ -8,6 +8,7 @@ use catalog::render::job::Kind;
 use catalog::render::scheduler::{self, Forecast, View};
 use coordinator::raft::scheduling::date;
 use node_base::runtime::now;
+use node_core::link::limit_at;
 use protocol::http::library::video::Video;
 use protocol::id::{NodeId, VideoId};
 
@@ -36,7 +37,11 @@ pub(crate) fn explain<'a>(
         // Deadlines follow the catalogue's time, which may be ahead of the clock.
         let due_now = clock.max(catalog.at());
         let reports = date(Arc::clone(&figures.vitals), clock, due_now);
-        Some((View::of(catalog, &reports, due_now), due_now))
+        let view = View::of(catalog, &reports, due_now);
+        Some((
+            view.with_site_limits(catalog, |site| limit_at(site, clock)),
+            due_now,
+        ))
     });
     let Some((view, due_now)) = found else { return };
     // Outside the lock, because a read blocks writers.

@@ -10,6 +10,7 @@ mod jobs;
 mod library;
 mod mail;
 mod openapi;
+mod outage;
 mod playback;
 mod pools;
 mod requests;

@@ -142,7 +142,10 @@ impl Studio {
 
     async fn sign_in(&self, password: &str) -> Answer {
         let body = json!({"name": "manager", "password": password, "token_name": "test"});
-        (self.node.json(Method::POST, "/api/v1/session", &body.to_string())).await
+        (self
+            .node
+            .json(Method::POST, "/api/v1/session", &body.to_string()))
+        .await
     }
 
     async fn with_token(&self, token: &str, method: Method, path: &str, body: &str) -> Answer {
@@ -248,12 +251,18 @@ async fn edits_are_refused_with_the_reason_and_guests_get_no_site_names() {
     let studio = Studio::new(Duration::ZERO).await;
     let (node, video) = (&studio.node, studio.video);
     let new = json!({"items": [{"video": video}]}).to_string();
-    let share: Value = node.by("editor", "POST", "/api/v1/shares", &new).await.json();
+    let share: Value = node
+        .by("editor", "POST", "/api/v1/shares", &new)
+        .await
+        .json();
     let id = share["id"].as_str().unwrap().parse().unwrap();
     let link = (node.catalog).read(|it| crate::review::guest::link::path(it.share(id).unwrap()));
     studio.disconnect(Duration::from_mins(1));
 
-    let (path, comment) = (format!("/api/v1/videos/{video}"), r#"{"in_frame":1,"text":"x"}"#);
+    let (path, comment) = (
+        format!("/api/v1/videos/{video}"),
+        r#"{"in_frame":1,"text":"x"}"#,
+    );
     let markers = format!("{path}/markers");
     let refused = node.by("editor", "POST", &markers, comment).await;
     refused.check_problem(503, "not_leader");
@@ -262,14 +271,22 @@ async fn edits_are_refused_with_the_reason_and_guests_get_no_site_names() {
         "No connection to berlin since 00:00 UTC, so this change can't be saved. You can upload and watch."
     );
     (node.by("viewer", "POST", &markers, comment).await).check_problem(403, "forbidden");
-    let download = node.by("editor", "GET", &format!("{path}/original"), "").await;
+    let download = node
+        .by("editor", "GET", &format!("{path}/original"), "")
+        .await;
     download.check_problem(503, "not_leader");
     assert!(detail(&download).contains("audit log"));
     for read in [path.as_str(), markers.as_str(), "/api/v1/videos"] {
-        assert_eq!(node.by("viewer", "GET", read, "").await.status, StatusCode::OK);
+        assert_eq!(
+            node.by("viewer", "GET", read, "").await.status,
+            StatusCode::OK
+        );
     }
 
-    assert_eq!(node.get(&format!("{link}/review")).await.status, StatusCode::OK);
+    assert_eq!(
+        node.get(&format!("{link}/review")).await.status,
+        StatusCode::OK
+    );
     let notes = format!("{link}/videos/{video}/notes");
     let comment = r#"{"in_frame":1,"text":"x","name":"Guest"}"#;
     let refused = node.by("editor", "POST", &notes, comment).await;
@@ -298,7 +315,10 @@ async fn an_edit_of_a_video_that_is_waiting_to_sync_says_so_until_it_has_synced(
             assert!(detail(&refused).contains("waiting to sync"));
         }
         (node.by("outsider", "DELETE", &path, "").await).check_problem(404, "video_not_found");
-        assert_eq!(node.by("viewer", "GET", &path, "").await.status, StatusCode::OK);
+        assert_eq!(
+            node.by("viewer", "GET", &path, "").await.status,
+            StatusCode::OK
+        );
         studio.reconnect();
     }
 }
@@ -306,13 +326,20 @@ async fn an_edit_of_a_video_that_is_waiting_to_sync_says_so_until_it_has_synced(
 #[tokio::test]
 async fn offline_sign_in_is_off_by_default() {
     let studio = Studio::new(Duration::ZERO).await;
-    let notice = "No connection to the rest of the cluster since 00:00 UTC, so you can&#39;t sign in now.";
+    let notice =
+        "No connection to the rest of the cluster since 00:00 UTC, so you can&#39;t sign in now.";
     assert!(!text(&studio.node.get("/api/v1/sign-in").await).contains(notice));
     studio.disconnect(Duration::ZERO);
     assert!(text(&studio.node.get("/api/v1/sign-in").await).contains(notice));
-    studio.sign_in(PASSWORD).await.check_problem(503, "not_leader");
+    studio
+        .sign_in(PASSWORD)
+        .await
+        .check_problem(503, "not_leader");
     let form = format!("name=manager&password={PASSWORD}");
-    let page = (studio.node.call(Method::POST, "/api/v1/sign-in", &[FORM], &form)).await;
+    let page = (studio
+        .node
+        .call(Method::POST, "/api/v1/sign-in", &[FORM], &form))
+    .await;
     assert!(text(&page).contains(notice));
     assert!(studio.node.catalog.pending().items().is_empty());
 }
@@ -322,29 +349,45 @@ async fn users_sign_in_and_out_offline_within_the_period() {
     let studio = Studio::new(WEEK).await;
     studio.disconnect(Duration::from_hours(6 * 24));
     (studio.sign_in("wrong-password").await).check_problem(401, "sign_in_refused");
-    let token = studio.sign_in(PASSWORD).await.json::<SignedIn>().token.unwrap();
+    let token = studio
+        .sign_in(PASSWORD)
+        .await
+        .json::<SignedIn>()
+        .token
+        .unwrap();
     assert!(studio.works(&token).await);
 
     // A CLI token that the browser authorises expires with the period.
     let cli = Secret::from_bytes([77; 32]);
     let form = format!("key={}&name=laptop", cli.hash());
-    let allowed = studio.with_token(&token, Method::POST, "/terminal", &form).await;
+    let allowed = studio
+        .with_token(&token, Method::POST, "/terminal", &form)
+        .await;
     assert_eq!(allowed.status, StatusCode::OK);
     assert!(studio.works(&cli.to_string()).await);
-    let until = (studio.node.api.catalog).read(|it| it.credential(&cli.hash()).unwrap().valid_until);
+    let until =
+        (studio.node.api.catalog).read(|it| it.credential(&cli.hash()).unwrap().valid_until);
     assert_eq!(until, Timestamp::default() + Span::from_secs(86_400));
 
-    let signed_out = studio.with_token(&token, Method::DELETE, "/api/v1/session", "").await;
+    let signed_out = studio
+        .with_token(&token, Method::DELETE, "/api/v1/session", "")
+        .await;
     assert_eq!(signed_out.status, StatusCode::NO_CONTENT);
     assert!(!studio.works(&token).await);
     // A session from before the outage is in the catalogue, which can't change.
-    let refused = studio.node.by("viewer", "DELETE", "/api/v1/session", "").await;
+    let refused = studio
+        .node
+        .by("viewer", "DELETE", "/api/v1/session", "")
+        .await;
     refused.check_problem(503, "not_leader");
     assert!(detail(&refused).contains("your session can't be revoked"));
     assert!(refused.header("set-cookie").starts_with("reelmesh_token=;"));
 
     studio.disconnect(WEEK + Duration::from_secs(1));
-    studio.sign_in(PASSWORD).await.check_problem(503, "not_leader");
+    studio
+        .sign_in(PASSWORD)
+        .await
+        .check_problem(503, "not_leader");
     assert!(!studio.works(&cli.to_string()).await);
 }
 
@@ -381,11 +424,18 @@ async fn single_sign_on_works_offline_only_for_an_unchanged_user() {
     };
     enter("ana", "post").await.unwrap();
     studio.disconnect(Duration::from_hours(2));
-    assert!(studio.works(&enter("ana", "post").await.unwrap().to_string()).await);
+    assert!(
+        studio
+            .works(&enter("ana", "post").await.unwrap().to_string())
+            .await
+    );
     let changed = enter("ana", "sales").await.unwrap_err();
     assert!(changed.contains("your groups"), "{changed}");
     let unknown = enter("ben", "post").await.unwrap_err();
-    assert!(unknown.contains("not connected to single sign-on"), "{unknown}");
+    assert!(
+        unknown.contains("not connected to single sign-on"),
+        "{unknown}"
+    );
 }
 
 #[tokio::test]
@@ -420,6 +470,12 @@ async fn sites_show_their_link_and_backlog() {
     studio.report(report(Timestamp::from_millis(5_000)));
     let down = sites().await.swap_remove(0);
     assert_eq!(down.unreachable_since, Some(Timestamp::from_millis(5_000)));
-    assert_eq!((down.reachable, down.rtt_us, down.seconds_left), (false, None, None));
-    assert_eq!((down.sent_bytes_per_s, down.to_send.originals_bytes), (0, 50_000_000));
+    assert_eq!(
+        (down.reachable, down.rtt_us, down.seconds_left),
+        (false, None, None)
+    );
+    assert_eq!(
+        (down.sent_bytes_per_s, down.to_send.originals_bytes),
+        (0, 50_000_000)
+    );
 }

@@ -9,6 +9,7 @@ use catalog::render::job::{Job, Kind, Phase, State};
 use catalog::render::scheduler::{self, Forecast, View};
 use catalog::wording::reword;
 use coordinator::raft::scheduling::date;
+use node_core::link::limit_at;
 use protocol::failure::Failure;
 use protocol::http as body;
 use protocol::id::{JobId, NodeId};
@@ -98,6 +99,7 @@ impl WaitReasons {
         let new_view = || {
             let reports = date(Arc::clone(&figures.vitals), now, due_now);
             View::of(catalog, &reports, due_now)
+                .with_site_limits(catalog, |site| limit_at(site, now))
         };
         let mut view: Option<View> = None;
         let mut holders = BTreeMap::new();

@@ -10,6 +10,7 @@ use catalog::render::generation::{Generation, UnitState};
 use catalog::render::job::{Kind, State};
 use media::hls::names;
 use node_core::playlists::{playable, published_audio};
+use node_core::renditions::with_adopted_units;
 use node_render::preview::uploading::EarlyRender;
 use protocol::failure::Failure;
 use protocol::http as body;
@@ -24,7 +25,7 @@ use super::review::{awaited, verdicts};
 use super::stills::thumbnails;
 use crate::editing::colour_transform;
 use crate::playback::hls_audio_sync::{master_url, peaks_url};
-use crate::playback::on_demand;
+use crate::playback::{offline, on_demand};
 use crate::state::LiveStats;
 
 /// Cost of rendering a generation's audio and its stills, in thousandths of the cost of its video.
@@ -49,7 +50,9 @@ pub(crate) fn on_demand_generation<'a>(
 
 /// Whether nodes can play the whole duration.
 pub(crate) fn is_seekable(catalog: &Catalog, video: &Video) -> bool {
-    video.published.is_some() || on_demand_generation(catalog, video).is_some()
+    video.published.is_some()
+        || on_demand_generation(catalog, video).is_some()
+        || offline::is_seekable(catalog, video.id)
 }
 
 /// The prefix for URLs that must play everything that a node does.
@@ -60,15 +63,15 @@ pub(crate) fn cdn_prefix<'a>(catalog: &'a Catalog, video: &Video) -> &'a str {
     if !catalog.is_playback_private() && on_demand_generation(catalog, video).is_some() {
         ""
     } else {
-        &catalog.settings().delivery_base_url
+        offline::base_url(catalog, video.id)
     }
 }
 
-/// The generation to play, once its beginning is in the origin.
+/// The generation to play, once its beginning is in the origin or was rendered offline.
 pub(crate) fn stored(catalog: &Catalog, video: &Video) -> Option<GenerationId> {
     video.published.or_else(|| {
         let building = catalog.generation(video.building?)?;
-        (!playable(building).is_empty()).then_some(building.id)
+        (!playable(&with_adopted_units(building)).is_empty()).then_some(building.id)
     })
 }
 
@@ -185,7 +188,7 @@ fn hls_url(
     early: Option<&EarlyRender>,
 ) -> Option<String> {
     if let Some(generation) = stored {
-        let base = &catalog.settings().delivery_base_url;
+        let base = offline::base_url(catalog, video.id);
         return Some(format!(
             "{base}{}",
             master_url(catalog, video.id, generation)

@@ -16,6 +16,7 @@ use protocol::api_token::Secret;
 use protocol::cluster::format_level::Since;
 use protocol::error_code::ErrorCode;
 use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
+use protocol::upload::Storage;
 use protocol::upload::card::Place;
 use protocol::upload::{
     ANSWER_MAX, Answer, CHUNK_SIZE, Empty, Finish, Known, NodeUploadStatus, Open, Opened,
@@ -108,7 +109,7 @@ pub enum Event {
 }
 
 /// Result of an upload.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Finished {
     pub video: VideoId,
     pub hash: BlobHash,
@@ -116,6 +117,8 @@ pub struct Finished {
     pub was_there: bool,
     /// At least some data was sent.
     pub was_sent: bool,
+    /// Where the file is stored; `None` from older nodes.
+    pub storage: Option<Storage>,
 }
 
 /// Options for opening an upload.
@@ -180,7 +183,12 @@ pub async fn known(
         place: source.place().cloned(),
     });
     match ask(connection, &request).await? {
-        Answer::Known { video, was_there } => Ok(Some(Finished {
+        Answer::Known {
+            video,
+            was_there,
+            storage,
+        } => Ok(Some(Finished {
+            storage: storage.0,
             video,
             hash,
             was_there,
@@ -251,19 +259,14 @@ pub async fn upload(
             video: opened.video,
             hash,
             was_there: true,
+            storage: opened.storage.0,
             was_sent: false,
         });
     }
     send_missing(connection, source, &opened, &on_event).await?;
     let shared = Arc::clone(source);
     let hash = blocking(move || shared.root()).await?;
-    let (video, hash) = finish(connection, opened.upload, hash, &on_event).await?;
-    Ok(Finished {
-        video,
-        hash,
-        was_there: false,
-        was_sent: true,
-    })
+    finish(connection, opened.upload, hash, &on_event).await
 }
 
 type OnEvent = Arc<dyn Fn(Event) + Send + Sync>;
@@ -451,7 +454,7 @@ async fn finish(
     upload: UploadId,
     hash: BlobHash,
     on_event: &OnEvent,
-) -> Result<(VideoId, BlobHash), Error> {
+) -> Result<Finished, Error> {
     let (mut send, mut recv) = connection.open_bi().await?;
     let request = Request::Finish(Finish { upload, hash });
     write_frame_at(level(connection), &mut send, &request, SILENCE_MAX).await?;
@@ -459,7 +462,19 @@ async fn finish(
     loop {
         match read_frame(&mut recv, ANSWER_MAX, SILENCE_MAX).await? {
             Answer::Verifying { done_bytes } => on_event(Event::Verifying { done_bytes }),
-            Answer::Finished { video, hash } => return Ok((video, hash)),
+            Answer::Finished {
+                video,
+                hash,
+                storage,
+            } => {
+                return Ok(Finished {
+                    video,
+                    hash,
+                    was_there: false,
+                    was_sent: true,
+                    storage: storage.0,
+                });
+            }
             Answer::Refused(refused) => return Err(refused.into()),
             _ => return Err(Error::Protocol),
         }

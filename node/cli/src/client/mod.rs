@@ -4,6 +4,7 @@ mod endpoint;
 mod lookup;
 pub(crate) mod matching;
 mod named;
+mod resume;
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicUsize, Ordering};

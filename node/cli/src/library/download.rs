@@ -98,10 +98,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         .await?;
     let left_out = ids.len() as u64 - summary.files;
     let bars = Bars::new(shared);
-    if left_out > 0 {
+    let unfinished = left_out.saturating_sub(summary.unavailable.len() as u64);
+    if unfinished > 0 {
         bars.say(&format!(
             "Skipped {} with no finished {}.",
-            table::count(left_out, "video"),
+            table::count(unfinished, "video"),
             if args.proxies { "proxy" } else { "upload" }
         ));
     }
@@ -134,7 +135,19 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         let files = table::count(summary.files, "file");
         output::report(Some(&target), format!("Downloaded {files} to {name}."));
     }
-    Ok(())
+    check_complete(&summary)
+}
+
+/// Fails if the archive lacks originals that no reachable node has.
+fn check_complete(summary: &ArchiveSummary) -> Result<(), Error> {
+    if summary.unavailable.is_empty() {
+        return Ok(());
+    }
+    let names = table::printable(&summary.unavailable.join(", "));
+    let message =
+        format!("the archive lacks these originals, because no reachable node has them: {names}");
+    Err(Error::new(Kind::Failed, message)
+        .hint("run `reelmesh ls --original unsafe` to see their state"))
 }
 
 /// Returns the project in `filter`, and refuses all other filters.

@@ -6,6 +6,7 @@ mod download_all;
 pub(crate) mod filter;
 pub(crate) mod ls;
 pub(crate) mod mv;
+pub(crate) mod originals;
 pub(crate) mod rename;
 pub(crate) mod rm;
 pub(crate) mod show;

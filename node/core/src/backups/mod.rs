@@ -76,6 +76,8 @@ pub struct Options {
     /// When this node was created.
     pub created_at: Timestamp,
     pub clock: Clock,
+    /// Receives the time of the newest backup.
+    pub newest: watch::Sender<Option<Timestamp>>,
 }
 
 impl std::fmt::Debug for Options {
@@ -112,6 +114,7 @@ async fn schedule(options: Arc<Options>, warnings: watch::Sender<Vec<String>>) {
     let wait_ms = match listed.as_deref() {
         Ok([.., newest]) => {
             last = Some(newest.at);
+            options.newest.send_replace(last);
             metrics::backed_up(newest.at.min(now));
             plan::wait_ms(newest.at, every_ms, now)
         }
@@ -130,6 +133,7 @@ async fn schedule(options: Arc<Options>, warnings: watch::Sender<Vec<String>>) {
         match result {
             Ok(stored) => {
                 (last, wait) = (Some(stored.at), every);
+                options.newest.send_replace(last);
                 metrics::backed_up(stored.at);
                 warnings.send_replace(Vec::new());
             }

@@ -52,7 +52,7 @@ pub fn sweep(
                 continue;
             }
             let was_here = is_older(store, &hash, strangers.before, Duration::ZERO);
-            if fate == LocalStatus::Unknown && was_here {
+            if fate == LocalStatus::Unknown && (was_here || store.is_from_other_cluster(&hash)) {
                 let path = store.put_aside(&hash, &strangers.folder)?;
                 warn!(path = %path.display(), "found an original that is not in the catalogue and moved it aside; upload it to add it to the library");
                 continue;

@@ -14,6 +14,7 @@ pub mod in_place;
 pub mod labels;
 mod link_speed;
 mod partial;
+mod ranges;
 pub mod reading;
 pub mod register;
 pub mod replicate;

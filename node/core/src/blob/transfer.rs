@@ -450,9 +450,12 @@ impl Fetcher {
                 .ok_or(Error::Unwanted(hash))?;
             let distrusted = self.inner.distrusted.lock().expect("never poisoned");
             let site = catalog.node(me).map(|node| node.site.clone());
-            let mut holders: Vec<_> = (catalog.holders(video).into_iter())
+            // Videos with the same original can have different holders.
+            let videos = || catalog.originals_of_blob(&hash);
+            let all: BTreeSet<NodeId> = videos().flat_map(|it| catalog.holders(it)).collect();
+            let mut holders: Vec<_> = (all.into_iter())
                 .filter(|&holder| holder != me)
-                .filter(|holder| !is_in_bucket || video.copies.contains(holder))
+                .filter(|holder| !is_in_bucket || videos().any(|it| it.copies.contains(holder)))
                 .filter_map(|holder| catalog.node(holder))
                 .filter(|node| !node.address.is_empty())
                 .collect();

@@ -61,6 +61,7 @@ fn generation(frames: u64, segment: u32) -> Generation {
         stage: Stage::Building,
         has_subtitles: true,
         is_lazy: Since(false),
+        rendered_offline_on: Since(None),
         source: Since(None),
     }
 }

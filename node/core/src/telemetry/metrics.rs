@@ -18,6 +18,7 @@ use protocol::http::cluster::pool::Pool;
 use protocol::http::library::original::SafetySummary;
 use protocol::time::Timestamp;
 
+pub const BACKUP_FAILURE_TIME: &str = "reelmesh_backup_failure_timestamp_seconds";
 pub const BACKUP_TIME: &str = "reelmesh_backup_timestamp_seconds";
 pub const BUILD_INFO: &str = "reelmesh_build_info";
 pub const CERTIFICATE_END: &str = "reelmesh_certificate_not_after_timestamp_seconds";
@@ -53,6 +54,7 @@ pub const RAFT_APPLIED: &str = "reelmesh_raft_applied_index";
 pub const CLUSTER_LEVEL: &str = "reelmesh_cluster_level";
 pub const PROGRAM_LEVEL: &str = "reelmesh_program_level";
 pub const RAFT_IS_LEADER: &str = "reelmesh_raft_is_leader";
+pub const RAFT_TERM: &str = "reelmesh_raft_term";
 pub const RAFT_VOTERS: &str = "reelmesh_raft_voters";
 pub const READY: &str = "reelmesh_ready";
 pub const SITE_BACKLOG: &str = "reelmesh_site_link_backlog_bytes";
@@ -73,6 +75,8 @@ pub enum EdgeSource {
     Disk,
     Joined,
     Origin,
+    /// The local renditions of this node or another.
+    Renditions,
 }
 
 /// Outcome of a job attempt on this node.
@@ -107,7 +111,12 @@ fn attempts(work: Work, end: AttemptEnd) -> Counter {
     counter!(JOB_ATTEMPTS, "kind" => kind, "outcome" => outcome)
 }
 
-/// Records that a backup was downloaded completely from this node.
+/// Records that a scheduled backup failed.
+pub fn backup_failed(at: Timestamp) {
+    gauge!(BACKUP_FAILURE_TIME).set(seconds(at));
+}
+
+/// Records that this node wrote a scheduled backup, or that one was downloaded completely from it.
 pub fn backed_up(at: Timestamp) {
     gauge!(BACKUP_TIME).set(seconds(at));
 }
@@ -124,6 +133,7 @@ pub fn edge_read(from: EdgeSource) {
         EdgeSource::Disk => "disk",
         EdgeSource::Joined => "joined",
         EdgeSource::Origin => "origin",
+        EdgeSource::Renditions => "renditions",
     };
     counter!(EDGE_READS, "from" => from).increment(1);
 }
@@ -172,9 +182,14 @@ pub fn install() -> Result<PrometheusHandle, BuildError> {
 #[expect(clippy::too_many_lines, reason = "a single list of all metrics")]
 fn describe() {
     describe_gauge!(
+        BACKUP_FAILURE_TIME,
+        Unit::Seconds,
+        "Unix time at which a scheduled backup last failed on this node, or 0 if none has since the node started."
+    );
+    describe_gauge!(
         BACKUP_TIME,
         Unit::Seconds,
-        "Unix time of the last backup taken from this node, or 0 if there has been none since the node started."
+        "Unix time of this node's last scheduled backup, or of a later one taken with reelmesh backup since the node started; 0 if there is neither."
     );
     describe_gauge!(
         BUILD_INFO,
@@ -320,6 +335,7 @@ fn describe() {
         PROGRAM_LEVEL,
         "Highest format level that this node's version supports."
     );
+    describe_gauge!(RAFT_TERM, "Raft term, which rises with every election.");
     describe_gauge!(RAFT_IS_LEADER, "1 on the leader, 0 on other nodes.");
     describe_gauge!(
         RAFT_VOTERS,
@@ -353,6 +369,7 @@ fn describe() {
         "Jobs running on this node, except on-demand renders."
     );
     gauge!(BUILD_INFO, "version" => env!("CARGO_PKG_VERSION")).set(1);
+    gauge!(BACKUP_FAILURE_TIME).set(0);
     gauge!(BACKUP_TIME).set(0);
     // Initialise the counters to zero: `rate` and `increase` miss the first event of a series that
     // starts at 1.
@@ -502,7 +519,8 @@ pub fn ready(is_ready: bool) {
     gauge!(READY).set(u32::from(is_ready));
 }
 
-pub fn raft(leader: bool, applied: u64) {
+pub fn raft(leader: bool, term: Option<u64>, applied: u64) {
+    gauge!(RAFT_TERM).set(float(term.unwrap_or(0)));
     gauge!(RAFT_IS_LEADER).set(f64::from(u8::from(leader)));
     gauge!(RAFT_APPLIED).set(float(applied));
 }

@@ -253,6 +253,9 @@ fn choose(
             .filter(|node| node.id != me && node.role != Role::Worker && !node.draining)
             .filter(|node| !node.address.is_empty() && !failed.contains_key(&node.id))
             .filter(|node| handle.is_up(node.id))
+            // On a limited link every chunk would wait for its turn. The finished original is
+            // copied there instead.
+            .filter(|node| !catalogue.is_link_limited(me, node.id))
             .filter(|node| {
                 let free = statuses.get(&node.id).map(|vitals| vitals.disk_free_bytes);
                 free.is_some_and(|free| free >= needed)

@@ -92,6 +92,7 @@ impl Cluster {
         self.propose(open).await;
         if let Some((card, name)) = card {
             let place = Place {
+                files: protocol::cluster::format_level::Since(None),
                 card: CardId::from_uuid(Uuid::from_u128(card)),
                 name: name.to_owned(),
                 path: path.to_owned(),

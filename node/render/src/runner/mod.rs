@@ -100,6 +100,11 @@ pub struct Handle {
 }
 
 impl Handle {
+    /// This node's outbox.
+    pub const fn outbox(&self) -> &Outbox {
+        &self.inbox.outbox
+    }
+
     /// Logs of the attempts on this node.
     pub fn logs(&self) -> &Logs {
         &self.inbox.logs

@@ -1,5 +1,6 @@
 //! Checks of `reelmesh doctor` on the machine of a node, whether or not the node is running.
 
+mod backups;
 mod gpu_report;
 mod rendering;
 
@@ -77,6 +78,13 @@ pub(crate) async fn examine(
         let (began, own) = (Instant::now(), config.clone());
         let seen = check_mount(&node.data_dir, move |path| keys(path, &own)).await;
         timed("keys", began, seen);
+        if node.has_catalogue() {
+            timed(
+                "backups",
+                Instant::now(),
+                backups::check(config, node).await,
+            );
+        }
     }
     for each in &config.delivery_folders {
         if each.is_on(node) {

@@ -11,6 +11,7 @@ use catalog::cluster::pool::{Departure, PoolCommand};
 use coordinator::raft;
 use node_base::runtime::{Reading, now};
 use node_core::cluster::pool_join::Joined;
+use node_core::link::Link;
 use node_core::{blob, cluster, node_status};
 use node_render::{Preflight, handover};
 use protocol::cluster::alpn::{self, Protocol};
@@ -93,6 +94,12 @@ impl Session {
             pool(alpn::BLOB)?,
             reserve_bytes,
         )?;
+        let bandwidth = cluster::rpc::Client {
+            catalog: catalog.clone(),
+            cluster,
+            pool: pool(alpn::BANDWIDTH)?,
+        };
+        let originals = originals.with_link(Link::start(bandwidth, false));
         let (reporter, statuses) = node_status::Service::new(node_status::Options {
             catalog: catalog.clone(),
             cluster,
@@ -105,6 +112,7 @@ impl Session {
             work: worker.options.work.clone(),
             installed: watch::channel(None).1,
             wrong_passwords: Reading::new(Vec::new),
+            site_traffic: Reading::new(protocol::cluster::node_status::SiteTraffic::default),
             publish_problem: Reading::new(|| None),
             share: worker.share,
         })?;

@@ -54,6 +54,7 @@ impl Listeners {
 
 /// The handles of the services that the API exposes.
 pub(crate) struct Handles {
+    pub(crate) backups: super::Warnings,
     pub(crate) metrics: PrometheusHandle,
     pub(crate) cluster: Cluster,
     pub(crate) ingest: Ingest,
@@ -77,11 +78,17 @@ pub(crate) fn start(
         &peers,
         &uploads,
         &core.statuses,
-        core.originals.store(),
+        (core.originals.store(), &core.link),
         &handles.render.runner,
         &core.origin,
     );
 
+    protocols = route_renditions(protocols, core, peers.clone());
+
+    if core.node.has_catalogue() {
+        protocols = net::route_verifier(protocols, &peers, core.originals.store());
+    }
+    protocols = crate::app::net::route_offline(protocols, &peers, handles.ingest.exchange.clone());
     let (certificate, certificate_warnings) = watch::channel(Vec::new());
     let api = state(core, handles, certificate_warnings)?;
     let routes = if core.node.has_catalogue() {
@@ -126,6 +133,7 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
         ..
     } = core;
     let Handles {
+        backups,
         metrics,
         cluster,
         ingest,
@@ -138,11 +146,12 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
     let pages = Pages::new(config.nodes.iter().filter_map(url)).certified_as(certified);
     let contact = catalog.clone();
     Ok(Api {
-        catalog: catalog.clone(),
+        catalog: core.view.clone(),
         edge: core.edge.clone(),
         blobs: core.originals.store().clone(),
         originals: core.originals.clone(),
         live: Live {
+            node: core.catalog.node(),
             uploads: ingest.received_bytes,
             jobs: render.runner.progress(),
             vitals: statuses.watch(),
@@ -163,13 +172,20 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
         require_token: config.auth.require_token,
         oidc: oidc::Provider::new(config.oidc.clone()),
         mailer: notify::mailer(config, &environment),
-        stale_for: config.auth.stale.into(),
+        stale_for: config.auth.access_while_disconnected().into(),
+        offline_sign_in: config.auth.offline_sign_in.into(),
+        last_backup: core.last_backup.subscribe(),
         out_of_contact: Reading::new(move || contact.out_of_contact_for()),
         trouble: core.refusal.clone(),
         file: cluster.file,
         unannounced: cluster.unannounced,
         strangers: publish.strangers,
-        warnings: [ingest.warnings, publish.warnings, vec![certificate]].concat(),
+        warnings: [
+            ingest.warnings,
+            publish.warnings,
+            vec![backups, certificate],
+        ]
+        .concat(),
         logs: node_render::job_log::Reader {
             logs: render.runner.logs().clone(),
             catalog: catalog.clone(),
@@ -186,4 +202,18 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
         delivery: publish.signing,
         transient: Transient::default(),
     })
+}
+
+fn route_renditions(
+    router: transport::Router,
+    core: &Core,
+    peers: node_core::cluster::Peers,
+) -> transport::Router {
+    let server = node_core::renditions::Server {
+        store: core.renditions.store().clone(),
+        link: core.link.clone(),
+        admit: Box::new(move |connection| peers.admit(connection)),
+    };
+    let names = protocol::cluster::alpn::RENDITION.names();
+    router.route(names, Arc::new(server), net::PEERS_MAX)
 }

@@ -20,6 +20,7 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<Warn
         let created = identity::began_at(&core.data_dir)?.duration_since(UNIX_EPOCH);
         let created_ms = i64::try_from(created.unwrap_or_default().as_millis());
         let options = backups::Options {
+            newest: core.last_backup.clone(),
             catalog: core.catalog.clone(),
             cluster: core.identity.cluster(),
             config: core.config.clone(),

@@ -70,6 +70,7 @@ pub(crate) fn start(
         statuses: statuses.watch(),
         clock: Arc::new(now),
     });
+    let scheduler = scheduler.with_site_limit(node_core::link::limit_at);
     services.add_on_replica("scheduler", |stop| scheduler.run(stop));
     services.add_on_replica("proxy rules", |stop| {
         raft::proxy_rules::run(catalog.clone(), stop)

@@ -10,10 +10,13 @@ use node_base::config::{self, Config};
 use node_base::runtime::{Reading, now};
 use node_core::auth::password::Passwords;
 use node_core::edge::{self, Edge};
+use node_core::link::Link;
 use node_core::node_status::{self, sample::Share};
 use node_core::origin::Origin;
+use node_core::renditions::{self, Renditions};
 use node_core::{blob, cluster};
 use protocol::cluster::alpn;
+use protocol::time::Timestamp;
 use tokio::sync::watch;
 use tracing::error;
 
@@ -33,13 +36,19 @@ pub(crate) struct Core {
     pub(crate) identity: Arc<Identity>,
     pub(crate) net: Net,
     pub(crate) catalog: raft::Handle,
+    /// The replica plus the items that are waiting to sync. Only the API and ingest use it.
+    pub(crate) view: raft::Handle,
     pub(crate) refusal: cluster::RefusalReason,
     pub(crate) originals: blob::Fetcher,
+    pub(crate) link: Link,
     pub(crate) origin: Origin,
     pub(crate) edge: Edge,
+    pub(crate) renditions: Renditions,
     pub(crate) statuses: node_status::Handle,
     pub(crate) render_status: node_status::Rendering,
     pub(crate) passwords: Passwords,
+    /// Time of this node's last scheduled backup.
+    pub(crate) last_backup: watch::Sender<Option<Timestamp>>,
 }
 
 pub(crate) async fn start(
@@ -53,7 +62,9 @@ pub(crate) async fn start(
     let net = Net::open(&identity, &node)?;
     let (client, refusal) = cluster::Client::new(net.pool(alpn::RAFT)?, identity.cluster());
     let (catalog, raft_service) = if node.has_catalogue() {
-        open_replica(&node, folder, &identity, &net, client).await?
+        let opened = open_replica(&node, folder, &identity, &net, client.clone()).await?;
+        client.set_configured_addresses(opened.0.read(|it| contacts::configured(&config, it)));
+        opened
     } else {
         let options = raft::RemoteOptions {
             node: identity.node(),
@@ -65,6 +76,13 @@ pub(crate) async fn start(
         raft::open_remote(options, client)
     };
     services.add("catalogue", |stop| raft_service.run(stop));
+
+    let bandwidth = cluster::rpc::Client {
+        catalog: catalog.clone(),
+        cluster: identity.cluster(),
+        pool: net.pool(alpn::BANDWIDTH)?,
+    };
+    let link = Link::start(bandwidth, config.origin.is_near());
 
     // Without the catalogue, this node cannot know which originals in `blobs` count as
     // replicas. Originals fetched for its renders are removed once they are no longer needed.
@@ -82,9 +100,11 @@ pub(crate) async fn start(
         net.pool(alpn::BLOB)?,
         reserve_bytes,
     )
-    .context("cannot open the folder of originals")?;
+    .context("cannot open the folder of originals")?
+    .with_link(link.clone());
     let origin = Origin::from_section(&config.origin, &data_dir, &environment)
-        .context("cannot open the origin")?;
+        .context("cannot open the origin")?
+        .with_link(link.clone());
     let edge = Edge::open(origin.clone(), edge_options(&config, &data_dir))
         .context("cannot open the cache")?;
     let (replaced, installed) = watch::channel(None);
@@ -108,6 +128,10 @@ pub(crate) async fn start(
         },
         work: node.work.clone(),
         installed,
+        site_traffic: {
+            let link = link.clone();
+            Reading::new(move || link.traffic())
+        },
         wrong_passwords: {
             let passwords = passwords.clone();
             Reading::new(move || passwords.wrong())
@@ -115,6 +139,8 @@ pub(crate) async fn start(
         publish_problem: Reading::new(move || publisher.publish_problem()),
         share,
     })?;
+    let renditions = open_renditions(&data_dir, &catalog, &identity, &net, &link, &statuses)?;
+    let edge = edge.with_renditions(renditions.clone());
     let render_status = status_service.rendering();
     services.add("node status", |stop| status_service.run(stop));
     services.add("binary upgrade", |stop| {
@@ -126,6 +152,7 @@ pub(crate) async fn start(
         ..node
     };
     Ok(Core {
+        view: catalog.with_local_view(),
         config,
         node,
         share,
@@ -135,12 +162,37 @@ pub(crate) async fn start(
         catalog,
         refusal,
         originals,
+        link,
         origin,
         edge,
+        renditions,
         statuses,
         render_status,
+        last_backup: watch::Sender::default(),
         passwords,
     })
+}
+
+fn open_renditions(
+    data_dir: &Path,
+    catalog: &raft::Handle,
+    identity: &Identity,
+    net: &Net,
+    link: &Link,
+    statuses: &node_status::Handle,
+) -> anyhow::Result<Renditions> {
+    let store = renditions::Store::open(data_dir).context("cannot open the local renditions")?;
+    let client = cluster::rpc::Client {
+        catalog: catalog.clone(),
+        cluster: identity.cluster(),
+        pool: net.pool(alpn::RENDITION)?,
+    };
+    Ok(Renditions::new(
+        store,
+        client,
+        link.clone(),
+        statuses.watch(),
+    ))
 }
 
 /// Opens this node's replica of the catalogue, waiting for space if the disk is full.

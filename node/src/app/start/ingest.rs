@@ -17,6 +17,7 @@ use crate::app::{environment, in_place, watches};
 
 pub(crate) struct Ingest {
     pub(crate) uploads: upload::Handle,
+    pub(crate) exchange: node_core::offline::Exchange,
     pub(crate) received_bytes: watch::Receiver<Arc<BTreeMap<UploadId, u64>>>,
     pub(crate) watches: Vec<watch::Receiver<watch_folder::Status>>,
     pub(crate) warnings: Vec<Warnings>,
@@ -49,13 +50,21 @@ pub(crate) fn start(
         upload::spool::Spool::open(data_dir.join("spool"))
             .context("cannot open the upload spool")?,
         originals.store().clone(),
-        catalog.clone(),
+        core.view.clone(),
     )
     .context("cannot read the unfinished uploads")?;
     uploads.watch_statuses(statuses.watch());
     services.add_on_replica("uploads", |stop| {
         upload::Service::new(uploads.clone()).run(stop)
     });
+
+    let client = node_core::cluster::rpc::Client {
+        catalog: core.catalog.clone(),
+        cluster: core.identity.cluster(),
+        pool: core.net.pool(alpn::OFFLINE)?,
+    };
+    let exchange = node_core::offline::Exchange::new(client, statuses.watch(), originals.clone());
+    services.add_on_replica("pending items", |stop| exchange.clone().run(stop));
 
     let mut watches = Vec::new();
     for (service, status) in watches::open(config, node, data_dir, &uploads)? {
@@ -81,6 +90,7 @@ pub(crate) fn start(
     });
     Ok(Ingest {
         received_bytes: received_bytes(&uploads),
+        exchange,
         uploads,
         watches,
         warnings,
@@ -101,6 +111,7 @@ fn upload_options(config: &Config) -> upload::Options {
             .chain(config.http.public_url.iter().map(ToString::to_string))
             .collect(),
         require_token: config.auth.require_token,
+        access_while_disconnected: config.auth.access_while_disconnected().into(),
     }
 }
 

@@ -1,6 +1,7 @@
 //! Creates the node's services, one submodule per area, and registers them in start order.
 
 pub(super) mod api;
+pub(super) mod backups;
 pub(super) mod cluster;
 pub(super) mod core;
 pub(super) mod ingest;
@@ -8,6 +9,7 @@ pub(super) mod notify;
 pub(super) mod publish;
 pub(super) mod render;
 pub(super) mod storage;
+pub(super) mod sync;
 
 use tokio::sync::watch;
 

@@ -29,6 +29,7 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> Publish {
         origin,
         ..
     } = core;
+    let origin = &origin.as_class(node_core::link::Class::Proxy);
     let parts = deliveries::Parts {
         data_dir: &core.data_dir,
         cluster: core.identity.cluster(),
@@ -52,8 +53,17 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> Publish {
         keep: node_publish::OnWritten::new(move |key, bytes| edge.keep(key, bytes)),
     };
     let publish = node_publish::Service::new(options, catalog.clone(), origin.clone());
+    let publish = publish.with_site(core.link.clone(), core.renditions.clone());
     let strangers = publish.strangers();
     services.add("publish", |stop| publish.run(stop));
+
+    let keeper = node_core::renditions::keeper::Service::new(
+        core.renditions.clone(),
+        origin,
+        core.link.clone(),
+        config.limits.disk_reserve.as_bytes(),
+    );
+    services.add_on_replica("local renditions", |stop| keeper.run(stop));
 
     let retention = Some(config.limits.history.into()).filter(|span: &Span| span.as_millis() > 0);
     services.add_on_replica("audit archive", |stop| {

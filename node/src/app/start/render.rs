@@ -7,7 +7,7 @@ use node_base::config::{self, Config};
 use node_core::node_status::{self, sample::Share};
 use node_render::gpu::pool::Sizing;
 use node_render::preview::{rendering, uploading};
-use node_render::{audio_sync, carry_comments};
+use node_render::{audio_sync, carry_comments, offline};
 use protocol::cluster::node_status::PauseReason;
 use tokio::sync::watch;
 
@@ -18,6 +18,7 @@ use crate::app::{binary_upgrade, pause, preview, slots};
 
 pub(crate) struct Render {
     pub(crate) runner: node_render::Handle,
+    pub(crate) adoption: offline::Adoption,
     pub(crate) uploading: uploading::Handle,
     pub(crate) rendering: rendering::Handle,
 }
@@ -43,6 +44,7 @@ pub(crate) fn start(
     if core.node.has_catalogue() {
         options.early = uploading.clone();
     }
+    let origin = &origin.as_class(node_core::link::Class::Proxy);
     let comments = carry_comments::Service::new(&options, catalog.clone(), origin.clone())
         .context("cannot initialise version comparison")?;
     let audio = audio_sync::Service::new(&options, catalog.clone(), origin.clone())
@@ -59,6 +61,19 @@ pub(crate) fn start(
         previews,
     )
     .context("cannot initialise rendering")?;
+    let renditions = core.renditions.store();
+    let offline_renders = offline::Service::new(
+        &options,
+        catalog,
+        runner.progress(),
+        core.originals.store().clone(),
+        renditions.clone(),
+    )
+    .context("cannot initialise rendering")?;
+    let adoption = offline::Adoption {
+        outbox: runner.outbox().clone(),
+        renditions: renditions.clone(),
+    };
     let switch = pause::Switch::new(pause::Folders::of_this_user(), options.status.hold.clone());
     let switch = switch.run(catalog.clone(), core.statuses.rest(), runner.progress());
     services.add("pause", |stop| async move {
@@ -66,10 +81,12 @@ pub(crate) fn start(
     });
     services.add("jobs", |stop| jobs.run(stop));
     services.add_on_replica("upload previews", |stop| preview.run(stop));
+    services.add_on_replica("offline renders", |stop| offline_renders.run(stop));
     services.add_on_replica("carry comments", |stop| comments.run(stop));
     services.add_on_replica("audio sync", |stop| audio.run(stop));
     Ok(Render {
         runner,
+        adoption,
         uploading,
         rendering: options.so_far,
     })

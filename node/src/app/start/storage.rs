@@ -20,6 +20,15 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> 
     services.add_on_replica("scrub", |stop| {
         blob::scrub::run(catalog.clone(), originals.clone(), now, stop)
     });
+    services.add_on_replica("label originals", |stop| {
+        blob::labels::service::run(
+            core.view.clone(),
+            blobs.clone(),
+            core.identity.cluster(),
+            core.config.limits.disk_reserve.as_bytes(),
+            stop,
+        )
+    });
     services.add_on_replica("register originals", |stop| {
         blob::register::run(catalog.clone(), blobs.clone(), stop)
     });
@@ -34,16 +43,30 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> 
         },
     };
     services.add("sweep originals", |stop| {
-        blob::sweep::run(catalog.clone(), blobs.clone(), unknown, stop)
-    });
-    services.add_on_replica("replicate originals", |stop| {
-        blob::replicate::run(
+        blob::sweep::run(
             catalog.clone(),
-            originals.clone(),
+            blobs.clone(),
+            unknown,
             statuses.watch(),
-            now,
             stop,
         )
+    });
+    let replication = blob::replicate::Options {
+        catalog: catalog.clone(),
+        fetcher: originals.clone(),
+        statuses: statuses.watch(),
+        link: core.link.clone(),
+        verifier: node_core::cluster::rpc::Client {
+            catalog: catalog.clone(),
+            cluster: core.identity.cluster(),
+            pool: core.net.pool(protocol::cluster::alpn::VERIFY)?,
+        },
+    };
+    services.add_on_replica("replicate originals", |stop| {
+        blob::replicate::run(replication, stop)
+    });
+    services.add_on_replica("audit originals", |stop| {
+        blob::replicate::audit::run(catalog.clone(), blobs.clone(), stop)
     });
     services.add_on_replica("trash", |stop| {
         empty_trash::run(catalog.clone(), statuses.watch(), stop)

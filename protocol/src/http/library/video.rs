@@ -324,6 +324,13 @@ pub struct VideoChange {
     pub filename: Option<String>,
 }
 
+/// The restricted projects that the caller can't see.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct HiddenProjects {
+    pub count: u64,
+}
+
 /// The number and total size of the files that an archive would contain.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

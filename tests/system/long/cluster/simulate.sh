@@ -9,3 +9,6 @@ set -euo pipefail
 first=${FIRST:-0}
 export SIMULATION_SEEDS=$first..$((first + ${COUNT:-2000}))
 tests/support/rust-test.sh --release --package coordinator --test simulation whatever
+
+export SIMULATION_SEEDS=$first..$((first + ${COUNT:-1000}))
+tests/support/rust-test.sh --release --package coordinator --test simulation disconnected_site

@@ -52,6 +52,7 @@ impl Catalog {
                 stage: Stage::Building,
                 source: Since(None),
                 is_lazy: Since(false),
+                rendered_offline_on: Since(None),
             },
         );
         generation

@@ -340,6 +340,8 @@ impl Catalog {
             return;
         };
         let mut new = (**bundle).clone();
+        self.index.unlink_trash(&new.trashed.video);
+        self.index.link_trash(&video);
         new.trashed.video = video;
         *bundle = Arc::new(new);
         context.wake(Effect::TrashChanged);

@@ -31,6 +31,8 @@ impl Catalog {
         place: &Place,
         uploaded_at: Option<Timestamp>,
     ) {
+        // The count applies even if the card already has this path.
+        self.raise_file_count(place.card, *place.files);
         let known = video.and_then(|id| self.video(id));
         if known.is_some_and(|video| video.slots.iter().any(|slot| slot.path == place.path)) {
             return;

@@ -75,6 +75,10 @@ impl Catalog {
         if let Some(place) = file.place.as_ref().filter(|_| reason.is_none()) {
             self.put_on_card(context, by, Some(id), place, Some(file.at));
         }
+        let can_edit = reason.is_none();
+        if let Some(video) = self.repair_with_upload(context, id, blob, copy.as_slice(), can_edit) {
+            return video;
+        }
         if let Ok(video) = self.video_or_refuse(id) {
             self.store_original(context, video, blob, copy.into_iter().collect());
         }
@@ -160,7 +164,7 @@ impl Catalog {
     /// Adds the session, unless it has expired, or the user is disabled or has another password.
     pub(super) fn add_session(&mut self, context: &mut Context, sign_in: &SignIn) {
         let session = &sign_in.session;
-        let password = self.person(session.person).and_then(SignIn::fingerprint);
+        let password = self.person(session.person).map(SignIn::password_of);
         if password == Some(sign_in.password) && context.at < session.valid_until {
             drop(self.change_users(context, UserCommand::SignIn(session.clone())));
         }

@@ -71,11 +71,11 @@ pub struct EmptyFile {
     pub node: NodeId,
 }
 
-/// A session that was created with a password.
+/// A session that was created with a password or through single sign-on.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct SignIn {
     pub session: users::SignIn,
-    /// [`Self::fingerprint`] of the user when the password was verified.
+    /// [`Self::password_of`] the user at the time of the sign-in.
     pub password: BlobHash,
     pub at: Timestamp,
     /// The node that verified the password.
@@ -159,6 +159,11 @@ impl EmptyFile {
 }
 
 impl SignIn {
+    /// Like [`Self::fingerprint`], but also defined for a user who has only single sign-on.
+    pub fn password_of(user: &Person) -> BlobHash {
+        Self::fingerprint(user).unwrap_or_else(|| BlobHash::of(b""))
+    }
+
     /// Identifies the user's current password without revealing its hash; `None` if there is none.
     pub fn fingerprint(user: &Person) -> Option<BlobHash> {
         (user.password.as_ref()).map(|password| BlobHash::of(password.as_bytes()))

@@ -87,6 +87,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     let video = Video {
         in_place: Since(Some(Box::new(place))),
         shown_from: Since::default(),
+        damaged_copies: Since::default(),
         ..super::video()
     };
     let left_out = IgnoredFile {

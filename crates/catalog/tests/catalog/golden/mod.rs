@@ -274,6 +274,9 @@ const fn name_of_cluster_command(command: &ClusterCommand) -> &'static str {
         ClusterCommand::AddCopy(_) => "cluster_add_copy",
         ClusterCommand::DropCopy(_) => "cluster_drop_copy",
         ClusterCommand::RevokeToken(_) => "cluster_revoke_token",
+        ClusterCommand::RemoveLostNode(_) => "cluster_remove_lost_node",
+        ClusterCommand::MarkDamaged(_) => "cluster_mark_damaged",
+        ClusterCommand::RetireCopy(_) => "cluster_retire_copy",
     }
 }
 
@@ -439,6 +442,7 @@ fn people_commands() -> [UserCommand; 16] {
             share: Some(20),
             preset: Some("prores-lt".to_owned()),
             pools: Since(None),
+            sites: Since::default(),
         }),
         UserCommand::RemoveProject { project },
         UserCommand::SetMember(SetMember {
@@ -655,6 +659,7 @@ fn card_commands() -> [CardCommand; 2] {
         CardCommand::File(AddFile {
             video: Some(video_id(3)),
             place: Place {
+                files: Since(None),
                 card,
                 name: "A001 名".to_owned(),
                 path: "CLIP/C0001.MP4".to_owned(),
@@ -1025,6 +1030,7 @@ fn video() -> Video {
         rules: Since::default(),
         in_place: Since::default(),
         shown_from: Since::default(),
+        damaged_copies: Since::default(),
     }
 }
 
@@ -1211,6 +1217,7 @@ fn notes() -> [(&'static str, Record); 4] {
         (
             "card",
             Record::Card(Card {
+                files: Since(None),
                 id: card_id(1),
                 name: "A001 名".to_owned(),
                 created_at: at_ms(0),

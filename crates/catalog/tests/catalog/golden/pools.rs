@@ -9,6 +9,7 @@ use catalog::cluster::pool::{
     PoolWorker,
 };
 use catalog::command::{DuplicateJob, ReleaseJob};
+use catalog::placement::{MarkDamaged, RetireCopy, SiteRulesChange};
 use catalog::render::job::{Duplicate, Job};
 use catalog::snapshot::Record;
 use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only, Since};
@@ -86,11 +87,31 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
     of_pools.chain([
         Command::DuplicateJob(Only(duplicate)),
         Command::Cluster(ClusterCommand::RevokeToken(Only(token))),
+        Command::Cluster(ClusterCommand::RemoveLostNode(Only(NodeId(2)))),
+        Command::Cluster(ClusterCommand::MarkDamaged(Only(MarkDamaged {
+            node: NodeId(2),
+            blobs: vec![testkit::world::blob(1)],
+        }))),
+        Command::Cluster(ClusterCommand::RetireCopy(Only(RetireCopy {
+            video: testkit::world::video_id(1),
+            blob: testkit::world::blob(1),
+            node: NodeId(2),
+            keepers: [NodeId(1), NodeId(3)].into(),
+        }))),
     ])
 }
 
 /// Older commands with the fields that pools added to them.
-pub(super) fn extended_commands() -> [(&'static str, Command); 2] {
+pub(super) fn extended_commands() -> [(&'static str, Command); 3] {
+    let sites = UserCommand::ChangeProject(ChangeProject {
+        project: project_id(),
+        sites: Since(SiteRulesChange {
+            originals: Some(["berlin".to_owned()].into()),
+            excluded: Some(["oslo".to_owned()].into()),
+            renditions: None,
+        }),
+        ..ChangeProject::default()
+    });
     let release = ReleaseJob {
         job: job_id(),
         epoch: 4,
@@ -104,6 +125,7 @@ pub(super) fn extended_commands() -> [(&'static str, Command); 2] {
     });
     [
         ("command_release_attempt", Command::ReleaseJob(release)),
+        ("command_site_rules", Command::People(Only(sites))),
         ("command_allow_pool", Command::People(Only(allow))),
     ]
 }

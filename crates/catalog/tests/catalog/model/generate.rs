@@ -265,6 +265,9 @@ impl Generator<'_> {
             Command::Cluster(
                 ClusterCommand::AdmitNode(_)
                 | ClusterCommand::AddCopy(_)
+                | ClusterCommand::RemoveLostNode(_)
+                | ClusterCommand::MarkDamaged(_)
+                | ClusterCommand::RetireCopy(_)
                 | ClusterCommand::DropCopy(_),
             ) => return None,
             Command::AnnounceNode { .. }
@@ -490,6 +493,7 @@ impl Generator<'_> {
                 CardCommand::File(AddFile {
                     video,
                     place: Place {
+                        files: Since(None),
                         card,
                         name: "card".to_owned(),
                         path,

@@ -141,6 +141,7 @@ impl Studio {
         self.must(by, Command::OpenUpload(open));
         if let Some(path) = path {
             let place = Place {
+                files: protocol::cluster::format_level::Since(None),
                 card: card_id(number),
                 name: "card".to_owned(),
                 path: path.to_owned(),

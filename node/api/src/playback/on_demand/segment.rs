@@ -317,6 +317,10 @@ impl<'a> Fetch<'a> {
             }
             Err(raft::Error::Rejected(Rejection::Limit { .. })) => Ok(false),
             Err(raft::Error::Rejected(rejection)) => Err(rejection.into()),
+            Err(_) if self.api.catalog.is_disconnected() => Err(Error::unavailable(
+                "segment_unavailable",
+                "This part of the video can't be rendered now, because this site has no connection to the rest of the cluster. Choose a lower quality.",
+            )),
             Err(error) => {
                 debug!(%error, "a segment request was not stored");
                 Ok(false)

@@ -59,6 +59,22 @@ async fn a_link_with_originals_is_of_no_use_to_an_editor_who_cannot_download_the
 }
 
 #[tokio::test]
+async fn only_administrators_learn_how_many_projects_are_hidden_from_them() {
+    let (node, _) = Node::studio().await;
+    let hidden = async |role: &str| {
+        node.exchange(role, "GET", "/hidden-projects", Value::Null)
+            .await
+    };
+    assert_eq!(hidden("admin").await, (200, json!({ "count": 0 })));
+    assert_eq!(
+        node.set_film("admin", json!({ "is_sealed": true })).await,
+        200
+    );
+    assert_eq!(hidden("admin").await, (200, json!({ "count": 1 })));
+    assert_eq!(hidden("editor").await.0, 403);
+}
+
+#[tokio::test]
 async fn guests_see_no_email_address() {
     let (node, video) = Node::studio().await;
     let name = Some("eve@studio.example".to_owned());

@@ -1,5 +1,7 @@
 //! Tests of videos, and how they are found, organised and deleted.
 
+pub(crate) mod held_uploads;
 pub(crate) mod originals;
+mod safety;
 pub(crate) mod videos;
 pub(crate) mod zip_downloads;

@@ -31,9 +31,18 @@ const CONTEXT: &str = "reelmesh 2026 ticket of an upload v1";
 pub fn owner(catalogue: &Catalogue, request: &Request) -> Option<BlobHash> {
     let given = request.headers().get(TICKET)?.to_str().ok()?;
     let path = request.uri().path().strip_prefix("/api/v1/uploads/")?;
-    let upload: UploadId = path.parse().ok()?;
+    let (upload, is_chunk) = match path.split_once("/chunks/") {
+        Some((upload, _)) => (upload, true),
+        None => (path, false),
+    };
+    let upload: UploadId = upload.parse().ok()?;
     let method = effective_method(request.method(), request.headers());
-    if !matches!(method, Method::HEAD | Method::PATCH | Method::DELETE) {
+    let is_allowed = if is_chunk {
+        method == Method::PUT
+    } else {
+        matches!(method, Method::HEAD | Method::PATCH | Method::DELETE)
+    };
+    if !is_allowed {
         return None;
     }
     catalogue.read(|state| {
