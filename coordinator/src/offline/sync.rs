@@ -158,6 +158,13 @@ impl Service {
             }
         }
         sleep(LINGER).await;
+        // Without this, a restart during the next outage would find neither record nor video.
+        if let Err(error) = self.catalog.persist_replica().await {
+            warn!(%error, "cannot store the position of the replica; the records are kept");
+            for item in synced.drain(..) {
+                drop(self.catalog.pending().end_sync(item.id(), false).await);
+            }
+        }
         let mut removed = 0;
         for batch in synced.chunks(BATCH) {
             let done = join_all(batch.iter().map(|item| self.finish(item))).await;

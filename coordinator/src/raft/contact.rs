@@ -39,6 +39,8 @@ struct State {
     /// node started.
     begins_at: Option<u64>,
     has_caught_up: bool,
+    /// Whether the node was disconnected when it last stopped.
+    began_in_outage: bool,
 }
 
 impl Contact {
@@ -191,6 +193,15 @@ impl Handle {
             .is_none_or(|consensus| consensus.contact.state().has_caught_up)
     }
 
+    /// Whether the replica may lack changes from before this node started, and can be expected to
+    /// get them soon. An outage can last for days, so a disconnected node serves what it has.
+    pub fn is_catching_up(&self) -> bool {
+        let began_in_outage =
+            (self.consensus()).is_some_and(|it| it.contact.state().began_in_outage);
+        let is_outage = self.is_disconnected() && (began_in_outage || !self.has_just_started());
+        !self.has_caught_up() && !is_outage
+    }
+
     pub(super) async fn watch_contact(&self) {
         let Some(consensus) = self.consensus() else {
             return;
@@ -199,6 +210,8 @@ impl Handle {
             raft: consensus.raft.clone(),
             network: Arc::clone(&consensus.network),
         };
+        let began_in_outage = self.pending().disconnected_since().is_some();
+        consensus.contact.state().began_in_outage = began_in_outage;
         consensus.contact.state().began = Some(Instant::now());
         loop {
             let asked = Instant::now();

@@ -248,6 +248,14 @@ impl Handle {
         &self.inner.replica
     }
 
+    /// Ensures that the replica still has its current content after a restart without a leader.
+    pub(crate) async fn persist_replica(&self) -> std::io::Result<()> {
+        match self.consensus() {
+            Some(consensus) => consensus.log.flush_committed().await,
+            None => Ok(()),
+        }
+    }
+
     /// Saves a user's request from waiting for a leader that is known to be unreachable.
     fn check_connected(&self) -> Result<(), Error> {
         if (self.has_local_view || self.is_in_memory()) && self.is_disconnected() {

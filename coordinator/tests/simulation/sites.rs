@@ -89,6 +89,7 @@ pub async fn run(cluster: &Cluster) -> (u64, bool) {
     // A deletion that was under way may still commit.
     sleep(Duration::from_secs(2)).await;
     let adopted = sites.majority().read(|catalog| sites.check(catalog));
+    sites.check_restarts_in_outage().await;
     let is_whole = sites.facts().lost.is_none();
     (adopted, is_whole)
 }
@@ -159,6 +160,32 @@ impl Sites {
             let since = self.handle(node).and_then(|it| it.disconnected_since());
             self.require(since.is_some(), || format!("{node} has missed the outage"));
         }
+    }
+
+    /// A node that restarts without a majority has the uploads that it has synced, and serves them.
+    async fn check_restarts_in_outage(&self) {
+        let node = MINORITY[1];
+        self.cut_link();
+        // The first restart begins the outage, and the second one finds it recorded.
+        for _ in 0..2 {
+            self.cluster.kill(node);
+            self.restart(node).await;
+            sleep(NOTICED_WITHIN + Duration::from_secs(1)).await;
+        }
+        let handle = self.handle(node).expect("it has just started");
+        self.require(!handle.is_catching_up(), || {
+            format!("{node} is still starting")
+        });
+        let files: Vec<File> = self.facts().acknowledged.values().cloned().collect();
+        for file in files.into_iter().filter(|file| file.node == node) {
+            let (video, item) = (file.video, Item::File(file));
+            let is_kept = handle.pending().is_stored(item.id())
+                || handle.read(|catalog| catalog.has_imported(&item));
+            self.require(is_kept, || format!("{node} has forgotten {video}"));
+        }
+        self.cluster.log_event("link up");
+        self.cluster.net.heal();
+        sleep(NOTICED_WITHIN).await;
     }
 
     async fn inject_faults(&self) {

@@ -1,5 +1,7 @@
 //! Pure: the state of one `apply` call: time, derived ids, effects.
 
+use std::collections::BTreeSet;
+
 use protocol::id::{GenerationId, JobId, MessageId, ProjectId, ProxyId};
 use protocol::time::Timestamp;
 
@@ -17,6 +19,8 @@ pub(super) struct Context {
     /// Number of ids derived so far.
     derived: u16,
     effects: Vec<Effect>,
+    /// The same effects, for finding duplicates.
+    seen: BTreeSet<Effect>,
 }
 
 impl Context {
@@ -27,6 +31,7 @@ impl Context {
             stamp,
             derived: 0,
             effects: Vec::new(),
+            seen: BTreeSet::new(),
         }
     }
 
@@ -38,7 +43,7 @@ impl Context {
     /// Records a change notification for the components that watch the catalogue. Duplicates are
     /// ignored.
     pub(super) fn wake(&mut self, effect: Effect) {
-        if !self.effects.contains(&effect) {
+        if self.seen.insert(effect.clone()) {
             self.effects.push(effect);
         }
     }
@@ -85,7 +90,7 @@ impl Context {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
+    use protocol::id::NodeId;
 
     use super::*;
 
@@ -109,5 +114,21 @@ mod tests {
                 }
             }
         }
+    }
+
+    #[test]
+    fn many_effects_keep_their_order_without_duplicates() {
+        let at = Timestamp::default();
+        let stamp = Stamp {
+            index: 1,
+            sequence: 0,
+            at,
+        };
+        let mut context = Context::new(at, stamp, None);
+        let effects = (0..100_000).rev().map(|id| Effect::NodeChanged(NodeId(id)));
+        for effect in effects.clone().chain(effects.clone()) {
+            context.wake(effect);
+        }
+        assert!(context.into_effects().into_iter().eq(effects));
     }
 }

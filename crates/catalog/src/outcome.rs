@@ -131,7 +131,7 @@ impl Rejection {
 }
 
 /// A change notification, which wakes the loops that depend on the changed data.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Effect {
     /// Users, groups, projects or permissions changed.
     AccessChanged,

@@ -412,6 +412,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
                 video: (twist != 2).then(|| video_id(number)),
                 place: Place {
                     files: Since(None),
+                    expected: Since::default(),
                     card: card_id(number / 3),
                     name: "A001".to_owned(),
                     path: ["CLIP/1.MP4", "CLIP/1.XML", "SUB/1.MP4", "/"][usize::from(pick % 4)]

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bincode::{Decode, Encode};
 
 use crate::cluster::format_level::Since;
-use crate::id::{CardId, ProjectId};
+use crate::id::{BlobHash, CardId, ProjectId};
 
 /// Maximum length of a path on a card in bytes.
 pub const PATH_BYTES_MAX: usize = 1024;
@@ -60,6 +60,9 @@ pub struct Place {
     /// the client's folder, also empty and skipped ones, plus the files that an earlier upload
     /// stored at other paths of this card.
     pub files: Since<3, Option<u32>>,
+    /// Hash of the file in the client's folder, if the client has compared it with the stored one.
+    /// The card isn't safe to erase while it has other content at this path.
+    pub expected: Since<3, Option<BlobHash>>,
 }
 
 /// Why a path is not accepted.

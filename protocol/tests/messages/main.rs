@@ -63,6 +63,7 @@ fn finished_with_storage() -> upload::Answer {
 fn place() -> card::Place {
     card::Place {
         files: Since(None),
+        expected: Since::default(),
         card: CardId::derived(at(0), 5, 6),
         name: "A001 名".to_owned(),
         path: "CLIP/C0001.MP4".to_owned(),

@@ -124,6 +124,26 @@ impl LogStore {
         self.window().entries.values().cloned().collect()
     }
 
+    /// Durably records which entries are committed, so that the next start applies them even
+    /// without a leader. This otherwise happens only with the next entries.
+    pub(crate) async fn flush_committed(&self) -> io::Result<()> {
+        let committed = {
+            let window = self.window();
+            // A snapshot covers an entry that is no longer in the log.
+            (window.committed).filter(|id| window.entries.contains_key(&id.index))
+        };
+        let Some(id) = committed else {
+            return Ok(());
+        };
+        let record = record::seal(&record::LogId::from(id)).map_err(io::Error::other)?;
+        self.done(|done| Op::Append {
+            records: Vec::new(),
+            committed: Some(record),
+            done,
+        })
+        .await
+    }
+
     /// Writes queued operations and releases the folder. Blocks.
     pub fn close(&self) {
         self.inner.writer.close();

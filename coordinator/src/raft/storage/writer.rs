@@ -22,8 +22,8 @@ pub(crate) type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
 pub(crate) enum Op {
     Append {
         records: Vec<(u64, Vec<u8>)>,
-        /// Id of the newest committed entry, if it has changed. Only a hint for the next start, so
-        /// it does not cause a commit of its own.
+        /// Id of the newest committed entry, if it has changed. The next start applies the log up
+        /// to it.
         committed: Option<Vec<u8>>,
         done: Done,
     },

@@ -25,7 +25,7 @@ const DAY_MS: i64 = 24 * HOUR_MS;
 
 /// A notification for one user. Its texts are looked up when it is sent, because they may have been
 /// edited or deleted by then.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 pub struct Notice {
     pub id: MessageId,
     pub person: PersonId,
@@ -38,7 +38,7 @@ pub struct Notice {
 }
 
 /// The subject of a notification. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
 #[repr(u8)]
 pub enum NoticeSubject {
     Note(MarkerId) = 0,

@@ -4,13 +4,13 @@
 //! exists as long as at least one of its files does.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
 use protocol::cluster::format_level::{FormatLevel, Since};
-use protocol::id::{CardId, VideoId};
+use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::card::{self, Place};
 
@@ -43,9 +43,16 @@ pub struct Card {
     /// Number of files that it must have to be complete, including empty ones. `None` if the client
     /// that last added a path didn't send a count.
     pub files: Since<3, Option<u32>>,
+    /// The paths at which a client's folder has other content than the card, each with its hash.
+    pub expected: Since<3, BTreeMap<String, BlobHash>>,
 }
 
 impl Card {
+    /// Whether a client has reported other content for `path` than that of `file`.
+    pub fn is_outdated(&self, path: &str, file: &Video) -> bool {
+        (self.expected.get(path)).is_some_and(|hash| file.blob != Some(*hash))
+    }
+
     /// Takes a client's file count into account, now that the card has `stored` files. The count
     /// never decreases, so neither the order of uploads nor a deletion can make a card complete.
     fn expect_files(&mut self, declared: Option<u32>, stored: usize) {
@@ -174,6 +181,7 @@ impl Catalog {
             name,
             path,
             files: Since(declared),
+            expected: Since(expected),
         } = place;
         limits::check_line("the card's name", &name, CARD_NAME_MAX_CHARS)?;
         card::check_path(&path).map_err(|_| Rejection::WrongState {
@@ -188,7 +196,9 @@ impl Catalog {
             None => (self.card(card)).is_some_and(|card| card.empty.contains(&slot.path)),
         };
         if is_there {
-            return Ok(self.raise_file_count(card, declared));
+            let counted = self.raise_file_count(card, declared);
+            let has_changed = self.expect_content(&slot, expected);
+            return Ok(if has_changed { Reply::Done } else { counted });
         }
         if let Some(video) = &video {
             limits::at_most(
@@ -222,6 +232,7 @@ impl Catalog {
                 created_at: context.at,
                 empty: BTreeSet::new(),
                 files: Since(None),
+                expected: Since::default(),
             }
         };
 
@@ -235,6 +246,7 @@ impl Catalog {
             *updated.files = None;
         }
         updated.expect_files(declared, stored + usize::from(is_new_path));
+        updated.expected.remove(&slot.path);
         if id.is_none() {
             updated.empty.insert(slot.path.clone());
         }
@@ -242,6 +254,7 @@ impl Catalog {
         if let Some(mut video) = video {
             video.slots.insert(slot.clone());
             self.update_is_kept(context, video);
+            self.expect_content(&slot, expected);
             self.make_audio_sidecars(context, &slot);
             // Check now whether the file is a camera proxy. This normally happens when its upload
             // completes, but there is no upload if the cluster already has the content.
@@ -267,6 +280,28 @@ impl Catalog {
         card.expect_files(declared, self.count_paths(id));
         self.cards.insert(id, Arc::new(card));
         Reply::Done
+    }
+
+    /// Records whether the client's folder has other content at `slot` than the stored file. Returns
+    /// whether that changed the card.
+    pub(super) fn expect_content(&mut self, slot: &Slot, expected: Option<BlobHash>) -> bool {
+        let stored = self.file_at(slot).and_then(|id| self.video(id));
+        let (Some(hash), Some(stored), Some(card)) = (expected, stored, self.card(slot.card))
+        else {
+            return false;
+        };
+        let differs = stored.blob != Some(hash);
+        if card.expected.get(&slot.path) == differs.then_some(&hash) {
+            return false;
+        }
+        let mut card = card.clone();
+        if differs {
+            card.expected.insert(slot.path.clone(), hash);
+        } else {
+            card.expected.remove(&slot.path);
+        }
+        self.cards.insert(slot.card, Arc::new(card));
+        true
     }
 
     /// Whether the file at `slot` appears in the library: a video, standalone audio, or a camera
@@ -375,6 +410,7 @@ impl Catalog {
                 created_at: card.created_at,
                 empty: BTreeSet::new(),
                 files: card.files,
+                expected: Since::default(),
             };
             self.trash_card_file(context, id, &card);
         } else if is_orphan {
@@ -416,6 +452,7 @@ mod tests {
                 name: "A001".to_owned(),
                 path: (*path).to_owned(),
                 files: Since(*files),
+                expected: Since::default(),
             };
             let stamp = Stamp {
                 index,

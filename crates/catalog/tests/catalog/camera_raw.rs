@@ -33,6 +33,7 @@ impl Card {
         add(&mut self.0, number, name, 1000);
         let place = Place {
             files: protocol::cluster::format_level::Since(None),
+            expected: protocol::cluster::format_level::Since::default(),
             card: card_id(1),
             name: "A001".to_owned(),
             path: path.to_owned(),

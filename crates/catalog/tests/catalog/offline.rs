@@ -68,6 +68,7 @@ fn place(path: &str) -> Place {
         name: "A001".to_owned(),
         path: path.to_owned(),
         files: Since(None),
+        expected: Since::default(),
     }
 }
 
@@ -319,9 +320,51 @@ fn a_recording_is_never_replaced_but_an_older_sidecar_file_is() {
         let mut names: Vec<&str> = names.collect();
         names.sort_unstable();
         assert_eq!(names, cards);
+        let overflow = world.catalog.overflow_cards(card_id(1)).count();
+        assert_eq!(overflow, cards.len() - 1);
         assert_eq!(world.catalog.videos().count(), cards.len());
         assert_eq!(world.catalog.video(video_id(2)).unwrap().slots.len(), 1);
     }
+}
+
+#[test]
+fn a_rewritten_file_is_outdated_until_it_is_replaced() {
+    let mut world = studio();
+    let report = |world: &mut World, number: u64, at| {
+        let place = Place {
+            expected: Since(Some(blob(number))),
+            ..place("INDEX.XML")
+        };
+        let (by, node) = (file(1).by, NodeId(1));
+        sync_item(
+            world,
+            1,
+            &Item::EmptyFile(EmptyFile {
+                place,
+                by,
+                at,
+                node,
+            }),
+        );
+    };
+    let is_outdated = |world: &World| {
+        let (path, file) = world.catalog.files_of_card(card_id(1)).next().unwrap();
+        let card = world.catalog.card(card_id(1)).unwrap();
+        assert!(card.empty.is_empty());
+        card.is_outdated(path, file)
+    };
+    sync(&mut world, card_file(1, "INDEX.XML"));
+    assert!(!is_outdated(&world));
+    report(&mut world, 2, at_ms(1));
+    assert!(is_outdated(&world));
+    report(&mut world, 1, at_ms(2));
+    assert!(!is_outdated(&world));
+    report(&mut world, 2, at_ms(3));
+    sync(&mut world, card_file(2, "INDEX.XML"));
+    assert!(!is_outdated(&world));
+    // A report can sync after the file that it announced.
+    report(&mut world, 2, at_ms(4));
+    assert!(!is_outdated(&world));
 }
 
 #[test]

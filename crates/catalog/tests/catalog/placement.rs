@@ -222,6 +222,7 @@ fn uploading_a_lost_original_repairs_its_video() {
         name: "A001".to_owned(),
         path: "a.mov".to_owned(),
         files: Since(None),
+        expected: Since::default(),
     };
     let video = Some(video_id(2));
     let file = Command::Card(CardCommand::File(AddFile { video, place }));

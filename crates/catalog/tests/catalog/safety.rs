@@ -245,6 +245,7 @@ fn an_empty_card_file_needs_the_permission_to_edit_and_replaces_no_recording() {
         let empty = |path: &str| {
             let place = Place {
                 files: Since(None),
+                expected: Since::default(),
                 card: card_id(OPEN),
                 name: "card".to_owned(),
                 path: path.to_owned(),

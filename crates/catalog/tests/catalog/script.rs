@@ -323,6 +323,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
             video: (words[1] != "empty").then(|| video(words[1])),
             place: Place {
                 files: Since(None),
+                expected: Since::default(),
                 card: card_id(number(words[2])),
                 name: "A001".to_owned(),
                 path: words[3].to_owned(),

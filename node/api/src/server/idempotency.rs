@@ -154,9 +154,7 @@ async fn found(catalog: &Handle, request: Request, next: Next) -> Response {
     match caught_up {
         Ok(Ok(())) if *catalog.changes().borrow() == before => response,
         Ok(Ok(())) => next.run(request()).await,
-        _ if catalog.has_caught_up() => response,
-        // The node was restarted during an outage, which can last for days.
-        _ if catalog.is_disconnected() && !catalog.has_just_started() => response,
+        _ if !catalog.is_catching_up() => response,
         _ => Error::unavailable(
             "starting",
             "This node has just started and is still catching up with the cluster. Try again in a moment, or use another node.",

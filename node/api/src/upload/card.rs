@@ -15,7 +15,7 @@ use protocol::cluster::format_level::Since;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::upload::card::{Card, CardContents, CardFiling};
-use protocol::id::CardId;
+use protocol::id::{BlobHash, CardId};
 use protocol::upload::card::{Place, check_path};
 use serde::Deserialize;
 
@@ -110,6 +110,12 @@ pub(crate) async fn file(
             "The card's key must be 1 to {KEY_MAX} bytes long."
         )));
     }
+    let expected = (wanted
+        .blake3
+        .as_deref()
+        .map(str::parse::<BlobHash>)
+        .transpose())
+    .map_err(|_| Error::bad_query("`blake3` must be 64 hexadecimal digits.".to_owned()))?;
     let project = match wanted.video {
         Some(id) => api.catalog.read(|catalog| {
             access.check(catalog, Permission::Edit, id)?;
@@ -126,6 +132,7 @@ pub(crate) async fn file(
         name: wanted.name.trim().to_owned(),
         path: wanted.path,
         files: Since(wanted.files),
+        expected: Since(expected.filter(|_| wanted.video.is_some())),
     };
     let video = wanted.video;
     let (card, place) = card_match::destination(&api, project, video, place).await;

@@ -8,6 +8,7 @@ use catalog::access::users::Permissions;
 use catalog::library::video::Video;
 use catalog::placement::Holding;
 use catalog::upload::card::Card;
+use node_ingest::upload::card_identity::successor;
 use protocol::http as body;
 use protocol::http::library::original::SafetyState;
 use protocol::id::NodeId;
@@ -74,6 +75,7 @@ pub(crate) fn contents(
                 status: video.map(|video| status(video.status)),
                 blake3: video.and_then(|video| Some(video.blob?.to_string())),
                 is_lost: video.is_some_and(|video| catalog.lacks_original(video)),
+                is_outdated: video.is_some_and(|video| card.is_outdated(path, video)),
             }
         });
         shown.collect()
@@ -101,6 +103,10 @@ struct Tally {
     /// Complete files that lack a required copy, including the lost ones.
     at_risk: u32,
     lost: u32,
+    /// Files whose content has changed in the client's folder.
+    outdated: u32,
+    /// Files that went to another card because their paths were taken, and that aren't safe.
+    displaced: u32,
     waiting_to_sync: u32,
     /// The fewest available copies that any file has.
     copies: Option<u32>,
@@ -115,7 +121,8 @@ impl Tally {
         };
         // The files of a card have only a few different holdings, so each is assessed once.
         let mut assessed = BTreeMap::new();
-        for (_, file) in catalog.files_of_card(card.id) {
+        for (path, file) in catalog.files_of_card(card.id) {
+            tally.outdated += u32::from(card.is_outdated(path, file));
             let safety = Holding::of(file).and_then(|holding| {
                 let known = assessed.entry(holding);
                 known
@@ -132,6 +139,14 @@ impl Tally {
             tally.lost += u32::from(state == SafetyState::Lost);
             tally.waiting_to_sync += u32::from(catalog.is_waiting_to_sync(file.id));
             tally.copies = Some(tally.copies.map_or(copies, |fewest| fewest.min(copies)));
+        }
+        let first = catalog.files_of_card(card.id).next();
+        let next = first.map(|(_, file)| successor(card.id).in_project(*file.project));
+        for other in catalog.overflow_cards(card.id).chain(next) {
+            for (_, file) in catalog.files_of_card(other) {
+                let state = catalog.safety(file, is_online).map(|safety| safety.state);
+                tally.displaced += u32::from(state != Some(SafetyState::Safe));
+            }
         }
         tally
     }
@@ -155,6 +170,16 @@ impl Tally {
             )
         } else if self.uploading > 0 {
             format!("Only {complete} of its {total} files have finished uploading.")
+        } else if self.outdated > 0 {
+            format!(
+                "The latest version of {} of its {total} files hasn't been uploaded. Upload the card again.",
+                self.outdated
+            )
+        } else if self.displaced > 0 {
+            format!(
+                "Some files were stored on a second card because their paths were taken. Required copies are missing for {} of them.",
+                self.displaced
+            )
         } else if self.at_risk > 0 {
             format!(
                 "Required copies are missing for {} of its {total} files. The least protected file has {copies} online.",
@@ -214,6 +239,8 @@ mod tests {
             "Only 3 of its 4 files are stored",
         );
         check(|it| it.uploading = 1, "Only 3 of its 4 files have finished");
+        check(|it| it.outdated = 1, "The latest version of 1 of");
+        check(|it| it.displaced = 1, "Some files were stored on a second");
         check(|it| it.at_risk = 1, "Required copies are missing for 1 of");
         check(
             |it| (it.at_risk, it.lost) = (1, 1),

@@ -128,6 +128,7 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
             name: name.clone(),
             path: text.to_string(),
             files: Since(None),
+            expected: Since::default(),
         };
         if look.size_bytes == 0 {
             folder.empty.push(place);

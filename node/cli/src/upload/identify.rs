@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 
 use node_base::card_manifest::CardMatch;
-use node_base::card_manifest::id_of_key;
+use node_base::card_manifest::{id_of_key, is_recording};
 use node_base::runtime::blocking;
 use node_base::upload_client::Finished;
 use protocol::http::upload::card::{Card, CardContents, CardFile, CardFiling};
@@ -59,17 +59,26 @@ pub(super) async fn identify(
         .filter(|file| !file.is_lost)
         .filter_map(|file| Some((&*file.path, (file.id?, file.blake3.as_ref()?.parse().ok()?))))
         .collect();
-    if let Some((path, (video, _))) = stored.first_key_value() {
-        // Send the count now, because the upload may add no file that could carry it. Older nodes
-        // reject the field, and any other error will occur again in the upload itself.
+    let mut reports = compare(folder, &known).await;
+    if let Some((path, (video, _))) = stored.first_key_value()
+        && reports.is_empty()
+    {
+        // Send the count now, because the upload may add no file that could carry it.
+        reports.push(((*path).to_owned(), *video, None));
+    }
+    for (path, video, hash) in reports {
         let filing = CardFiling {
-            key: found.key,
+            key: found.key.clone(),
             name: folder.name.clone(),
-            path: (*path).to_owned(),
-            video: Some(*video),
+            path,
+            video: Some(video),
             files: Some(files),
+            blake3: hash.map(|hash| hash.to_string()),
         };
-        drop(client.post_json::<Card>("/cards", &filing).await);
+        // Older nodes reject the fields, and any other error will occur again in the upload itself.
+        if client.post_json::<Card>("/cards", &filing).await.is_err() {
+            break;
+        }
     }
     if finds_stored && !found.stored_paths.is_empty() {
         for item in &mut folder.items {
@@ -79,16 +88,44 @@ pub(super) async fn identify(
     Ok(())
 }
 
-/// The video that the card already has for this file, if the hashes of the whole files are equal.
-pub(super) async fn find_stored(item: &Item) -> Option<Finished> {
-    let (video, hash) = item.stored?;
+/// Finds the stored files that the card wrongly takes for current or for outdated. Returns the path,
+/// the stored video and the folder's hash of each. Cameras don't rewrite recordings, so these are
+/// not read.
+async fn compare(folder: &Folder, known: &[&CardFile]) -> Vec<(String, VideoId, Option<BlobHash>)> {
+    let known: BTreeMap<&str, &CardFile> = known.iter().map(|file| (&*file.path, *file)).collect();
+    let mut reports = Vec::new();
+    for item in &folder.items {
+        let place = (item.place.as_ref()).filter(|place| !is_recording(&place.path));
+        let Some(file) = place.and_then(|place| known.get(&*place.path)) else {
+            continue;
+        };
+        let (Some(video), Some(stored)) = (file.id, &file.blake3) else {
+            continue;
+        };
+        // An unreadable file may have changed. No stored file is empty, so this hash matches none.
+        let hash = hash_of(item).await.unwrap_or_else(|| BlobHash::of(b""));
+        if file.is_outdated || hash.to_string() != *stored {
+            reports.push((file.path.clone(), video, Some(hash)));
+        }
+    }
+    reports
+}
+
+/// `None` if the file can't be read.
+async fn hash_of(item: &Item) -> Option<BlobHash> {
     let path = item.path.clone();
-    let found = blocking(move || {
+    blocking(move || {
         let mut hasher = blake3::Hasher::new();
         std::io::copy(&mut File::open(path).ok()?, &mut hasher).ok()?;
         Some(BlobHash::from(hasher.finalize()))
-    });
-    (found.await? == hash).then_some(Finished {
+    })
+    .await
+}
+
+/// The video that the card already has for this file, if the hashes of the whole files are equal.
+pub(super) async fn find_stored(item: &Item) -> Option<Finished> {
+    let (video, hash) = item.stored?;
+    (hash_of(item).await? == hash).then_some(Finished {
         video,
         hash,
         was_there: true,

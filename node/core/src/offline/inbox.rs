@@ -102,6 +102,7 @@ mod tests {
                 name: "A001".to_owned(),
                 path: name.to_string(),
                 files: Since(Some(version.into())),
+                expected: Since::default(),
             },
             by: None,
             at: Timestamp::default(),

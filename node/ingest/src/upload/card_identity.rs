@@ -45,7 +45,7 @@ pub fn file_at(catalog: &Catalog, card: CardId, path: &str) -> Option<Arc<Video>
 }
 
 /// Derives the card id to use instead of `card` when that card already holds different recordings.
-fn successor(card: CardId) -> CardId {
+pub fn successor(card: CardId) -> CardId {
     CardId::of_key(&format!("after {card}"))
 }
 

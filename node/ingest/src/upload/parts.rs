@@ -11,6 +11,7 @@ use futures::Stream;
 use node_base::runtime::blocking;
 use protocol::id::{BlobHash, UploadId};
 use protocol::upload::CHUNK_SIZE;
+use protocol::upload::card::Place;
 use tracing::{debug, info, warn};
 
 use super::active_upload::ActiveUpload;
@@ -62,8 +63,8 @@ impl Handle {
         })
     }
 
-    /// Sets the length of an upload that was started without one. The previous writer has stopped
-    /// when this returns.
+    /// Sets the length of an upload that was started without one, and adds it to its card. The
+    /// previous writer has stopped when this returns.
     ///
     /// # Errors
     /// The length is invalid, or the catalogue refuses the file.
@@ -72,11 +73,14 @@ impl Handle {
         caller: Caller,
         upload: UploadId,
         size_bytes: u64,
+        place: Option<Place>,
     ) -> Result<Opened, Error> {
         let handle = self.clone();
         // Spawn a task: this replaces the upload in memory and must not be cancelled halfway.
         let task =
-            tokio::spawn(async move { handle.measure_now(caller, upload, size_bytes).await });
+            tokio::spawn(
+                async move { handle.measure_now(caller, upload, size_bytes, place).await },
+            );
         task.await.unwrap_or(Err(Error::ShuttingDown))
     }
 
@@ -85,6 +89,7 @@ impl Handle {
         caller: Caller,
         upload: UploadId,
         size_bytes: u64,
+        place: Option<Place>,
     ) -> Result<Opened, Error> {
         let opened = self.take_over(upload).await?;
         let live = Arc::clone(&opened.live);
@@ -124,7 +129,7 @@ impl Handle {
         self.check_quota(live.meta().owner, size_bytes)?;
         self.check_space(size_bytes - reached)?;
         blocking(move || shared.folder().measure(size_bytes)).await?;
-        let meta = Meta {
+        let mut meta = Meta {
             size_bytes,
             shape: Shape::Whole,
             ..live.meta()
@@ -132,6 +137,11 @@ impl Handle {
         // Update the catalogue first. The length on disk is still unknown, so a client that gets no
         // response sends the length again, and the command is idempotent.
         self.announce(caller, &meta).await?;
+        if let Some(place) = place {
+            let _once = live.finishing.lock().await;
+            self.file_upload(caller, &live, None, place).await?;
+            meta.deferred_place = live.meta().deferred_place;
+        }
         live.close().await;
         let spool = self.inner().spool.clone();
         let loaded = blocking(move || {

@@ -409,6 +409,7 @@ impl Service {
             name: folder.to_string_lossy().into_owned(),
             path: inside.to_owned(),
             files: Since(identified.file_count),
+            expected: Since::default(),
         })
     }
 

@@ -93,6 +93,7 @@ impl Cluster {
         if let Some((card, name)) = card {
             let place = Place {
                 files: protocol::cluster::format_level::Since(None),
+                expected: protocol::cluster::format_level::Since::default(),
                 card: CardId::from_uuid(Uuid::from_u128(card)),
                 name: name.to_owned(),
                 path: path.to_owned(),

@@ -67,6 +67,9 @@ pub struct CardFile {
     /// Whether no node has its content any more. Uploading the file again repairs it.
     #[serde(default)]
     pub is_lost: bool,
+    /// Whether a client has reported other content for this path that hasn't been uploaded yet.
+    #[serde(default)]
+    pub is_outdated: bool,
 }
 
 /// Adds a file to a camera card.
@@ -87,4 +90,9 @@ pub struct CardFiling {
     /// reported as safe to erase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub files: Option<u32>,
+    /// BLAKE3 hash of the file in the client's folder. Send it with the stored `video` before you
+    /// upload a file that has changed, such as a camera's index. The card is then not reported as
+    /// safe to erase until that file is replaced, or its own hash is sent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub blake3: Option<String>,
 }

@@ -18,6 +18,12 @@ const CARDS_TRIED: u32 = 9;
 const METADATA_BYTES: u64 = 1 << 20;
 
 impl Catalog {
+    /// The cards `NAME (2)` and so on, which have the files whose paths were taken on `card`.
+    pub fn overflow_cards(&self, card: CardId) -> impl Iterator<Item = CardId> {
+        let ids = (2..=CARDS_TRIED).map(move |number| numbered_id(card, number));
+        ids.filter(|id| self.card(*id).is_some())
+    }
+
     /// Adds a video, or an empty file, to its card. If its path is taken, a video gets the same path
     /// on a second card, so that both files are kept. If no card accepts it, it stays in the library
     /// without one.
@@ -33,6 +39,11 @@ impl Catalog {
     ) {
         // The count applies even if the card already has this path.
         self.raise_file_count(place.card, *place.files);
+        self.expect_content(&Slot::of(place), *place.expected);
+        // This item only describes the stored file, and isn't an empty file.
+        if video.is_none() && place.expected.is_some() {
+            return;
+        }
         let known = video.and_then(|id| self.video(id));
         if known.is_some_and(|video| video.slots.iter().any(|slot| slot.path == place.path)) {
             return;
@@ -72,6 +83,10 @@ impl Catalog {
     }
 }
 
+fn numbered_id(card: CardId, number: u32) -> CardId {
+    CardId::of_key(&format!("{card} ({number})"))
+}
+
 fn on_numbered_card(place: &Place, number: u32) -> Place {
     if number == 1 {
         return place.clone();
@@ -79,7 +94,7 @@ fn on_numbered_card(place: &Place, number: u32) -> Place {
     let suffix = format!(" ({number})");
     let name = place.name.chars().take(CARD_NAME_MAX_CHARS - suffix.len());
     Place {
-        card: CardId::of_key(&format!("{}{suffix}", place.card)),
+        card: numbered_id(place.card, number),
         name: name.chain(suffix.chars()).collect(),
         ..place.clone()
     }

@@ -146,7 +146,7 @@ impl Catalog {
         if self.permits_empty_file(empty) {
             let by = self.with_current_secret(empty.by);
             self.put_on_card(context, by, None, &empty.place, None);
-        } else {
+        } else if empty.place.expected.is_none() {
             self.hold_empty_file(empty);
         }
         true

@@ -660,6 +660,7 @@ fn card_commands() -> [CardCommand; 2] {
             video: Some(video_id(3)),
             place: Place {
                 files: Since(None),
+                expected: Since::default(),
                 card,
                 name: "A001 名".to_owned(),
                 path: "CLIP/C0001.MP4".to_owned(),
@@ -1218,6 +1219,7 @@ fn notes() -> [(&'static str, Record); 4] {
             "card",
             Record::Card(Card {
                 files: Since(None),
+                expected: Since::default(),
                 id: card_id(1),
                 name: "A001 名".to_owned(),
                 created_at: at_ms(0),

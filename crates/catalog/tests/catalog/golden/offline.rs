@@ -22,6 +22,7 @@ pub(super) fn command() -> Command {
         name: "A001 名".to_owned(),
         path: "CLIP/1.MP4".to_owned(),
         files: Since(Some(2)),
+        expected: Since::default(),
     };
     let by = Some(Actor {
         who: Principal::Account(blob(2)),

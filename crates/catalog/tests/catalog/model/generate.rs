@@ -494,6 +494,7 @@ impl Generator<'_> {
                     video,
                     place: Place {
                         files: Since(None),
+                        expected: Since::default(),
                         card,
                         name: "card".to_owned(),
                         path,

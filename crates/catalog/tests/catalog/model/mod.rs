@@ -142,6 +142,7 @@ impl Studio {
         if let Some(path) = path {
             let place = Place {
                 files: protocol::cluster::format_level::Since(None),
+                expected: protocol::cluster::format_level::Since::default(),
                 card: card_id(number),
                 name: "card".to_owned(),
                 path: path.to_owned(),

@@ -89,6 +89,30 @@ async fn an_upload_with_a_deferred_length_makes_the_same_file() {
 }
 
 #[tokio::test]
+async fn an_upload_with_a_deferred_length_is_added_to_its_card() {
+    let f = Fixture::new();
+    let [card, file] = ["A001", "CLIP/1.MP4"].map(|text| BASE64_STANDARD.encode(text));
+    let metadata = format!("card {card},cardPath {file}");
+    let headers = [
+        ("upload-defer-length", "1"),
+        ("upload-metadata", metadata.as_str()),
+    ];
+    let path = f.begin(&headers).await;
+    let headers = [
+        ("content-type", CHUNK),
+        ("upload-offset", "0"),
+        ("upload-length", "5"),
+    ];
+    let (status, _) = f.ask(&format!("PATCH {path}"), &headers, bytes(5)).await;
+    assert_eq!(status, StatusCode::NO_CONTENT);
+    let paths: Vec<String> = f.handle.catalogue().read(|all| {
+        let files = all.cards().flat_map(|card| all.files_of_card(card.id));
+        files.map(|(path, _)| path.to_owned()).collect()
+    });
+    assert_eq!(paths, ["CLIP/1.MP4"]);
+}
+
+#[tokio::test]
 async fn a_length_may_be_set_after_the_last_byte_and_never_changes() {
     for size in [5, SIZE, SIZE + 5] {
         let f = Fixture::new();

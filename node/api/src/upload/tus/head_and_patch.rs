@@ -157,7 +157,9 @@ pub(super) async fn patch(
                 .and_then(|live| live.meta().metadata);
             let metadata = headers::Metadata::stored(raw.as_deref())?;
             let caller = super::create::caller(handle, &metadata, &request)?;
-            handle.measure(caller, upload, length).await?
+            handle
+                .measure(caller, upload, length, metadata.place())
+                .await?
         }
         None => handle.take_over(upload).await?,
     };
@@ -362,7 +364,10 @@ pub(super) fn add_upload_headers(handle: &Handle, opened: &Opened, answer: &mut 
         let copies = handle.expected_copies(&opened.live);
         answer.insert(COPIES, HeaderValue::from(u16::from(copies)));
         let owner = opened.live.meta().owner;
-        let ticket = owner.map(|owner| ticket::sign(&owner, opened.live.upload(), now()));
+        let ticket = owner.and_then(|owner| {
+            let upload = opened.live.upload();
+            (handle.catalogue()).read(|state| ticket::issue(state, &owner, upload, now()))
+        });
         if let Some(Ok(ticket)) = ticket.map(HeaderValue::try_from) {
             answer.insert(TICKET, ticket);
         }

@@ -366,6 +366,7 @@ impl Metadata {
             name: value("cardName").unwrap_or(key).clone(),
             path: value("cardPath")?.clone(),
             files: Since(value("cardFiles").and_then(|files| files.parse().ok())),
+            expected: Since::default(),
         })
     }
 }

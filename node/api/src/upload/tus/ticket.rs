@@ -3,14 +3,17 @@
 //! Browsers send the session cookie only to the address that set it, so the web UI could not
 //! authenticate after failing over to another node. Upload responses therefore carry a ticket,
 //! `{expiry}.{signature}`. Its key is derived from the hash of the upload's API token, which every
-//! node has, so revoking the token also invalidates its tickets.
+//! node has, so revoking the token also invalidates its tickets. The hash of a user's account is not
+//! secret, so its key also depends on the cluster's signing key.
 
 use axum::extract::Request;
 use axum::http::Method;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use catalog::Catalog;
 use coordinator::raft::Handle as Catalogue;
 use node_base::runtime::now;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::id::{BlobHash, UploadId};
 use protocol::time::{Span, Timestamp};
 use ring::hmac;
@@ -48,19 +51,44 @@ pub fn owner(catalogue: &Catalogue, request: &Request) -> Option<BlobHash> {
     catalogue.read(|state| {
         let owner = state.owner(state.video_of_upload(upload)?.id)?;
         let is_known = state.api_token(&owner).is_some();
-        (is_known && is_valid(given, &owner, upload, now())).then_some(owner)
+        let secrets = secrets(state, &owner);
+        let is_signed = (secrets.iter()).any(|secret| is_valid(given, secret, upload, now()));
+        (is_known && is_signed).then_some(owner)
     })
 }
 
-/// Signs a ticket for `upload`, which belongs to the API token with the hash `owner`.
-pub(super) fn sign(owner: &BlobHash, upload: UploadId, now: Timestamp) -> String {
+/// Returns a ticket for `upload`, which belongs to the account `owner`. A user gets none until the
+/// cluster has its first signing key.
+pub(super) fn issue(
+    state: &Catalog,
+    owner: &BlobHash,
+    upload: UploadId,
+    now: Timestamp,
+) -> Option<String> {
+    Some(sign(secrets(state, owner).last()?, upload, now))
+}
+
+/// The secrets with which the tickets of `owner` are verified. The last one signs.
+fn secrets(state: &Catalog, owner: &BlobHash) -> Vec<BlobHash> {
+    let account = state.api_token(owner);
+    if account.is_none_or(|account| account.person.is_none()) {
+        return vec![*owner];
+    }
+    let keys = state.signing_keys().iter();
+    let keyed = keys.map(|key| BlobHash::from(blake3::keyed_hash(&key.secret.0, owner.as_bytes())));
+    // Below format level 3, the cluster can have older nodes, which use only the account.
+    let legacy = (state.level() < FormatLevel::THIRD).then_some(*owner);
+    keyed.chain(legacy).collect()
+}
+
+fn sign(secret: &BlobHash, upload: UploadId, now: Timestamp) -> String {
     let expiry = (now + LIFETIME).as_millis().div_euclid(1000).to_string();
-    let signature = hmac::sign(&key(owner), text(&expiry, upload).as_bytes());
+    let signature = hmac::sign(&key(secret), text(&expiry, upload).as_bytes());
     format!("{expiry}.{}", URL_SAFE_NO_PAD.encode(signature))
 }
 
-/// Whether `ticket` is valid for `upload` of `owner` at `now`.
-fn is_valid(ticket: &str, owner: &BlobHash, upload: UploadId, now: Timestamp) -> bool {
+/// Whether `ticket` is valid for `upload` at `now`.
+fn is_valid(ticket: &str, secret: &BlobHash, upload: UploadId, now: Timestamp) -> bool {
     let Some((expiry, signature)) = ticket.split_once('.') else {
         return false;
     };
@@ -70,11 +98,11 @@ fn is_valid(ticket: &str, owner: &BlobHash, upload: UploadId, now: Timestamp) ->
     let expires = expiry.parse::<i64>().unwrap_or(0).saturating_mul(1000);
     let text = text(expiry, upload);
     now < Timestamp::from_millis(expires)
-        && hmac::verify(&key(owner), text.as_bytes(), &signature).is_ok()
+        && hmac::verify(&key(secret), text.as_bytes(), &signature).is_ok()
 }
 
-fn key(owner: &BlobHash) -> hmac::Key {
-    let secret = blake3::derive_key(CONTEXT, owner.as_bytes());
+fn key(secret: &BlobHash) -> hmac::Key {
+    let secret = blake3::derive_key(CONTEXT, secret.as_bytes());
     hmac::Key::new(hmac::HMAC_SHA256, &secret)
 }
 
@@ -84,7 +112,52 @@ fn text(expiry: &str, upload: UploadId) -> String {
 
 #[cfg(test)]
 mod tests {
+    use catalog::access::users::{CreateUser, UserCommand, account_of};
+    use catalog::playback::{AddKey, DeliveryCommand, Secret};
+    use catalog::{Command, Stamp};
+    use protocol::cluster::format_level::Only;
+    use protocol::id::PersonId;
+
     use super::*;
+
+    #[test]
+    fn a_users_ticket_needs_a_signing_key_from_format_level_3() {
+        let at = Timestamp::from_millis(1_800_000_000_000);
+        let (person, upload) = (PersonId::derived(at, 1, 0), UploadId::derived(at, 1, 1));
+        let account = account_of(person);
+        for (level, accepts_legacy) in [(FormatLevel::new(2), true), (FormatLevel::THIRD, false)] {
+            let mut state = Catalog::at_level(level);
+            let apply = |state: &mut Catalog, index, command| {
+                let stamp = Stamp {
+                    index,
+                    sequence: 0,
+                    at,
+                };
+                state.apply(stamp, command).reply.unwrap();
+            };
+            let add_key = |after, byte| {
+                let secret = Secret([byte; 32]);
+                Command::Delivery(DeliveryCommand::AddKey(AddKey { after, secret }))
+            };
+            let user = UserCommand::CreateUser(CreateUser {
+                person,
+                name: "ana".to_owned(),
+                full_name: String::new(),
+                is_admin: true,
+                invitation: None,
+            });
+            apply(&mut state, 1, Command::People(Only(user)));
+            apply(&mut state, 2, add_key(0, 1));
+            let issued = issue(&state, &account, upload, at).unwrap();
+            apply(&mut state, 3, add_key(1, 2));
+            let secrets = secrets(&state, &account);
+            let accepts = |ticket: &str| secrets.iter().any(|it| is_valid(ticket, it, upload, at));
+            assert!(accepts(&issued), "a ticket outlives a key rotation");
+            let legacy = sign(&account, upload, at);
+            assert_eq!(accepts(&legacy), accepts_legacy);
+            assert_eq!(issued == legacy, accepts_legacy);
+        }
+    }
 
     #[test]
     fn a_ticket_opens_one_upload_of_one_owner_for_an_hour() {

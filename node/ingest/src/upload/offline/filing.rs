@@ -32,6 +32,7 @@ pub async fn add_to_card(
     let catalog = &catalog.with_local_view();
     if catalog.level() < FormatLevel::THIRD {
         *file.place.files = None;
+        *file.place.expected = None;
     }
     let is_pending = file.video.is_some_and(|video| {
         catalog.pending().get(ItemId::File(video)).is_some()
@@ -81,6 +82,9 @@ async fn file_video(
         Some((video, is_there, is_counted, open))
     });
     let (video, is_there, is_counted, open) = found.ok_or(NO_MAJORITY)?;
+    if is_there && place.expected.is_some() {
+        return file_empty(catalog, caller, place).await;
+    }
     if is_there && is_counted {
         return Ok(());
     }

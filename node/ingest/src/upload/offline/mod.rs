@@ -17,6 +17,7 @@ use catalog::upload::offline::{File, Item, ItemId};
 use catalog::{Catalog, Command, Reply};
 use coordinator::raft;
 use node_base::runtime::{blocking, now};
+use protocol::cluster::format_level::Since;
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::upload::card::Place;
 use tracing::info;
@@ -86,6 +87,7 @@ fn continued(catalog: &Catalog, upload: UploadId, node: NodeId) -> Option<File> 
             name: card.name.clone(),
             path: slot.path.clone(),
             files: card.files,
+            expected: Since(None),
         })
     });
     Some(File {

@@ -15,6 +15,7 @@ fn place(path: &str) -> Place {
         name: "A001".to_owned(),
         path: path.to_owned(),
         files: Since(Some(3)),
+        expected: Since::default(),
     }
 }
 
