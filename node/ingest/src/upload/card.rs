@@ -123,14 +123,9 @@ impl Handle {
         {
             return Ok(());
         }
-        let project = match video {
-            Some(video) => self.catalogue().read(|catalogue| {
-                let video = catalogue.video(video);
-                video.map_or(ProjectId::LIBRARY, |video| *video.project)
-            }),
-            None => caller.project(),
-        };
         let catalogue = self.catalogue();
+        let project = catalogue.read(|all| Some(*all.video(video?)?.project));
+        let project = project.unwrap_or_else(|| caller.project());
         let card = catalogue.read(|all| stored_id(all, place.card, project));
         // An empty file never replaces a stored one.
         if video.is_none() && catalogue.read(|all| file_at(all, card, &place.path).is_some()) {
