@@ -113,7 +113,7 @@ pub(crate) enum Command {
     ///
     /// The configuration is printed to standard output. The address keeps working when a node
     /// fails.
-    #[command(after_help = examples!("address haproxy --config cluster.toml", "address keepalived --config cluster.toml --node node-1 --address 10.0.0.100"))]
+    #[command(after_help = examples!("address haproxy --config cluster.toml", "address haproxy --config cluster.toml --site lyon", "address keepalived --config cluster.toml --node node-1 --address 10.0.0.100"))]
     Address(cluster::address::Args),
 
     /// Manage videos. These commands also work without `videos`.

@@ -5,25 +5,29 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use node_base::config::{Config, Node};
 
-use super::template::Values;
-use super::{machine, serving_nodes};
+use super::{machine, serving_nodes, site_values};
 use crate::{Error, Kind};
 
 /// Returns the configuration for the machine of `me`. If `addresses` is empty, the IP address in
 /// `public_url` is the virtual one.
 pub(super) fn configuration(
     config: &Config,
+    site: Option<&str>,
     me: &Node,
     addresses: &[IpAddr],
 ) -> Result<String, Error> {
     let virtual_ips = virtual_ips(config, addresses)?;
-    let nodes: Vec<&Node> = serving_nodes(config).collect();
+    if let Some(site) = site.filter(|site| me.site != *site) {
+        let message = format!("{} is not at site {site:?}", me.name);
+        return Err(Error::new(Kind::Usage, message).hint("pass one of its nodes with --node"));
+    }
+    let nodes = serving_nodes(config, site);
     let is_taken = |node: &&&Node| {
         machine(node)
             .parse()
             .is_ok_and(|ip| virtual_ips.contains(&ip))
     };
-    if let Some(owner) = nodes.iter().find(is_taken) {
+    if let Some(owner) = serving_nodes(config, None).iter().find(is_taken) {
         let message = format!("the virtual IP address is already used by {}", owner.name);
         return Err(Error::new(Kind::Usage, message).hint(FREE));
     }
@@ -35,7 +39,7 @@ pub(super) fn configuration(
             "pass the cluster's configuration file with --config, and a voter or learner with --node",
         ));
     }
-    let mut values = Values::default();
+    let mut values = site_values(site);
     values.set("me", [&me.name]);
     values.set("health", [local(me.http).to_string()]);
     let is_everywhere = me.http.ip().is_unspecified();

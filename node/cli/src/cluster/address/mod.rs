@@ -13,6 +13,7 @@ use clap::ValueEnum;
 use node_base::config::{self, Config, Node, Role};
 
 use crate::{Error, Kind, Shared};
+use template::Values;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -29,6 +30,10 @@ pub(crate) struct Args {
     /// [default: all].
     #[arg(long, value_name = "IP", num_args = 1..)]
     address: Vec<IpAddr>,
+    /// Use only the nodes at this site, and keep using them while the site is disconnected from the
+    /// rest of the cluster.
+    #[arg(long, value_name = "NAME")]
+    site: Option<String>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -49,15 +54,16 @@ enum Program {
 pub(crate) fn run(shared: &Shared, args: &Args) -> Result<(), Error> {
     let usage = |error: config::Error| Error::new(Kind::Usage, error.to_string());
     let config = Config::load(args.config.as_deref()).map_err(usage)?;
-    let address = args.address.as_slice();
+    let (site, address) = (args.site.as_deref(), args.address.as_slice());
+    check_site(&config, site)?;
     let text = match args.program {
         Program::Keepalived => {
             let node = config.node(args.node.as_deref()).map_err(usage)?;
-            keepalived::configuration(&config, node, address)
+            keepalived::configuration(&config, site, node, address)
         }
-        Program::Haproxy => proxy::haproxy(&config, address),
-        Program::Nginx => proxy::nginx(&config, address),
-        Program::Caddy => proxy::caddy(&config, address),
+        Program::Haproxy => proxy::haproxy(&config, site, address),
+        Program::Nginx => proxy::nginx(&config, site, address),
+        Program::Caddy => proxy::caddy(&config, site, address),
     }?;
     if shared.json {
         println!("{}", serde_json::json!({ "configuration": text }));
@@ -68,10 +74,31 @@ pub(crate) fn run(shared: &Shared, args: &Args) -> Result<(), Error> {
 }
 
 /// Returns the nodes that serve browsers. Workers are excluded: they only render, and may be
-/// laptops.
-fn serving_nodes(config: &Config) -> impl Iterator<Item = &Node> {
-    let nodes = config.nodes.iter();
-    nodes.filter(|node| node.role != Role::Worker)
+/// laptops. With a `site`, only its nodes are returned.
+fn serving_nodes<'a>(config: &'a Config, site: Option<&str>) -> Vec<&'a Node> {
+    let nodes = config.nodes.iter().filter(|node| node.role != Role::Worker);
+    nodes
+        .filter(|node| site.is_none_or(|site| node.site == site))
+        .collect()
+}
+
+fn check_site(config: &Config, site: Option<&str>) -> Result<(), Error> {
+    let Some(name) = site.filter(|_| serving_nodes(config, site).is_empty()) else {
+        return Ok(());
+    };
+    let message = format!("no voter or learner is at site {name:?}");
+    Err(Error::new(Kind::Usage, message)
+        .hint("use the `site` of a [[node]] section in the file that you pass with --config"))
+}
+
+/// Returns the template values that depend on `--site`.
+fn site_values(site: Option<&str>) -> Values {
+    let mut values = Values::default();
+    let ready = site.map_or("/readyz", |_| "/readyz?allow=disconnected");
+    values.set("ready", [ready]);
+    let option = site.map(|site| format!(" --site {site:?}"));
+    values.set("site-option", [option.unwrap_or_default()]);
+    values
 }
 
 /// Host name or IP address at which other machines reach `node`.
@@ -121,11 +148,38 @@ mod tests {
         let first = &config.nodes[0];
         check(
             "keepalived.conf",
-            keepalived::configuration(&config, first, &moves),
+            keepalived::configuration(&config, None, first, &moves),
         );
-        check("haproxy.cfg", proxy::haproxy(&config, &[]));
-        check("nginx.conf", proxy::nginx(&config, &[]));
-        check("Caddyfile", proxy::caddy(&config, &[]));
+        check("haproxy.cfg", proxy::haproxy(&config, None, &[]));
+        check("nginx.conf", proxy::nginx(&config, None, &[]));
+        check("Caddyfile", proxy::caddy(&config, None, &[]));
+    }
+
+    #[test]
+    fn an_address_for_one_site_uses_its_nodes_even_if_they_are_disconnected() {
+        let mut config = example();
+        for (node, site) in config.nodes.iter_mut().zip(["lyon", "lyon", "berlin"]) {
+            site.clone_into(&mut node.site);
+        }
+        let (site, moves) = (Some("lyon"), ["10.0.0.100".parse().unwrap()]);
+        let keepalived =
+            |me: usize| keepalived::configuration(&config, site, &config.nodes[me], &moves);
+        for (text, has_check) in [
+            (keepalived(0), true),
+            (proxy::haproxy(&config, site, &[]), true),
+            (proxy::caddy(&config, site, &[]), true),
+            (proxy::nginx(&config, site, &[]), false),
+        ] {
+            let text = text.unwrap();
+            assert_eq!(text.contains("/readyz?allow=disconnected"), has_check);
+            assert!(
+                text.contains("10.0.0.2") && !text.contains("10.0.0.3"),
+                "{text}"
+            );
+        }
+        let error = keepalived(2).unwrap_err().to_string();
+        assert!(error.contains("not at site \"lyon\""), "{error}");
+        assert!(check_site(&config, site).is_ok() && check_site(&config, Some("paris")).is_err());
     }
 
     #[test]
@@ -151,13 +205,15 @@ mod tests {
                     vec!["10.0.0.8".parse().unwrap(), "fd00::8".parse().unwrap()],
                 ] {
                     let mut texts = vec![
-                        proxy::haproxy(&config, &address).unwrap(),
-                        proxy::nginx(&config, &address).unwrap(),
-                        proxy::caddy(&config, &address).unwrap(),
+                        proxy::haproxy(&config, None, &address).unwrap(),
+                        proxy::nginx(&config, None, &address).unwrap(),
+                        proxy::caddy(&config, None, &address).unwrap(),
                     ];
                     if config.nodes.len() > 1 && !address.is_empty() {
                         let node = &config.nodes[1];
-                        texts.push(keepalived::configuration(&config, node, &address).unwrap());
+                        texts.push(
+                            keepalived::configuration(&config, None, node, &address).unwrap(),
+                        );
                     }
                     for text in texts {
                         assert!(!text.contains(['<', '>']), "{text}");
@@ -175,32 +231,32 @@ mod tests {
             assert!(error.contains(reason), "{error}");
         };
         let alone = Config::default();
-        check(proxy::nginx(&alone, &[]), "no public URL");
+        check(proxy::nginx(&alone, None, &[]), "no public URL");
         let moves = ["10.0.0.100".parse().unwrap()];
         check(
-            keepalived::configuration(&alone, &alone.nodes[0], &moves),
+            keepalived::configuration(&alone, None, &alone.nodes[0], &moves),
             "no other node",
         );
         let config = example();
         let first = &config.nodes[0];
         check(
-            keepalived::configuration(&config, first, &[]),
+            keepalived::configuration(&config, None, first, &[]),
             "no virtual IP address",
         );
         let taken = ["10.0.0.2".parse().unwrap()];
         check(
-            keepalived::configuration(&config, first, &taken),
+            keepalived::configuration(&config, None, first, &taken),
             "already used by node-2",
         );
 
         let mut apart = config.clone();
         apart.nodes[1].http = "127.0.0.1:8080".parse().unwrap();
         check(
-            proxy::haproxy(&apart, &[]),
+            proxy::haproxy(&apart, None, &[]),
             "node-2 listens on loopback only",
         );
         let mut mixed = config;
         mixed.nodes[2].certificate = "/c.pem".into();
-        check(proxy::caddy(&mixed, &[]), "node-3 has a certificate");
+        check(proxy::caddy(&mixed, None, &[]), "node-3 has a certificate");
     }
 }

@@ -5,13 +5,17 @@ use std::net::IpAddr;
 use node_base::config::{Config, Node, WebOrigin};
 
 use super::template::Values;
-use super::{machine, serving_nodes};
+use super::{machine, serving_nodes, site_values};
 use crate::{Error, Kind};
 
 /// Returns the haproxy configuration. It listens on `addresses`, or on all addresses if that is
 /// empty.
-pub(super) fn haproxy(config: &Config, addresses: &[IpAddr]) -> Result<String, Error> {
-    let (mut values, servers) = common(config)?;
+pub(super) fn haproxy(
+    config: &Config,
+    site: Option<&str>,
+    addresses: &[IpAddr],
+) -> Result<String, Error> {
+    let (mut values, servers) = common(config, site)?;
     let named = servers
         .iter()
         .map(|server| format!("{} {}", server.name, server.host));
@@ -21,16 +25,24 @@ pub(super) fn haproxy(config: &Config, addresses: &[IpAddr]) -> Result<String, E
 }
 
 /// Like [`haproxy`], for nginx.
-pub(super) fn nginx(config: &Config, addresses: &[IpAddr]) -> Result<String, Error> {
-    let (mut values, servers) = common(config)?;
+pub(super) fn nginx(
+    config: &Config,
+    site: Option<&str>,
+    addresses: &[IpAddr],
+) -> Result<String, Error> {
+    let (mut values, servers) = common(config, site)?;
     values.set("server", servers.into_iter().map(|server| server.host));
     values.set("at", listening(addresses, ""));
     Ok(values.fill(include_str!("nginx.conf")))
 }
 
 /// Like [`haproxy`], for Caddy.
-pub(super) fn caddy(config: &Config, addresses: &[IpAddr]) -> Result<String, Error> {
-    let (mut values, servers) = common(config)?;
+pub(super) fn caddy(
+    config: &Config,
+    site: Option<&str>,
+    addresses: &[IpAddr],
+) -> Result<String, Error> {
+    let (mut values, servers) = common(config, site)?;
     let hosts: Vec<&str> = servers.iter().map(|server| server.host.as_str()).collect();
     let addresses: Vec<String> = addresses.iter().map(ToString::to_string).collect();
     values.set("bind", (!addresses.is_empty()).then(|| addresses.join(" ")));
@@ -48,16 +60,16 @@ struct Server<'a> {
 }
 
 /// Returns the template values that all proxies share, and the nodes behind the proxy.
-fn common(config: &Config) -> Result<(Values, Vec<Server<'_>>), Error> {
+fn common<'a>(config: &'a Config, site: Option<&str>) -> Result<(Values, Vec<Server<'a>>), Error> {
     let public = config.http.public_url.as_ref().ok_or_else(|| {
         let message = "the configuration file has no public URL for the web UI";
         Error::new(Kind::Usage, message).hint("add a line such as public_url = \"https://reels.example\" to the [http] section on every node, then restart the nodes one at a time")
     })?;
-    let nodes: Vec<&Node> = serving_nodes(config).collect();
+    let nodes = serving_nodes(config, site);
     check(&nodes)?;
     let (name, port) = host_and_port(public);
     let own = nodes.iter().find(|node| has_certificate(node));
-    let mut values = Values::default();
+    let mut values = site_values(site);
     values.keep("open", !config.auth.require_token);
     values.keep("several", nodes.len() > 1);
     values.keep("tls", public.is_https());
