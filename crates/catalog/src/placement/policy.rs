@@ -205,9 +205,9 @@ impl Catalog {
     pub(crate) fn copies_for(&self, project: ProjectId, source: Source) -> u32 {
         let own = self.project(project).and_then(|project| project.copies);
         let copies = match source {
-            Source::Uploaded => self.copies_in(project),
+            // Once the external file is gone, the cluster's copies are the only ones.
+            Source::Uploaded | Source::InPlaceMissing => self.copies_in(project),
             Source::InPlace => own.unwrap_or(0),
-            Source::InPlaceMissing => own.unwrap_or(1),
         };
         let sites = self.site_rules(project).originals.len();
         copies.max(u32::try_from(sites).unwrap_or(u32::MAX))

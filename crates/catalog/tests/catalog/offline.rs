@@ -5,6 +5,7 @@ use catalog::access::caller::{Actor, Principal};
 use catalog::access::users::{
     self, ChangeProject, CreateProject, SetPassword, UserCommand, account_of,
 };
+use catalog::cluster::membership::ClusterCommand;
 use catalog::command::CompleteUpload;
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::Status;
@@ -492,4 +493,23 @@ fn a_session_syncs_once_and_only_with_an_unchanged_password() {
     assert!(is_signed_in_after_sync(&mut world));
     world.people(UserCommand::SignOut { credential });
     assert!(!is_signed_in_after_sync(&mut world));
+}
+
+#[test]
+fn an_import_repairs_a_lost_original_instead_of_adding_a_video() {
+    let mut world = studio();
+    complete_elsewhere(&mut world, 2);
+    let remove = ClusterCommand::RemoveLostNode(Only(NodeId(2)));
+    world.apply(None, Command::Cluster(remove)).unwrap();
+    let catalog = &world.catalog;
+    assert!(catalog.lacks_original(catalog.video(video_id(1)).unwrap()));
+    // The second import changes nothing.
+    for _ in 0..2 {
+        sync(&mut world, file(2));
+        assert_eq!(world.catalog.videos().count(), 1);
+        let video = world.catalog.video(video_id(1)).unwrap();
+        assert_eq!(video.copies, [NodeId(1)]);
+        assert_eq!(video.status, Status::Probing);
+        assert_eq!(accounted(&world.catalog).0, file(2).size_bytes);
+    }
 }

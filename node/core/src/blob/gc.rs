@@ -53,8 +53,13 @@ pub fn sweep(
             }
             let was_here = is_older(store, &hash, strangers.before, Duration::ZERO);
             if fate == LocalStatus::Unknown && (was_here || store.is_from_other_cluster(&hash)) {
-                let path = store.put_aside(&hash, &strangers.folder)?;
-                warn!(path = %path.display(), "found an original that is not in the catalogue and moved it aside; upload it to add it to the library");
+                match store.put_aside(&hash, &strangers.folder) {
+                    Ok(path) => {
+                        warn!(path = %path.display(), "found an original that is not in the catalogue and moved it aside; upload it to add it to the library");
+                    }
+                    // It stays where it is, and must not keep the others from being deleted.
+                    Err(error) => warn!(%error, "cannot move an unknown original aside"),
+                }
                 continue;
             }
             store.remove(&hash)?;

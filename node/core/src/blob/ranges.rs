@@ -5,8 +5,8 @@
 //! its start is complete. An interrupted transfer resumes from there.
 
 use std::collections::BTreeSet;
-use std::fs::File;
-use std::os::unix::fs::FileExt as _;
+use std::fs::{self, File, Permissions};
+use std::os::unix::fs::{FileExt as _, PermissionsExt as _};
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -294,6 +294,8 @@ impl<'a> Incomplete<'a> {
 /// Prepares the file of an interrupted transfer, and returns the offset to continue from: it keeps
 /// the complete parts before the first gap, or nothing if the file is too long.
 pub(super) fn resume(path: &Path, size_bytes: u64) -> Result<u64, Error> {
+    // The store makes a file read-only before it syncs and moves it, and may have been interrupted.
+    drop(fs::set_permissions(path, Permissions::from_mode(0o644)));
     let file = File::options()
         .create(true)
         .read(true)
@@ -344,6 +346,6 @@ mod tests {
             }
         }
         let expected: Vec<Bytes> = (0..4).map(|number| part(number).1).collect();
-        assert!(std::fs::read(&path).unwrap() == expected.concat());
+        assert!(fs::read(&path).unwrap() == expected.concat());
     }
 }

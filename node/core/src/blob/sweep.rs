@@ -52,6 +52,21 @@ fn local_status(
     }
 }
 
+/// Like [`local_status`], and also keeps the originals of uploads that are waiting to sync.
+fn status_with_pending(
+    catalog: &Handle,
+    hash: &BlobHash,
+    is_reachable: &impl Fn(NodeId) -> bool,
+) -> LocalStatus {
+    // The order matters. An import adds the video before it removes the pending item, so one of
+    // these two checks finds the original.
+    if catalog.pending().holds_blob(hash) {
+        return LocalStatus::Keep;
+    }
+    let me = catalog.node();
+    catalog.read(|catalog| local_status(catalog, hash, me, is_reachable))
+}
+
 pub async fn run(
     catalog: Handle,
     blobs: Store,
@@ -69,7 +84,6 @@ pub async fn run(
         if catalog.linearize().await.is_err() || !catalog.is_clock_confirmed() {
             continue;
         }
-        let me = catalog.node();
         let is_reachable = reachable(&catalog, &statuses.borrow(), now());
         // A node without a replica only has files that it fetched, and gets few status reports.
         let is_cache = catalog.has_no_replica();
@@ -82,13 +96,8 @@ pub async fn run(
                 GRACE,
                 &unknown_originals,
                 |hash| {
-                    // The order matters. An import adds the video before it removes the pending
-                    // item, so one of these two checks finds the original.
-                    if catalog.pending().holds_blob(hash) {
-                        return LocalStatus::Keep;
-                    }
                     let counts = |node| is_cache || is_reachable(node);
-                    catalog.read(|catalog| local_status(catalog, hash, me, &counts))
+                    status_with_pending(&catalog, hash, &counts)
                 },
             )
         });
@@ -103,10 +112,26 @@ pub async fn run(
 #[cfg(test)]
 mod tests {
     use catalog::Command;
-    use testkit::world::{World, at_ms, blob};
+    use catalog::upload::offline::Item;
+    use testkit::world::{World, at_ms, blob, offline_file};
 
     use super::super::fixture;
     use super::*;
+
+    #[tokio::test]
+    async fn an_original_that_is_waiting_to_sync_stays() {
+        let catalog = Handle::in_memory(NodeId(2));
+        let status = |number| status_with_pending(&catalog, &blob(number), &|_| true);
+        let item = Item::File(offline_file(1));
+        let id = item.id();
+        catalog.pending().store_copy(item).await.unwrap();
+        assert_eq!(
+            [status(1), status(2)],
+            [LocalStatus::Keep, LocalStatus::Unknown]
+        );
+        catalog.pending().remove(id).await.unwrap();
+        assert_eq!(status(1), LocalStatus::Unknown);
+    }
 
     #[test]
     fn an_unrecorded_copy_stays_while_no_holder_is_reachable() {

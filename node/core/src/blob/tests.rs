@@ -313,3 +313,24 @@ async fn a_render_gets_only_the_chunks_that_it_reads() {
     assert!(next.bring(2).await.is_err());
     world.end().await;
 }
+
+#[tokio::test]
+async fn a_transfer_that_was_interrupted_while_it_was_stored_is_completed() {
+    let world = world(b"original", b"original").await;
+    fs::write(world.part(), b"original").unwrap();
+    fs::set_permissions(world.part(), Permissions::from_mode(0o444)).unwrap();
+    world.fetcher.ensure(world.hash).await.unwrap();
+    assert!(world.fetcher.store().verify(&world.hash).unwrap());
+    world.end().await;
+}
+
+#[tokio::test]
+async fn a_second_copy_replaces_a_file_whose_damage_was_unknown() {
+    let world = world(b"original", b"original").await;
+    world.fetcher.ensure(world.hash).await.unwrap();
+    world.rot(3);
+    let kept = world.fetcher.keep_from(world.hash, 8, HOLDER).await;
+    kept.unwrap();
+    assert!(world.fetcher.store().verify(&world.hash).unwrap());
+    world.end().await;
+}

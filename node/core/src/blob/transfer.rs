@@ -115,9 +115,20 @@ struct Inner {
 /// The state that all callers who want the same original share.
 #[derive(Debug)]
 struct Transfer {
-    lock: tokio::sync::Mutex<()>,
+    turn: tokio::sync::Mutex<()>,
+    /// Held while the complete file is hashed and stored, which continues if its caller is dropped.
+    storing: Arc<tokio::sync::Mutex<()>>,
     /// The highest class among the callers, which the holder of the lock inherits.
     class: watch::Sender<Class>,
+}
+
+impl Transfer {
+    /// Waits until nothing else uses the file of this transfer.
+    async fn lock(&self) -> tokio::sync::MutexGuard<'_, ()> {
+        let turn = self.turn.lock().await;
+        drop(self.storing.lock().await);
+        turn
+    }
 }
 
 /// Resolves to whether the original is undamaged; `None` if the disk fails.
@@ -221,7 +232,7 @@ impl Fetcher {
             return Err(Error::Unread);
         }
         let transfer = self.transfer(hash, class);
-        let _guard = transfer.lock.lock().await;
+        let _guard = transfer.lock().await;
         if self.has_undamaged(hash).await {
             return Ok(());
         }
@@ -247,12 +258,17 @@ impl Fetcher {
             return Err(Error::Unread);
         }
         let transfer = self.transfer(hash, Class::Original);
-        let _guard = transfer.lock.lock().await;
+        let _guard = transfer.lock().await;
         let to = self.incoming(hash);
         let (size_bytes, _) = self.holders(hash)?;
         self.check_space(size_bytes)?;
         let path = to.clone();
-        blocking(move || fs::copy(&from, &path).map_err(io("cannot copy to", &path))).await?;
+        blocking(move || {
+            // An interrupted attempt may have left a read-only file.
+            drop(fs::remove_file(&path));
+            fs::copy(&from, &path).map_err(io("cannot copy to", &path))
+        })
+        .await?;
         if self.adopt(hash, size_bytes, to).await? {
             return Ok(());
         }
@@ -271,9 +287,18 @@ impl Fetcher {
         node: NodeId,
     ) -> Result<(), Error> {
         let transfer = self.transfer(hash, Class::Original);
-        let _guard = transfer.lock.lock().await;
+        let _guard = transfer.lock().await;
         let store = self.inner.store.clone();
-        if blocking(move || store.stores(&hash) && !store.is_damaged(&hash)).await {
+        // A file that is here already may be damaged, or old enough for the sweep to delete it.
+        let is_kept = move || {
+            if !store.stores(&hash) || store.is_damaged(&hash) {
+                return false;
+            }
+            let is_intact = store.verify(&hash).unwrap_or(false);
+            let _entrance = store.entrance();
+            is_intact && store.renew(&hash).is_ok()
+        };
+        if blocking(is_kept).await {
             return Ok(());
         }
         self.check_space(size_bytes)?;
@@ -299,7 +324,8 @@ impl Fetcher {
         let known = in_progress.get(&hash).and_then(Weak::upgrade);
         let transfer = known.unwrap_or_else(|| {
             Arc::new(Transfer {
-                lock: tokio::sync::Mutex::default(),
+                turn: tokio::sync::Mutex::default(),
+                storing: Arc::default(),
                 class: watch::Sender::new(class),
             })
         });
@@ -502,7 +528,11 @@ impl Fetcher {
     /// Moves a complete file into the store. If its hash is wrong, removes it and returns false.
     async fn adopt(&self, hash: BlobHash, size_bytes: u64, path: PathBuf) -> Result<bool, Error> {
         let store = self.inner.store.clone();
+        let transfer = self.transfer(hash, Class::Original);
+        let storing = Arc::clone(&transfer.storing).lock_owned().await;
         let entered = blocking(move || {
+            // Otherwise the next caller could truncate the file after its hash was checked.
+            let _held = (storing, transfer);
             let mut file = File::open(&path).map_err(io("cannot open", &path))?;
             let (found, chunks) = hash_file(&mut file).map_err(io("cannot read", &path))?;
             if found == hash {

@@ -245,3 +245,32 @@ fn extraction_verifies_originals_and_can_be_repeated() {
     assert_eq!(fs::read(out.join("Film/A001/a.mov")).unwrap(), b"1");
     assert_eq!(store.list().unwrap().len(), 3);
 }
+
+#[tokio::test]
+async fn an_original_that_is_copied_in_without_a_label_is_not_garbage() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut node = Node::start(dir.path(), NEW).await;
+    let deleted = adopt(&node.store, b"1");
+    node.add_video(1, deleted).await;
+    node.settle(&[]);
+    let copied = BlobHash::of(b"2");
+    let path = node.store.path(&copied);
+    fs::create_dir_all(path.parent().unwrap()).unwrap();
+    fs::write(&path, b"2").unwrap();
+
+    let store = Node::start(dir.path(), NEW).await.store;
+    let abandoned = adopt(&store, b"3");
+    let unknown = UnknownOriginals {
+        folder: dir.path().join("found"),
+        before: SystemTime::UNIX_EPOCH,
+    };
+    let later = SystemTime::now() + Duration::from_hours(1);
+    let removed = gc::sweep(&store, later, Duration::ZERO, &unknown, |_| {
+        LocalStatus::Unknown
+    });
+    let mut garbage = vec![deleted, abandoned];
+    garbage.sort_unstable();
+    assert_eq!(removed.unwrap(), garbage);
+    let found = unknown.folder.join(copied.to_string());
+    assert_eq!(fs::read(found).unwrap(), b"2");
+}

@@ -147,8 +147,15 @@ impl Options {
         let (video, blob, node) = (task.video, task.blob, self.catalog.node());
         // The file may be left from a job or an earlier copy. If it is damaged, `keep` repairs it.
         let store = self.fetcher.store().clone();
-        blocking(move || verify::verify(&store, &blob)).await;
+        let is_unusable = move || store.stores(&blob) && !verify::verify(&store, &blob);
+        let was_unusable = blocking(is_unusable).await;
         self.fetcher.keep(blob).await?;
+        if was_unusable {
+            // `keep` doesn't replace a file that can't be opened.
+            let store = self.fetcher.store().clone();
+            let is_intact = blocking(move || verify::verify(&store, &blob)).await;
+            ensure!(is_intact, "the file on this node's disk can't be verified");
+        }
         // Reset the file's age, so that the sweep can't delete it before the copy is recorded.
         let store = self.fetcher.store().clone();
         blocking(move || {

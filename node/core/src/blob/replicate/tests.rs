@@ -5,10 +5,13 @@ use std::sync::Arc;
 
 use catalog::Catalog;
 use catalog::cluster::node::Node;
+use node_base::authority::Identity;
+use protocol::cluster::alpn::VERIFY;
 use protocol::cluster::format_level::FormatLevel;
 use protocol::id::BlobHash;
 use testkit::cluster::{status_report, voter};
 use testkit::world::{World, at_ms, blob};
+use transport::{Pool, Router, bind};
 
 use super::*;
 use crate::blob::{Store, fixture};
@@ -212,4 +215,50 @@ async fn a_missing_file_stops_counting_until_it_is_back() {
         audit::audit(&catalog, &store).await.unwrap();
         assert_eq!(is_lost(), is_damaged);
     }
+}
+
+#[tokio::test]
+async fn a_keeper_reads_its_copy_and_flags_it_if_it_is_damaged() {
+    let (keeper, dir) = (NodeId(1), tempfile::tempdir().unwrap());
+    let identity = Identity::open(&dir.path().join("tls")).unwrap();
+    let tls = identity.server_config(VERIFY.names()).unwrap();
+    let endpoint = bind("127.0.0.1:0".parse().unwrap(), tls, identity.reset_secret()).unwrap();
+    let address = endpoint.local_addr().unwrap().to_string();
+    let catalog = Handle::in_memory(keeper);
+    let announce = fixture::announce(keeper, &address);
+    catalog.propose(Caller::Node, announce).await.unwrap();
+    let store = Store::open(dir.path().join("blobs")).unwrap();
+    let verifier = verify::Verifier::new(catalog.clone(), store.clone());
+    let server = rpc::Server::new(verifier, Box::new(|_| Some(NodeId(2))));
+    let shutdown = CancellationToken::new();
+    let router = Router::default().route(VERIFY.names(), server, 100);
+    let served = tokio::spawn(router.run(endpoint.clone(), shutdown.clone()));
+    let tls = identity.peer_config(VERIFY.names()).unwrap();
+    let client = rpc::Client {
+        catalog: catalog.clone(),
+        cluster: identity.cluster(),
+        pool: Pool::new(endpoint, tls).unwrap(),
+    };
+    for (number, content, on_disk) in [
+        (1, b"a", Some(b"a")),
+        (2, b"b", Some(b"x")),
+        (3, b"c", None),
+    ] {
+        let hash = BlobHash::of(content);
+        let (video, uploaded) = fixture::upload(number, hash, 1, keeper);
+        for command in uploaded {
+            catalog.propose(Caller::Node, command).await.unwrap();
+        }
+        if let Some(bytes) = on_disk {
+            let from = dir.path().join("from");
+            std::fs::write(&from, bytes).unwrap();
+            store.adopt(&from, &hash).unwrap();
+        }
+        let is_intact = verify::request(&client, keeper, hash, 1).await.unwrap();
+        assert_eq!(is_intact, on_disk == Some(content));
+        let is_lost = catalog.read(|all| all.lacks_original(all.video(video).unwrap()));
+        assert_eq!(is_lost, !is_intact);
+    }
+    shutdown.cancel();
+    served.await.unwrap();
 }

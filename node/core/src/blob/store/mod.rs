@@ -36,6 +36,9 @@ use crate::mount::Mount;
 /// Bytes read at once when a file is verified: enough for BLAKE3 to use wide instructions.
 const READ_BYTES: usize = 256 << 10;
 
+/// Empty file beside the chunk hashes, created when this data folder first got labels.
+const LABELS_BEGUN: &str = "labels-begun";
+
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     #[error("{action} {path}: {source}")]
@@ -85,11 +88,15 @@ pub struct Store {
     in_place: Arc<OnceLock<(InPlace, Vec<Mount>)>>,
     /// Unset on workers without a replica, which write no labels.
     labelling: Arc<OnceLock<Labelling>>,
+    /// The blobs that this process has added, and has not written a label for.
+    unlabelled: Arc<Mutex<BTreeSet<BlobHash>>>,
 }
 
 #[derive(Debug)]
 struct Labelling {
     cluster: ClusterId,
+    /// Since when every original that a video uses gets a label; `None` if the disk fails.
+    began_at: Option<SystemTime>,
     /// Blobs that were added since the label service last checked.
     adopted: Mutex<Vec<BlobHash>>,
 }
@@ -117,6 +124,7 @@ impl Store {
             damage,
             in_place: Arc::default(),
             labelling: Arc::default(),
+            unlabelled: Arc::default(),
         })
     }
 
@@ -181,6 +189,7 @@ impl Store {
             }
             Err(errno) => return Err(Error::io("cannot store", from)(errno.into())),
         }
+        self.unlabelled().insert(*hash);
         drop(entrance);
         sync_dir(folder)?;
         if let Some(parent) = from.parent() {
@@ -196,8 +205,15 @@ impl Store {
 
     /// Starts recording new blobs for [`Self::take_adopted`].
     pub(super) fn start_labelling(&self, cluster: ClusterId) {
+        let mark = self
+            .root
+            .with_file_name(chunk_hashes::FOLDER)
+            .join(LABELS_BEGUN);
+        // This fails at every start except the first.
+        drop(File::create_new(&mark));
         self.labelling.get_or_init(|| Labelling {
             cluster,
+            began_at: mark.metadata().and_then(|mark| mark.modified()).ok(),
             adopted: Mutex::default(),
         });
     }
@@ -215,10 +231,27 @@ impl Store {
         Label::read(&blob).map_err(Error::io("cannot read the label of", &blob))
     }
 
-    /// Whether the blob's label has a name from another cluster, such as the one before a restore.
+    /// Whether the blob may belong to another cluster, such as the one before a restore. Either its
+    /// label says so, or it has no label and appeared without being adopted.
     pub(super) fn is_from_other_cluster(&self, hash: &BlobHash) -> bool {
-        let both = self.labelling.get().zip(self.label(hash).ok());
-        both.is_some_and(|(own, label)| label.files.iter().any(|file| file.cluster != own.cluster))
+        let Some(own) = self.labelling.get() else {
+            return false;
+        };
+        let Ok(label) = self.label(hash) else {
+            return true;
+        };
+        if !label.files.is_empty() {
+            return label.files.iter().any(|file| file.cluster != own.cluster);
+        }
+        // Older blobs were stored by a release without labels. `entered_at` is rounded down, and
+        // the margin also covers the resolution of the file system's clock.
+        let times = self.entered_at(hash).zip(own.began_at);
+        let is_new = times.is_some_and(|(at, began_at)| at + Duration::from_secs(2) > began_at);
+        is_new && !self.unlabelled().contains(hash)
+    }
+
+    fn unlabelled(&self) -> MutexGuard<'_, BTreeSet<BlobHash>> {
+        self.unlabelled.lock().expect("no holder panics")
     }
 
     /// Replaces the blob's label atomically and durably, unless the blob has been removed.
@@ -241,6 +274,7 @@ impl Store {
             }
         };
         write().map_err(Error::io("cannot write the label of", &blob))?;
+        self.unlabelled().remove(hash);
         sync_dir(folder)
     }
 
@@ -445,6 +479,7 @@ impl Store {
     pub fn remove(&self, hash: &BlobHash) -> Result<(), Error> {
         let path = self.path(hash);
         self.lists.remove(hash);
+        self.unlabelled().remove(hash);
         self.damage.note(hash, false);
         // The label goes first: after a crash, a label without a blob would never be found.
         if let Err(error) = fs::remove_file(Label::path(&path))
