@@ -430,9 +430,12 @@ impl Error {
         Self::unavailable("original_away", detail)
     }
 
-    /// Whether this error says that no reachable node has an original.
+    /// Whether this error from opening an original says that only this file can't be read.
     pub(super) fn is_original_unavailable(&self) -> bool {
-        matches!(self.code, "original_away" | "original_not_found")
+        matches!(
+            self.code,
+            "original_away" | "original_not_found" | "original_damaged" | "internal"
+        )
     }
 
     pub(super) fn followed_by(mut self, sentence: &str) -> Self {

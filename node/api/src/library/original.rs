@@ -128,8 +128,8 @@ fn unavailable(api: &Api, id: VideoId) -> Option<Error> {
             video.filename, safety.detail
         );
         match safety.state {
-            SafetyState::Lost => Some(Error::original_lost(detail)),
-            SafetyState::Unreachable => Some(Error::original_away(detail)),
+            // Not 404: the video exists, and after a restore the original may still come back.
+            SafetyState::Lost | SafetyState::Unreachable => Some(Error::original_away(detail)),
             SafetyState::Safe | SafetyState::AtRisk | SafetyState::External => None,
         }
     })

@@ -50,6 +50,7 @@ pub(crate) async fn summary(State(api): State<Api>, access: Access) -> axum::Jso
 /// List originals with their safety
 ///
 /// Unlike the list of videos, this includes the sidecar files of cards and videos in the trash.
+/// Videos in the trash that you can't see there count towards `total`, but are not listed.
 #[utoipa::path(get, path = "/api/v1/originals/files", tag = "videos", operation_id = "originals_files",
     params(FileQuery),
     responses((status = 200, body = Page<OriginalFile>), (status = 400, body = Problem), (status = 404, body = Problem)))]
@@ -79,6 +80,10 @@ pub(crate) async fn files(
         let (videos, total) = catalog.page_of_originals(matches, after, limit + 1);
         let last = videos.get(limit - 1).filter(|_| videos.len() > limit);
         let items = videos.iter().take(limit).filter_map(|video| {
+            let trashed = catalog.trashed(video.id);
+            if trashed.is_some_and(|trashed| !super::trash::can_list(catalog, &access, trashed)) {
+                return None;
+            }
             let project = catalog.project(*video.project);
             Some(OriginalFile {
                 id: video.id,
@@ -87,7 +92,7 @@ pub(crate) async fn files(
                 project: *video.project,
                 project_name: project.map(|project| project.name.clone()),
                 is_sidecar: video.is_kept,
-                is_in_trash: catalog.trashed(video.id).is_some(),
+                is_in_trash: trashed.is_some(),
                 original: catalog.safety(video, &is_online)?,
             })
         });

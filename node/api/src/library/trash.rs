@@ -22,6 +22,16 @@ use crate::error::Error;
 use crate::server::extract::{Id, Query};
 use crate::state::Api;
 
+/// Whether the caller can see a video in the trash.
+pub(super) fn can_list(catalog: &Catalog, access: &Access, trashed: &Trashed) -> bool {
+    let project = *trashed.video.project;
+    if trashed.held.is_some() {
+        catalog.manages_held(&access.0, project)
+    } else {
+        catalog.permits(&access.0, Permission::Edit, project)
+    }
+}
+
 fn shown(catalog: &Catalog, trashed: &Trashed) -> TrashedVideo {
     TrashedVideo {
         id: trashed.video.id,
@@ -42,15 +52,9 @@ fn shown(catalog: &Catalog, trashed: &Trashed) -> TrashedVideo {
     responses((status = 200, body = Page<TrashedVideo>)))]
 pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<TrashedVideo>> {
     let mut items: Vec<TrashedVideo> = api.catalog.read(|catalog| {
-        let may = |trashed: &&Trashed| {
-            let project = *trashed.video.project;
-            if trashed.held.is_some() {
-                catalog.manages_held(&access.0, project)
-            } else {
-                catalog.permits(&access.0, Permission::Edit, project)
-            }
-        };
-        let trash = catalog.trash().filter(may);
+        let trash = catalog
+            .trash()
+            .filter(|trashed| can_list(catalog, &access, trashed));
         trash.map(|trashed| shown(catalog, trashed)).collect()
     });
     items.sort_by_key(|trashed| std::cmp::Reverse((trashed.deleted_at, trashed.id)));

@@ -16,7 +16,7 @@ use futures::stream::{self, BoxStream, Stream, StreamExt as _, TryStreamExt as _
 use media::archive::paths::{RequestedPath, paths, portable_name};
 use media::archive::zip::{self, Entry};
 use media::hls::names;
-use protocol::http::library::video::ArchiveSummary;
+use protocol::http::library::video::{ArchiveSummary, MISSING_FILES_HEADER};
 use protocol::http::problem::Problem;
 use protocol::id::{CardId, VideoId};
 use protocol::time::Timestamp;
@@ -70,7 +70,8 @@ pub(crate) struct WantedArchive {
 ///
 /// Files from a camera card are placed in a folder named after the card, under their original
 /// paths. Videos that don't have the requested file, such as those still being uploaded, are
-/// skipped. Originals that no reachable node has are listed in `MISSING FILES.txt`.
+/// skipped. Originals that can't be read are listed in `MISSING FILES.txt`, and the header
+/// `Reelmesh-Missing-Files` has their number.
 #[utoipa::path(post, path = "/api/v1/archive", tag = "videos",
     request_body(content = WantedArchive, content_type = "application/x-www-form-urlencoded"),
     responses(
@@ -102,7 +103,7 @@ pub(crate) async fn of_videos(
     })?;
     let files = stream::iter(ids).map(|id| File::of_video(&api, id, wanted.media));
     let files: Vec<Option<File>> = files.buffered(PARALLEL).try_collect().await?;
-    let (mut files, missing) = available(&api, files.into_iter().flatten().collect()).await?;
+    let (files, missing) = available(&api, files.into_iter().flatten().collect()).await?;
     if files.is_empty() {
         return Err(Error::no_files(match wanted.media {
             MediaFiles::Originals => "None of these videos has finished uploading.",
@@ -117,15 +118,15 @@ pub(crate) async fn of_videos(
         })
         .into_response());
     }
-    files.extend(missing_list(&missing, api.catalog.time_of_day()));
     let name = wanted.name.as_deref().unwrap_or("videos");
-    answer(&api, caller, name, files).await
+    answer(&api, caller, name, files, &missing).await
 }
 
 /// Download all files of a card as a ZIP archive
 ///
-/// The files are placed in a folder named after the card, under their original paths. Files that no
-/// reachable node has are listed in `MISSING FILES.txt`.
+/// The files are placed in a folder named after the card, under their original paths. Files that
+/// can't be read are listed in `MISSING FILES.txt`, and the header `Reelmesh-Missing-Files` has
+/// their number.
 #[utoipa::path(get, path = "/api/v1/cards/{id}/archive", tag = "cards",
     params(("id" = CardId, Path)),
     responses((status = 200, content_type = "application/zip"), (status = 404, body = Problem)))]
@@ -152,11 +153,10 @@ pub(crate) async fn of_card(
     })?;
     let (mut files, missing) = available(&api, files).await?;
     files.sort_by(|one, other| one.path.cmp(&other.path));
-    files.extend(missing_list(&missing, api.catalog.time_of_day()));
-    answer(&api, caller, &name, files).await
+    answer(&api, caller, &name, files, &missing).await
 }
 
-/// Separates the files that can be read from the originals that no reachable node has, which are
+/// Separates the files that can be read from the originals that can't, which are
 /// returned with their paths. Fails if that leaves no file.
 async fn available(api: &Api, all: Vec<File>) -> Result<(Vec<File>, Vec<(String, Error)>), Error> {
     let checks = stream::iter(all).map(|file| check(api, file));
@@ -189,7 +189,8 @@ async fn available(api: &Api, all: Vec<File>) -> Result<(Vec<File>, Vec<(String,
 /// Returns the file with the reason why it can't be read, if it is such an original.
 async fn check(api: &Api, file: File) -> (File, Option<Error>) {
     let error = match file.content {
-        Content::Original(video) => original::find(api, video).await.err(),
+        // This finds known damage too. The stream reads nothing until it is polled.
+        Content::Original(_) => file.content.open(api, file.size_bytes).await.err(),
         Content::Text(_) | Content::Proxy(_) => None,
     };
     (file, error)
@@ -289,8 +290,10 @@ async fn answer(
     api: &Api,
     caller: Caller,
     name: &str,
-    files: Vec<File>,
+    mut files: Vec<File>,
+    missing: &[(String, Error)],
 ) -> Result<Response, Error> {
+    files.extend(missing_list(missing, api.catalog.time_of_day()));
     if caller.by().is_some() {
         let originals = files.iter().filter_map(|file| match file.content {
             Content::Original(video) => Some(AuditCommand::Original { video }),
@@ -337,7 +340,12 @@ async fn answer(
         ),
     ];
     let body = Body::from_stream(written(api.clone(), entries, contents));
-    Ok((headers, body).into_response())
+    let mut response = (headers, body).into_response();
+    if !missing.is_empty() {
+        let count = HeaderValue::from(missing.len());
+        response.headers_mut().insert(MISSING_FILES_HEADER, count);
+    }
+    Ok(response)
 }
 
 /// Writes the archive, reading only as fast as the client takes it.

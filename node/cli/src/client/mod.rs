@@ -330,7 +330,8 @@ impl Client {
 
     /// Downloads `path` into `part` and closes it.
     pub async fn download(&self, path: &str, part: &mut Part) -> Result<(), Error> {
-        self.download_observed(path, part, &mut |_| ()).await
+        self.download_observed(path, part, &mut |_| ()).await?;
+        Ok(())
     }
 
     /// Like [`Self::download`], but posts a form and downloads the response. Passes every chunk to
@@ -341,17 +342,17 @@ impl Client {
         form: &str,
         part: &mut Part,
         see: &mut (dyn FnMut(&[u8]) + Send),
-    ) -> Result<(), Error> {
+    ) -> Result<header::HeaderMap, Error> {
         self.download_as(Request::form(path, form), part, see).await
     }
 
-    /// Like [`Self::download`], and passes every chunk to `see`.
+    /// Like [`Self::download`], and passes every chunk to `see`. Returns the response headers.
     pub(crate) async fn download_observed(
         &self,
         path: &str,
         part: &mut Part,
         see: &mut (dyn FnMut(&[u8]) + Send),
-    ) -> Result<(), Error> {
+    ) -> Result<header::HeaderMap, Error> {
         self.download_as(Request::get(path, &[]), part, see).await
     }
 
@@ -360,7 +361,7 @@ impl Client {
         mut request: Request<'_>,
         part: &mut Part,
         see: &mut (dyn FnMut(&[u8]) + Send),
-    ) -> Result<(), Error> {
+    ) -> Result<header::HeaderMap, Error> {
         request.timeout = Some(DOWNLOAD_MAX);
         let mut response = self.open(&request).await?;
         // Try each other node only once: a damaged file fails at the same offset on all of them.
@@ -384,7 +385,8 @@ impl Client {
                 }
             }
         }
-        part.close()
+        part.close()?;
+        Ok(response.headers().clone())
     }
 
     /// Resumes a download on the next node; `None` if that node does not have the same file.

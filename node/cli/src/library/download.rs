@@ -3,8 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use protocol::http::editing::proxy::{Proxies, ProxyStatus};
-use protocol::http::library::video::{ArchiveSummary, Video};
+use protocol::http::library::video::{ArchiveSummary, MISSING_FILES_HEADER, Video};
 use protocol::id::{ProjectId, VideoId};
+use reqwest::header::HeaderMap;
 
 use super::filter::Filter;
 use super::{download_all, ls};
@@ -114,16 +115,14 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let mut see = |bytes: &[u8]| {
         progress.advance(bytes.len() as u64);
     };
-    if is_plain {
+    let headers = if is_plain {
         let source = source(&client, &videos[0], args.proxies).await?;
-        client
-            .download_observed(&source, &mut part, &mut see)
-            .await?;
+        client.download_observed(&source, &mut part, &mut see).await
     } else {
         client
             .download_form("/archive", &form, &mut part, &mut see)
-            .await?;
-    }
+            .await
+    }?;
     progress.clear();
     part.commit()?;
     if shared.json {
@@ -135,19 +134,19 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         let files = table::count(summary.files, "file");
         output::report(Some(&target), format!("Downloaded {files} to {name}."));
     }
-    check_complete(&summary)
+    check_complete(&headers)
 }
 
-/// Fails if the archive lacks originals that no reachable node has.
-fn check_complete(summary: &ArchiveSummary) -> Result<(), Error> {
-    if summary.unavailable.is_empty() {
+/// Fails if the response headers of an archive say that it lacks originals.
+pub(crate) fn check_complete(headers: &HeaderMap) -> Result<(), Error> {
+    let Some(count) = headers.get(MISSING_FILES_HEADER) else {
         return Ok(());
-    }
-    let names = table::printable(&summary.unavailable.join(", "));
-    let message =
-        format!("the archive lacks these originals, because no reachable node has them: {names}");
+    };
+    let count = count.to_str().ok().and_then(|count| count.parse().ok());
+    let files = table::count(count.unwrap_or(1), "file");
+    let message = format!("the archive is incomplete: {files} could not be read");
     Err(Error::new(Kind::Failed, message)
-        .hint("run `reelmesh ls --original unsafe` to see their state"))
+        .hint("see `MISSING FILES.txt` in the archive, or run `reelmesh ls --original unsafe`"))
 }
 
 /// Returns the project in `filter`, and refuses all other filters.

@@ -311,13 +311,14 @@ async fn archive(
     let progress = Progress::new(&bars, file, &card.name, card.size_bytes);
     let from = format!("/cards/{}/archive", card.id);
     let mut part = Part::replacing(file)?.asking(force);
-    client
+    let headers = client
         .download_observed(&from, &mut part, &mut |bytes| {
             progress.advance(bytes.len() as u64);
         })
         .await?;
     progress.clear();
     part.commit()?;
+    crate::library::download::check_complete(&headers)?;
     let files = card.videos + card.other_files;
     say(
         shared,

@@ -337,7 +337,10 @@ pub struct HiddenProjects {
 pub struct ArchiveSummary {
     pub files: u64,
     pub size_bytes: u64,
-    /// Names of the videos that are left out because no reachable node has their original.
+    /// Names of the videos that are left out because their original can't be read.
     #[serde(default)]
     pub unavailable: Vec<String>,
 }
+
+/// Response header of a ZIP archive that lacks originals. Its value is their number.
+pub const MISSING_FILES_HEADER: &str = "reelmesh-missing-files";

@@ -1,5 +1,7 @@
 //! Tests of the safety of originals.
 
+use std::sync::atomic::{AtomicI64, Ordering};
+
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::membership::ClusterCommand;
@@ -9,7 +11,9 @@ use protocol::http::Page;
 use protocol::http::library::original::{OriginalFile, SafetyState, SafetySummary};
 use protocol::http::library::video::{ArchiveSummary, Video};
 use protocol::id::{BlobHash, NodeId};
+use protocol::time::Timestamp;
 
+use crate::server::local_client::Peer;
 use crate::tests::*;
 
 async fn propose(node: &Node, command: Command) {
@@ -72,6 +76,7 @@ async fn an_archive_names_the_originals_that_it_lacks() {
         (1, vec!["a.mov".to_owned()])
     );
     let zip = archive(format!("videos={here},{away}")).await;
+    assert_eq!(zip.header("reelmesh-missing-files"), "1");
     let text = String::from_utf8_lossy(&zip.body);
     assert!(text.contains("MISSING FILES.txt") && text.contains("\"a.mov\" can't be downloaded"));
     archive(format!("videos={away}"))
@@ -100,4 +105,51 @@ async fn a_video_without_its_original_keeps_its_renditions() {
     let video: Video = node.get(&path).await.json();
     assert_eq!(video.generation, Some(generation));
     assert_eq!(video.original.unwrap().state, SafetyState::Lost);
+}
+
+#[tokio::test]
+async fn a_damaged_original_does_not_break_the_rest_of_an_archive() {
+    let node = Node::new().await;
+    let (damaged, _) = node.ready().await;
+    node.api.blobs.report_damage(&BlobHash::of(ORIGINAL));
+    let (intact, _) = fixture::probed(&node.catalog, 2, "b.mov", b"intact content").await;
+    let spool = node.data.path().join("spooled");
+    std::fs::write(&spool, b"intact content").unwrap();
+    let hash = BlobHash::of(b"intact content");
+    node.api.blobs.adopt(&spool, &hash).unwrap();
+    let headers = [("content-type", "application/x-www-form-urlencoded")];
+    let form = format!("videos={damaged},{intact}");
+    let zip = node
+        .call(Method::POST, "/api/v1/archive", &headers, &form)
+        .await;
+    assert_eq!(zip.header("reelmesh-missing-files"), "1");
+    let text = String::from_utf8_lossy(&zip.body);
+    assert!(text.contains("intact content") && text.contains("is damaged"));
+}
+
+#[tokio::test]
+async fn only_an_offline_node_can_be_removed_with_its_originals() {
+    static NOW_MS: AtomicI64 = AtomicI64::new(0);
+    let clock = || Timestamp::from_millis(NOW_MS.load(Ordering::Relaxed));
+    let catalog = Handle::in_memory_at(NodeId(1), Arc::new(clock));
+    let node = Node::with(tempfile::tempdir().unwrap(), catalog);
+    let id = remote_video(&node).await;
+    let remove = async |query: &str| {
+        let request = Request::delete(format!("/api/v1/nodes/n2{query}"))
+            .header(header::HOST, "localhost")
+            .extension(Peer::Network("127.0.0.1:5000".parse().unwrap()));
+        node.send(request.body(Body::empty()).unwrap()).await
+    };
+    remove("?lost=true")
+        .await
+        .check_problem(409, "node_not_lost");
+    NOW_MS.store(60_000, Ordering::Relaxed);
+    propose(&node, blob::fixture::announce(NodeId(1), "")).await;
+    assert_eq!(remove("").await.status, StatusCode::CONFLICT);
+    // The route's last step fails here, because an in-memory catalogue has no Raft membership.
+    remove("?lost=true").await;
+    let video: Video = node.get(&format!("/api/v1/videos/{id}")).await.json();
+    assert_eq!(video.original.unwrap().state, SafetyState::Lost);
+    let answer = node.get(&format!("/api/v1/videos/{id}/original")).await;
+    answer.check_problem(503, "original_away");
 }
