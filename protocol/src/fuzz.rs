@@ -8,7 +8,7 @@ use proptest::prelude::*;
 
 use crate::api_token::Secret;
 use crate::cluster::format_level::Since;
-use crate::cluster::{join, node_status, raft};
+use crate::cluster::{bandwidth, join, node_status, raft, rendition};
 use crate::id::{BlobHash, NodeId, UploadId, VideoId};
 use crate::media::FrameRate;
 use crate::media::manifest;
@@ -165,7 +165,51 @@ fn samples() -> Vec<Vec<u8>> {
     ]
 }
 
+fn site_samples() -> Vec<Vec<u8>> {
+    let hash = BlobHash::of(b"x");
+    vec![
+        record(&bandwidth::Request {
+            direction: bandwidth::Direction::Out,
+            class: bandwidth::Class::Original,
+            bytes: 70_000,
+        }),
+        record(&bandwidth::Response::Busy),
+        record(&blob::ReadRange {
+            blob: hash,
+            offset: 1 << 33,
+            length: 4096,
+            pacing: Since::default(),
+        }),
+        record(&blob::Credit { bytes: 70_000 }),
+        record(&rendition::ReadFile {
+            key: "hls/video/generation/master.m3u8".to_owned(),
+            offset: 300,
+            length: u64::MAX,
+            fingerprint: Some(hash),
+        }),
+        record(&rendition::FileResponse::Found {
+            size_bytes: 1 << 33,
+            length: 300,
+        }),
+        record(&hash),
+        record(&true),
+    ]
+}
+
 proptest! {
+    #[test]
+    fn messages_between_sites(bytes in hostile(site_samples())) {
+        check_round_trip::<bandwidth::Request>(&bytes);
+        check_round_trip::<bandwidth::Response>(&bytes);
+        check_round_trip::<blob::ReadRange>(&bytes);
+        check_round_trip::<blob::Credit>(&bytes);
+        check_round_trip::<rendition::ReadFile>(&bytes);
+        check_round_trip::<rendition::FileResponse>(&bytes);
+        // The request and the response of `VERIFY`.
+        check_round_trip::<BlobHash>(&bytes);
+        check_round_trip::<bool>(&bytes);
+    }
+
     #[test]
     fn records_from_the_wire(bytes in hostile(samples())) {
         check_round_trip::<Request>(&bytes);

@@ -29,6 +29,7 @@ use super::events;
 use crate::cluster::membership::Membership;
 use crate::cluster::node_urls::Pages;
 use crate::cluster::origin_sweep::SweepSettings;
+use crate::playback::offline::Location;
 use crate::playback::{grants, on_demand};
 use crate::review::guest;
 
@@ -45,6 +46,7 @@ const GROWING_MAX: usize = 64;
 pub struct Live {
     /// This node, which is always reachable.
     pub node: NodeId,
+    pub is_disconnected: Reading<bool>,
     /// Bytes on disk of each open upload whose spool is on this node.
     pub uploads: watch::Receiver<Arc<BTreeMap<UploadId, u64>>>,
     /// Progress of the attempts that run on this node.
@@ -65,6 +67,7 @@ impl Live {
     pub fn none() -> Self {
         Self {
             node: NodeId(1),
+            is_disconnected: Reading::new(|| false),
             uploads: watch::channel(Arc::default()).1,
             jobs: watch::channel(Arc::default()).1,
             vitals: watch::channel(Arc::default()).1,
@@ -80,10 +83,18 @@ impl Live {
         blob::replicate::reachable_nodes(self.node, &self.vitals.borrow(), now)
     }
 
+    pub(super) fn location(&self) -> Location {
+        Location {
+            node: Some(self.node),
+            is_disconnected: self.is_disconnected.read(),
+        }
+    }
+
     pub(super) fn snapshot(&self) -> LiveStats {
         let reachable = self.reachable();
         LiveStats {
             reachable,
+            location: self.location(),
             uploads: Arc::clone(&self.uploads.borrow()),
             jobs: Arc::clone(&self.jobs.borrow()),
             vitals: Arc::clone(&self.vitals.borrow()),
@@ -98,6 +109,7 @@ impl Live {
 #[derive(Debug, Clone, Default)]
 pub(super) struct LiveStats {
     pub(super) reachable: BTreeSet<NodeId>,
+    pub(super) location: Location,
     pub(super) uploads: Arc<BTreeMap<UploadId, u64>>,
     pub(super) jobs: Arc<BTreeMap<JobId, Progress>>,
     pub(super) vitals: Arc<BTreeMap<NodeId, StatusReport>>,

@@ -13,9 +13,7 @@ use node_core::link::Link;
 use node_core::node_status;
 use node_core::origin::Origin;
 use node_ingest::upload;
-use protocol::cluster::alpn::BANDWIDTH;
-use protocol::cluster::alpn::Protocol;
-use protocol::cluster::alpn::RENDITION;
+use protocol::cluster::alpn::{BANDWIDTH, OFFLINE, Protocol, RENDITION, VERIFY};
 use protocol::http::upload::quic::Quic;
 use transport::Threads;
 
@@ -45,23 +43,21 @@ pub(crate) fn route_offline(
     let peers = peers.clone();
     let admit = Box::new(move |connection: &quinn::Connection| peers.admit(connection));
     let server = cluster::rpc::Server::new(exchange, admit);
-    router.route(protocol::cluster::alpn::OFFLINE.names(), server, PEERS_MAX)
+    router.route(OFFLINE.names(), server, PEERS_MAX)
 }
 
 impl Net {
     pub(crate) fn open(identity: &Arc<Identity>, node: &config::Node) -> anyhow::Result<Self> {
         use protocol::cluster::alpn::{BLOB, JOIN, LOG, RAFT, RESULT, SPOOL, UPLOAD, VITALS};
         let address = node.quic;
-        let protocols = [UPLOAD, RAFT, BLOB, VITALS, JOIN, SPOOL, LOG, RESULT].map(Protocol::names);
+        let protocols = [
+            UPLOAD, RAFT, BLOB, VITALS, JOIN, SPOOL, LOG, RESULT, BANDWIDTH, RENDITION, VERIFY,
+            OFFLINE,
+        ]
+        .map(Protocol::names);
         let mut tls = identity
             .server_config(protocols.concat())
             .context("cannot use this node's keys")?;
-        tls.alpn_protocols.extend(BANDWIDTH.names());
-        tls.alpn_protocols.extend(RENDITION.names());
-        tls.alpn_protocols
-            .extend(protocol::cluster::alpn::VERIFY.names());
-        tls.alpn_protocols
-            .extend(protocol::cluster::alpn::OFFLINE.names());
         let public = if node.certificate.as_os_str().is_empty() {
             None
         } else {
@@ -128,6 +124,7 @@ impl Net {
             let origin = origin.clone();
             let can_publish = Reading::new(move || origin.publish_problem().is_none());
             let receiver = runner.receiver(can_publish, admit_with_pool_workers());
+            let receiver = receiver.with_link(link.clone());
             router = router.route(RESULT.names(), Arc::new(receiver), PEERS_MAX);
         }
         router
@@ -211,5 +208,5 @@ pub(crate) fn route_verifier(
     let peers = peers.clone();
     let admit = Box::new(move |connection: &quinn::Connection| peers.admit(connection));
     let server = cluster::rpc::Server::new(verifier, admit);
-    router.route(protocol::cluster::alpn::VERIFY.names(), server, PEERS_MAX)
+    router.route(VERIFY.names(), server, PEERS_MAX)
 }

@@ -1,11 +1,13 @@
 //! Checks the encoding of every inter-process message at every format level. See [`Golden`].
 
 use protocol::api_token::Secret;
-use protocol::blob::{RangeResponse, ReadRange};
+use protocol::blob::{Credit, Pacing, RangeResponse, ReadRange};
 use protocol::cluster::format_level::{Only, Since};
-use protocol::cluster::node_status::{Hold, Link, PauseReason, StatusReport, VitalsReply};
+use protocol::cluster::node_status::{
+    Hold, Link, PauseReason, SiteTraffic, StatusReport, VitalsReply,
+};
 use protocol::cluster::throughput::{Processor, Product, SourceKind, Throughput};
-use protocol::cluster::{join, raft, result};
+use protocol::cluster::{bandwidth, join, raft, rendition, result};
 use protocol::error_code::ErrorCode;
 use protocol::failure::{Failure, FailureClass};
 use protocol::gpu::{GpuState, GpuStatus};
@@ -281,6 +283,7 @@ fn reports(golden: &mut Golden) {
         throughputs: Since::default(),
         hold: Since::default(),
         publish_problem: Since::default(),
+        site_traffic: Since::default(),
     };
     golden.check("vitals", &vitals);
     let held = StatusReport {
@@ -357,6 +360,59 @@ fn results(golden: &mut Golden) {
     golden.check("log_query_of_worker", &LogQuery { job, worker });
 }
 
+fn sites(golden: &mut Golden) {
+    use bandwidth::{Class, Direction, Response};
+    let requests = [
+        (Direction::In, Class::Viewer),
+        (Direction::Out, Class::Proxy),
+        (Direction::Out, Class::Original),
+    ];
+    let requests = requests.map(|(direction, class)| bandwidth::Request {
+        direction,
+        class,
+        bytes: 70_000,
+    });
+    golden.check("bandwidth_requests", &Only::<3, _>(requests.to_vec()));
+    let responses = vec![Response::Granted, Response::Busy];
+    golden.check("bandwidth_responses", &Only::<3, _>(responses));
+    let range = ReadRange {
+        blob: hash(),
+        offset: 1 << 33,
+        length: 4 << 20,
+        pacing: Since(Pacing {
+            class: Class::Original,
+            needs_credit: true,
+        }),
+    };
+    golden.check("blob_request_paced", &range);
+    golden.check("blob_credit", &Only::<3, _>(Credit { bytes: 70_000 }));
+    let read = rendition::ReadFile {
+        key: "hls/video/generation/master.m3u8".to_owned(),
+        offset: 300,
+        length: u64::MAX,
+        fingerprint: Some(hash()),
+    };
+    golden.check("rendition_request", &Only::<3, _>(read));
+    let found = rendition::FileResponse::Found {
+        size_bytes: 1 << 33,
+        length: 300,
+    };
+    let responses = vec![rendition::FileResponse::Missing, found];
+    golden.check("rendition_responses", &Only::<3, _>(responses));
+    golden.check("verify_request", &Only::<3, _>(hash()));
+    golden.check("verify_responses", &Only::<3, _>(vec![false, true]));
+    let traffic = SiteTraffic {
+        sent_bytes_per_s: 1,
+        received_bytes_per_s: 2,
+        originals_to_receive_bytes: 3,
+        originals_to_send_bytes: 4,
+        renditions_to_receive_bytes: 5,
+        renditions_to_send_bytes: 1 << 33,
+        waiting_to_sync: 7,
+    };
+    golden.check("site_traffic", &Only::<3, _>(traffic));
+}
+
 fn raft(golden: &mut Golden) {
     use raft::Kind;
     let kinds = [
@@ -390,6 +446,7 @@ fn the_bytes_of_messages_never_change() {
     joining(&mut golden);
     reports(&mut golden);
     results(&mut golden);
+    sites(&mut golden);
     raft(&mut golden);
     golden.finish(&RELEASED);
 }

@@ -10,6 +10,7 @@ use catalog::render::generation::Generation;
 use coordinator::raft::Handle;
 use media::hls::names;
 use node_core::playlists;
+use node_core::renditions::with_adopted_units;
 
 /// How long a request waits for the first segment of a rendition. Shorter than player timeouts.
 const TIMEOUT: Duration = Duration::from_secs(8);
@@ -68,7 +69,8 @@ where
             return Ok(EarlyPlaylist::Missing);
         }
         tokio::time::sleep(POLL_INTERVAL).await;
-        let current = handle.read(|catalog| catalog.generation(generation.id).cloned());
+        let current =
+            handle.read(|catalog| catalog.generation(generation.id).map(with_adopted_units));
         let Some(current) = current else {
             return Ok(EarlyPlaylist::Missing);
         };

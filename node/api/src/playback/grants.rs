@@ -23,8 +23,8 @@ use protocol::time::{Span, Timestamp};
 use serde::Deserialize;
 use tracing::warn;
 
+use super::hls_audio_sync;
 use super::on_demand::{self, Client};
-use super::{hls_audio_sync, offline};
 use crate::access::audit_log;
 use crate::error::Error;
 use crate::server::extract::{Id, Json, Query};
@@ -40,8 +40,8 @@ const HINT_INTERVAL: Duration = Duration::from_secs(5);
 const HINTS_MAX: usize = 256;
 
 /// Path prefix of a grant: `/hls/s/{grant}/{video}/…`.
-fn prefix(catalog: &Catalog, video: VideoId, grant: &str) -> String {
-    let base = offline::base_url(catalog, video);
+fn prefix(api: &Api, catalog: &Catalog, video: VideoId, grant: &str) -> String {
+    let base = api.live.location().base_url(catalog, video);
     format!("{base}/hls/s/{grant}/")
 }
 
@@ -88,7 +88,7 @@ pub(crate) fn for_guests(
     let left = expires.since(now).as_millis();
     let grant = grant::sign(api.delivery.scheme, key, video, expires);
     Some(GuestGrant {
-        prefix: prefix(catalog, video, &grant),
+        prefix: prefix(api, catalog, video, &grant),
         renew_at: now + Span::from_millis(left / 2),
     })
 }
@@ -132,7 +132,7 @@ pub(crate) async fn give(
             .next_back()
             .ok_or_else(Error::no_signing_key)?;
         let expires_at = grant::expiry(now, life);
-        let prefix = prefix(catalog, id, &grant::sign(scheme, key, id, expires_at));
+        let prefix = prefix(&api, catalog, id, &grant::sign(scheme, key, id, expires_at));
         let plays = view::plays(catalog, video);
         let left = expires_at.since(now).as_millis();
         Ok(axum::Json(Grant {

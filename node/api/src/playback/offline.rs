@@ -1,9 +1,37 @@
-//! Playback of videos that were rendered on a disconnected node and aren't published yet.
+//! Playback without the origin: offline renders that aren't published yet, and local renditions.
 
 use catalog::Catalog;
 use catalog::render::generation::{Generation, Stage};
 use node_core::renditions::{is_offline_render, with_adopted_units};
-use protocol::id::VideoId;
+use protocol::id::{NodeId, VideoId};
+
+/// The node that answers a request, which decides whether its players bypass the CDN.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Location {
+    pub(crate) node: Option<NodeId>,
+    pub(crate) is_disconnected: bool,
+}
+
+impl Location {
+    /// The CDN's URL for the players of this node. It is empty while the node is disconnected, and
+    /// if its site stores the renditions of `video`.
+    pub(crate) fn base_url(self, catalog: &Catalog, video: VideoId) -> &str {
+        let base = base_url(catalog, video);
+        if base.is_empty() || self.is_disconnected || self.stores_renditions(catalog, video) {
+            ""
+        } else {
+            base
+        }
+    }
+
+    fn stores_renditions(self, catalog: &Catalog, video: VideoId) -> bool {
+        let node = self.node.and_then(|node| catalog.node(node));
+        node.zip(catalog.video(video)).is_some_and(|(node, video)| {
+            let rules = catalog.site_rules(*video.project);
+            rules.renditions.contains(&node.site)
+        })
+    }
+}
 
 /// Whether nodes have all units of an offline render. `served` comes from `with_adopted_units`.
 pub(super) fn is_whole(served: &Generation) -> bool {

@@ -108,7 +108,9 @@ impl Node {
         let origin = Origin::open("file://./origin", data.path()).unwrap();
         let blobs = blob::Store::open(data.path().join("blobs")).unwrap();
         let (uploads, receiver) = watch::channel(Arc::default());
+        let connection = catalog.clone();
         let live = Live {
+            is_disconnected: node_base::runtime::Reading::new(move || connection.is_disconnected()),
             uploads: receiver,
             ..Live::none()
         };

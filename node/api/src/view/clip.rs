@@ -45,7 +45,10 @@ pub(crate) fn clip(
         duration_frames: clip.frames.len(),
         hls_url: seekable.and_then(|video| {
             let path = names::clip_master_url(clip.video, plays(catalog, video)?, clip.frames);
-            Some(format!("{}{path}", cdn_prefix(catalog, video)))
+            Some(format!(
+                "{}{path}",
+                cdn_prefix(catalog, figures.location, video)
+            ))
         }),
         size_bytes: file.map(|file| size_bytes(file)),
         created_at: clip.created_at,

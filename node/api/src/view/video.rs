@@ -25,7 +25,8 @@ use super::review::{awaited, verdicts};
 use super::stills::thumbnails;
 use crate::editing::colour_transform;
 use crate::playback::hls_audio_sync::{master_url, peaks_url};
-use crate::playback::{offline, on_demand};
+use crate::playback::offline::{self, Location};
+use crate::playback::on_demand;
 use crate::state::LiveStats;
 
 /// Cost of rendering a generation's audio and its stills, in thousandths of the cost of its video.
@@ -59,11 +60,11 @@ pub(crate) fn is_seekable(catalog: &Catalog, video: &Video) -> bool {
 ///
 /// A CDN may read from the origin instead of from the nodes, and then has no on-demand segments. It
 /// can't do that if playback is private, because the origin has no paths with grants.
-pub(crate) fn cdn_prefix<'a>(catalog: &'a Catalog, video: &Video) -> &'a str {
+pub(crate) fn cdn_prefix<'a>(catalog: &'a Catalog, location: Location, video: &Video) -> &'a str {
     if !catalog.is_playback_private() && on_demand_generation(catalog, video).is_some() {
         ""
     } else {
-        offline::base_url(catalog, video.id)
+        location.base_url(catalog, video.id)
     }
 }
 
@@ -132,7 +133,7 @@ pub(crate) fn video(
             .map(|generation| catalog::wording::reword(&generation.encoded_because).into_owned())
             .filter(|reason| !reason.is_empty()),
         hls_url: hls_url(catalog, figures, video, stored, early),
-        direct_hls_url: direct_hls_url(catalog, video),
+        direct_hls_url: direct_hls_url(catalog, figures.location, video),
         seekable: is_seekable(catalog, video),
         private: catalog.is_playback_private(),
         project: *video.project,
@@ -196,7 +197,8 @@ fn hls_url(
     }
     if let Some(generation) = on_demand_generation(catalog, video) {
         let path = master_url(catalog, video.id, generation.id);
-        return Some(format!("{}{path}", cdn_prefix(catalog, video)));
+        let base = cdn_prefix(catalog, figures.location, video);
+        return Some(format!("{base}{path}"));
     }
     // These generations exist only on this node, so the URL has no CDN prefix.
     let early = early.map(|early| early.generation.id);
@@ -204,11 +206,12 @@ fn hls_url(
     Some(names::master_url(video.id, generation))
 }
 
-/// URL of the multivariant playlist on this node, if it may offer more than the CDN does.
-fn direct_hls_url(catalog: &Catalog, video: &Video) -> Option<String> {
-    let generation = on_demand_generation(catalog, video)?;
-    let bypasses_cdn = cdn_prefix(catalog, video) != catalog.settings().delivery_base_url;
-    bypasses_cdn.then(|| master_url(catalog, video.id, generation.id))
+/// URL of the multivariant playlist on this node, if players should prefer it to the CDN.
+fn direct_hls_url(catalog: &Catalog, location: Location, video: &Video) -> Option<String> {
+    if cdn_prefix(catalog, location, video) == catalog.settings().delivery_base_url {
+        return None;
+    }
+    Some(master_url(catalog, video.id, plays(catalog, video)?))
 }
 
 /// The early render made during the upload, until the video's own playlists have caught up with it.

@@ -3,8 +3,9 @@
 //! Transfers get credit for their payload. A task compares that with the bytes on the wire, and
 //! charges the difference to the site: headers, acknowledgements and retransmissions.
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use protocol::cluster::bandwidth::{Class, Direction};
@@ -17,6 +18,10 @@ use super::bucket::credit_bytes;
 /// Interval between measurements with a limit, and without one.
 const LIMITED_EVERY: Duration = Duration::from_millis(100);
 const UNLIMITED_EVERY: Duration = Duration::from_millis(500);
+/// Interval for checking whether a connection within a site now crosses sites.
+const SAME_SITE_EVERY: Duration = Duration::from_secs(10);
+/// Number of tasks that measure one connection: one for each direction.
+const TASKS: usize = 2;
 
 /// Size of the IP and UDP headers of a datagram.
 const HEADER_BYTES_V4: u64 = 28;
@@ -31,8 +36,43 @@ pub struct Meter {
     payload: Arc<[AtomicU64; 2]>,
 }
 
+/// The meters of a client's pooled connections.
+#[derive(Debug)]
+pub struct Meters {
+    link: Link,
+    /// The id and the meter of the current connection to each node.
+    current: Mutex<BTreeMap<NodeId, (usize, Meter)>>,
+}
+
+impl Meters {
+    pub fn new(link: Link) -> Self {
+        Self {
+            link,
+            current: Mutex::default(),
+        }
+    }
+
+    /// The meter of `connection`, which leads to `peer`.
+    pub fn of(&self, peer: NodeId, connection: &Connection) -> Meter {
+        let mut current = self.current.lock().expect("no holder panics");
+        let id = connection.stable_id();
+        // The id of a closed connection can be reused, but its meter has no tasks then.
+        let is_current =
+            |known: usize, meter: &Meter| known == id && Arc::strong_count(&meter.payload) > TASKS;
+        if let Some((known, meter)) = current.get(&peer)
+            && is_current(*known, meter)
+        {
+            return meter.clone();
+        }
+        let meter = self.link.meter(peer, connection);
+        current.insert(peer, (id, meter.clone()));
+        meter
+    }
+}
+
 impl Link {
-    /// Measures a connection to `peer` until it closes. Call this once for each connection.
+    /// Measures a connection to `peer` until it closes or the meter is dropped. Call this once for
+    /// each connection.
     pub fn meter(&self, peer: NodeId, connection: &Connection) -> Meter {
         let meter = Meter {
             link: self.clone(),
@@ -40,8 +80,10 @@ impl Link {
             payload: Arc::default(),
         };
         if self.inner.sharing.is_some() {
-            for direction in [Direction::In, Direction::Out] {
-                tokio::spawn(meter.clone().measure(connection.clone(), direction));
+            // Clone first, because a task ends if it counts too few clones.
+            let tasks = [Direction::In, Direction::Out].map(|it| (meter.clone(), it));
+            for (meter, direction) in tasks {
+                tokio::spawn(meter.measure(connection.clone(), direction));
             }
         }
         meter
@@ -82,9 +124,11 @@ impl Meter {
 
     async fn measure(self, connection: Connection, direction: Direction) {
         let (mut counted, mut charged) = (0, 0);
-        while connection.close_reason().is_none() {
+        // The tasks must not keep a connection open that no transfer uses any more.
+        while connection.close_reason().is_none() && Arc::strong_count(&self.payload) > TASKS {
             let wire = wire_bytes(&connection, direction);
-            if self.crosses_sites() {
+            let crosses_sites = self.crosses_sites();
+            if crosses_sites {
                 self.link.count(direction, wire.saturating_sub(counted));
             }
             counted = wire;
@@ -92,7 +136,12 @@ impl Meter {
             let overhead = wire.saturating_sub(payload);
             let Some(limit) = self.limit() else {
                 charged = overhead;
-                tokio::time::sleep(UNLIMITED_EVERY).await;
+                let pause = if crosses_sites {
+                    UNLIMITED_EVERY
+                } else {
+                    SAME_SITE_EVERY
+                };
+                tokio::time::sleep(pause).await;
                 continue;
             };
             let owed = overhead.saturating_sub(charged).min(limit);

@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use coordinator::raft;
 pub use deadline::timeout;
-pub use meter::Meter;
+pub use meter::{Meter, Meters};
 use protocol::cluster::bandwidth::Request;
 pub use protocol::cluster::bandwidth::{Class, Direction};
 use protocol::cluster::node_status::SiteTraffic;

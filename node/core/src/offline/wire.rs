@@ -37,3 +37,66 @@ pub enum Response {
         applied: u64,
     },
 }
+
+#[cfg(test)]
+mod tests {
+    use std::fmt::Debug;
+
+    use protocol::cluster::format_level::{FormatLevel, Only};
+    use protocol::codec;
+    use testkit::golden::Golden;
+    use testkit::world::{offline_file, video_id};
+
+    use super::*;
+
+    const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/offline/golden");
+    /// The hash of an empty file: levels 1 and 2 have none of these messages.
+    const EMPTY: &str = "af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262";
+
+    fn requests() -> Vec<Request> {
+        let update = Update {
+            sequence: 300,
+            changed: vec![Item::File(offline_file(1))],
+            removed: vec![ItemId::File(video_id(2))],
+            is_last: true,
+            applied: 70_000,
+        };
+        let copy = Request::Copy(Box::new(offline_file(3)));
+        vec![Request::Update(update), Request::Probe, copy]
+    }
+
+    fn responses() -> Vec<Response> {
+        let no_items = Response::NoItems { applied: 70_000 };
+        vec![Response::Done, Response::Failed, no_items]
+    }
+
+    /// Changes each byte of `sample` in turn. The result must be an error, or survive a round trip.
+    fn check_damaged<T: Encode + Decode<()> + PartialEq + Debug>(sample: &T) {
+        let intact = codec::encode_at(FormatLevel::THIRD, sample).unwrap();
+        for at in 1..intact.len() {
+            assert!(codec::decode::<T>(&intact[..at]).is_err());
+            for bits in [0x01, 0x80, 0xfc, 0xfd, 0xff] {
+                let mut bytes = intact.clone();
+                bytes[at] ^= bits;
+                if let Ok(value) = codec::decode::<T>(&bytes) {
+                    let again = codec::encode_at(FormatLevel::THIRD, &value).unwrap();
+                    assert_eq!(codec::decode::<T>(&again).unwrap(), value);
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn the_bytes_of_messages_never_change() {
+        let mut golden = Golden::read(FOLDER);
+        golden.check("offline_requests", &Only::<3, _>(requests()));
+        golden.check("offline_responses", &Only::<3, _>(responses()));
+        golden.finish(&[EMPTY, EMPTY]);
+    }
+
+    #[test]
+    fn damaged_messages_never_cause_a_panic() {
+        requests().iter().for_each(check_damaged);
+        responses().iter().for_each(check_damaged);
+    }
+}

@@ -1,20 +1,17 @@
 //! Reads the local renditions of other nodes.
 
-use std::collections::BTreeMap;
 use std::io;
-use std::sync::Mutex;
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures::stream::{FuturesUnordered, StreamExt as _, TryStreamExt as _};
 use protocol::cluster::rendition::{FileResponse, MESSAGE_MAX, ReadFile};
 use protocol::id::NodeId;
-use quinn::Connection;
 use transport::stream;
 
 use super::{OpenFile, chunks};
 use crate::cluster::rpc;
-use crate::link::{Class, Direction, Link, Meter};
+use crate::link::{Class, Direction, Link, Meter, Meters};
 
 /// Timeout for the response of a node at the same site. It is short, because the origin is next.
 const LOCAL_TIMEOUT: Duration = Duration::from_secs(2);
@@ -24,17 +21,14 @@ const REMOTE_TIMEOUT: Duration = Duration::from_secs(15);
 #[derive(Debug)]
 pub(super) struct Peers {
     client: rpc::Client,
-    link: Link,
-    /// The id and the meter of the current connection to each node.
-    meters: Mutex<BTreeMap<NodeId, (usize, Meter)>>,
+    meters: Meters,
 }
 
 impl Peers {
     pub(super) fn new(client: rpc::Client, link: Link) -> Self {
         Self {
             client,
-            link,
-            meters: Mutex::default(),
+            meters: Meters::new(link),
         }
     }
 
@@ -73,7 +67,7 @@ impl Peers {
         };
         let exchange = async {
             let connection = self.client.connect(node).await?;
-            let meter = self.meter(node, &connection);
+            let meter = self.meters.of(node, &connection);
             let (mut send, mut receive) = connection.open_bi().await?;
             stream::write_frame(&mut send, request, within).await?;
             drop(send.finish());
@@ -92,17 +86,6 @@ impl Peers {
             size_bytes,
             stream: stream.boxed(),
         }))
-    }
-
-    fn meter(&self, node: NodeId, connection: &Connection) -> Meter {
-        let mut meters = self.meters.lock().expect("no holder panics");
-        let id = connection.stable_id();
-        if let Some((_, meter)) = meters.get(&node).filter(|(known, _)| *known == id) {
-            return meter.clone();
-        }
-        let meter = self.link.meter(node, connection);
-        meters.insert(node, (id, meter.clone()));
-        meter
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod limits;
 mod order;
+mod pacing;
 mod receiver;
 mod sender;
 #[cfg(test)]

@@ -20,6 +20,7 @@ use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use media::verify;
 use node_base::runtime::{Reading, blocking};
+use node_core::link::{Link, Meter};
 use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::cluster::result::{Offer, Reply, Request};
 use protocol::failure::Failure;
@@ -37,6 +38,7 @@ use tracing::{debug, warn};
 use transport::{Admit, Handler, stream};
 
 use super::limits::Limits;
+use super::pacing::{self, Allowance, WINDOW_BYTES};
 use super::{BLOCK_BYTES, BLOCK_WITHIN, block_len};
 use crate::job_log::{self, Logs};
 use crate::outbox::{self, Durability, Outbox};
@@ -70,6 +72,9 @@ pub struct Receiver {
     can_publish: Reading<bool>,
     admit: Admit,
     slots: Semaphore,
+    link: Link,
+    /// See [`Allowance::turn`].
+    turn: tokio::sync::Mutex<()>,
     /// The announced size of each queued or running transfer, by worker and job.
     transfers: Mutex<BTreeMap<(NodeId, JobId), u64>>,
 }
@@ -148,8 +153,17 @@ impl Receiver {
             can_publish,
             admit,
             slots: Semaphore::new(TRANSFERS_MAX),
+            link: Link::unlimited(),
+            turn: tokio::sync::Mutex::default(),
             transfers: Mutex::default(),
         }
+    }
+
+    /// Makes results from other sites obey the bandwidth limit of this node's site.
+    #[must_use]
+    pub fn with_link(mut self, link: Link) -> Self {
+        self.link = link;
+        self
     }
 
     async fn serve(&self, connection: Connection) {
@@ -157,12 +171,13 @@ impl Receiver {
             return;
         };
         let level = transport::level(&connection);
+        let meter = self.link.meter(worker, &connection);
         let mut exchanges = FuturesUnordered::new();
         loop {
             tokio::select! {
                 opened = connection.accept_bi() => {
                     let Ok((send, receive)) = opened else { break };
-                    exchanges.push(self.exchange(worker, level, send, receive));
+                    exchanges.push(self.exchange(worker, level, &meter, send, receive));
                 }
                 Some(()) = exchanges.next() => {}
             }
@@ -175,6 +190,7 @@ impl Receiver {
         &self,
         worker: NodeId,
         level: FormatLevel,
+        meter: &Meter,
         mut send: SendStream,
         mut receive: RecvStream,
     ) {
@@ -183,7 +199,8 @@ impl Receiver {
             let reply = match request.await? {
                 Request::Log { job, lines } => self.store_log(worker, job, lines).await,
                 Request::Offer(offer) => {
-                    let received = self.receive(worker, offer, level, &mut send, &mut receive);
+                    let received =
+                        self.receive(worker, offer, level, meter, &mut send, &mut receive);
                     match received.await {
                         Ok(reply) | Err(Abort::Reply(reply)) => {
                             if let Reply::Invalid(failure) = &reply {
@@ -221,6 +238,7 @@ impl Receiver {
         worker: NodeId,
         offer: Offer,
         level: FormatLevel,
+        meter: &Meter,
         send: &mut SendStream,
         receive: &mut RecvStream,
     ) -> Result<Reply, Abort> {
@@ -239,11 +257,19 @@ impl Receiver {
         let Ok(Ok(slot)) = timeout(QUEUE_MAX, self.slots.acquire()).await else {
             return Ok(Reply::Busy);
         };
+        let mut allowance = Allowance {
+            meter,
+            class: catalog.read(|catalog| pacing::class(catalog, offer.job)),
+            left_bytes: offer.files_bytes.saturating_add(offer.manifest_bytes),
+            turn: &self.turn,
+        };
+        allowance.extend(WINDOW_BYTES).await;
         let outbox = self.inbox.outbox.clone();
         let folder = blocking(move || outbox.begin_transfer(offer.job, worker)).await?;
         let stored = async {
             stream::write_frame_at(level, send, &Reply::Ready, BLOCK_WITHIN).await?;
-            self.store(offer, expected, &folder, receive).await
+            self.store(offer, expected, &folder, receive, &mut allowance)
+                .await
         };
         let stored = stored.await;
         // The folder is still there if the transfer failed, or another attempt delivered first.
@@ -284,6 +310,7 @@ impl Receiver {
         expected: Expected,
         folder: &Path,
         receive: &mut RecvStream,
+        allowance: &mut Allowance<'_>,
     ) -> Result<UnitTotals, Abort> {
         let Expected {
             generation,
@@ -294,14 +321,14 @@ impl Receiver {
         } = expected;
         let mut buffer = vec![0; BLOCK_BYTES];
         let path = folder.join(Manifest::FILE_NAME);
-        read_file(receive, &path, offer.manifest_bytes, &mut buffer).await?;
+        read_file(receive, allowance, &path, offer.manifest_bytes, &mut buffer).await?;
         let from = folder.to_owned();
         let manifest = blocking(move || verify::listing(&from, unit)).await?;
         limits.check_manifest(&offer, &manifest)?;
         let objects: Vec<&Object> = manifest.objects().collect();
         for object in objects {
             let path = folder.join(&object.name);
-            read_file(receive, &path, object.size_bytes, &mut buffer).await?;
+            read_file(receive, allowance, &path, object.size_bytes, &mut buffer).await?;
         }
         let (outbox, from) = (self.inbox.outbox.clone(), folder.to_owned());
         blocking(move || -> Result<UnitTotals, Abort> {
@@ -400,6 +427,7 @@ fn expected(catalog: &Catalog, worker: NodeId, offer: Offer) -> Result<Expected,
 /// Writes the next `size_bytes` of the stream to a new file.
 async fn read_file(
     receive: &mut RecvStream,
+    allowance: &mut Allowance<'_>,
     path: &Path,
     size_bytes: u64,
     buffer: &mut [u8],
@@ -410,10 +438,12 @@ async fn read_file(
         std::fs::File::create_new(to)
     };
     let mut file = tokio::fs::File::from_std(blocking(create).await?);
+    let within = pacing::within(allowance.meter, BLOCK_WITHIN);
     let mut left_bytes = size_bytes;
     while left_bytes > 0 {
         let block = &mut buffer[..block_len(left_bytes)];
-        let read = timeout(BLOCK_WITHIN, receive.read_exact(block)).await;
+        allowance.extend(block.len() as u64).await;
+        let read = timeout(within, receive.read_exact(block)).await;
         read.map_err(|_| stream::Error::Deadline)?
             .map_err(|error| match error {
                 ReadExactError::FinishedEarly(_) => stream::Error::Ended,

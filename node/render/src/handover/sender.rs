@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use coordinator::raft;
+use node_core::link::{Class, Direction, Link, Meter, Meters};
 use protocol::cluster::alpn::peer_name;
 use protocol::cluster::result::{Offer, Reply, Request};
 use protocol::failure::Failure;
@@ -20,7 +21,7 @@ use tracing::{debug, warn};
 use transport::{DialError, Pool, stream};
 
 use super::order::{self, Candidate};
-use super::{BLOCK_BYTES, BLOCK_WITHIN, block_len};
+use super::{BLOCK_BYTES, BLOCK_WITHIN, block_len, pacing};
 
 /// How long a worker waits for a receiver before it releases the job.
 const WAIT_MAX: Duration = Duration::from_mins(1);
@@ -42,6 +43,7 @@ pub struct Sender {
     catalog: raft::Handle,
     cluster: ClusterId,
     pool: Pool,
+    meters: Arc<Meters>,
     /// When each receiver last failed.
     failed_at: Arc<Mutex<BTreeMap<NodeId, Instant>>>,
 }
@@ -77,8 +79,16 @@ impl Sender {
             catalog,
             cluster,
             pool,
+            meters: Arc::new(Meters::new(Link::unlimited())),
             failed_at: Arc::default(),
         }
+    }
+
+    /// Makes results for other sites obey the bandwidth limit of this worker's site.
+    #[must_use]
+    pub fn with_link(mut self, link: Link) -> Self {
+        self.meters = Arc::new(Meters::new(link));
+        self
     }
 
     /// Hands over the verified result in `folder`. Repeating this is harmless.
@@ -95,7 +105,7 @@ impl Sender {
             files_bytes: manifest.size_bytes(),
             is_last_resort: false,
         };
-        let began = Instant::now();
+        let mut began = Instant::now();
         let (mut backoff, backoff_max) = BACKOFF;
         let mut why = "no voter or learner has an address".to_owned();
         loop {
@@ -112,6 +122,11 @@ impl Sender {
                     Ok(Reply::Invalid(failure)) => return Ok(Outcome::Invalid(failure)),
                     Ok(Reply::Busy) => {
                         is_any_busy = true;
+                        // Rendering the job again wouldn't shorten the queue for a limited link.
+                        let (me, node) = (self.catalog.node(), receiver.node);
+                        if self.catalog.read(|it| it.is_link_limited(me, node)) {
+                            began = Instant::now();
+                        }
                         why = format!("{} is busy with other results", receiver.name);
                         continue;
                     }
@@ -181,15 +196,20 @@ impl Sender {
         &self,
         receiver: &Candidate,
         request: &Request,
-    ) -> Result<(Reply, SendStream, RecvStream), Error> {
+    ) -> Result<(Reply, SendStream, RecvStream, Meter), Error> {
         let name = peer_name(receiver.node, self.cluster);
         let connection = self.pool.connection(&receiver.address, &name).await?;
         let opened = timeout(BLOCK_WITHIN, connection.open_bi()).await;
         let (mut send, mut receive) = opened.map_err(|_| stream::Error::Deadline)??;
         let level = transport::level(&connection);
         stream::write_frame_at(level, &mut send, request, BLOCK_WITHIN).await?;
-        let reply = stream::read_frame(&mut receive, REPLY_MAX, BLOCK_WITHIN).await?;
-        Ok((reply, send, receive))
+        let meter = self.meters.of(receiver.node, &connection);
+        let within = match request {
+            Request::Offer(_) => pacing::within(&meter, BLOCK_WITHIN),
+            Request::Log { .. } => BLOCK_WITHIN,
+        };
+        let reply = stream::read_frame(&mut receive, REPLY_MAX, within).await?;
+        Ok((reply, send, receive, meter))
     }
 
     async fn transfer(
@@ -200,28 +220,36 @@ impl Sender {
         text: &[u8],
         manifest: &Manifest,
     ) -> Result<Reply, Error> {
-        let (reply, mut send, mut receive) = self.request(receiver, &Request::Offer(offer)).await?;
+        let (reply, mut send, mut receive, meter) =
+            self.request(receiver, &Request::Offer(offer)).await?;
         if reply != Reply::Ready {
             return Ok(reply);
         }
-        match write_result(&mut send, folder, text, manifest).await {
+        let mut writer = Writer {
+            send: &mut send,
+            meter: &meter,
+            class: self.catalog.read(|it| pacing::class(it, offer.job)),
+            within: pacing::within(&meter, BLOCK_WITHIN),
+        };
+        match write_result(&mut writer, folder, text, manifest).await {
             // A receiver that stops the stream gives the reason in its reply.
             Ok(()) | Err(Error::Stream(stream::Error::Write(WriteError::Stopped(_)))) => {}
             Err(error) => return Err(error),
         }
         let within = VERDICT_WITHIN + Duration::from_secs(offer.files_bytes / DISK_BYTES_PER_S);
+        let within = pacing::within(&meter, within);
         Ok(stream::read_frame(&mut receive, REPLY_MAX, within).await?)
     }
 }
 
 async fn write_result(
-    send: &mut SendStream,
+    writer: &mut Writer<'_>,
     folder: &Path,
     text: &[u8],
     manifest: &Manifest,
 ) -> Result<(), Error> {
     for block in text.chunks(BLOCK_BYTES) {
-        write_block(send, block).await?;
+        writer.write(block).await?;
     }
     let mut buffer = vec![0; BLOCK_BYTES];
     let objects: Vec<_> = manifest.objects().collect();
@@ -231,14 +259,33 @@ async fn write_result(
         while left_bytes > 0 {
             let block = &mut buffer[..block_len(left_bytes)];
             file.read_exact(block).await?;
-            write_block(send, block).await?;
+            writer.write(block).await?;
             left_bytes -= block.len() as u64;
         }
     }
     Ok(())
 }
 
-async fn write_block(send: &mut SendStream, block: &[u8]) -> Result<(), stream::Error> {
-    let written = timeout(BLOCK_WITHIN, send.write_all(block)).await;
-    Ok(written.map_err(|_| stream::Error::Deadline)??)
+/// Writes a result within the bandwidth limit of this worker's site.
+struct Writer<'a> {
+    send: &'a mut SendStream,
+    meter: &'a Meter,
+    class: Class,
+    /// Time limit for one write.
+    within: Duration,
+}
+
+impl Writer<'_> {
+    async fn write(&mut self, mut block: &[u8]) -> Result<(), stream::Error> {
+        while !block.is_empty() {
+            let wanted = block.len() as u64;
+            let credit = self.meter.credit(Direction::Out, self.class, wanted).await;
+            let (part, rest) = block.split_at(block_len(credit));
+            let written = timeout(self.within, self.send.write_all(part)).await;
+            written.map_err(|_| stream::Error::Deadline)??;
+            self.meter.record(Direction::Out, credit);
+            block = rest;
+        }
+        Ok(())
+    }
 }

@@ -30,7 +30,7 @@ use self::step::Context;
 use crate::local_workers::{LocalWorkers, create_empty};
 use crate::runner::Running;
 
-/// Interval for polling the connection, the free slots and the pending items.
+/// Interval for polling the connection, the free slots and the pending items, if there are any.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The offline rendering service.
@@ -73,7 +73,11 @@ impl Service {
     }
 
     pub async fn run(mut self, shutdown: CancellationToken) {
+        let pending = self.context.catalog.pending().clone();
+        let mut changes = pending.changes();
         while !shutdown.is_cancelled() {
+            changes.mark_unchanged();
+            let is_idle = pending.own_items().is_empty();
             let workers = &self.context.workers;
             let must_yield = workers.is_resting() && self.yields != YieldPolicy::Finished;
             if must_yield || workers.is_held() || !self.context.catalog.is_disconnected() {
@@ -84,7 +88,8 @@ impl Service {
             tokio::select! {
                 () = shutdown.cancelled() => {}
                 Some(ended) = self.tasks.join_next_with_id() => self.ended(ended),
-                () = tokio::time::sleep(POLL_INTERVAL) => {}
+                _ = changes.changed(), if is_idle => {}
+                () = tokio::time::sleep(POLL_INTERVAL), if !is_idle => {}
             }
         }
         self.stop().await;

@@ -99,7 +99,10 @@ impl Session {
             cluster,
             pool: pool(alpn::BANDWIDTH)?,
         };
-        let originals = originals.with_link(Link::start(bandwidth, false));
+        let link = Link::start(bandwidth, false);
+        let originals = originals.with_link(link.clone());
+        let sender = handover::Sender::new(catalog.clone(), cluster, pool(alpn::RESULT)?)
+            .with_link(link.clone());
         let (reporter, statuses) = node_status::Service::new(node_status::Options {
             catalog: catalog.clone(),
             cluster,
@@ -112,17 +115,13 @@ impl Session {
             work: worker.options.work.clone(),
             installed: watch::channel(None).1,
             wrong_passwords: Reading::new(Vec::new),
-            site_traffic: Reading::new(protocol::cluster::node_status::SiteTraffic::default),
+            site_traffic: Reading::new(move || link.traffic()),
             publish_problem: Reading::new(|| None),
             share: worker.share,
         })?;
         let mut options = worker.render_options(folder, Some(&statuses));
         options.status = reporter.rendering();
-        options.handover = Some(handover::Sender::new(
-            catalog.clone(),
-            cluster,
-            pool(alpn::RESULT)?,
-        ));
+        options.handover = Some(sender);
         let switch =
             pause::Switch::new(pause::Folders::of_this_user(), options.status.hold.clone());
         let (jobs, runner) = node_render::Service::new(options, catalog.clone(), originals.clone())

@@ -144,7 +144,7 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
     let public = core.net.public.as_ref();
     let certified = public.and_then(|public| public.url_by_name(&core.node));
     let pages = Pages::new(config.nodes.iter().filter_map(url)).certified_as(certified);
-    let contact = catalog.clone();
+    let (contact, connection) = (catalog.clone(), catalog.clone());
     Ok(Api {
         catalog: core.view.clone(),
         edge: core.edge.clone(),
@@ -152,6 +152,7 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
         originals: core.originals.clone(),
         live: Live {
             node: core.catalog.node(),
+            is_disconnected: Reading::new(move || connection.is_disconnected()),
             uploads: ingest.received_bytes,
             jobs: render.runner.progress(),
             vitals: statuses.watch(),

@@ -60,22 +60,8 @@ pub(crate) async fn start(
 ) -> anyhow::Result<Core> {
     let data_dir = folder.path().to_owned();
     let net = Net::open(&identity, &node)?;
-    let (client, refusal) = cluster::Client::new(net.pool(alpn::RAFT)?, identity.cluster());
-    let (catalog, raft_service) = if node.has_catalogue() {
-        let opened = open_replica(&node, folder, &identity, &net, client.clone()).await?;
-        client.set_configured_addresses(opened.0.read(|it| contacts::configured(&config, it)));
-        opened
-    } else {
-        let options = raft::RemoteOptions {
-            node: identity.node(),
-            cluster: Some(identity.cluster()),
-            clock: Arc::new(now),
-            contacts: contacts::find(&data_dir, &config, &node),
-            remember: contacts::remember(&data_dir),
-        };
-        raft::open_remote(options, client)
-    };
-    services.add("catalogue", |stop| raft_service.run(stop));
+    let (catalog, refusal) =
+        start_catalogue(&config, &node, folder, &identity, &net, services).await?;
 
     let bandwidth = cluster::rpc::Client {
         catalog: catalog.clone(),
@@ -84,17 +70,9 @@ pub(crate) async fn start(
     };
     let link = Link::start(bandwidth, config.origin.is_near());
 
-    // Without the catalogue, this node cannot know which originals in `blobs` count as
-    // replicas. Originals fetched for its renders are removed once they are no longer needed.
-    let originals = data_dir.join(if node.has_catalogue() {
-        "blobs"
-    } else {
-        "fetched"
-    });
-    let blobs = blob::Store::open(originals).context("cannot open the folder of originals")?;
     let reserve_bytes = config.limits.disk_reserve.as_bytes();
     let originals = blob::Fetcher::new(
-        blobs,
+        open_blobs(&node, &data_dir)?,
         catalog.clone(),
         identity.cluster(),
         net.pool(alpn::BLOB)?,
@@ -119,13 +97,7 @@ pub(crate) async fn start(
         reserve_bytes,
         link: originals.link(),
         speeds: originals.speeds(),
-        cache: {
-            let edge = edge.clone();
-            Reading::new(move || {
-                let (memory, disk) = edge.used_bytes();
-                memory.saturating_add(disk)
-            })
-        },
+        cache: cache_bytes(edge.clone()),
         work: node.work.clone(),
         installed,
         site_traffic: {
@@ -170,6 +142,52 @@ pub(crate) async fn start(
         render_status,
         last_backup: watch::Sender::default(),
         passwords,
+    })
+}
+
+/// Starts this node's replica, or its feed from another node if it has no catalogue.
+async fn start_catalogue(
+    config: &Config,
+    node: &config::Node,
+    folder: &DataFolder,
+    identity: &Identity,
+    net: &Net,
+    services: &mut Services,
+) -> anyhow::Result<(raft::Handle, cluster::RefusalReason)> {
+    let (client, refusal) = cluster::Client::new(net.pool(alpn::RAFT)?, identity.cluster());
+    let (catalog, service) = if node.has_catalogue() {
+        let opened = open_replica(node, folder, identity, net, client.clone()).await?;
+        client.set_configured_addresses(opened.0.read(|it| contacts::configured(config, it)));
+        opened
+    } else {
+        let options = raft::RemoteOptions {
+            node: identity.node(),
+            cluster: Some(identity.cluster()),
+            clock: Arc::new(now),
+            contacts: contacts::find(folder.path(), config, node),
+            remember: contacts::remember(folder.path()),
+        };
+        raft::open_remote(options, client)
+    };
+    services.add("catalogue", |stop| service.run(stop));
+    Ok((catalog, refusal))
+}
+
+fn open_blobs(node: &config::Node, data_dir: &Path) -> anyhow::Result<blob::Store> {
+    // Without the catalogue, this node cannot know which originals in `blobs` count as
+    // replicas. Originals fetched for its renders are removed once they are no longer needed.
+    let name = if node.has_catalogue() {
+        "blobs"
+    } else {
+        "fetched"
+    };
+    blob::Store::open(data_dir.join(name)).context("cannot open the folder of originals")
+}
+
+fn cache_bytes(edge: Edge) -> Reading<u64> {
+    Reading::new(move || {
+        let (memory, disk) = edge.used_bytes();
+        memory.saturating_add(disk)
     })
 }
 

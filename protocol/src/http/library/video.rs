@@ -99,9 +99,10 @@ pub struct Video {
     /// HLS multivariant playlist; `null` until the video is playable. Unless it is `seekable`,
     /// its playlists grow while it is rendered.
     pub hls_url: Option<String>,
-    /// The multivariant playlist on this node, if `delivery.base_url` is set, playback is public
-    /// and parts of the video are rendered on demand; otherwise `null`. Prefer it to `hls_url`,
-    /// because a CDN that reads from the origin storage has only what was rendered in advance.
+    /// The multivariant playlist on this node, if `delivery.base_url` is set but players should
+    /// bypass the CDN; otherwise `null`. Prefer it to `hls_url`. It is set while the node is
+    /// disconnected, if its site stores the video's renditions, and if a CDN may lack parts of the
+    /// video because they are rendered on demand or not published yet.
     #[serde(default)]
     pub direct_hls_url: Option<String>,
     /// Whether the whole duration plays, at `direct_hls_url` if it is set and otherwise at

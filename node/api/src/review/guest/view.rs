@@ -21,19 +21,20 @@ use super::link::Guest;
 use crate::editing::colour_transform;
 use crate::playback::grants::{self, GuestGrant};
 use crate::playback::hls_audio_sync::{master_url, peaks_url};
+use crate::playback::offline::Location;
 use crate::state::Api;
 use crate::view;
 
 /// The current contents of the review link.
 pub(super) fn review(api: &Api, guest: &Guest) -> body::Review {
-    let now = api.catalog.time_of_day();
+    let (now, location) = (api.catalog.time_of_day(), api.live.location());
     api.catalog.read(|catalog| {
         let share = &guest.share;
         let visit = catalog.visit(share.id, guest.id);
         let videos = catalog.shared(share).into_iter();
         let videos = videos.filter_map(|(id, clip)| {
             let grant = grants::for_guests(api, catalog, id, now, share.ends_at);
-            video(catalog, guest, id, clip, grant.as_ref())
+            video(catalog, location, guest, id, clip, grant.as_ref())
         });
         body::Review {
             title: share.title.clone(),
@@ -63,6 +64,7 @@ pub(super) fn leading(guest: &Guest, leading: &Leading, now: Timestamp) -> body:
 
 fn video(
     catalog: &Catalog,
+    location: Location,
     guest: &Guest,
     id: VideoId,
     clip: Option<ClipId>,
@@ -75,7 +77,7 @@ fn video(
     let seekable = view::is_seekable(catalog, video);
     let url = |url: String| match grant {
         Some(grant) => grant.url(&url),
-        None => format!("{}{url}", view::cdn_prefix(catalog, video)),
+        None => format!("{}{url}", view::cdn_prefix(catalog, location, video)),
     };
     let hls = |generation| match clip {
         // The video's own playlist would show frames outside the subclip.

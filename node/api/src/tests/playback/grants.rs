@@ -131,6 +131,40 @@ async fn all_playback_urls_have_the_address_of_the_cdn() {
 }
 
 #[tokio::test]
+async fn a_disconnected_node_offers_its_own_urls_instead_of_the_cdn() {
+    const CDN: &str = "https://cdn.example.com";
+    let node = Node::new().await;
+    let (id, generation) = node.ready().await;
+    let settings = Settings {
+        delivery_base_url: CDN.to_owned(),
+        delivery_private: true,
+        ..Settings::default()
+    };
+    let key = DeliveryCommand::AddKey(AddKey {
+        after: 0,
+        secret: Secret([1; 32]),
+    });
+    for command in [Command::SetSettings { settings }, Command::Delivery(key)] {
+        node.catalog.propose(Caller::Node, command).await.unwrap();
+    }
+    let (url, path) = (
+        format!("/api/v1/videos/{id}"),
+        format!("/hls/{id}/{generation}/master.m3u8"),
+    );
+    for is_disconnected in [false, true] {
+        node.catalog.simulate_outage(is_disconnected);
+        let video: Video = node.get(&url).await.json();
+        assert_eq!(video.hls_url, Some(format!("{CDN}{path}")));
+        assert_eq!(video.direct_hls_url, is_disconnected.then(|| path.clone()));
+        let reply = node
+            .call(Method::POST, &format!("{url}/grant"), &[], "")
+            .await;
+        let grant: Grant = reply.json();
+        assert_eq!(grant.prefix.starts_with(CDN), !is_disconnected);
+    }
+}
+
+#[tokio::test]
 async fn watching_a_growing_video_prioritises_its_next_piece() {
     let node = Node::new().await;
     let (id, _) =
