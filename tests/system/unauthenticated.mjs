@@ -11,7 +11,7 @@
 import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { isOk } from "../support/api.mjs";
+import { fetchJson, isOk } from "../support/api.mjs";
 import { readArguments } from "../support/arguments.mjs";
 import { TestNode } from "../support/node.mjs";
 import { freePort, run } from "../support/process.mjs";
@@ -74,6 +74,11 @@ async function askAll(state) {
   say(`${state}: ${closed.length} routes, ${asked} requests through nginx: all refused`);
 }
 await askAll("tokens are required");
+
+// Of the routes for sites and originals, only `ping` is public. It reveals no names of sites or nodes.
+for (const route of ["connection", "sites", "originals", "originals/files", "hidden-projects"])
+  assert.ok(closed.includes(`/api/v1/${route}`), `/api/v1/${route} needs a token`);
+assert.deepEqual(await fetchJson(`${front.url}/api/v1/ping`), { connected: true, accepts_uploads: true });
 
 const create = ["token", "create", "--api", "--name", "edit bay 3", "--to"];
 const refused = await command([...create, front.url]);

@@ -1,11 +1,25 @@
 // Writes continuously during all faults, and searches for acknowledged writes that are lost.
 
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
 import { uploadRequest } from "../api.mjs";
-import { pause } from "../wait.mjs";
+import { eventually, pause } from "../wait.mjs";
+
+/** Whether `node` has uploads that it accepted without a majority. It stores them before it acknowledges them. */
+const hasPendingUploads = (node) => {
+  try {
+    return readdirSync(join(node.data, "offline")).some((name) => name.endsWith(".item"));
+  } catch {
+    // The folder doesn't exist yet, or the test has cut the power of its disk.
+    return false;
+  }
+};
 
 export class Writers {
-  /** Acknowledged writes: name, node, and the times of request and response. */
+  /** Writes that a majority has acknowledged: name, node, and the times of request and response. */
   acks = [];
+  /** Names of the writes that a disconnected node may have accepted alone. They don't show that Raft is available. */
+  #offline = [];
   #isWriting = true;
   #written = 0;
   #running = [];
@@ -37,7 +51,9 @@ export class Writers {
     const began = performance.now();
     const answer = await this.cluster.ask(node, "/api/v1/uploads", uploadRequest(name, 1000));
     if (answer.status !== 201) throw new Error(`${answer.status}`);
-    this.acks.push({ name, node, began, ended: performance.now() });
+    const ended = performance.now();
+    if (hasPendingUploads(node)) this.#offline.push(name);
+    else this.acks.push({ name, node, began, ended });
   }
 
   /** Milliseconds until a write completes that started after `since` on a node other than `not`. */
@@ -72,14 +88,16 @@ export class Writers {
       const answer = await this.cluster.ask(node, `/api/v1/videos?limit=200${cursor}`, { headers });
       const page = await answer.json();
       if (!answer.ok) throw new Error(`${node.name} lists no videos: ${JSON.stringify(page)}`);
-      for (const video of page.items) names.add(video.filename);
+      for (const video of page.items) if (!video.waiting_to_sync) names.add(video.filename);
       if (!page.next_cursor) return names;
       cursor = `&cursor=${encodeURIComponent(page.next_cursor)}`;
     }
   }
 
   async checkAll(when) {
-    const expected = this.acks.map((ack) => ack.name);
+    const expected = [...this.acks.map((ack) => ack.name), ...this.#offline];
+    if (!(await eventually(() => !this.cluster.nodes.some(hasPendingUploads), 60)))
+      this.complain(`${when}: uploads are still waiting to sync after a minute`);
     for (const node of this.cluster.nodes) {
       const names = await this.#listed(node);
       const lost = expected.filter((name) => !names.has(name));
