@@ -1,8 +1,8 @@
 // Files to upload, and hashes to compare them.
 
 import { createHash, randomFillSync } from "node:crypto";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { run } from "./process.mjs";
 
 export const sha256 = (bytes) => createHash("sha256").update(bytes).digest("hex");
@@ -42,3 +42,12 @@ export const randomFile = (folder, name, size) => {
   writeFileSync(path, bytes);
   return { path, sha256: sha256(bytes) };
 };
+
+/** Writes a file, and creates its folder if needed. */
+export const writeInFolder = (file, content) => {
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, content);
+};
+
+/** The path at which `node` stores the original with this BLAKE3 hash. */
+export const blobPath = (node, blake3) => join(node.data, "blobs", blake3.slice(0, 2), blake3);

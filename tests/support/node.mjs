@@ -29,6 +29,8 @@ export class TestNode {
 
   /** TOML lines of its `[[node]]` section, beside its name, addresses and data folder. */
   section = "";
+  /** The role that it joins a cluster with, such as "learner"; a voter if unset. */
+  role = null;
   /** Added to its environment. */
   env = {};
   /** Command that runs the program, such as `ip netns exec NAME`. */
@@ -180,8 +182,10 @@ export class TestCluster {
     const [first, ...others] = this.nodes;
     await this.run("cluster", "init", "--config", this.config, "--node", first.name);
     await first.start();
-    for (const node of others)
-      await node.start({ REELMESH_JOIN_TOKEN: await this.run("token", "create", "--to", first.url) });
+    for (const node of others) {
+      const role = node.role ? ["--role", node.role] : [];
+      await node.start({ REELMESH_JOIN_TOKEN: await this.run("token", "create", ...role, "--to", first.url) });
+    }
     await this.apply();
   }
 
@@ -209,8 +213,9 @@ export class TestCluster {
 
 const writeConfig = (nodes, settings) => {
   const sections = nodes.map(
-    ({ name, http, quic, data, section }) =>
-      `[[node]]\nname = "${name}"\nhttp = "${http}"\nquic = "${quic}"\ndata_dir = "${data}"\n${section}`,
+    ({ name, http, quic, data, role, section }) =>
+      `[[node]]\nname = "${name}"\nhttp = "${http}"\nquic = "${quic}"\ndata_dir = "${data}"\n` +
+      `${role ? `role = "${role}"\n` : ""}${section}`,
   );
   writeFileSync(nodes[0].config, [settings, ...sections].join("\n"));
 };

@@ -99,6 +99,16 @@ export const run = async (command, args, options = {}) => {
   return running.finally(forget);
 };
 
+/** Awaits a program from `run` that must fail with exit code `code`, and returns its `stdout` and `stderr`. */
+export const failsWith = async (code, running) => {
+  const result = await running.then((output) => ({ ...output, code: 0 }), (error) => error);
+  if (result.code === code) return result;
+  throw new Error(`expected exit code ${code}, but got ${result.code}\n${result.stdout}${result.stderr}`);
+};
+
+/** Parses output that has one JSON value per line. */
+export const jsonLines = (text) => text.split("\n").filter(Boolean).map((line) => JSON.parse(line));
+
 /** Runs a program whose output is shown. If it fails, the script ends with its exit code. */
 export const step = async (command, args, env = {}) => {
   const child = spawn(command, args, { stdio: "inherit", env: { ...process.env, ...env } });

@@ -19,3 +19,14 @@ export const until = async (what, check, seconds = 30, everyMs = 50) => {
   if (found) return found;
   throw new Error(`not within ${seconds} s: ${typeof what === "function" ? what() : what}`);
 };
+
+/** Polls until `assertions` passes, and returns its result. After `seconds`, fails with its last assertion error. */
+export const untilPasses = async (assertions, seconds = 30, everyMs = 100) => {
+  for (const end = Date.now() + seconds * 1000; ; await pause(everyMs)) {
+    try {
+      return await assertions();
+    } catch (error) {
+      if (error.code !== "ERR_ASSERTION" || Date.now() > end) throw error;
+    }
+  }
+};

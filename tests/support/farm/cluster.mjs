@@ -10,7 +10,7 @@ import { until } from "../wait.mjs";
 import { assertExactFrames, makeNumberedVideo } from "./frames.mjs";
 
 /** Short segments split even a tiny video into several pieces. */
-const TINY_VIDEOS = `[limits]
+export const TINY_VIDEOS = `[limits]
 disk_reserve = "16MiB"
 [render]
 ladder = [{ height = 180, video_kbps = 300 }, { height = 108, video_kbps = 150 }]

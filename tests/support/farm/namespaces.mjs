@@ -15,9 +15,10 @@ export const skip = (reason) => {
 
 /**
  * Restarts the script inside the namespaces, and returns only there. `/run`, `/tmp` and `/var/tmp` are empty afterwards,
- * so import all modules first. Returns a path of `program` that every user can run.
+ * so import all modules first, or set `keepsTmp` to use tools from a checkout that may be in `/tmp`. Returns a path of
+ * `program` that every user can run.
  */
-export const enterNamespaces = async (program) => {
+export const enterNamespaces = async (program, { keepsTmp = false } = {}) => {
   if (!process.env.REELMESH_FARM_INSIDE) {
     if (spawnSync("unshare", [...NAMESPACES, "true"]).status !== 0) skip("this test needs root and namespaces");
     // The shell is PID 1, and reaps orphaned processes.
@@ -33,6 +34,7 @@ export const enterNamespaces = async (program) => {
   await run("mount", ["-t", "tmpfs", "-o", "mode=755", "tmpfs", "/run"]);
   mkdirSync("/run/bin");
   copyFileSync(program, "/run/bin/reelmesh");
-  for (const folder of ["/tmp", "/var/tmp"]) await run("mount", ["-t", "tmpfs", "-o", "size=100g", "tmpfs", folder]);
+  for (const folder of keepsTmp ? [] : ["/tmp", "/var/tmp"])
+    await run("mount", ["-t", "tmpfs", "-o", "size=100g", "tmpfs", folder]);
   return "/run/bin/reelmesh";
 };
