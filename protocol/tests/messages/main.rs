@@ -211,7 +211,7 @@ fn chunks(golden: &mut Golden) {
         blob: hash(),
         offset: 1 << 33,
         length: 4 << 20,
-        pacing: protocol::cluster::format_level::Since::default(),
+        pacing: Since::default(),
     };
     golden.check("blob_request", &range);
     golden.check("blob_answer_missing", &RangeResponse::Missing);

@@ -33,7 +33,9 @@ fn studio() -> World {
     world.catalog = Catalog::at_level(FormatLevel::THIRD);
     for number in 1..=2 {
         let node = Box::new(node(number));
-        world.apply(None, Command::AnnounceNode { node }).unwrap();
+        world
+            .apply(None, Command::AnnounceNode { node })
+            .expect("a valid node");
     }
     world.people(create(ADMIN, true));
     world.people(UserCommand::CreateProject(CreateProject {
@@ -84,7 +86,9 @@ fn card_file(number: u64, path: &str) -> File {
 fn rendered(catalog: &Catalog, frames: u64, missing: usize) -> File {
     let id = GenerationId::derived(at_ms(0), 1, 9);
     let probe = probe(1920, 1080, frames, true);
-    let mut render = catalog.plan_offline(video_id(1), id, &probe).unwrap();
+    let mut render = catalog
+        .plan_offline(video_id(1), id, &probe)
+        .expect("a valid probe");
     let generation = render.generation();
     let units = generation.units.keys();
     for &unit in units.take(generation.units.len() - missing) {
@@ -100,7 +104,9 @@ fn rendered(catalog: &Catalog, frames: u64, missing: usize) -> File {
 fn sync_item(world: &mut World, node: u64, item: &Item) -> Reply {
     let mut reply = Reply::Already;
     for command in item.commands(NodeId(node), true, true) {
-        reply = world.apply(None, command).unwrap();
+        reply = world
+            .apply(None, command)
+            .expect("an import is never rejected");
     }
     reply
 }
@@ -122,7 +128,7 @@ fn open(world: &mut World) {
         node: NodeId(1),
     };
     let open = open.into_command(None, file(1).token);
-    world.by(EDITOR, open).unwrap();
+    world.by(EDITOR, open).expect("an editor can upload");
 }
 
 fn complete_elsewhere(world: &mut World, content: u64) {
@@ -132,12 +138,14 @@ fn complete_elsewhere(world: &mut World, content: u64) {
         blob: blob(content),
         node: NodeId(2),
     };
-    (world.apply(None, Command::CompleteUpload(complete))).unwrap();
+    (world.apply(None, Command::CompleteUpload(complete))).expect("the upload is open");
 }
 
 /// The editor's charged bytes, and the number of uploads in the audit log.
 fn accounted(catalog: &Catalog) -> (u64, usize) {
-    let account = catalog.api_token(&account_of(person(EDITOR))).unwrap();
+    let account = catalog
+        .api_token(&account_of(person(EDITOR)))
+        .expect("the editor has an account");
     let entries = catalog.audit_entries_after(0);
     let uploads = entries.filter(|entry| entry.action == "video.upload");
     (account.used_bytes, uploads.count())

@@ -32,9 +32,11 @@ impl Studio {
         for (id, site) in [(1, "berlin"), (2, "berlin"), (3, "lyon")] {
             let site = site.to_owned();
             let node = Box::new(Node { site, ..node(id) });
-            studio.apply(Command::AnnounceNode { node }).unwrap();
+            studio
+                .apply(Command::AnnounceNode { node })
+                .expect("a valid node");
         }
-        studio.users(create(0, true)).unwrap();
+        studio.users(create(0, true)).expect("a valid user");
         add(&mut studio.0, 1, "a.mov", 0);
         complete(&mut studio.0, 1);
         studio
@@ -72,13 +74,13 @@ impl Studio {
     fn copy(&mut self, node: u64) {
         let (video, blob, node) = (video_id(1), blob(1), NodeId(node));
         let add = ClusterCommand::AddCopy(AddCopy { video, blob, node });
-        self.cluster(add).unwrap();
+        self.cluster(add).expect("a valid copy");
     }
 
     fn damage(&mut self, node: u64) {
         let (node, blobs) = (NodeId(node), vec![blob(1)]);
         let mark = ClusterCommand::MarkDamaged(Only(MarkDamaged { node, blobs }));
-        self.cluster(mark).unwrap();
+        self.cluster(mark).expect("a valid copy");
     }
 
     fn retire(&mut self, node: u64, keepers: &[u64]) -> bool {
@@ -94,23 +96,25 @@ impl Studio {
     fn lose_first_node(&mut self) {
         let node = NodeId(1);
         let refused = self.cluster(ClusterCommand::RemoveNode { node });
-        assert!(refused.unwrap_err().to_string().contains("--lost"));
+        assert!(refused.is_err_and(|why| why.to_string().contains("--lost")));
         let remove = ClusterCommand::RemoveLostNode(Only(node));
-        self.cluster(remove).unwrap();
+        self.cluster(remove).expect("the node is lost");
     }
 
     /// Completes upload 2 with the content of video 1.
     fn finish_second_upload(&mut self) -> Reply {
         let (upload, blob, node) = (upload_id(2), blob(1), NodeId(2));
         let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });
-        self.apply(complete).unwrap()
+        self.apply(complete).expect("the upload is open")
     }
 
     fn safety(&self, online: &[u64]) -> OriginalSafety {
         let catalog = &self.0.catalog;
-        let video = catalog.original(video_id(1)).unwrap();
+        let video = catalog.original(video_id(1)).expect("the video exists");
         let is_online = |node: NodeId| online.contains(&node.0);
-        catalog.safety(video, &is_online).unwrap()
+        catalog
+            .safety(video, &is_online)
+            .expect("the upload is complete")
     }
 
     fn listed(&self, state: SafetyState, online: &[u64]) -> u64 {

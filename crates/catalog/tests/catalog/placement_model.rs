@@ -21,7 +21,7 @@ struct Model {
 }
 
 fn index(node: NodeId) -> usize {
-    usize::try_from(node.0).unwrap()
+    usize::try_from(node.0).expect("a small id")
 }
 
 impl Model {

@@ -225,7 +225,8 @@ impl Source {
         self.hashes.lock().expect("no holder panics")[0]
     }
 
-    pub(super) const fn key(&self) -> FileKey {
+    /// The key by which a node finds an earlier upload of this file.
+    pub const fn key(&self) -> FileKey {
         self.key
     }
 

@@ -18,7 +18,7 @@ fn options(data_dir: &Path) -> Options {
     Options {
         catalog: Handle::in_memory(NodeId(1)),
         cluster: ClusterId::LEAST,
-        newest: tokio::sync::watch::Sender::default(),
+        newest: watch::Sender::default(),
         node: config::Node {
             data_dir: data_dir.to_owned(),
             ..config.nodes[0].clone()

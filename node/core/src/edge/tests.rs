@@ -180,8 +180,7 @@ async fn the_disk_stays_within_its_budget_and_incomplete_files_are_removed() {
     let on_disk = || -> u64 {
         let files = std::fs::read_dir(data.path()).unwrap();
         // A file may be removed between the listing and the size check.
-        let length =
-            |file: std::io::Result<std::fs::DirEntry>| Some(file.ok()?.metadata().ok()?.len());
+        let length = |file: io::Result<std::fs::DirEntry>| Some(file.ok()?.metadata().ok()?.len());
         files.filter_map(length).sum()
     };
     until(|| on_disk() > 100_000 && on_disk() <= 200_000).await;

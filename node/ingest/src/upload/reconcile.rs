@@ -308,7 +308,7 @@ impl Service {
         // Check for an item first, because it is removed only after the replica has the upload.
         let _once = live.finishing.lock().await;
         let (meta, replica) = (live.meta(), self.handle.replica());
-        let is_here = |open: &Upload| open.node == replica.node();
+        let is_here = |open: &Arc<Upload>| open.node == replica.node();
         if matches!(meta.stage, Stage::Finished(_))
             || self.handle.has_item(meta.video)
             || replica.read(|all| all.upload(meta.upload).is_some_and(is_here))

@@ -90,11 +90,11 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
         Command::Cluster(ClusterCommand::RemoveLostNode(Only(NodeId(2)))),
         Command::Cluster(ClusterCommand::MarkDamaged(Only(MarkDamaged {
             node: NodeId(2),
-            blobs: vec![testkit::world::blob(1)],
+            blobs: vec![blob(1)],
         }))),
         Command::Cluster(ClusterCommand::RetireCopy(Only(RetireCopy {
             video: testkit::world::video_id(1),
-            blob: testkit::world::blob(1),
+            blob: blob(1),
             node: NodeId(2),
             keepers: [NodeId(1), NodeId(3)].into(),
         }))),
