@@ -440,7 +440,7 @@ async fn watch(client: &Client, finished: &Finished, progress: &Progress) -> Res
                     stage => stage,
                 };
                 progress.work(stage, video.progress_permille);
-                tokio::time::sleep(poll_pause(began.elapsed(), video.progress_permille)).await;
+                tokio::time::sleep(poll_pause(began.elapsed())).await;
             }
             Err(error) if error.kind() == Kind::Unreachable && backoff.is_left() => {
                 if backoff.is_first() {
@@ -456,14 +456,10 @@ async fn watch(client: &Client, finished: &Finished, progress: &Progress) -> Res
     }
 }
 
-/// The time until the next poll: a quarter of the estimated remaining time, so that the command
-/// ends soon after the video is ready. A video that stays almost done is polled less and less often.
-fn poll_pause(waited: Duration, progress_permille: u16) -> Duration {
-    let done = u32::from(progress_permille).clamp(1, 1000);
-    let remaining = waited * (1000 - done) / done;
-    (remaining / 4)
-        .max(waited / 200)
-        .clamp(POLL_EVERY.0, POLL_EVERY.1)
+/// The time until the next poll. Polling adds at most 1 % to the wait. The reported progress isn't
+/// used, because it jumps when the last pieces finish.
+fn poll_pause(waited: Duration) -> Duration {
+    (waited / 100).clamp(POLL_EVERY.0, POLL_EVERY.1)
 }
 
 /// Exponential backoff with a time limit, for retrying an unreachable node.
@@ -500,13 +496,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn polls_are_frequent_only_near_the_end() {
-        let ms =
-            |waited_s, permille| poll_pause(Duration::from_secs(waited_s), permille).as_millis();
-        assert_eq!(
-            [ms(1, 0), ms(5, 500), ms(9, 900), ms(10, 999)],
-            [500, 500, 250, 50]
-        );
-        assert_eq!([ms(1, 999), ms(600, 999)], [20, 500]);
+    fn polls_become_rarer_as_the_wait_grows() {
+        let ms = |waited_s| poll_pause(Duration::from_secs(waited_s)).as_millis();
+        assert_eq!([ms(1), ms(10), ms(600)], [20, 100, 500]);
     }
 }
