@@ -88,8 +88,8 @@ fn put() -> upload::Put {
     }
 }
 
-fn uploads(golden: &mut Golden) {
-    use upload::{Answer, Request};
+fn upload_requests(golden: &mut Golden) {
+    use upload::Request;
     let open = upload::Open {
         key: FileKey::new("a.mov", 1 << 33, at(0), &chunk(), &chunk()),
         filename: "Ünïcode 名.mov".to_owned(),
@@ -130,6 +130,10 @@ fn uploads(golden: &mut Golden) {
     ] {
         golden.check(&format!("upload_request_{name}"), &request);
     }
+}
+
+fn upload_answers(golden: &mut Golden) {
+    use upload::Answer;
     let mut have = ChunkMap::new(20);
     have.insert(3);
     let opened = upload::Opened {
@@ -441,7 +445,8 @@ fn raft(golden: &mut Golden) {
 #[test]
 fn the_bytes_of_messages_never_change() {
     let mut golden = Golden::read(FOLDER);
-    uploads(&mut golden);
+    upload_requests(&mut golden);
+    upload_answers(&mut golden);
     chunks(&mut golden);
     joining(&mut golden);
     reports(&mut golden);

@@ -13,7 +13,6 @@ use protocol::http::library::video::Video;
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
 use serde::Deserialize;
-use utoipa::IntoParams;
 
 use super::video;
 use crate::access::audit_log;
@@ -83,7 +82,7 @@ pub(crate) async fn restore(
     video::shown(&api, id).map(axum::Json)
 }
 
-#[derive(Debug, Deserialize, IntoParams)]
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct DeleteQuery {
     /// Must be `true` to delete a held upload. This protects held uploads from clients that empty

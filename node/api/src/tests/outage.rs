@@ -203,7 +203,7 @@ async fn the_connection_is_reported_even_after_access_has_ended() {
     assert!(!connection("viewer").await.accepts_uploads);
     (get("stranger", "/api/v1/connection").await).check_problem(401, "token_missing");
     assert_eq!(get("stranger", offline).await.status.as_u16(), 503);
-    let bearer = format!("Bearer {}", super::access::users::secret("viewer"));
+    let bearer = format!("Bearer {}", access::users::secret("viewer"));
     let headers = [("authorization", bearer.as_str()), ("accept", "text/html")];
     let page = studio.node.get_with("/", &headers).await;
     assert_eq!(page.status, StatusCode::OK);
@@ -218,7 +218,7 @@ async fn the_connection_is_reported_even_after_access_has_ended() {
 #[tokio::test(start_paused = true)]
 async fn a_stream_gets_each_change_of_the_connection_once() {
     let studio = Studio::new(Duration::ZERO).await;
-    let token = super::access::users::secret("viewer");
+    let token = access::users::secret("viewer");
     let request = Request::get("/api/v1/events?about=library")
         .header(header::HOST, "localhost")
         .header(header::AUTHORIZATION, format!("Bearer {token}"));
@@ -236,7 +236,7 @@ async fn a_stream_gets_each_change_of_the_connection_once() {
         pause().await;
         shutdown.cancel();
     };
-    let (frames, ()) = tokio::join!(frames.collect::<Vec<_>>(), script);
+    let (frames, ()) = tokio::join!(futures::StreamExt::collect::<Vec<_>>(frames), script);
     let frames = frames.into_iter().map(|frame| frame.unwrap().to_vec());
     let frames = frames.map(|frame| String::from_utf8(frame).unwrap());
     let states: Vec<bool> = frames

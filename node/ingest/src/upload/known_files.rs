@@ -128,14 +128,11 @@ impl Handle {
         if let Some(place) = place {
             match self.file(caller, Some(made), place).await {
                 // Some cameras write identical small files to every card, which can exceed the
-                // number of cards that one video can be on. Store a separate copy instead.
-                Err(Error::Catalogue(raft::Error::Rejected(Rejection::Limit { .. })))
-                    if made != video =>
-                {
-                    return Ok(None);
-                }
-                // Without a majority, the card needs a copy on this node.
-                Err(Error::Catalogue(raft::Error::NotLeader { .. })) if made != video => {
+                // number of cards that one video can be on. Store a separate copy instead. The
+                // same applies without a majority, because the card needs a copy on this node.
+                Err(Error::Catalogue(
+                    raft::Error::Rejected(Rejection::Limit { .. }) | raft::Error::NotLeader { .. },
+                )) if made != video => {
                     return Ok(None);
                 }
                 filed => filed?,

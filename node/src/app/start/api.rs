@@ -54,7 +54,7 @@ impl Listeners {
 
 /// The handles of the services that the API exposes.
 pub(crate) struct Handles {
-    pub(crate) backups: super::Warnings,
+    pub(crate) backups: Warnings,
     pub(crate) metrics: PrometheusHandle,
     pub(crate) cluster: Cluster,
     pub(crate) ingest: Ingest,
@@ -88,7 +88,7 @@ pub(crate) fn start(
     if core.node.has_catalogue() {
         protocols = net::route_verifier(protocols, &peers, core.originals.store());
     }
-    protocols = crate::app::net::route_offline(protocols, &peers, handles.ingest.exchange.clone());
+    protocols = net::route_offline(protocols, &peers, handles.ingest.exchange.clone());
     let (certificate, certificate_warnings) = watch::channel(Vec::new());
     let api = state(core, handles, certificate_warnings)?;
     let routes = if core.node.has_catalogue() {
@@ -215,6 +215,6 @@ fn route_renditions(
         link: core.link.clone(),
         admit: Box::new(move |connection| peers.admit(connection)),
     };
-    let names = protocol::cluster::alpn::RENDITION.names();
+    let names = alpn::RENDITION.names();
     router.route(names, Arc::new(server), net::PEERS_MAX)
 }
