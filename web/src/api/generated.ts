@@ -488,6 +488,23 @@ export interface paths {
     patch: operations["review_reword"];
     trace?: never;
   };
+  "/api/v1/connection": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** Get this node's connection to the other sites */
+    get: operations["nodes_connection"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
   "/api/v1/delivery/keys": {
     parameters: {
       query?: never;
@@ -1203,6 +1220,40 @@ export interface paths {
     patch?: never;
     trace?: never;
   };
+  "/api/v1/originals": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** Count the originals that are not safe */
+    get: operations["originals_summary"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/originals/files": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** List originals with their safety */
+    get: operations["originals_files"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
   "/api/v1/people": {
     parameters: {
       query?: never;
@@ -1275,6 +1326,23 @@ export interface paths {
      *     Ignores `Idempotency-Key`: the response contains a secret that the cluster does not store.
      */
     post: operations["people_invite"];
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
+    trace?: never;
+  };
+  "/api/v1/ping": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** Measure the round-trip time to this node */
+    get: operations["nodes_ping"];
+    put?: never;
+    post?: never;
     delete?: never;
     options?: never;
     head?: never;
@@ -1854,6 +1922,23 @@ export interface paths {
      * @description Requires permission to create review links in the project.
      */
     patch: operations["shares_change"];
+    trace?: never;
+  };
+  "/api/v1/sites": {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    /** List the sites and the state of their links */
+    get: operations["nodes_list_sites"];
+    put?: never;
+    post?: never;
+    delete?: never;
+    options?: never;
+    head?: never;
+    patch?: never;
     trace?: never;
   };
   "/api/v1/synced-sound": {
@@ -3247,6 +3332,8 @@ export interface components {
       files: number;
       /** Format: int64 */
       size_bytes: number;
+      /** @description Names of the videos that are left out because no reachable node has their original. */
+      unavailable?: string[];
     };
     /** @description An audio track of the source. */
     AudioTrack: {
@@ -3270,6 +3357,18 @@ export interface components {
       /** @description Name of the user or guest, or the title of a review link whose guests haven't decided yet. */
       name: string;
       person?: null | components["schemas"]["PersonId"];
+    };
+    /** @description Data that is queued for a site's link, in one direction. */
+    Backlog: {
+      /**
+       * Format: int64
+       */
+      originals_bytes: number;
+      /**
+       * Format: int64
+       * @description Renditions, edit proxies and other rendered files.
+       */
+      renditions_bytes: number;
     };
     /** @description A job type for which the scheduler temporarily prefers other nodes. */
     Bar: {
@@ -3362,6 +3461,10 @@ export interface components {
        * @description Number of other files, such as sidecars.
        */
       other_files: number;
+      /** @description Whether all files of the card were uploaded and have all their required copies. */
+      safe_to_erase?: boolean;
+      /** @description Why it is or isn't safe to erase, in one or two full sentences. */
+      safety_detail?: string;
       /**
        * Format: int64
        * @description Total size of all files.
@@ -3391,6 +3494,8 @@ export interface components {
       /** @description Hash of the content; `null` until the upload is complete, and for an empty file. */
       blake3?: string | null;
       id?: null | components["schemas"]["VideoId"];
+      /** @description Whether no node has its content any more. Uploading the file again repairs it. */
+      is_lost?: boolean;
       /** @description Relative to the card's folder, separated by `/`. */
       path: string;
       /** Format: int64 */
@@ -3399,6 +3504,11 @@ export interface components {
     };
     /** @description Adds a file to a camera card. */
     CardFiling: {
+      /**
+       * Format: int32
+       * @description Number of files that the card must have. Without it, the card is not reported as safe to erase.
+       */
+      files?: number | null;
       /** @description Identifies the card: any text that is the same for all its files and differs between cards. */
       key: string;
       /** @description Name of the card, used if this is its first file. */
@@ -3602,8 +3712,30 @@ export interface components {
      * @enum {string}
      */
     Concern: "guest" | "replied" | "mentioned" | "asked";
+    /** @description The responding node's connection to the rest of the cluster. */
+    Connection: {
+      /** @description Whether it accepts uploads. Without a majority, that needs format level 3. */
+      accepts_uploads: boolean;
+      access_until?: null | components["schemas"]["Timestamp"];
+      /** @description Whether it can reach a majority of the voters, which every edit needs. */
+      connected: boolean;
+      /** @description Name of the responding node. */
+      node: string;
+      since?: null | components["schemas"]["Timestamp"];
+      /** @description Its site. */
+      site: string;
+      /** @description The other sites at which no voter or learner responds. */
+      unreachable_sites: components["schemas"]["UnreachableSite"][];
+      /**
+       * Format: int64
+       * @description Number of the caller's visible uploads that are not in the catalogue yet.
+       */
+      waiting_to_sync: number;
+    };
     /** @description A node that has the original. */
     Copy: {
+      /** @description Whether the node doesn't respond, so that this copy isn't counted. */
+      is_offline?: boolean;
       /** @description Name of the node. */
       node: string;
       site: string;
@@ -4789,6 +4921,7 @@ export interface components {
        * @description Number of log entries by which its copy of the catalogue lags behind the leader's.
        */
       lag: number;
+      last_backup_at?: null | components["schemas"]["Timestamp"];
       /** @description Whether it is the leader of the cluster. */
       leader: boolean;
       /** @description The format levels that the node supports. */
@@ -4881,6 +5014,40 @@ export interface components {
       node: string;
       /** @description The reason as a clause, such as `north-1 runs 0.1.0, which does not support it`. */
       why: string;
+    };
+    /** @description A video or a card file, with the safety of its original. */
+    OriginalFile: {
+      filename: string;
+      id: components["schemas"]["VideoId"];
+      is_in_trash: boolean;
+      /** @description Whether it is a card file that is only stored. */
+      is_sidecar: boolean;
+      original: components["schemas"]["OriginalSafety"];
+      project: components["schemas"]["ProjectId"];
+      /** @description `null` in a cluster without users, which has no projects. */
+      project_name?: string | null;
+      /**
+       * Format: int64
+       */
+      size_bytes: number;
+    };
+    /** @description Whether an original has the copies that its project requires. */
+    OriginalSafety: {
+      /**
+       * Format: int32
+       * @description Number of verified copies on reachable nodes.
+       */
+      available_copies: number;
+      /** @description The state in one or two full sentences. */
+      detail: string;
+      /** @description The sites that must hold a copy and have no available one. */
+      missing_sites: string[];
+      /**
+       * Format: int32
+       * @description Number of copies that it needs. It is at most the number of nodes that can store it.
+       */
+      required_copies: number;
+      state: components["schemas"]["SafetyState"];
     };
     /** @description An unreferenced object. */
     Orphan: {
@@ -5391,6 +5558,15 @@ export interface components {
       total: number;
     };
     /** @description One page of a list. */
+    Page_OriginalFile: {
+      items: components["schemas"]["OriginalFile"][];
+      next_cursor?: string | null;
+      /**
+       * Format: int64
+       */
+      total: number;
+    };
+    /** @description One page of a list. */
     Page_Person: {
       items: {
         created_at: components["schemas"]["Timestamp"];
@@ -5683,6 +5859,15 @@ export interface components {
       /**
        * Format: int64
        * @description Number of matching items on all pages.
+       */
+      total: number;
+    };
+    /** @description One page of a list. */
+    Page_Site: {
+      items: components["schemas"]["Site"][];
+      next_cursor?: string | null;
+      /**
+       * Format: int64
        */
       total: number;
     };
@@ -6111,6 +6296,12 @@ export interface components {
     };
     /** @description A user. */
     PersonId: string;
+    /** @description What a node can do for a client that reaches it. */
+    Ping: {
+      accepts_uploads: boolean;
+      /** @description Whether it can reach a majority of the voters. */
+      connected: boolean;
+    };
     /**
      * @description Status of in-place media. `there`: nodes can read the original. `listed`: nodes can read it, but
      *     it hasn't been analysed or queued for analysis. `away`: no running node has the storage mounted.
@@ -6400,6 +6591,8 @@ export interface components {
       editors_download_originals: boolean;
       /** @description Whether editors can create review links. */
       editors_share?: boolean;
+      /** @description The sites that must not store or render its originals. */
+      excluded_sites?: string[];
       id: components["schemas"]["ProjectId"];
       /** @description Whether the project is closed. Its videos are hidden from all users until it is reopened. */
       is_closed: boolean;
@@ -6410,6 +6603,8 @@ export interface components {
       /** @description In alphabetical order. */
       members: components["schemas"]["Member"][];
       name: string;
+      /** @description The sites that must each hold a copy of every original. */
+      original_sites?: string[];
       /** @description Names of the worker pools that can render the project while it is restricted (`is_sealed`). */
       pools?: string[];
       /** @description The default preset for edit proxies. */
@@ -6419,6 +6614,8 @@ export interface components {
        * @description Limit for `used_bytes`; `null` if unlimited.
        */
       quota_bytes?: number | null;
+      /** @description The sites that get its renditions in advance. */
+      rendition_sites?: string[];
       /**
        * Format: int32
        * @description Scheduling weight. When several projects have queued jobs, they share the render capacity in
@@ -6450,6 +6647,8 @@ export interface components {
       editors_download_originals: boolean | null;
       /** @default null */
       editors_share: boolean | null;
+      /** @description Replaces the list of sites that must not store or render its originals. */
+      excluded_sites: string[] | null;
       /** @default null */
       is_closed: boolean | null;
       /** @default null */
@@ -6458,6 +6657,8 @@ export interface components {
       locked_until: null | components["schemas"]["Timestamp"];
       /** @default null */
       name: string | null;
+      /** @description Replaces the list of sites that must each hold a copy of every original. */
+      original_sites: string[] | null;
       /**
        * @description Replaces the list of worker pools that can render the project while it is restricted.
        * @default null
@@ -6474,6 +6675,8 @@ export interface components {
        * @default null
        */
       quota_bytes: number | null;
+      /** @description Replaces the list of sites that get its renditions in advance. */
+      rendition_sites: string[] | null;
       /**
        * Format: int32
        * @description Scheduling weight, 1 to 1000. A new project has 10.
@@ -6876,6 +7079,23 @@ export interface components {
     };
     /** @description A proxy rule, which creates edit proxies automatically. */
     RuleId: string;
+    /** @enum {string} */
+    SafetyState: "safe" | "at_risk" | "unreachable" | "lost" | "external";
+    /** @description Numbers of videos and card files whose originals are not safe. */
+    SafetySummary: {
+      /**
+       * Format: int64
+       */
+      at_risk: number;
+      /**
+       * Format: int64
+       */
+      lost: number;
+      /**
+       * Format: int64
+       */
+      unreachable: number;
+    };
     /** @description A saved search, available to all users who can see its project. */
     SavedSearch: {
       created_at: components["schemas"]["Timestamp"];
@@ -7015,6 +7235,60 @@ export interface components {
       secret: string;
       /** @description Whether new grants are signed with it. */
       signs: boolean;
+    };
+    /** @description A site and its link to the other sites, as the responding node sees it. */
+    Site: {
+      /** @description Whether the responding node is at this site. */
+      is_local: boolean;
+      /**
+       * Format: int64
+       * @description The bandwidth limit that applies now, in each direction; `null` if there is none.
+       */
+      limit_bytes_per_s?: number | null;
+      name: string;
+      /**
+       * Format: int32
+       * @description Number of permanent nodes.
+       */
+      nodes: number;
+      /**
+       * Format: int32
+       */
+      nodes_online: number;
+      /** @description Whether any of its nodes responds. */
+      reachable: boolean;
+      /**
+       * Format: int64
+       * @description Current traffic from other sites and from the origin.
+       */
+      received_bytes_per_s: number;
+      /**
+       * Format: int32
+       * @description Round-trip time to its nearest node in microseconds; `null` if it is local or unreachable.
+       */
+      rtt_us?: number | null;
+      /**
+       * Format: int64
+       * @description Estimated time to transfer the backlog, following the bandwidth schedule.
+       */
+      seconds_left?: number | null;
+      /**
+       * Format: int64
+       * @description Current traffic to other sites and to the origin.
+       */
+      sent_bytes_per_s: number;
+      /** @description The time zone of its bandwidth schedule. */
+      time_zone: string;
+      /** @description Data that its nodes have yet to receive over the link. */
+      to_receive: components["schemas"]["Backlog"];
+      /** @description Data that its nodes have yet to send over the link. */
+      to_send: components["schemas"]["Backlog"];
+      unreachable_since?: null | components["schemas"]["Timestamp"];
+      /**
+       * Format: int64
+       * @description Number of uploads at this site that are not in the catalogue yet.
+       */
+      waiting_to_sync: number;
     };
     /** @description A site, and the number of videos whose original is there. */
     SiteCount: {
@@ -7270,6 +7544,8 @@ export interface components {
       /** @description Name of the user or API token; `null` if it is not known. */
       deleted_by?: string | null;
       filename: string;
+      /** @description Set for an upload from a disconnected site that the catalogue couldn't accept: the reason. */
+      held_because?: string | null;
       id: components["schemas"]["VideoId"];
       /**
        * @description When the video will be permanently deleted. A node that runs low on disk space deletes the
@@ -7279,6 +7555,11 @@ export interface components {
       project: components["schemas"]["ProjectId"];
       /** Format: int64 */
       size_bytes: number;
+    };
+    /** @description A site at which no voter or learner responds. */
+    UnreachableSite: {
+      name: string;
+      since?: null | components["schemas"]["Timestamp"];
     };
     /** @description A join token that is neither used nor expired. */
     UnusedJoinToken: {
@@ -7444,6 +7725,7 @@ export interface components {
        * @description Number of unresolved comments.
        */
       open_markers: number;
+      original?: null | components["schemas"]["OriginalSafety"];
       /**
        * @description Index of the waveforms, as JSON (see `Outlines`); `null` until all audio is rendered, and
        *     for videos without audio.
@@ -7516,6 +7798,8 @@ export interface components {
        *     it progresses, and when there is nothing to render.
        */
       waiting_because?: string[];
+      /** @description Whether it was uploaded while its site was disconnected, and is not in the catalogue yet. */
+      waiting_to_sync?: boolean;
       /** @description The reviewers whose approval is pending. */
       waits_for?: components["schemas"]["Awaited"][];
       /**
@@ -9960,6 +10244,113 @@ export interface operations {
       default: components["responses"]["Problem"];
     };
   };
+  nodes_connection: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      200: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["Connection"];
+        };
+      };
+      default: components["responses"]["Problem"];
+    };
+  };
+  nodes_ping: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      200: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["Ping"];
+        };
+      };
+      default: components["responses"]["Problem"];
+    };
+  };
+  nodes_list_sites: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      200: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["Page_Site"];
+        };
+      };
+      default: components["responses"]["Problem"];
+    };
+  };
+  originals_summary: {
+    parameters: {
+      query?: never;
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      200: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["SafetySummary"];
+        };
+      };
+      default: components["responses"]["Problem"];
+    };
+  };
+  originals_files: {
+    parameters: {
+      query?: {
+        original?: string;
+        only_on?: string;
+        unlisted?: boolean;
+        project?: string;
+        limit?: number;
+        cursor?: string;
+      };
+      header?: never;
+      path?: never;
+      cookie?: never;
+    };
+    requestBody?: never;
+    responses: {
+      200: {
+        headers: {
+          [name: string]: unknown;
+        };
+        content: {
+          "application/json": components["schemas"]["Page_OriginalFile"];
+        };
+      };
+      default: components["responses"]["Problem"];
+    };
+  };
   nodes_list: {
     parameters: {
       query?: never;
@@ -10010,7 +10401,10 @@ export interface operations {
   };
   nodes_remove: {
     parameters: {
-      query?: never;
+      query?: {
+        /** @description Remove a node that is offline even if it has the only copy of some originals. */
+        lost?: boolean;
+      };
       header?: {
         /** @description Makes the request safe to retry: for one day, requests with the same key take effect only once, on any node. */
         "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
@@ -11866,7 +12260,10 @@ export interface operations {
   };
   trash_remove: {
     parameters: {
-      query?: never;
+      query?: {
+        /** @description Must be `true` to delete a held upload. */
+        held?: boolean;
+      };
       header?: {
         /** @description Makes the request safe to retry: for one day, requests with the same key take effect only once, on any node. */
         "Idempotency-Key"?: components["parameters"]["IdempotencyKey"];
@@ -12198,6 +12595,8 @@ export interface operations {
         blake3?: string;
         /** @description Only videos whose original is stored at this site. */
         site?: string;
+        /** @description Only videos whose original is `at_risk`, `unreachable` or `lost`; `unsafe` means any of them. */
+        original?: string;
         /** @description Only videos from this camera, by make and model as listed in `facets`. */
         camera?: string;
         /** @description Only videos from this reel. */
