@@ -49,6 +49,8 @@ export const ACCOUNT = texts("ACCOUNT", {
   mailChoices: { soon: "Within ten minutes", daily: "Once a day", never: "Never" },
   yourProjects: "Your projects",
   roles: { viewer: "Viewer", reviewer: "Reviewer", editor: "Editor", manager: "Manager" },
+  signedOut: "Signed out on this device",
+  toSignIn: "Go to sign-in",
 } as const);
 
 export const USERS = texts("USERS", {

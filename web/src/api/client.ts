@@ -5,6 +5,7 @@ import { parametersOf, type VideoFilter } from "../library/search/filter";
 import type { PageParam } from "./pagination";
 import type { Page, Problem, Video } from "./types";
 import { SHELL } from "../app/strings";
+import { withLocalTimes } from "../lib/format";
 
 export const BASE = "/api/v1";
 
@@ -30,17 +31,20 @@ interface Options {
   signal?: AbortSignal | undefined;
   /** The request completes even if the page is closed before the response. */
   keepalive?: boolean;
+  /** For a change that the caller may send again. */
+  idempotencyKey?: string;
 }
 
 export async function request<T>(
   method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE",
   path: string,
-  { query = {}, body, signal, keepalive = false }: Options = {},
+  { query = {}, body, signal, keepalive = false, idempotencyKey }: Options = {},
 ): Promise<T> {
   const response = await send(method, path, query, {
     headers: {
       accept: "application/json",
       ...(body === undefined ? {} : { "content-type": "application/json" }),
+      ...(idempotencyKey === undefined ? {} : { "idempotency-key": idempotencyKey }),
     },
     body: body === undefined ? null : JSON.stringify(body),
     keepalive,
@@ -58,12 +62,15 @@ export async function request<T>(
 /** Routes that ignore an `Idempotency-Key`. */
 const UNREPEATABLE = /^\/(tokens|imports)\b/;
 
+export function newIdempotencyKey(): string {
+  // `randomUUID` is missing in pages without TLS.
+  return Array.from(crypto.getRandomValues(new Uint32Array(4)), (part) => part.toString(36)).join("-");
+}
+
 /** With this header, a change takes effect once, at however many nodes it is tried. */
 function repeatableHeaders(headers: HeadersInit | undefined): Headers {
-  // `randomUUID` is missing in pages without TLS.
-  const key = Array.from(crypto.getRandomValues(new Uint32Array(4)), (part) => part.toString(36)).join("-");
   const all = new Headers(headers);
-  all.set("idempotency-key", key);
+  if (!all.has("idempotency-key")) all.set("idempotency-key", newIdempotencyKey());
   return all;
 }
 
@@ -93,10 +100,11 @@ async function problemOf(response: Response): Promise<ApiError> {
   const fallback = SHELL.rejected(`${response.status} ${response.statusText}`);
   try {
     const problem = (await response.json()) as Partial<Problem>;
+    const message = problem.detail || problem.title || fallback;
     return new ApiError(
       response.status,
       problem.code ?? "unknown",
-      problem.detail || problem.title || fallback,
+      response.status === 503 ? withLocalTimes(message, Date.now()) : message,
     );
   } catch {
     return new ApiError(response.status, "unknown", fallback);

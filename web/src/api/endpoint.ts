@@ -25,6 +25,7 @@ const RETURN_MS = 15_000;
 
 const home: Endpoint = { node: null, origin: globalThis.location?.origin ?? "" };
 let others: readonly Endpoint[] = [];
+let remote: readonly Endpoint[] = [];
 let isDirect = false;
 let current: Answering = { ...home, signIn: null };
 let search: Promise<boolean> | null = null;
@@ -35,6 +36,11 @@ const waiting = new Set<() => void>();
 
 export function otherEndpoints(): readonly Endpoint[] {
   return others;
+}
+
+/** Online nodes at other sites, which may be nearer to the browser. Behind a proxy, there are none. */
+export function remoteEndpoints(): readonly Endpoint[] {
+  return isDirect ? remote : [];
 }
 
 export function onEndpointChange(listener: () => void): () => void {
@@ -96,6 +102,12 @@ export function othersOf(nodes: readonly Node[], home: string): Endpoint[] {
     });
 }
 
+/** Pure: the online nodes at other sites than the responding node's. */
+function remoteNodes(nodes: readonly Node[]): Node[] {
+  const own = nodes.find(({ watches }) => watches !== null);
+  return nodes.filter(({ site, state }) => site !== own?.site && state === "up");
+}
+
 /** Pure: whether a page at the origin `home` was opened at the address of a node, not of a proxy. */
 export function isNodeAddress(nodes: readonly Node[], home: string): boolean {
   return nodes.some(({ page_url }) => page_url && new URL(page_url).origin === home);
@@ -117,6 +129,7 @@ async function probe({ origin }: Endpoint): Promise<"open" | "closed" | "failed"
   if (origin === home.origin) {
     const { items } = (await response.json()) as Page<Node>;
     others = othersOf(items, home.origin);
+    remote = othersOf(remoteNodes(items), home.origin);
     isDirect = isNodeAddress(items, home.origin);
   }
   return "open";

@@ -12,7 +12,21 @@ import { at, currentOrigin, leave, loadEndpoints, onEndpointChange } from "./end
 import { matches, type VideoFilter } from "../library/search/filter";
 import { shifted, type Infinite } from "./pagination";
 import { cacheScripts } from "../app/cacheScripts";
-import type { Bin, Clip, EventData, Facets, Job, Marker, Node, Page, EditProxy, Video } from "./types";
+import type {
+  Bin,
+  Clip,
+  ClusterConnection,
+  EventData,
+  Facets,
+  Job,
+  Marker,
+  Node,
+  Page,
+  EditProxy,
+  Video,
+} from "./types";
+import { reachability } from "../cluster/sites/outage";
+import { followNearest } from "./nearest";
 
 /** Replaces an item by its id. Returns `null` if no page contains it. */
 export function replaced<T extends { id: string }>(data: Infinite<T>, item: T): Infinite<T> | null {
@@ -158,6 +172,10 @@ export function applyEvents(client: QueryClient) {
   const refresh = createRefresher(client);
   // Events of jobs go only to the page that lists those of all videos.
   const refreshJobs = (video: string | null) => client.getQueryState(["jobs", { video }]) && refresh("jobs");
+  // Copies on a node that goes offline stop counting, without an event for each video.
+  const refreshSafety = () => {
+    for (const key of ["video", "videos", "card", "sites", "originals"]) refresh(key);
+  };
   return {
     video(video: Video) {
       refreshJobs(video.id);
@@ -230,6 +248,7 @@ export function applyEvents(client: QueryClient) {
     node(node: Node) {
       const known = client.getQueryData<Page<Node>>(["nodes"])?.items.find(({ id }) => id === node.id);
       if (known && (known.version !== node.version || known.state !== node.state)) refresh("level");
+      if (known && known.state !== node.state) refreshSafety();
       client.setQueryData<Page<Node>>(["nodes"], (page) => {
         if (!page) return page;
         const at = page.items.findIndex((old) => old.id === node.id);
@@ -239,6 +258,11 @@ export function applyEvents(client: QueryClient) {
     },
     pools({ items }: EventData["pools"]) {
       client.setQueryData(["pools"], { items, next_cursor: null, total: items.length });
+    },
+    connection(connection: ClusterConnection) {
+      const old = client.getQueryData<ClusterConnection>(["connection"]);
+      client.setQueryData(["connection"], connection);
+      if (!old || reachability(old) !== reachability(connection)) refreshSafety();
     },
     reset() {
       void client.invalidateQueries();
@@ -299,7 +323,7 @@ export function followEvents(client: QueryClient, since: number | null = null): 
     source.onopen = () => {
       failures = 0;
       onActivity();
-      void loadEndpoints().then(cacheScripts);
+      void loadEndpoints().then(cacheScripts).then(followNearest);
     };
     source.onerror = () => {
       clearTimeout(silenceTimer);

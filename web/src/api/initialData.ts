@@ -2,7 +2,7 @@
 
 import type { QueryClient } from "@tanstack/react-query";
 import { NO_FILTER } from "../library/search/filter";
-import type { Job, Marker, Me, Page, Preset, EditProxy, Video } from "./types";
+import type { ClusterConnection, Job, Marker, Me, Page, Preset, EditProxy, Video } from "./types";
 
 interface InitialData {
   /** Position in the event log when the data was read. */
@@ -17,6 +17,7 @@ interface InitialData {
   presets?: Page<Preset> | null;
   /** The account. */
   me?: Me;
+  connection?: ClusterConnection;
 }
 
 function read(): InitialData | null {
@@ -31,7 +32,8 @@ function read(): InitialData | null {
 export function loadInitialData(client: QueryClient): number | null {
   const first = read();
   if (!first) return null;
-  const { videos, video, jobs, markers, proxies, presets, me } = first;
+  const { videos, video, jobs, markers, proxies, presets, me, connection } = first;
+  if (connection) client.setQueryData(["connection"], connection);
   if (me) client.setQueryData(["me"], me);
   if (videos) client.setQueryData(["videos", NO_FILTER], { pages: [videos], pageParams: [null] });
   if (video) {

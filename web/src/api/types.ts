@@ -84,7 +84,6 @@ export type Facets = Body<"Facets">;
 export type Labelling = Partial<Request<"Labelling">>;
 export type Marker = Body<"Marker">;
 export type MarkerChange = Partial<Request<"MarkerChange">>;
-export type NewMarker = Partial<Request<"NewMarker">>;
 export type Colour = Body<"Colour">;
 export const COLOURS: readonly Colour[] = ["red", "yellow", "green", "cyan", "blue", "magenta"];
 
@@ -121,6 +120,13 @@ export type Job = Body<"Job">;
 export type JobLog = Body<"JobLog">;
 export type Priority = Body<"Priority">;
 export type Node = Body<"Node">;
+export type Site = Body<"Site">;
+/** A node's connection to the rest of the cluster. */
+export type ClusterConnection = Body<"Connection">;
+export type Ping = Body<"Ping">;
+export type SafetyState = Body<"SafetyState">;
+export type SafetySummary = Body<"SafetySummary">;
+export type OriginalFile = Body<"OriginalFile">;
 export type Pool = Body<"Pool">;
 export type PoolToken = Body<"PoolToken">;
 export type PoolChange = Partial<Request<"ChangePool">>;
@@ -172,6 +178,7 @@ export interface EventData {
   job: Job;
   node: Node;
   pools: { items: Pool[] };
+  connection: ClusterConnection;
   reset: Record<string, never>;
 }
 

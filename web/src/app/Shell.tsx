@@ -14,6 +14,8 @@ import { Icon } from "../ui/Icon";
 import { Toasts } from "../ui/Toasts";
 import { useUploadSummary } from "../upload/summary";
 import { PageDrop } from "../upload/PageDrop";
+import { Banner } from "../cluster/sites/Banner";
+import { useIsLockedOut } from "../cluster/sites/api";
 
 const loadPalette = () => import("./command-palette/Palette");
 const Palette = lazy(loadPalette);
@@ -104,6 +106,7 @@ export function Shell({ children }: { children: ReactNode }) {
           <UploadButton />
         </div>
       </header>
+      <Banner />
       <main id="main" className="main" tabIndex={-1}>
         {children}
       </main>
@@ -172,7 +175,9 @@ function ConnectionNote() {
 /** Explains longer interruptions. It overlays the page, so that the layout does not shift. */
 function ConnectionAlert() {
   const connection = useConnection();
-  const lost = connection === "lost";
+  const isLockedOut = useIsLockedOut();
+  // A node that has ended access refuses the event stream, but still responds. The banner explains that.
+  const lost = connection === "lost" && !isLockedOut;
   const { signIn } = useEndpoint();
   const [shown, setShown] = useState(false);
   const [offline, setOffline] = useState(false);

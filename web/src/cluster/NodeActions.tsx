@@ -11,6 +11,7 @@ import { Dialog } from "../ui/Dialog";
 import { Icon } from "../ui/Icon";
 import { quorumWithout } from "./removal";
 import { Snippet } from "../ui/Snippet";
+import { LostOriginals } from "./LostOriginals";
 
 export function NodeActions({ node, nodes }: { node: Node; nodes: readonly Node[] }) {
   const client = useQueryClient();
@@ -69,11 +70,14 @@ function RemoveDialog({ node, nodes, onClose, onDone }: RemoveDialogProps) {
     staleTime: 0,
   });
   const sole = detail.data?.sole_originals ?? null;
+  const isOffline = node.state !== "up";
+  const [isConfirmed, setConfirmed] = useState(false);
+  const isLost = isOffline && isConfirmed;
   const { voters, votersUp, needed } = quorumWithout(nodes, node.name);
   const remove = async () => {
     setBusy(true);
     try {
-      await removeNode(node.name);
+      await removeNode(node.name, isLost);
       notify(A.removed(node.name));
       onDone();
       onClose();
@@ -91,7 +95,11 @@ function RemoveDialog({ node, nodes, onClose, onDone }: RemoveDialogProps) {
         </li>
         <li>
           <Icon name={sole ? "alert" : "check"} />
-          {sole === null ? A.checking : sole > 0 ? A.soleOriginals(sole) : A.noSoleOriginals}
+          {sole === null
+            ? A.checking
+            : sole > 0
+              ? (isOffline ? A.soleOffline : A.soleOriginals)(sole)
+              : A.noSoleOriginals}
         </li>
         {node.role === "voter" && (
           <li>
@@ -106,6 +114,9 @@ function RemoveDialog({ node, nodes, onClose, onDone }: RemoveDialogProps) {
           </li>
         )}
       </ul>
+      {isOffline && sole !== null && sole > 0 && (
+        <LostOriginals node={node.name} total={sole} isConfirmed={isConfirmed} onConfirm={setConfirmed} />
+      )}
       {problem && (
         <p className="bad" role="alert">
           {problem}
@@ -118,7 +129,7 @@ function RemoveDialog({ node, nodes, onClose, onDone }: RemoveDialogProps) {
         <button
           className="button button-danger"
           type="button"
-          disabled={busy || sole === null || sole > 0}
+          disabled={busy || sole === null || (sole > 0 && !isLost)}
           onClick={() => void remove()}
         >
           {A.removeConfirm}

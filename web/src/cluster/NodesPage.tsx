@@ -4,7 +4,7 @@ import { useMemo } from "react";
 import "../render/work.css";
 import { useTopic } from "../api/connection";
 import { useLevel, useNodes } from "./queries";
-import { UNNAMED_SITE, type ClusterLevel, type Gpu, type Node } from "../api/types";
+import { UNNAMED_SITE, type ClusterLevel, type Gpu, type Node, type SafetySummary } from "../api/types";
 import { alertsFor, bySite } from "./alerts";
 import { roundTrip, siteLinks, type SiteLink } from "./networkLinks";
 import { NodeActions, TokenForm } from "./NodeActions";
@@ -21,6 +21,12 @@ import { useNow, usePageTitle } from "../lib/hooks";
 import { ADD_NODE, NODES } from "./strings";
 import { Icon } from "../ui/Icon";
 import { Failed } from "../ui/states";
+import { useSafetySummary } from "../library/originals/api";
+import { hasUnsafe, SafetyAlert } from "../library/originals/SafetyAlert";
+import { useSites } from "./sites/api";
+import { SiteTable } from "./sites/SiteTable";
+
+const SITES_POLL_MS = 3000;
 
 export default function Nodes() {
   const heading = usePageTitle(NODES.title);
@@ -28,6 +34,8 @@ export default function Nodes() {
   const query = useNodes();
   const level = useLevel();
   const pools = usePools();
+  const sites = useSites(SITES_POLL_MS);
+  const safety = useSafetySummary();
   const now = useNow(5000);
   const nodes = query.data?.items ?? [];
   return (
@@ -43,11 +51,13 @@ export default function Nodes() {
       {query.isError && nodes.length === 0 ? (
         <Failed what={NODES.loadFailed} error={query.error} onRetry={() => void query.refetch()} />
       ) : (
-        // All at once, so that nothing moves when the level or the pools arrive.
+        // All at once, so that nothing moves when the other responses arrive.
         nodes.length > 0 &&
-        [level, pools].every(({ isPending, failureCount }) => !isPending || failureCount > 0) && (
+        [level, pools, sites, safety].every(
+          ({ isPending, failureCount }) => !isPending || failureCount > 0,
+        ) && (
           <>
-            <Alerts nodes={nodes} level={level.data ?? null} now={now} />
+            <Alerts nodes={nodes} level={level.data ?? null} safety={safety.data ?? null} now={now} />
             <div className="sites">
               {bySite(nodes).map(([site, members]) => (
                 <section
@@ -76,6 +86,7 @@ export default function Nodes() {
               ))}
               <Pools pools={pools.data?.items ?? []} />
             </div>
+            <SiteTable sites={sites.data?.items ?? []} now={now} />
             <Links links={siteLinks(nodes)} />
             <AddNode site={nodes.find(({ leader }) => leader)?.site ?? nodes[0]?.site ?? UNNAMED_SITE} />
             <AddPool />
@@ -89,17 +100,19 @@ export default function Nodes() {
 interface AlertsProps {
   nodes: readonly Node[];
   level: ClusterLevel | null;
+  safety: SafetySummary | null;
   now: number;
 }
 
-function Alerts({ nodes, level, now }: AlertsProps) {
+function Alerts({ nodes, level, safety, now }: AlertsProps) {
   const state = upgradeState(nodes, level);
   const since = useMemo(() => unchangedSince(state, Date.now()), [state]);
   const upgrade = upgradeOf(nodes, level, since, now);
   const alerts = alertsFor(nodes, upgrade, now);
   return (
     <section className="alerts" aria-label={NODES.alerts} aria-live="polite">
-      {alerts.length === 0 ? (
+      {safety && <SafetyAlert summary={safety} />}
+      {alerts.length === 0 && !(safety && hasUnsafe(safety)) ? (
         <p className="alert alert-calm">
           <Icon name="check" />
           {NODES.noProblems}

@@ -17,6 +17,7 @@ const node = (name: string, part: Partial<Node> = {}): Node => ({
   role: "voter",
   member: "voter",
   page_url: null,
+  last_backup_at: null,
   address: "10.0.0.1:7443",
   draining: false,
   sole_originals: null,

@@ -18,8 +18,9 @@ export function drainNode(name: string, draining: boolean) {
   return request<Node>("POST", `/nodes/${encode(name)}/drain`, { body: { draining } });
 }
 
-export function removeNode(name: string) {
-  return request<void>("DELETE", `/nodes/${encode(name)}`);
+/** `isLost`: gives up the originals that only this node has. */
+export function removeNode(name: string, isLost: boolean) {
+  return request<void>("DELETE", `/nodes/${encode(name)}`, { query: { lost: isLost || null } });
 }
 
 export function listNodes(signal?: AbortSignal) {

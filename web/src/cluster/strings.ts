@@ -175,6 +175,11 @@ export const NODE_ACTIONS = texts("NODE_ACTIONS", {
   noMajority: (up: number, needed: number) =>
     `Only ${up} of the remaining voters ${plural(up, "is", "are")} online, but a quorum requires ${needed}. The cluster would be unable to save changes.`,
   runningJobs: (jobs: number) => `${count(jobs, "running job")} will restart on other nodes.`,
+  soleOffline: (number: number) =>
+    `${count(number, "original is", "originals are")} stored only on this offline node. If you remove it, the videos keep their comments and renditions, but the files must be uploaded again.`,
+  affected: "Affected files",
+  unlisted: (number: number) => `and ${count(number, "other file")}`,
+  confirmLost: (name: string) => `The data on ${name} is permanently lost`,
 } as const);
 
 export const ADD_NODE = texts("ADD_NODE", {

@@ -9,6 +9,7 @@ import { readName, saveName } from "./storage";
 import { tell, Toasts } from "./toast";
 import { useValue } from "./cell";
 import { W } from "./i18n";
+import { keepRefused } from "./comments/Refused";
 
 export function App({ session }: { session: Session }) {
   const state = useValue(session);
@@ -24,7 +25,8 @@ export function App({ session }: { session: Session }) {
   useEffect(() => {
     session.onRefused = (change, reason) => {
       const text = change.kind === "note" ? change.note.text : "text" in change ? change.text : "";
-      tell([W.refused, text, reason].filter(Boolean).join(" "), null, true);
+      if (text) keepRefused(session.link, { text, reason });
+      tell(`${W.refused} ${reason}`, null, true);
     };
   }, [session]);
   return (

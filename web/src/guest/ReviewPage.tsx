@@ -21,6 +21,7 @@ import { useTogether } from "./live-review/useTogether";
 import { isNewFilm, nextVisit, type Visit } from "./visit";
 import { Verdict } from "./Approval";
 import { W } from "./i18n";
+import { Refused } from "./comments/Refused";
 
 interface ReviewPageProps {
   session: Session;
@@ -217,11 +218,12 @@ function FilmView({ session, state, review, video, film, player, together, visit
       </div>
       <main className="side">
         {parts.films}
-        {state.isOffline && (
+        {(state.isOffline || (state.isDisconnected && state.pending.length > 0)) && (
           <p className="offline" role="status">
-            {W.offline}
+            {state.isOffline ? W.offline : W.disconnected}
           </p>
         )}
+        <Refused link={session.link} />
         {parts.welcome && <p className="welcome">{parts.welcome}</p>}
         {!film.hasSound && film.url && <p className="hint">{W.noAudio}</p>}
         {review.verdicts && film.url && <Verdict session={session} video={video} />}

@@ -99,3 +99,17 @@ test("a deleted comment returns if the node kept it for a reply that the page di
   await vi.advanceTimersByTimeAsync(100);
   expect(texts(session)).toEqual(["[deleted]"]);
 });
+
+test("a comment waits for a disconnected node, and counts as sent if it already exists", async () => {
+  const session = new Session("/r/disconnected", { review: REVIEW, passphrase: false });
+  session.onRefused = vi.fn();
+  const saved = { ...REVIEW, videos: [{ id: "film", notes: [{ ...NOTE, id: "1" }], verdicts: [] }] };
+  vi.stubGlobal("EventSource", class extends EventTarget {});
+  answers([503, { code: "not_leader" }], [409, { code: "exists" }], [200, saved]);
+  session.change({ kind: "note", video: "film", note: NOTE });
+  await vi.advanceTimersByTimeAsync(100);
+  expect([texts(session), session.state.isDisconnected]).toEqual([["Too dark"], true]);
+  await vi.advanceTimersByTimeAsync(3000);
+  expect([texts(session), session.state.pending]).toEqual([["Too dark"], []]);
+  expect(session.onRefused).not.toHaveBeenCalled();
+});

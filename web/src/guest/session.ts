@@ -20,6 +20,8 @@ export interface State {
   review: Review | null;
   pending: readonly Pending[];
   isOffline: boolean;
+  /** Whether the last attempt reached a server that can't save changes now. */
+  isDisconnected: boolean;
 }
 
 /** A refused request. `status` is 0 if there was no answer. */
@@ -70,7 +72,13 @@ export class Session {
     const pending = load<Pending[]>(link, "unsent") ?? [];
     this.known = new Set(pending.map(({ key }) => key));
     const gate = review ? "open" : passphrase ? "passphrase" : ended ? "ended" : "loading";
-    this.state = { gate, review: review && withPending(review, pending), pending, isOffline: false };
+    this.state = {
+      gate,
+      review: review && withPending(review, pending),
+      pending,
+      isOffline: false,
+      isDisconnected: false,
+    };
   }
 
   get = () => this.state;
@@ -219,20 +227,23 @@ export class Session {
       if (this.confirmed) this.confirmed = withAnswer(this.confirmed, due, answer);
       const others = this.state.pending.filter(({ key }) => key !== due.key);
       this.setPending(withIds(others, due, answer), false);
+      this.set({ isDisconnected: false });
       // The node keeps a comment that has replies from others, and this page may not know them yet.
       if (due.change.kind === "delete" && due.change.of === "notes") void this.refresh();
       return 0;
     } catch (error) {
       if (this.close(error)) return 0;
-      const { status, message } = error as Refusal;
+      const { status, code, message } = error as Refusal;
       const isLasting = status >= 400 && status < 500 && status !== 429 && status !== 408;
       if (!isLasting) {
-        this.set({ isOffline: status === 0 });
+        this.set({ isOffline: status === 0, isDisconnected: status >= 502 });
         return Math.min(RETRY_MAX_MS, RETRY_MS * 2 ** this.failures++);
       }
       this.cancel(due.key);
+      // An earlier attempt succeeded, and its idempotency key has expired since.
+      if (code === "exists") void this.refresh();
       // What was deleted by somebody else is gone, as was wanted.
-      if (status !== 404 || due.change.kind !== "delete") this.onRefused(due.change, message);
+      else if (status !== 404 || due.change.kind !== "delete") this.onRefused(due.change, message);
       return 0;
     }
   }

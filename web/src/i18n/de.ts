@@ -1,6 +1,6 @@
 // German texts.
 
-import { bytes } from "../lib/format";
+import { bytes, listed } from "../lib/format";
 import { numbersFor } from "./numbers";
 import type { Translation } from "./translation";
 
@@ -495,6 +495,8 @@ export default {
     moved: (number, project) => `${videos(number)} in das Projekt ${project} verschoben.`,
     delete: "Löschen",
     clear: "Auswahl aufheben",
+    archiveLeftOut: (number) =>
+      `${videos(number)} ausgelassen, weil das Original fehlt oder nicht erreichbar ist.`,
   },
   FORMATS: {
     csv: { name: "CSV", note: "Tabellen" },
@@ -586,6 +588,7 @@ export default {
     jobsDone: (done, total) => `${grouped(done)} von ${grouped(total)} abgeschlossen`,
     finishedJobs: (number) => n(number, "abgeschlossener Job", "abgeschlossene Jobs"),
     showMore: "Mehr anzeigen",
+    openAt: (node) => `Auf ${node} öffnen, um es während des Uploads anzusehen`,
   },
   LINKS: {
     share: "Teilen",
@@ -1032,8 +1035,6 @@ export default {
     target: (name, site) => (site ? `Upload auf ${name} am Standort ${site}` : `Upload auf ${name}`),
     roundTrip: (ms) => `${ms < 1 ? "unter 1" : Math.round(ms)} ms Roundtrip`,
     free: (free) => `${free} frei`,
-    otherNodes:
-      "Um auf einen anderen Knoten hochzuladen, öffnen Sie dessen Weboberfläche. Die CLI wählt automatisch den nächstgelegenen Knoten: reelmesh upload DATEI",
     twoCopies: (node, second) =>
       `Wird auf ${node} und ${second} gespeichert, damit der Upload weiterlaufen kann, falls einer der beiden ausfällt.`,
     oneCopy: (node) => `Fällt ${node} vor dem Ende des Uploads aus, beginnt der Upload von vorn.`,
@@ -1047,6 +1048,8 @@ export default {
     unnamed: "Unbenannte Datei",
     play: "Abspielen",
     open: "Öffnen",
+    cards: "Karten",
+    cardIncomplete: "Einige ihrer Dateien sind noch nicht hochgeladen.",
   },
   IMPORT: {
     title: "Timeline importieren",
@@ -1436,6 +1439,11 @@ export default {
       `Nur ${up} der verbleibenden Voter ${plural(up, "ist", "sind")} online, das Quorum liegt bei ${needed}. Der Cluster könnte keine Änderungen mehr speichern.`,
     runningJobs: (number) =>
       `${n(number, "laufender Job wird", "laufende Jobs werden")} auf anderen Knoten neu gestartet.`,
+    soleOffline: (number) =>
+      `${n(number, "Original ist", "Originale sind")} nur auf diesem Knoten gespeichert, der offline ist. Wenn Sie ihn entfernen, behalten die Videos ihre Kommentare und Qualitätsstufen, aber die Dateien müssen erneut hochgeladen werden.`,
+    affected: "Betroffene Dateien",
+    unlisted: (number) => `und ${n(number, "weitere Datei", "weitere Dateien")}`,
+    confirmLost: (name) => `Die Daten auf ${name} sind endgültig verloren`,
   },
   ADD_NODE: {
     title: "Knoten hinzufügen",
@@ -1503,6 +1511,8 @@ export default {
     mailChoices: { soon: "Innerhalb von zehn Minuten", daily: "Einmal täglich", never: "Nie" },
     yourProjects: "Ihre Projekte",
     roles: ROLES,
+    signedOut: "Auf diesem Gerät abgemeldet",
+    toSignIn: "Zur Anmeldung",
   },
   USERS: {
     add: "Einladen",
@@ -1639,6 +1649,7 @@ export default {
     commentRestored: (video) => `Kommentar zu ${video} wiederhergestellt`,
     commentPurgeHint:
       "Der Kommentar wird samt Antworten und Zeichnungen gelöscht. Das lässt sich nicht rückgängig machen.",
+    held: "Hochgeladen, während der Standort keine Verbindung hatte. Wird aufbewahrt, bis ein Manager es wiederherstellt oder löscht.",
   },
   ACTIVITY: {
     empty: "Noch keine Aktivität",
@@ -1680,6 +1691,97 @@ export default {
     removeNote: "Vorhandene Proxys bleiben erhalten.",
     removed: (name) => `Regel ${name} gelöscht.`,
     removeFailed: "Die Regel konnte nicht gelöscht werden.",
+  },
+  OUTAGE: {
+    noConnection: (sites, since) =>
+      `Keine Verbindung ${sites.length > 0 ? `zu ${listed(sites, "und")}` : "zum restlichen Cluster"}${since ? ` seit ${since}` : ""}.`,
+    keepWorking: "Sie können weiterarbeiten.",
+    uploadAndWatch: "Sie können Videos hochladen und ansehen.",
+    watchOnly: "Sie können Videos ansehen, aber nicht hochladen.",
+    waiting: (number) => `${n(number, "Upload wartet", "Uploads warten")} auf die Synchronisierung.`,
+    accessEnds: (time) => `Ohne Verbindung ist der Zugriff noch bis ${time} möglich.`,
+    accessEnded: (time) =>
+      `Der Zugriff ist seit ${time} gesperrt, weil dieser Knoten nicht prüfen kann, ob sich Konten und Berechtigungen geändert haben. Er wird freigegeben, sobald die Verbindung wieder besteht.`,
+  },
+  SITES: {
+    title: "Standorte",
+    hint: "Datenverkehr jedes Standorts zu anderen Standorten und zum Origin. Das Limit gilt pro Richtung.",
+    columns: {
+      site: "Standort",
+      state: "Verbindung",
+      roundTrip: "Roundtrip",
+      limit: "Limit",
+      traffic: "Datenverkehr",
+      toSend: "Zu senden",
+      toReceive: "Zu empfangen",
+      timeLeft: "Restzeit",
+    },
+    local: "Dieser Standort",
+    unreachable: "Nicht erreichbar",
+    since: (time) => `seit ${time}`,
+    unlimited: "Unbegrenzt",
+    sending: (rate) => `${rate} ausgehend`,
+    receiving: (rate) => `${rate} eingehend`,
+    originals: (size) => `${size} Originale`,
+    renditions: (size) => `${size} gerenderte Dateien`,
+    rules: {
+      original_sites: "Originale speichern in",
+      excluded_sites: "Originale nie speichern in",
+      rendition_sites: "Qualitätsstufen vorab kopieren nach",
+    },
+    ruleHints: {
+      original_sites: "Jeder dieser Standorte speichert eine Kopie jedes Originals.",
+      excluded_sites:
+        "Diese Standorte speichern und rendern die Originale nicht. Vorhandene Kopien werden an andere Standorte verschoben.",
+      rendition_sites: "Diese Standorte können die Videos ohne Verbindung zum Origin abspielen.",
+    },
+  },
+  ORIGINALS: {
+    states: {
+      safe: "Original gesichert",
+      at_risk: "Original gefährdet",
+      unreachable: "Original nicht erreichbar",
+      lost: "Original fehlt",
+      unsafe: "Original nicht gesichert",
+    },
+    filter: "Original",
+    anyState: "Alle Originale",
+    waitingToSync: "Synchronisierung ausstehend",
+    waitingNote:
+      "Synchronisierung ausstehend. Bis dahin ist dieses Video nur an diesem Standort verfügbar und kann nicht bearbeitet werden.",
+    uploadAgain: "Original fehlt: Laden Sie die Datei erneut hoch.",
+    storedOn: (names) => `${names.length === 1 ? "Nur auf" : "Auf"} ${listed(names, "und")} gespeichert.`,
+    noCopy: "Kein erreichbarer Knoten hat eine Kopie.",
+    copiesSoFar: (available, required) => `Erforderliche Kopien: ${available} von ${required} vorhanden.`,
+    missingAt: (sites) => `In ${listed(sites, "und")} fehlt noch eine Kopie.`,
+    offline: "offline",
+    safeToErase: "Karte kann gelöscht werden",
+    keepCard: "Karte noch nicht löschen",
+    counts: {
+      lost: (number) =>
+        `${n(number, "Original fehlt und muss", "Originale fehlen und müssen")} erneut hochgeladen werden.`,
+      unreachable: (number) =>
+        `${n(number, "Original ist", "Originale sind")} nur auf Knoten gespeichert, die offline sind.`,
+      at_risk: (number) => `Bei ${n(number, "Original", "Originalen")} fehlt eine erforderliche Kopie.`,
+    },
+    countsHint:
+      "Die Zahlen enthalten auch Sidecar-Dateien und den Papierkorb, die in der Bibliothek nicht erscheinen.",
+  },
+  OUTBOX: {
+    title: "Nicht gesendete Kommentare",
+    waiting: (number) =>
+      `${n(number, "Kommentar wartet", "Kommentare warten")} in diesem Browser auf den Versand.`,
+    refused: (number) => `${n(number, "Kommentar konnte", "Kommentare konnten")} nicht gesendet werden.`,
+    isWaiting: "Versand ausstehend",
+    isRefused: "Nicht gesendet",
+    withDrawing: "mit Zeichnung",
+    queued: "Kommentar in diesem Browser gespeichert. Er wird automatisch gesendet.",
+    openVideo: "Video öffnen",
+    discard: "Verwerfen",
+    discardLabel: (text) => `Verwerfen: ${text}`,
+    discarded: "Kommentar verworfen.",
+    storageFailed:
+      "Der Kommentar kann gerade nicht gesendet werden, und der Speicher dieses Browsers ist voll oder gesperrt. Lassen Sie die Seite geöffnet und versuchen Sie es später erneut.",
   },
   WEBHOOKS: {
     hint: "Webhooks informieren andere Dienste über Ereignisse, indem sie eine signierte HTTP-Anfrage an eine URL senden.",

@@ -1,6 +1,6 @@
 // French texts.
 
-import { bytes } from "../lib/format";
+import { bytes, listed } from "../lib/format";
 import { numbersFor } from "./numbers";
 import type { Translation } from "./translation";
 
@@ -492,6 +492,8 @@ export default {
     moved: (number, project) => `${n(number, "vidéo déplacée", "vidéos déplacées")} vers ${project}.`,
     delete: "Supprimer",
     clear: "Tout désélectionner",
+    archiveLeftOut: (number) =>
+      `${n(number, "vidéo omise", "vidéos omises")}, car l’original est manquant ou inaccessible.`,
   },
   FORMATS: {
     csv: { name: "CSV", note: "Tableurs" },
@@ -584,6 +586,7 @@ export default {
     jobsDone: (done, total) => `${n(done, "terminée", "terminées")} sur ${grouped(total)}`,
     finishedJobs: (number) => n(number, "tâche terminée", "tâches terminées"),
     showMore: "Afficher plus",
+    openAt: (node) => `Ouvrir sur ${node} pour regarder pendant l’importation`,
   },
   LINKS: {
     share: "Partager",
@@ -1029,8 +1032,6 @@ export default {
     target: (name, site) => (site ? `Importation vers ${name} (site ${site})` : `Importation vers ${name}`),
     roundTrip: (ms) => `${ms < 1 ? "moins de 1" : Math.round(ms)} ms aller-retour`,
     free: (free) => `${free} libres`,
-    otherNodes:
-      "Pour importer vers un autre nœud, ouvrez son interface web. La CLI choisit automatiquement le nœud le plus proche : reelmesh upload FICHIER",
     twoCopies: (node, second) =>
       `Enregistrement sur ${node} et ${second} : l’importation peut continuer si l’un des deux tombe en panne.`,
     oneCopy: (node) => `Si ${node} tombe en panne avant la fin, l’importation reprendra depuis le début.`,
@@ -1044,6 +1045,8 @@ export default {
     unnamed: "Fichier sans nom",
     play: "Lire",
     open: "Ouvrir",
+    cards: "Cartes",
+    cardIncomplete: "Certains de ses fichiers n’ont pas encore été importés.",
   },
   IMPORT: {
     title: "Importer une timeline",
@@ -1432,6 +1435,11 @@ export default {
       `Parmi les votants restants, ${n(up, "est", "sont")} en ligne, alors qu’il en faut ${needed} pour le quorum. Le cluster ne pourrait plus enregistrer de modifications.`,
     runningJobs: (number) =>
       `${n(number, "tâche en cours sera relancée", "tâches en cours seront relancées")} sur d’autres nœuds.`,
+    soleOffline: (number) =>
+      `${n(number, "original n’est stocké", "originaux ne sont stockés")} que sur ce nœud hors ligne. Si vous le retirez, les vidéos conservent leurs commentaires et leurs rendus, mais les fichiers devront être réimportés.`,
+    affected: "Fichiers concernés",
+    unlisted: (number) => `et ${n(number, "autre fichier", "autres fichiers")}`,
+    confirmLost: (name) => `Les données de ${name} sont définitivement perdues`,
   },
   ADD_NODE: {
     title: "Ajouter un nœud",
@@ -1500,6 +1508,8 @@ export default {
     mailChoices: { soon: "Dans les dix minutes", daily: "Une fois par jour", never: "Jamais" },
     yourProjects: "Vos projets",
     roles: ROLES,
+    signedOut: "Déconnecté sur cet appareil",
+    toSignIn: "Aller à la page de connexion",
   },
   USERS: {
     add: "Inviter",
@@ -1637,6 +1647,7 @@ export default {
     commentRestored: (video) => `Commentaire sur ${video} restauré`,
     commentPurgeHint:
       "Le commentaire sera supprimé avec ses réponses et ses dessins. Cette action est irréversible.",
+    held: "Importée pendant que son site était déconnecté. Conservée jusqu’à ce qu’un gestionnaire la restaure ou la supprime.",
   },
   ACTIVITY: {
     empty: "Aucune activité pour le moment",
@@ -1678,6 +1689,99 @@ export default {
     removeNote: "Les proxys existants sont conservés.",
     removed: (name) => `Règle ${name} supprimée.`,
     removeFailed: "Impossible de supprimer la règle.",
+  },
+  OUTAGE: {
+    noConnection: (sites, since) =>
+      `Aucune connexion avec ${listed(sites, "ni") || "le reste du cluster"}${since ? ` depuis ${since}` : ""}.`,
+    keepWorking: "Vous pouvez continuer à travailler.",
+    uploadAndWatch: "Vous pouvez importer et regarder des vidéos.",
+    watchOnly: "Vous pouvez regarder des vidéos, mais pas en importer.",
+    waiting: (number) =>
+      `${n(number, "importation est", "importations sont")} en attente de synchronisation.`,
+    accessEnds: (time) => `Sans connexion, l’accès reste possible jusqu’à ${time}.`,
+    accessEnded: (time) =>
+      `L’accès est suspendu depuis ${time}, car ce nœud ne peut pas vérifier si les comptes et les autorisations ont changé. Il reprendra dès que la connexion sera rétablie.`,
+  },
+  SITES: {
+    title: "Sites",
+    hint: "Trafic de chaque site vers les autres sites et vers l’origine. La limite s’applique dans chaque sens.",
+    columns: {
+      site: "Site",
+      state: "Liaison",
+      roundTrip: "Aller-retour",
+      limit: "Limite",
+      traffic: "Trafic",
+      toSend: "À envoyer",
+      toReceive: "À recevoir",
+      timeLeft: "Temps restant",
+    },
+    local: "Ce site",
+    unreachable: "Injoignable",
+    since: (time) => `depuis ${time}`,
+    unlimited: "Illimitée",
+    sending: (rate) => `${rate} en sortie`,
+    receiving: (rate) => `${rate} en entrée`,
+    originals: (size) => `${size} d’originaux`,
+    renditions: (size) => `${size} de rendus`,
+    rules: {
+      original_sites: "Conserver les originaux à",
+      excluded_sites: "Ne jamais stocker les originaux à",
+      rendition_sites: "Copier les rendus à l’avance vers",
+    },
+    ruleHints: {
+      original_sites: "Chacun de ces sites conserve une copie de chaque original.",
+      excluded_sites:
+        "Ces sites ne stockent pas les originaux et n’en font pas le rendu. Les copies existantes sont déplacées vers d’autres sites.",
+      rendition_sites: "Ces sites peuvent lire les vidéos sans connexion à l’origine.",
+    },
+  },
+  ORIGINALS: {
+    states: {
+      safe: "Original en sécurité",
+      at_risk: "Original à risque",
+      unreachable: "Original inaccessible",
+      lost: "Original manquant",
+      unsafe: "Original non sécurisé",
+    },
+    filter: "Original",
+    anyState: "Tous les originaux",
+    waitingToSync: "Synchronisation en attente",
+    waitingNote:
+      "Synchronisation en attente. D’ici là, cette vidéo n’est disponible que sur ce site et ne peut pas être modifiée.",
+    uploadAgain: "Original manquant : importez de nouveau le fichier.",
+    storedOn: (names) => `Stocké ${names.length === 1 ? "uniquement " : ""}sur ${listed(names, "et")}.`,
+    noCopy: "Aucun nœud joignable n’en a de copie.",
+    copiesSoFar: (available, required) => `Copies requises : ${available} sur ${required}.`,
+    missingAt: (sites) => `Il manque encore une copie à ${listed(sites, "et")}.`,
+    offline: "hors ligne",
+    safeToErase: "La carte peut être effacée",
+    keepCard: "N’effacez pas encore la carte",
+    counts: {
+      lost: (number) =>
+        `${n(number, "original manque et doit être réimporté", "originaux manquent et doivent être réimportés")}.`,
+      unreachable: (number) =>
+        `${n(number, "original n’est stocké", "originaux ne sont stockés")} que sur des nœuds hors ligne.`,
+      at_risk: (number) => `Il manque une copie requise pour ${n(number, "original", "originaux")}.`,
+    },
+    countsHint:
+      "Ces nombres incluent les fichiers annexes et la corbeille, que la bibliothèque n’affiche pas.",
+  },
+  OUTBOX: {
+    title: "Commentaires non envoyés",
+    waiting: (number) =>
+      `${n(number, "commentaire est", "commentaires sont")} en attente d’envoi dans ce navigateur.`,
+    refused: (number) =>
+      `${n(number, "commentaire n’a pas pu être envoyé", "commentaires n’ont pas pu être envoyés")}.`,
+    isWaiting: "En attente d’envoi",
+    isRefused: "Non envoyé",
+    withDrawing: "avec dessin",
+    queued: "Commentaire enregistré dans ce navigateur. Il sera envoyé automatiquement.",
+    openVideo: "Ouvrir la vidéo",
+    discard: "Abandonner",
+    discardLabel: (text) => `Abandonner : ${text}`,
+    discarded: "Commentaire abandonné.",
+    storageFailed:
+      "Le commentaire ne peut pas être envoyé pour le moment, et le stockage de ce navigateur est plein ou bloqué. Gardez cette page ouverte et réessayez plus tard.",
   },
   WEBHOOKS: {
     hint: "Les webhooks signalent des événements à d’autres services en envoyant une requête HTTP signée à une URL.",

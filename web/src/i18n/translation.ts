@@ -43,6 +43,10 @@ import type { COMPARE, VERSIONS } from "../review/versions/strings";
 import type { REVIEWERS, APPROVALS } from "../review/approvals/strings";
 import type { FACTS, LINKS, RENDER_AGAIN, TABS, VIDEO, NEIGHBOURS } from "../playback/video-page/strings";
 import type { WEBHOOKS } from "../notify/webhooks/strings";
+import type { OUTAGE } from "../cluster/sites/outageStrings";
+import type { SITES } from "../cluster/sites/strings";
+import type { ORIGINALS } from "../library/originals/strings";
+import type { OUTBOX } from "../review/outbox/strings";
 
 type Text<T> = T extends string
   ? string
@@ -116,5 +120,9 @@ export interface Translation {
   VERSIONS: Text<typeof VERSIONS>;
   VIDEO: Text<typeof VIDEO>;
   NEIGHBOURS: Text<typeof NEIGHBOURS>;
+  OUTAGE: Text<typeof OUTAGE>;
+  SITES: Text<typeof SITES>;
+  ORIGINALS: Text<typeof ORIGINALS>;
+  OUTBOX: Text<typeof OUTBOX>;
   WEBHOOKS: Text<typeof WEBHOOKS>;
 }

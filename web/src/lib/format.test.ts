@@ -93,6 +93,10 @@ it("formats points in time", () => {
   expect(dayAndTime("soon")).toBe("");
   const utc = new Date("2026-11-22T09:05:07").toISOString().slice(11, 19);
   expect(withLocalTimes(`It tries again at ${utc} UTC.`, now)).toBe("It tries again at 09:05.");
+  const dated = new Date(2030, 2, 4, 23, 30).toISOString().slice(0, 16).replace("T", " ");
+  expect(withLocalTimes(`No connection since ${dated} UTC.`, now)).toBe(
+    "No connection since 2030-03-04 23:30.",
+  );
   // The clock of the node is ahead.
   expect(ago("2026-11-22T20:05:00Z", now)).toBe("just now");
 });

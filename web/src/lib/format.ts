@@ -109,11 +109,27 @@ export function timeOfDay(time: string): string {
   return Number.isNaN(date.getTime()) ? "" : `${two(date.getHours())}:${two(date.getMinutes())}`;
 }
 
-/** Converts times such as `19:40:12 UTC` in messages of a node to local time. */
+/** Formats a point in time as `09:05` in local time, with the date unless that is today. */
+export function timeOrDate(time: string, nowMs: number): string {
+  return dayText(time) === day(new Date(nowMs)) ? timeOfDay(time) : dayAndTime(time);
+}
+
+/** Converts times such as `19:40:12 UTC` and `2026-11-25 19:40 UTC` in messages of a node to local time. */
 export function withLocalTimes(text: string, nowMs: number): string {
-  return text.replace(/\b(\d\d):(\d\d)(?::\d\d)? UTC\b/g, (_, hours: string, minutes: string) =>
-    timeOfDay(new Date(new Date(nowMs).setUTCHours(Number(hours), Number(minutes))).toISOString()),
+  return text.replace(
+    /\b(?:(\d{4}-\d\d-\d\d) )?(\d\d):(\d\d)(?::\d\d)? UTC\b/g,
+    (_, date: string | undefined, hours: string, minutes: string) =>
+      date
+        ? dayAndTime(`${date}T${hours}:${minutes}:00Z`)
+        : timeOfDay(new Date(new Date(nowMs).setUTCHours(Number(hours), Number(minutes))).toISOString()),
   );
+}
+
+/** Joins names as in `a, b and c`. */
+export function listed(names: readonly string[], conjunction: string): string {
+  return names.length > 1
+    ? `${names.slice(0, -1).join(", ")} ${conjunction} ${names.at(-1)}`
+    : names.join("");
 }
 
 const CODECS: Record<string, string> = {

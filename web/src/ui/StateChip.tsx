@@ -6,6 +6,7 @@ import { isListed } from "../library/inPlace";
 import { JOB_WORDS, STATUS_WORDS } from "./statusStrings";
 import { Icon, type IconName } from "./Icon";
 import { reviewText } from "../review/approvals/reviewText";
+import { safetyMark } from "../library/originals/safety";
 
 export type Tone = "good" | "busy" | "idle" | "warn" | "bad";
 
@@ -51,6 +52,17 @@ export function VerdictChip({ video }: { video: Video }) {
   return (
     <Chip tone={tone} icon={icon}>
       {reviewText(video)}
+    </Chip>
+  );
+}
+
+/** Nothing if the original is safe and the video has synced. */
+export function SafetyChip({ video }: { video: Video }) {
+  const mark = safetyMark(video);
+  if (!mark) return null;
+  return (
+    <Chip tone={mark.tone} icon={mark.tone === "idle" ? "clock" : "alert"}>
+      {mark.text}
     </Chip>
   );
 }

@@ -6,6 +6,7 @@ import { SessionRow } from "./SessionRow";
 import type { Session } from "./session";
 import { SkippedList } from "./SkippedList";
 import { useActiveUploads } from "./queue/targetNode";
+import { CardList } from "./CardList";
 
 /** A card can have hundreds of files. These many of each kind are enough to see what happens. */
 const ROWS_MAX = 100;
@@ -27,6 +28,7 @@ export function SessionList({ sessions, showsDone }: SessionListProps) {
       ));
   return (
     <>
+      <CardList sessions={sessions} />
       <SkippedList />
       {problems.length + running.length > 0 && (
         <ul>

@@ -12,6 +12,7 @@ import { Icon } from "../ui/Icon";
 import { NextVersion } from "../review/versions/NextVersion";
 import { pause, remove, resume } from "./queue/queue";
 import { isSent, permille, rate, secondsLeft, type Session } from "./session";
+import { guarantee } from "../library/originals/safety";
 
 interface SessionRowProps {
   session: Session;
@@ -85,14 +86,28 @@ export function SessionRow({ session, upload }: SessionRowProps) {
           </button>
         </span>
       </div>
-      {phase === "done" && session.videoId && <Next id={session.videoId} />}
+      {phase === "done" && session.videoId && <Uploaded id={session.videoId} />}
     </li>
   );
 }
 
-function Next({ id }: { id: string }) {
+function Uploaded({ id }: { id: string }) {
   const video = useVideo(id).data;
-  return video ? <NextVersion video={video} /> : null;
+  if (!video) return null;
+  return (
+    <>
+      <p
+        className={
+          video.original?.state === "safe" && !video.waiting_to_sync
+            ? "hint upload-stored"
+            : "warn upload-stored"
+        }
+      >
+        {guarantee(video)}
+      </p>
+      <NextVersion video={video} />
+    </>
+  );
 }
 
 function StateLine({ session, safety }: { session: Session; safety: string | null }) {

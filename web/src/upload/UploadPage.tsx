@@ -75,12 +75,7 @@ function TargetNodeNote() {
     node.roundTripMs !== null && UPLOAD.roundTrip(node.roundTripMs),
     node.freeBytes !== null && UPLOAD.free(bytes(node.freeBytes)),
   ];
-  return (
-    <p className="hint upload-place numeric">
-      {facts.filter(Boolean).join(" · ")}
-      {node.others > 0 && <span className="upload-promise">{UPLOAD.otherNodes}</span>}
-    </p>
-  );
+  return <p className="hint upload-place numeric">{facts.filter(Boolean).join(" · ")}</p>;
 }
 
 /** Small once there are uploads, so that these are in view. */

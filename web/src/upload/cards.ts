@@ -1,8 +1,11 @@
 // Folders are uploaded as cards, and each file keeps its path.
 
-import { request } from "../api/client";
+import { ApiError, request } from "../api/client";
 import type { components } from "../api/generated";
 import { hashOf } from "./queue/duplicates";
+import { fetchCard } from "../library/originals/api";
+import type { Phase } from "./session";
+import type { CardFile } from "../api/types";
 
 /** Bytes that are sampled at each end of a file, as the API prescribes. */
 const SAMPLE_BYTES = 32 * 1024;
@@ -16,11 +19,15 @@ export interface Place {
   path: string;
   /** Whether the card already has this recording. */
   isStored?: boolean;
+  /** Id of the card, if the node has identified it. */
+  id?: string | undefined;
+  /** Number of files that the card must have. If it is unknown, the card is never safe to erase. */
+  files?: number | undefined;
 }
 
 /** Adds an existing video, or with `null` an empty file, to a card. Returns whether it succeeded. */
-export function addToCard({ key, name, path }: Place, video: string | null): Promise<boolean> {
-  return request<unknown>("POST", "/cards", { body: { key, name, path, video } }).then(
+export function addToCard({ key, name, path, files }: Place, video: string | null): Promise<boolean> {
+  return request<unknown>("POST", "/cards", { body: { key, name, path, video, files } }).then(
     () => true,
     () => false,
   );
@@ -66,7 +73,10 @@ function isOlder(
 }
 
 /** Identifies the card of each folder, and remembers the places of its files until they are uploaded. */
-export async function rememberPlaces(files: readonly (readonly [path: string, file: File])[]) {
+export async function rememberPlaces(
+  files: readonly (readonly [path: string, file: File])[],
+  skipped: readonly string[],
+) {
   const cards = new Map<string, [Place, File][]>();
   placesOf(files).forEach((place, index) => {
     const file = files[index]?.[1];
@@ -77,10 +87,42 @@ export async function rememberPlaces(files: readonly (readonly [path: string, fi
   for (const [name, onCard] of cards) {
     const match = await matchCard(name, onCard).catch(() => null);
     const stored = new Set(match?.stored_paths);
+    const earlier = match && (await filesOnCard(match.id));
+    const paths = [...onCard.map(([{ path }]) => path), ...(earlier ?? []).map(({ path }) => path)];
+    const card = { id: match?.id, files: earlier ? fileCount(name, paths, skipped) : undefined };
+    // Sends the new count at once, so that a card with more footage is no longer shown as safe to erase.
+    const known = earlier?.find(({ id, is_lost }) => id !== null && !is_lost);
+    if (match && known) await addToCard({ ...card, key: match.key, name, path: known.path }, known.id);
     for (const [place, file] of onCard) {
-      places.set(file, { ...place, key: match?.key ?? place.key, isStored: stored.has(place.path) });
+      places.set(file, { ...place, ...card, key: match?.key ?? place.key, isStored: stored.has(place.path) });
     }
   }
+}
+
+/** Pure: skipped files count too, so that their card doesn't become safe to erase. Their paths start with its name. */
+export function fileCount(name: string, paths: readonly string[], skipped: readonly string[]): number {
+  return new Set(paths).size + skipped.filter((path) => path.startsWith(`${name}/`)).length;
+}
+
+/** The files from earlier uploads of a card; `null` if they can't be loaded. */
+async function filesOnCard(id: string): Promise<CardFile[] | null> {
+  try {
+    const { recordings, others } = await fetchCard(id);
+    return [...recordings.flatMap(({ parts, sidecars }) => [...parts, ...sidecars]), ...others];
+  } catch (error) {
+    return error instanceof ApiError && error.status === 404 ? [] : null;
+  }
+}
+
+/** Pure: the cards of a list of uploads. */
+export function cardsOf(uploads: readonly (readonly [Place | null, Phase])[]) {
+  const cards = new Map<string, { id: string; name: string; isUploaded: boolean }>();
+  for (const [place, phase] of uploads) {
+    if (!place?.id) continue;
+    const isUploaded = (phase === "done" || phase === "known") && cards.get(place.id)?.isUploaded !== false;
+    cards.set(place.id, { id: place.id, name: place.name, isUploaded });
+  }
+  return [...cards.values()];
 }
 
 async function matchCard(name: string, onCard: readonly [Place, File][]) {

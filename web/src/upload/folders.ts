@@ -28,7 +28,7 @@ function admit(path: string, { files, skipped }: Found): boolean {
 
 async function finish({ files, skipped }: Found): Promise<File[]> {
   reportSkipped(skipped);
-  await rememberPlaces(files);
+  await rememberPlaces(files, [...skipped.keys()]);
   return files.map(([, file]) => file);
 }
 

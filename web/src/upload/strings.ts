@@ -56,8 +56,6 @@ export const UPLOAD = texts("UPLOAD", {
     site ? `Uploading to ${name} at ${site}` : `Uploading to ${name}`,
   roundTrip: (ms: number) => `${ms < 1 ? "less than 1" : Math.round(ms)} ms round trip`,
   free: (free: string) => `${free} free`,
-  otherNodes:
-    "To upload to another node, open its web UI. The CLI picks the nearest node automatically: reelmesh upload FILE",
   twoCopies: (node: string, second: string) =>
     `Saving to both ${node} and ${second}, so the upload can continue if either one fails.`,
   oneCopy: (node: string) =>
@@ -71,4 +69,6 @@ export const UPLOAD = texts("UPLOAD", {
   unnamed: "Unnamed file",
   play: "Play",
   open: "Open",
+  cards: "Cards",
+  cardIncomplete: "Some of its files haven’t been uploaded yet.",
 } as const);

@@ -3,7 +3,7 @@
 import { useState, type FormEvent } from "react";
 import { useQuery } from "@tanstack/react-query";
 import { changeMe, endSession, listSessions, signOut, useMe } from "../api";
-import { ApiError } from "../../api/client";
+import type { ApiError } from "../../api/client";
 import type { MailChoice, Me } from "../../api/types";
 import { Snippet } from "../../ui/Snippet";
 import { dayText } from "../../lib/format";
@@ -14,6 +14,7 @@ import { Select } from "../../ui/Select";
 import { LoadFailed } from "../../ui/LoadFailed";
 import { Team } from "../Team";
 import { useChange } from "../../api/useChange";
+import { Dialog } from "../../ui/Dialog";
 
 const MAIL: readonly MailChoice[] = ["soon", "daily", "never"];
 
@@ -51,13 +52,17 @@ function Signed({ me }: { me: Me }) {
     form.reset();
     notify(A.passwordChanged);
   };
+  /** Why the session couldn't be revoked. */
+  const [signOutProblem, setSignOutProblem] = useState<string | null>(null);
+  const toSignIn = () => location.assign("/api/v1/sign-in");
+  // Not with `run`, whose refetch would fail without the cookie.
   const leave = () =>
-    run(async () => {
-      await signOut().catch((error: unknown) => {
-        // The session was ended elsewhere.
-        if (!(error instanceof ApiError && error.status === 401)) throw error;
-      });
-      location.assign("/api/v1/sign-in");
+    signOut().then(toSignIn, (error: ApiError) => {
+      // The session was ended elsewhere.
+      if (error.status === 401) toSignIn();
+      // A disconnected node still removes the cookie.
+      else if (error.code === "not_leader") setSignOutProblem(error.message);
+      else notify(error.message, { tone: "bad" });
     });
   return (
     <>
@@ -82,6 +87,16 @@ function Signed({ me }: { me: Me }) {
         <button className="button" type="button" disabled={busy} onClick={() => void leave()}>
           {A.signOut}
         </button>
+        {signOutProblem && (
+          <Dialog title={A.signedOut} onClose={toSignIn}>
+            <p>{signOutProblem}</p>
+            <div className="dialog-actions">
+              <button className="button" type="button" autoFocus onClick={toSignIn}>
+                {A.toSignIn}
+              </button>
+            </div>
+          </Dialog>
+        )}
       </div>
       {me.mail && (
         <div className="team-box team-form">

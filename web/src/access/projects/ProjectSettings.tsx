@@ -11,6 +11,8 @@ import { presetName } from "../../editing/edit-proxies/strings";
 import { Select } from "../../ui/Select";
 import { changeOf, fieldsOf, type SettingsFields } from "./settingsChange";
 import { useChange } from "../../api/useChange";
+import { ProjectSites } from "./ProjectSites";
+import { changedRules, type SiteRules } from "./siteRules";
 
 export function ProjectSettings({ project }: { project: Project }) {
   const [isOpen, setOpen] = useState(false);
@@ -23,15 +25,17 @@ export function ProjectSettings({ project }: { project: Project }) {
 }
 
 function Form({ project }: { project: Project }) {
-  const { busy, run } = useChange("projects");
+  const { busy, run } = useChange("projects", "video", "videos");
   const presets = usePresets().data?.items ?? [];
   const [typed, setTyped] = useState<Partial<SettingsFields>>({});
   const fields = { ...fieldsOf(project), ...typed };
-  const change = changeOf(project, fields);
+  const [rules, setRules] = useState<SiteRules | null>(null);
+  const change = { ...changeOf(project, fields), ...(rules && changedRules(project, rules)) };
   const save = async (event: FormEvent) => {
     event.preventDefault();
     if (!(await run(() => changeProject(project.id, change)))) return;
     setTyped({});
+    setRules(null);
     notify(ACCESS.saved);
   };
   const field = (name: keyof SettingsFields) => ({
@@ -83,6 +87,7 @@ function Form({ project }: { project: Project }) {
           {...field("locked_until")}
         />
       </Field>
+      <ProjectSites saved={project} rules={rules ?? project} onChange={setRules} />
       <button className="button" type="submit" disabled={busy || Object.keys(change).length === 0}>
         {ACCESS.save}
       </button>

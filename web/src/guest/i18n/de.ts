@@ -110,6 +110,8 @@ export default {
   unavailable: "Dieser Abschnitt ist zurzeit nicht verfügbar. Versuchen Sie es später erneut.",
   decode: "Dieser Browser kann das Video nicht abspielen. Verwenden Sie einen anderen Browser.",
   offline: "Sie sind offline. Ihre Kommentare werden gesendet, sobald die Verbindung wieder besteht.",
+  disconnected:
+    "Ihre Änderungen können gerade nicht gespeichert werden. Sie bleiben in diesem Browser und werden automatisch gesendet.",
   refused: "Speichern fehlgeschlagen:",
   failedOnce: "Ein Fehler ist aufgetreten. Versuchen Sie es erneut.",
   time: {

@@ -114,6 +114,8 @@ export const en = {
   decode: "This browser can’t play the video. Try another browser.",
 
   offline: "You’re offline. Your comments will be sent when you reconnect.",
+  disconnected:
+    "Your changes can’t be saved right now. They are kept in this browser and will be sent automatically.",
   refused: "Could not save:",
   failedOnce: "Something went wrong. Try again.",
 

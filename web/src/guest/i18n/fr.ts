@@ -116,6 +116,8 @@ export default {
   decode: "Ce navigateur ne peut pas lire la vidéo. Essayez un autre navigateur.",
 
   offline: "Vous êtes hors ligne. Vos commentaires seront envoyés dès que la connexion sera rétablie.",
+  disconnected:
+    "Vos modifications ne peuvent pas être enregistrées pour le moment. Elles sont conservées dans ce navigateur et seront envoyées automatiquement.",
   refused: "Enregistrement impossible :",
   failedOnce: "Une erreur s’est produite. Réessayez.",
 

@@ -13,6 +13,8 @@ import { STATUS_WORDS, APPROVAL_WORDS } from "../../ui/statusStrings";
 import { Icon } from "../../ui/Icon";
 import { useBins } from "../bins/useBins";
 import { NO_FILTERS, type View } from "./viewUrl";
+import { CardSafety } from "../originals/CardSafety";
+import { ORIGINALS } from "../originals/strings";
 
 interface ChipsProps {
   view: View;
@@ -21,7 +23,7 @@ interface ChipsProps {
 
 export default function Chips({ view, onChange }: ChipsProps) {
   const { status, tags, bin, card, folder, rate, site, project, from, to } = view;
-  const { camera, reel, shot, hdr, bits, review, waits_for, versions } = view;
+  const { camera, reel, shot, hdr, bits, review, waits_for, versions, original } = view;
   const me = useMe().data;
   const projects = me?.projects;
   const mayEdit =
@@ -42,6 +44,7 @@ export default function Chips({ view, onChange }: ChipsProps) {
   for (const tag of tags) chips.push([F.tag, tag, { tags: tags.filter((other) => other !== tag) }]);
   if (rate) chips.push([F.rate, F.fps(known ? frameRate(known) : rate), { rate: null }]);
   if (site) chips.push([F.site, site, { site: null }]);
+  if (original) chips.push([F.status, ORIGINALS.states[original], { original: null }]);
   if (camera) chips.push([F.camera, camera, { camera: null }]);
   if (reel) chips.push([F.reel, reel, { reel: null }]);
   if (shot) chips.push([F.shot, shot, { shot: null }]);
@@ -81,6 +84,7 @@ export default function Chips({ view, onChange }: ChipsProps) {
       <button className="button button-small button-quiet" type="button" onClick={() => onChange(NO_FILTERS)}>
         {F.clear}
       </button>
+      {card && <CardSafety key={card} id={card} />}
     </>
   );
 }

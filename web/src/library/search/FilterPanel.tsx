@@ -3,7 +3,7 @@
 import "../tags/labels.css";
 import { useRef, useState } from "react";
 import { flushSync } from "react-dom";
-import { rateText, REVIEW_STATES, VIDEO_STATUSES } from "./filter";
+import { ORIGINAL_FILTERS, rateText, REVIEW_STATES, VIDEO_STATUSES, type OriginalFilter } from "./filter";
 import type { ReviewState, VideoStatus } from "../../api/types";
 import { useFacets } from "../tags/queries";
 import { frameRate } from "../../lib/format";
@@ -16,6 +16,7 @@ import type { PlacedBin } from "../bins/binTree";
 import { NameForm } from "../sidebar/NameForm";
 import { useBinActions, useBins } from "../bins/useBins";
 import type { View } from "./viewUrl";
+import { ORIGINALS } from "../originals/strings";
 
 interface FilterPanelProps {
   view: View;
@@ -115,6 +116,13 @@ export default function FilterPanel({ view, onChange }: FilterPanelProps) {
           onChoose={(site) => onChange({ site })}
         />
       )}
+      <Select
+        label={ORIGINALS.filter}
+        all={ORIGINALS.anyState}
+        value={view.original}
+        options={ORIGINAL_FILTERS.map((state) => [state, ORIGINALS.states[state]])}
+        onChoose={(original) => onChange({ original: original as OriginalFilter | null })}
+      />
       <Select
         label={F.approval}
         all={F.anyApproval}

@@ -22,6 +22,10 @@ export const VIDEO_STATUSES: readonly VideoStatus[] = [
 
 export const REVIEW_STATES: readonly ReviewState[] = ["waiting", "needs_changes", "approved"];
 
+/** `unsafe` means any of the others. */
+export const ORIGINAL_FILTERS = ["unsafe", "at_risk", "unreachable", "lost"] as const;
+export type OriginalFilter = (typeof ORIGINAL_FILTERS)[number];
+
 export interface VideoFilter {
   status: VideoStatus | null;
   q: string;
@@ -37,6 +41,7 @@ export interface VideoFilter {
   /** Such as `25` or `30000/1001`. */
   rate: string | null;
   site: string | null;
+  original: OriginalFilter | null;
   /** Id of a project. */
   project: string | null;
   /** First and last day on which the video was added, in local time, such as `2026-11-24`. */
@@ -68,6 +73,7 @@ export const NO_FILTER: VideoFilter = {
   folder: null,
   rate: null,
   site: null,
+  original: null,
   project: null,
   from: null,
   to: null,
@@ -140,10 +146,15 @@ function isBelow({ in_place: place }: Video, folder: string): boolean {
   return Boolean(place && `${place.folder}/${place.path}`.startsWith(`${folder}/`));
 }
 
+function hasOriginal({ original }: Video, wanted: OriginalFilter): boolean {
+  const state = original?.state;
+  return wanted === "unsafe" ? ORIGINAL_FILTERS.some((each) => each === state) : state === wanted;
+}
+
 /** Must agree with the filter of the API. `bins`: all that are known, since a bin has what is in the bins inside it. */
 export function matches(video: Video, filter: VideoFilter, bins: Places = []): boolean {
   const { status, q, tags = [], bin, card, rate, site, project, from, to } = filter;
-  const { camera, reel, shot, hdr = null, bits = null, review, waits_for, folder } = filter;
+  const { camera, reel, shot, hdr = null, bits = null, review, waits_for, folder, original } = filter;
   const own = (video.tags ?? []).map(folded);
   const created = Date.parse(video.created_at);
   const start = from ? dayStart(from)?.getTime() : undefined;
@@ -157,6 +168,7 @@ export function matches(video: Video, filter: VideoFilter, bins: Places = []): b
     (!folder || isBelow(video, folder)) &&
     (!rate || (video.frame_rate !== null && rateText(video.frame_rate) === rate)) &&
     (!site || (video.copies ?? []).some((copy) => copy.site === site)) &&
+    (!original || hasOriginal(video, original)) &&
     (!project || video.project === project) &&
     (!camera || video.camera === camera) &&
     (!reel || video.reel === reel) &&

@@ -1,6 +1,13 @@
 // Pure: converts the view of the library to a URL and back, so that it can be shared.
 
-import { NO_FILTER, REVIEW_STATES, VIDEO_SORTS, VIDEO_STATUSES, type VideoFilter } from "./filter";
+import {
+  NO_FILTER,
+  ORIGINAL_FILTERS,
+  REVIEW_STATES,
+  VIDEO_SORTS,
+  VIDEO_STATUSES,
+  type VideoFilter,
+} from "./filter";
 
 export interface View extends VideoFilter {
   layout: "grid" | "list";
@@ -39,6 +46,7 @@ export function parseView(search: string): View {
     folder: parameters.get("folder") || null,
     rate: /^\d+(\/\d+)?$/.exec(parameters.get("rate") ?? "")?.[0] ?? null,
     site: parameters.get("site") || null,
+    original: ORIGINAL_FILTERS.find((known) => known === parameters.get("original")) ?? null,
     project: parameters.get("project") || null,
     from: day("from"),
     to: day("to"),
@@ -61,6 +69,7 @@ const IN_URL = [
   "folder",
   "rate",
   "site",
+  "original",
   "project",
   "camera",
   "reel",

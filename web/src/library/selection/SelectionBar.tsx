@@ -99,8 +99,13 @@ export default function SelectionBar({ videos, total, onAll, onClear, onDelete }
   const downloadZip = () =>
     run("download", async () => {
       const ids = originals.map(({ id }) => id);
-      const { files, size_bytes } = await downloadArchive(ids, "originals", archiveName(originals));
-      return SELECTION.archiveDownloading(files, bytes(size_bytes));
+      const { files, size_bytes, unavailable } = await downloadArchive(
+        ids,
+        "originals",
+        archiveName(originals),
+      );
+      const started = SELECTION.archiveDownloading(files, bytes(size_bytes));
+      return unavailable.length > 0 ? `${started} ${SELECTION.archiveLeftOut(unavailable.length)}` : started;
     });
   const downloadFiles = () =>
     run("download", async () => {

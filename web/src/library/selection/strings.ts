@@ -47,4 +47,6 @@ export const SELECTION = texts("SELECTION", {
   moved: (number: number, project: string) => `${count(number, "video")} moved to ${project}.`,
   delete: "Delete",
   clear: "Clear selection",
+  archiveLeftOut: (number: number) =>
+    `Left out ${count(number, "video")} whose original is missing or unreachable.`,
 } as const);

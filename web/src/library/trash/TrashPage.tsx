@@ -54,11 +54,12 @@ export default function Trash() {
                 key={video.id}
                 item={video}
                 name={video.filename}
+                heldBecause={video.held_because}
                 amount={bytes(video.size_bytes)}
                 restoredText={T.restored(video.filename)}
                 purgeHint={T.purgeHint}
                 restore={restoreVideo}
-                purge={deleteForGood}
+                purge={(id) => deleteForGood(id, video.held_because !== null)}
               />
             ))}
           </ul>

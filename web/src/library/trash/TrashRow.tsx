@@ -15,6 +15,8 @@ import { useChange } from "../../api/useChange";
 interface TrashRowProps {
   item: Pick<TrashedVideo, "id" | "project" | "deleted_at" | "deleted_by" | "kept_until">;
   name: string;
+  /** Why an upload from a disconnected site wasn't accepted. */
+  heldBecause?: string | null;
   /** A line below the name. */
   detail?: ReactNode;
   /** Shown before the buttons. */
@@ -26,7 +28,7 @@ interface TrashRowProps {
 }
 
 export function TrashRow(props: TrashRowProps) {
-  const { item, name, detail, amount, restoredText, purgeHint, restore, purge } = props;
+  const { item, name, heldBecause, detail, amount, restoredText, purgeHint, restore, purge } = props;
   const { busy, run } = useChange("trash", "videos", "facets", "markers");
   const now = useNow(60_000);
   const [asking, setAsking] = useState(false);
@@ -41,8 +43,11 @@ export function TrashRow(props: TrashRowProps) {
       <span className="team-name">
         {name}
         {detail && <span className="hint">{detail}</span>}
+        {heldBecause && <span className="warn">{heldBecause}</span>}
         <span className="hint">
-          {T.deleted(ago(item.deleted_at, now), item.deleted_by)} · {T.keptUntil(dayText(item.kept_until))}
+          {heldBecause
+            ? T.held
+            : `${T.deleted(ago(item.deleted_at, now), item.deleted_by)} · ${T.keptUntil(dayText(item.kept_until))}`}
         </span>
       </span>
       <span className="hint numeric">{amount}</span>

@@ -23,6 +23,7 @@ export function restoreVideo(id: string) {
   return request<Video>("POST", `/videos/${encode(id)}/restore`);
 }
 
-export function deleteForGood(id: string) {
-  return request<void>("DELETE", `/trash/${encode(id)}`);
+/** `isHeld` confirms the deletion of a held upload. */
+export function deleteForGood(id: string, isHeld: boolean) {
+  return request<void>("DELETE", `/trash/${encode(id)}`, { query: { held: isHeld || null } });
 }

@@ -19,4 +19,5 @@ export const TRASH = texts("TRASH", {
   moreComments: "Show more comments",
   commentRestored: (video: string) => `Restored the comment on ${video}`,
   commentPurgeHint: "This deletes the comment along with its replies and drawings. It can’t be undone.",
+  held: "Uploaded while its site was disconnected. Kept until a manager restores or deletes it.",
 } as const);

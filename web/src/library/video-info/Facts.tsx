@@ -2,7 +2,7 @@
 
 import { useState, type ReactNode } from "react";
 import { useProbe } from "./useProbe";
-import { UNNAMED_SITE, type AudioTrack, type Probe, type Video } from "../../api/types";
+import type { AudioTrack, Probe, Video } from "../../api/types";
 import { OnCard } from "./OnCard";
 import { OnStorage } from "./OnStorage";
 import { copyText } from "../../lib/copy";
@@ -12,6 +12,7 @@ import { CARD } from "./cardStrings";
 import { PLAYER } from "../../playback/strings";
 import { FACTS as F, VIDEO } from "../../playback/video-page/strings";
 import { describeColour } from "./colour";
+import { Copies } from "../originals/Copies";
 
 export function Facts({ video }: { video: Video }) {
   const { frame_rate: rate, duration_frames: frames } = video;
@@ -69,16 +70,8 @@ export function Facts({ video }: { video: Video }) {
       </ul>,
     ]);
   }
-  if ((video.copies ?? []).length > 0) {
-    facts.push([
-      F.copies,
-      video.copies.map(({ node, site }) => (
-        <div key={node}>
-          {node} {site !== UNNAMED_SITE && <span className="hint">{F.site(site)}</span>}
-        </div>
-      )),
-    ]);
-  }
+  if (video.copies.length > 0 || (video.original && video.original.state !== "external"))
+    facts.push([F.copies, <Copies key="copies" video={video} />]);
   if ((video.cards ?? []).length > 0) {
     const places = video.cards.map((place) => (
       <OnCard key={`${place.card}/${place.path}`} video={video.id} place={place} />

@@ -1,17 +1,18 @@
 // A video's place on its card, with the other parts and the sidecar files of the same recording.
 
 import { useQuery } from "@tanstack/react-query";
-import { encode, request } from "../../api/client";
-import type { CardContents, CardFile, Video } from "../../api/types";
+import type { CardFile, Video } from "../../api/types";
 import { originalUrl } from "../api";
 import { bytes } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { CARD } from "./cardStrings";
+import { fetchCard } from "../originals/api";
+import { CardSafety } from "../originals/CardSafety";
 
 export function OnCard({ video, place }: { video: string; place: Video["cards"][number] }) {
   const { data } = useQuery({
     queryKey: ["card", place.card],
-    queryFn: ({ signal }) => request<CardContents>("GET", `/cards/${encode(place.card)}`, { signal }),
+    queryFn: ({ signal }) => fetchCard(place.card, signal),
   });
   const recording = data?.recordings.find(({ parts }) => parts.some(({ path }) => path === place.path));
   const parts = recording?.parts ?? [];
@@ -21,6 +22,7 @@ export function OnCard({ video, place }: { video: string; place: Video["cards"][
     <div className="on-card">
       <Link to={`/?card=${encodeURIComponent(place.card)}`}>{place.name}</Link>{" "}
       <span className="hint">{place.path}</span>
+      <CardSafety id={place.card} />
       {parts.length > 1 && (
         <div>
           {CARD.part(index + 1, parts.length)}

@@ -10,7 +10,7 @@ import { LIBRARY } from "../strings";
 import { STATUS_WORDS } from "../../ui/statusStrings";
 import { Poster } from "./Poster";
 import { ProgressBar } from "../../ui/ProgressBar";
-import { VerdictChip, VideoChip } from "../../ui/StateChip";
+import { SafetyChip, VerdictChip, VideoChip } from "../../ui/StateChip";
 import { CARD_SIZES } from "../../ui/imageSizes";
 
 interface VideoCardProps {
@@ -61,6 +61,7 @@ export function VideoCard({ video, nowMs, eager, tabIndex }: VideoCardProps) {
         ) : (
           <VideoChip video={video} />
         )}
+        <SafetyChip video={video} />
         {video.duration_frames !== null && <span className="badge numeric">{durationOf(video)}</span>}
         {hasProgress && <ProgressBar permille={video.progress_permille} label={LIBRARY.progress} />}
       </span>

@@ -11,6 +11,7 @@ import { waitingText } from "../../render/waiting";
 import { LIBRARY } from "../strings";
 import { reviewText } from "../../review/approvals/reviewText";
 import type { Column } from "./columns";
+import { safetyMark } from "../originals/safety";
 
 interface VideoRowProps {
   video: Video;
@@ -63,7 +64,7 @@ const TEXTS: Record<Exclude<Column, "state" | "added">, (video: Video) => string
   hdr: ({ hdr, bit_depth }) => (hdr === null ? "" : `${hdr ? "HDR" : "SDR"} ${bit_depth || ""}`),
 };
 
-/** What matters most below the name: an error, why it is waiting, the nodes at work, or tags and open comments. */
+/** What matters most below the name: an error, an unsafe original, why it is waiting, the nodes at work, or tags and open comments. */
 function SecondLine({ video, nowMs }: { video: Video; nowMs: number }) {
   const { status, error, at_work, tags, open_markers } = video;
   if (status === "failed" && error) {
@@ -73,6 +74,13 @@ function SecondLine({ video, nowMs }: { video: Video; nowMs: number }) {
       </span>
     );
   }
+  const mark = safetyMark(video);
+  if (mark)
+    return (
+      <span className="row-waiting" data-tone={mark.tone}>
+        {mark.text}
+      </span>
+    );
   const waiting = waitingText(video, nowMs);
   if (waiting) {
     return (

@@ -52,3 +52,9 @@ test("counts subtitle tracks, but not the variants that refer to them", () => {
   expect(countSubtitles(playlist.join("\n"))).toBe(1);
   expect(countSubtitles("#EXTM3U")).toBe(0);
 });
+
+test("only streams that every node has can move to the nearest node", () => {
+  expect([source(), source(READY)].map((each) => each?.isPortable)).toEqual([true, true]);
+  expect(source({ ...READY, waiting_to_sync: true })?.isPortable).toBe(false);
+  expect(source({ status: "uploading", seekable: false })?.isPortable).toBe(false);
+});

@@ -11,6 +11,8 @@ export interface StreamSource {
   /** Whether the whole duration plays, but segments may have to be rendered first. */
   isOnDemand: boolean;
   isRendering: boolean;
+  /** Whether every node can serve it. Growing playlists and videos that are waiting to sync exist only on some. */
+  isPortable: boolean;
 }
 
 /** `null` until the video is playable. */
@@ -25,6 +27,7 @@ export function sourceOf(video: Video): StreamSource | null {
     privateId: video.private ? video.id : null,
     isOnDemand: video.seekable && !isComplete,
     isRendering: video.status === "rendering",
+    isPortable: !video.waiting_to_sync && (video.generation !== null || video.seekable),
   };
 }
 

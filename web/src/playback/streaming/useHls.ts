@@ -12,6 +12,7 @@ import { mediaUrl } from "./api";
 import { requestGrant, GrantRenewal } from "./grant";
 import type { OnDemand } from "./onDemand";
 import { countSubtitles, needsReload, type StreamSource } from "./source";
+import { Route } from "./route";
 
 export interface Level {
   index: number;
@@ -91,7 +92,7 @@ export function useHls(
   useEffect(() => {
     const element = video.current;
     if (!element || !latest.current) return;
-    const { url, privateId } = latest.current;
+    const { url, privateId, isPortable } = latest.current;
     let stopped = false;
     let timer: ReturnType<typeof setTimeout> | undefined;
     let hls: Hls | null = null;
@@ -117,12 +118,13 @@ export function useHls(
           if (resumes) void play(element);
           return;
         }
+        const route = new Route(isPortable);
         hls = new Engine({
           startPosition: Math.max(position, 0),
           capLevelToPlayerSize: true,
           backBufferLength: 60,
           // URLs in playlists contain the node and the grant with which these were loaded. Both may have changed since.
-          xhrSetup: (xhr, plain) => xhr.open("GET", at(signed(plain)), true),
+          xhrSetup: (xhr, plain) => xhr.open("GET", route.url(signed(plain)), true),
         });
         engine.current = hls;
         onDemand.current = new OnDemand(hls, element, {
@@ -183,6 +185,7 @@ export function useHls(
             hls?.trigger(Engine.Events.BUFFER_EOS, { type: null });
         });
         hls.on(Engine.Events.ERROR, (_event, data) => {
+          if (data.type === Engine.ErrorTypes.NETWORK_ERROR) route.fail(Boolean(data.response?.code));
           // The engine tries again, and then at the node that answers.
           if (data.type === Engine.ErrorTypes.NETWORK_ERROR && !data.response?.code)
             void leave(currentOrigin());

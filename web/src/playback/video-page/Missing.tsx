@@ -50,7 +50,7 @@ export function Missing({ id, name: known, heading }: MissingProps) {
     >
       <p>
         {trashed
-          ? VIDEO.trashed(trashed.deleted_by, ago(trashed.deleted_at, Date.now()))
+          ? (trashed.held_because ?? VIDEO.trashed(trashed.deleted_by, ago(trashed.deleted_at, Date.now())))
           : name === null
             ? VIDEO.notFoundHint
             : VIDEO.deletedHint}

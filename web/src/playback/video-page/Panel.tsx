@@ -25,6 +25,7 @@ import { LeftNotes } from "../../review/versions/EarlierComments";
 import { NextVersion } from "../../review/versions/NextVersion";
 import { Verdicts } from "../../review/approvals/Approvals";
 import { isPlayable } from "./Stage";
+import { OriginalNote } from "../../library/originals/OriginalNote";
 
 const Info = lazy(() => import("../../library/video-info/Info"));
 
@@ -53,6 +54,7 @@ export function Panel({ video, editor, player }: PanelProps) {
   };
   return (
     <aside className="panel" aria-label={TABS.label}>
+      <OriginalNote video={video} />
       {isPlayable(video) && video.waiting_because.length > 0 && <WaitingNote video={video} />}
       {mayEdit && <NextVersion video={video} />}
       <SoundQuestion video={video} onListen={() => player.current?.pause()} />

@@ -16,6 +16,7 @@ import { sourceOf } from "../streaming/source";
 import type { Editor } from "./useEditor";
 import { FACTS, VIDEO } from "./strings";
 import { Icon } from "../../ui/Icon";
+import { receiverOf } from "./useEarlyRender";
 
 interface StageProps {
   video: Video;
@@ -70,12 +71,14 @@ function PendingNote({ video }: { video: Video }) {
       .catch(() => undefined);
   }, []);
   const { uploading, probing, rendering } = VIDEO.pending;
+  const receiver = receiverOf(video);
   const analysis = isListed(video) ? FACTS.fileListed : probing;
   const text = video.status === "uploading" ? uploading : video.status === "probing" ? analysis : rendering;
   return (
     <div className="stage-note" role="status">
       <VideoChip video={video} />
       <p>{waitingText(video, Date.now()) || text}</p>
+      {receiver?.node && <a href={`${receiver.origin}/videos/${video.id}`}>{VIDEO.openAt(receiver.node)}</a>}
       {video.status !== "probing" && (
         <ProgressBar permille={video.progress_permille} label={VIDEO.progress} />
       )}

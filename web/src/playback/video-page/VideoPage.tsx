@@ -19,6 +19,7 @@ import { Missing } from "./Missing";
 import { openPlace } from "./openPlace";
 import { Panel } from "./Panel";
 import { Stage } from "./Stage";
+import { useEarlyRender } from "./useEarlyRender";
 
 export default function VideoPage({ id }: { id: string }) {
   const query = useVideo(id);
@@ -35,7 +36,9 @@ export default function VideoPage({ id }: { id: string }) {
   return <VideoArticle video={video} heading={heading} />;
 }
 
-function VideoArticle({ video, heading }: { video: Video; heading: RefObject<HTMLHeadingElement | null> }) {
+function VideoArticle(props: { video: Video; heading: RefObject<HTMLHeadingElement | null> }) {
+  const { heading } = props;
+  const video = useEarlyRender(props.video);
   const editor = useEditor(video);
   const player = useRef<PlayerHandle>(null);
   const showsPanel = usePosterPainted() || editor.asked;

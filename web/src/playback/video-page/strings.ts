@@ -48,6 +48,7 @@ export const VIDEO = texts("VIDEO", {
   jobsDone: (done: number, total: number) => `${grouped(done)} of ${grouped(total)} done`,
   finishedJobs: (number: number) => count(number, "finished job"),
   showMore: "Show more",
+  openAt: (node: string) => `Open on ${node} to watch during the upload`,
 } as const);
 
 export const LINKS = texts("LINKS", {

@@ -2,8 +2,10 @@
 
 import { useRef, useState, type RefObject } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { changeMarkers, changeVideo, withClip, withMarker } from "../../api/events";
-import { createMarker } from "../../review/comments/api";
+import { changeVideo, withClip } from "../../api/events";
+import { submit } from "../../review/outbox/sender";
+import { useOutbox, type Queued } from "../../review/outbox/store";
+import { OUTBOX } from "../../review/outbox/strings";
 import type { Clip, ClipMode, Colour, Marker, Video } from "../../api/types";
 import { useMarkers } from "../../review/comments/queries";
 import { createClip, trimClip } from "../../editing/subclips/api";
@@ -60,6 +62,8 @@ export interface Editor {
   /** Moves the first or last frame of the chosen subclip, with undo. */
   trim: (what: "in" | "out", frame: number) => void;
   markers: readonly Marker[];
+  /** The user's comments and replies that haven't been sent. */
+  unsent: readonly Queued[];
   /** Whether the markers are loaded, or cannot be. */
   isLoaded: boolean;
   /** Resolves to an error message, or `null` on success. */
@@ -76,6 +80,7 @@ export function useEditor(video: Video): Editor {
   const hidden = useDeletedIds();
   const query = useMarkers(video.id);
   const markers = query.data?.items ?? NO_MARKERS;
+  const unsent = useOutbox(video.id);
   const [marks, showMarks] = useState<Marks>(() => readDraft(video.id).marks ?? UNMARKED);
   const setMarks = (next: Marks) => {
     showMarks(next);
@@ -143,18 +148,13 @@ export function useEditor(video: Video): Editor {
     },
     isLoaded: !query.isPending,
     markers: markers.filter(({ id }) => !hidden.has(id)),
+    unsent,
     addMarker: async (range, options) => {
       try {
-        const { strokes, ...content } = options;
-        const marker = await createMarker(video.id, {
-          ...content,
-          strokes: strokes.map((stroke) => ({ ...stroke, points: stroke.points.map((point) => [...point]) })),
-          in_frame: range.in,
-          out_frame: range.out,
-        });
-        changeMarkers(client, video.id, (all) => withMarker(all, marker));
-        setShownComment(marker.id);
-        notify(MARKS.commentAdded);
+        const body = { ...options, in_frame: range.in, out_frame: range.out };
+        const marker = await submit(client, { video: video.id, thread: null, body });
+        if (marker) setShownComment(marker.id);
+        notify(marker ? MARKS.commentAdded : OUTBOX.queued);
         return null;
       } catch (error) {
         return error instanceof Error ? error.message : String(error);

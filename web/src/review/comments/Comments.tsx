@@ -15,6 +15,8 @@ import type { PlayerHandle } from "../../playback/player/Player";
 import { Thread } from "./Thread";
 import type { Editor } from "../../playback/video-page/useEditor";
 import { useWriter } from "./useWriter";
+import { QueuedMessage } from "../outbox/QueuedMessage";
+import type { Queued } from "../outbox/store";
 
 /** Whose comments are listed: all, those that only the team sees, or those that guests see too. */
 const READERS = ["all", "team", "guests"] as const;
@@ -35,13 +37,16 @@ export function Comments({ video, project, editor, player, label }: CommentsProp
   const now = useNow(30_000);
   const [hideResolved, setHideResolved] = useState(false);
   const list = useRef<HTMLUListElement>(null);
-  const { markers, shownComment } = editor;
+  const { markers, unsent, shownComment } = editor;
   const open = markers.filter(({ resolved_at }) => resolved_at === null);
   const [readers, setReaders] = useState<Readers>("all");
   const hasGuests = markers.some(({ shared }) => shared) && markers.some(({ shared }) => !shared);
   const shown = (hideResolved ? open : markers).filter(
     ({ shared }) => !hasGuests || readers === "all" || shared === (readers === "guests"),
   );
+  // A reply whose comment is hidden or deleted is listed by itself.
+  const unlisted = unsent.filter(({ thread }) => !shown.some(({ id }) => id === thread));
+  const rows = [...shown, ...unlisted].sort((a, b) => frameOf(a) - frameOf(b));
   // biome-ignore lint/correctness/useExhaustiveDependencies: a new comment may stand outside the visible part.
   useLayoutEffect(() => {
     list.current?.querySelector("[aria-current=true]")?.scrollIntoView({ block: "nearest" });
@@ -87,31 +92,60 @@ export function Comments({ video, project, editor, player, label }: CommentsProp
             {M.hideResolved}
           </label>
         )}
-        {markers.length === 0 ? (
+        {markers.length + unsent.length === 0 ? (
           <p className="panel-empty hint">{M.none}</p>
-        ) : shown.length === 0 ? (
+        ) : rows.length === 0 ? (
           <p className="panel-empty hint">{open.length === 0 ? M.allResolved : M.noneOfThese}</p>
         ) : (
           <ul ref={list}>
-            {shown.map((marker) => (
-              <Thread
-                key={marker.id}
-                marker={marker}
-                user={user}
-                isShown={marker.id === shownComment}
-                now={now}
-                update={update}
-                playhead={editor.playhead}
-                onGo={() => {
-                  editor.showComment(marker.id);
-                  player.current?.show(marker.in_frame);
-                }}
-              />
-            ))}
+            {rows.map((row) =>
+              "key" in row ? (
+                <li key={row.key} className="thread">
+                  <span
+                    className="thread-dot"
+                    data-colour={row.thread === null ? row.body.colour : undefined}
+                  />
+                  <QueuedMessage item={row}>
+                    {row.thread === null ? (
+                      <button
+                        className="link numeric"
+                        type="button"
+                        aria-label={M.goTo(label(row.body.in_frame))}
+                        onClick={() => player.current?.show(row.body.in_frame)}
+                      >
+                        {label(row.body.in_frame)}
+                      </button>
+                    ) : (
+                      <span className="thread-author">{M.reply}</span>
+                    )}
+                  </QueuedMessage>
+                </li>
+              ) : (
+                <Thread
+                  key={row.id}
+                  marker={row}
+                  unsent={unsent.filter(({ thread }) => thread === row.id)}
+                  user={user}
+                  isShown={row.id === shownComment}
+                  now={now}
+                  update={update}
+                  playhead={editor.playhead}
+                  onGo={() => {
+                    editor.showComment(row.id);
+                    player.current?.show(row.in_frame);
+                  }}
+                />
+              ),
+            )}
           </ul>
         )}
       </div>
       <CommentForm video={video} editor={editor} player={player} label={label} />
     </section>
   );
+}
+
+function frameOf(row: Marker | Queued): number {
+  if (!("key" in row)) return row.in_frame;
+  return row.thread === null ? row.body.in_frame : Number.MAX_SAFE_INTEGER;
 }

@@ -2,14 +2,7 @@
 
 import { useState, type KeyboardEvent } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import {
-  changeComment,
-  changeMarker,
-  createComment,
-  deleteComment,
-  deleteMarker,
-  setCommentShared,
-} from "./api";
+import { changeComment, changeMarker, deleteComment, deleteMarker, setCommentShared } from "./api";
 import type { Marker } from "../../api/types";
 import { author } from "./author";
 import { readDraft, saveDraftText } from "../../lib/drafts";
@@ -31,11 +24,17 @@ import {
 } from "./commentRules";
 import type { Playhead } from "../../playback/player/playhead";
 import { ReplyForm, TextForm } from "./ThreadForms";
+import { QueuedMessage } from "../outbox/QueuedMessage";
+import { submit } from "../outbox/sender";
+import type { Queued } from "../outbox/store";
+import { notify } from "../../ui/notify";
 
 type Reply = Marker["comments"][number];
 
 interface ThreadProps {
   marker: Marker;
+  /** The user's replies that haven't been sent. */
+  unsent: readonly Queued[];
   user: CommentUser;
   /** Whether the player went to it last. */
   isShown: boolean;
@@ -45,7 +44,7 @@ interface ThreadProps {
   onGo: () => void;
 }
 
-export function Thread({ marker, user, isShown, now, playhead, update, onGo }: ThreadProps) {
+export function Thread({ marker, unsent, user, isShown, now, playhead, update, onGo }: ThreadProps) {
   const hidden = useDeletedIds();
   const client = useQueryClient();
   /** What is edited, and its text when that began. */
@@ -107,6 +106,18 @@ export function Thread({ marker, user, isShown, now, playhead, update, onGo }: T
     const next = comments.map((each) => (each === comment ? { ...each, text: newText } : each));
     void save(comment, newText, { ...marker, comments: next });
   };
+  const sendReply = async (reply: string, by: string, shared: boolean) => {
+    try {
+      await submit(client, { video: marker.video_id, thread: id, body: { text: reply, author: by, shared } });
+    } catch (error) {
+      // The comment may have been deleted or hidden from guests.
+      void client.invalidateQueries({ queryKey: ["markers", marker.video_id] });
+      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      return false;
+    }
+    setReplying(false);
+    return true;
+  };
   /** What somebody else has made of the text that is being edited. */
   const changed = (current: string) => (editing && editing.text !== current ? current : null);
   const onKeyDown = (event: KeyboardEvent) => {
@@ -154,8 +165,8 @@ export function Thread({ marker, user, isShown, now, playhead, update, onGo }: T
             {M.resolvedBy(resolved_by ?? "")}
           </p>
         )}
-        {shown.length > 0 && (
-          <ul className="thread-replies" aria-label={M.replies(shown.length)}>
+        {shown.length + unsent.length > 0 && (
+          <ul className="thread-replies" aria-label={M.replies(shown.length + unsent.length)}>
             {shown.map((comment) => (
               <li key={comment.id}>
                 <div className="thread-head">
@@ -208,6 +219,11 @@ export function Thread({ marker, user, isShown, now, playhead, update, onGo }: T
                 )}
               </li>
             ))}
+            {unsent.map((item) => (
+              <li key={item.key}>
+                <QueuedMessage item={item} />
+              </li>
+            ))}
           </ul>
         )}
         {replying && (
@@ -218,11 +234,7 @@ export function Thread({ marker, user, isShown, now, playhead, update, onGo }: T
             mayShare={marker.shared}
             sharedByDefault={sharesReplyByDefault(marker)}
             onCancel={() => setReplying(false)}
-            onSend={async (reply, by, shared) => {
-              const isSaved = await update(marker, marker, () => createComment(id, reply, by, shared));
-              if (isSaved) setReplying(false);
-              return isSaved;
-            }}
+            onSend={sendReply}
           />
         )}
       </div>

@@ -1,14 +1,10 @@
 // Requests for comments and replies. The API calls a comment a marker, and a reply a comment.
 
 import { encode, request } from "../../api/client";
-import type { Marker, MarkerChange, NewMarker, Page } from "../../api/types";
+import type { Marker, MarkerChange, Page } from "../../api/types";
 
 export function listMarkers(video: string, signal?: AbortSignal) {
   return request<Page<Marker>>("GET", `/videos/${encode(video)}/markers`, { signal });
-}
-
-export function createMarker(video: string, marker: NewMarker) {
-  return request<Marker>("POST", `/videos/${encode(video)}/markers`, { body: marker });
 }
 
 export function changeMarker(id: string, change: MarkerChange) {
@@ -17,11 +13,6 @@ export function changeMarker(id: string, change: MarkerChange) {
 
 export function deleteMarker(id: string, keepalive = false) {
   return request<void>("DELETE", `/markers/${encode(id)}`, { keepalive });
-}
-
-/** `shared`: guests see the reply too. */
-export function createComment(marker: string, text: string, author: string, shared: boolean) {
-  return request<Marker>("POST", `/markers/${encode(marker)}/comments`, { body: { text, author, shared } });
 }
 
 /** `previous`: the text that is replaced. Refused if somebody else has changed it meanwhile. */

@@ -2,7 +2,7 @@
 
 import { lazy, Suspense } from "react";
 import { Drawings } from "./Drawings";
-import type { Aspect } from "./strokes";
+import type { Aspect, Stroke } from "./strokes";
 import type { Editor } from "../../playback/video-page/useEditor";
 
 const NoteBoard = lazy(() => import("./CommentBoard"));
@@ -15,20 +15,23 @@ interface NoteDrawingsProps {
 }
 
 export function NoteDrawings({ editor, frame, paused, aspect }: NoteDrawingsProps) {
-  const { drawing, markers, shownComment } = editor;
+  const { drawing, markers, unsent, shownComment } = editor;
   if (drawing.range && frame >= drawing.range.in && frame < drawing.range.out)
     return (
       <Suspense fallback={null}>
         <NoteBoard drawing={drawing} aspect={aspect} />
       </Suspense>
     );
-  const strokes = markers
+  const comments = [
+    ...markers.filter(({ id, resolved_at }) => resolved_at === null || id === shownComment),
+    ...unsent.flatMap((item) => (item.thread === null ? [item.body] : [])),
+  ];
+  const strokes = comments
     .filter(({ in_frame, out_frame }) => frame >= in_frame && frame < out_frame)
     // While the video plays, a single frame would only flash.
     .filter(({ in_frame, out_frame }) => paused || out_frame - in_frame > 1)
-    .filter(({ id, resolved_at }) => resolved_at === null || id === shownComment)
     // Missing at a node that is not upgraded yet.
-    .flatMap((marker) => marker.strokes ?? []);
+    .flatMap((comment): readonly Stroke[] => comment.strokes ?? []);
   return strokes.length > 0 ? (
     <div className="stage-layer">
       <Drawings strokes={strokes} aspect={aspect} />

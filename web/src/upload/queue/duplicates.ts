@@ -70,6 +70,9 @@ export function findDuplicate(file: File): Search {
 async function findVideo(blake3: string): Promise<Duplicate | null> {
   const { items } = await request<Page<Video>>("GET", "/videos", { query: { blake3 } });
   // Older nodes ignore this filter and return all videos.
-  const duplicate = items.find((video) => video.blake3 === blake3 && video.status !== "failed");
+  const same = items.filter((video) => video.blake3 === blake3);
+  // The upload repairs a lost original.
+  if (same.some(({ original }) => original?.state === "lost")) return null;
+  const duplicate = same.find(({ status }) => status !== "failed");
   return duplicate ? { id: duplicate.id, filename: duplicate.filename } : null;
 }

@@ -16,6 +16,14 @@ vi.mock("./duplicates", () => ({
   }),
 }));
 
+const near = vi.hoisted(() => ({ node: null as object | null }));
+vi.mock("../../api/nearest", () => ({
+  nearestNode: () => near.node,
+  dropNearest: () => {
+    near.node = null;
+  },
+}));
+
 // Each test loads the modules anew, which takes seconds on a busy machine.
 vi.setConfig({ testTimeout: 60_000 });
 
@@ -99,6 +107,7 @@ beforeEach(() => {
   vi.useFakeTimers({ now: 0 });
   [requests, offset, nodes] = [[], 0, []];
   respond = accept;
+  near.node = null;
   vi.stubGlobal("location", new URL(`${HOME}/upload`));
   vi.stubGlobal("addEventListener", () => undefined);
   vi.stubGlobal("XMLHttpRequest", MockRequestClient);
@@ -203,4 +212,22 @@ it("starts over if the node has deleted the upload", async () => {
   isGone = true;
   expect(await after(30)).toMatchObject({ phase: "done" });
   expect(requests.filter(({ method }) => method === "POST")).toHaveLength(2);
+});
+
+const route = () => requests.map(({ method, origin }) => `${method} ${origin === HOME ? "a" : "b"}`);
+
+it("creates an upload at the page's node and sends its data to the nearest", async () => {
+  near.node = { node: "b", origin: other.page_url, acceptsUploads: true };
+  const after = await upload();
+  expect(await after(5)).toMatchObject({ phase: "done", node: "b" });
+  expect(route()).toEqual(["POST a", "PATCH b", "PATCH b"]);
+});
+
+it("returns to the page's node at once if the nearest fails", async () => {
+  nodes = [here, other, { ...other, name: "c", page_url: "http://127.0.0.1:8160" }];
+  near.node = { node: "b", origin: other.page_url, acceptsUploads: true };
+  respond = (request) => (request.origin === HOME ? accept(request) : null);
+  const after = await upload();
+  expect(await after(2)).toMatchObject({ phase: "done", node: null });
+  expect([route(), near.node]).toEqual([["POST a", "PATCH b", "HEAD a", "PATCH a", "PATCH a"], null]);
 });

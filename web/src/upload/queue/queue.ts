@@ -5,10 +5,10 @@
 import { useSyncExternalStore } from "react";
 import { defaultOptions, DetailedError, Upload, type HttpResponse, type PreviousUpload } from "tus-js-client";
 import { UPLOADS_URL } from "../../api/client";
-import { at, loadEndpoints } from "../../api/endpoint";
+import { at, loadEndpoints, type Endpoint } from "../../api/endpoint";
 import type { Problem } from "../../api/types";
 import { UPLOAD } from "../strings";
-import { addToCard, placeOf } from "../cards";
+import { addToCard, placeOf, type Place } from "../cards";
 import { sendAhead } from "./indexFirst";
 import { findResumable } from "./resumable";
 import { withOrigin, nextEndpoint } from "./nodes";
@@ -26,6 +26,8 @@ import {
 import { findDuplicate, type Search } from "./duplicates";
 import { clearSkipped, reportSkipped } from "../skipped";
 import { onPendingFiles, publishSummary, takePendingFiles } from "../summary";
+import { dropNearest } from "../../api/nearest";
+import { handOver } from "./handOver";
 
 /** One upload can fill the connection; the second one keeps it busy while the first one finishes. */
 const PARALLEL_UPLOADS = 2;
@@ -60,6 +62,8 @@ interface Entry {
   /** Where a new upload is created. */
   endpoint: string;
   search: Search | null;
+  /** Whether the upload is at the nearest node instead of the page's. */
+  isAtNearest: boolean;
 }
 
 let queue: Queue = { sessions: [], unfinished: [] };
@@ -79,6 +83,11 @@ export function useQueue(): Queue {
 
 export function sessions(): readonly Session[] {
   return queue.sessions;
+}
+
+export function placeOfSession(key: string): Place | null {
+  const file = entries.get(key)?.file;
+  return file ? placeOf(file) : null;
 }
 
 /** Adds files to the queue, except those that are already in it. Returns the number of added files. */
@@ -169,7 +178,7 @@ function addFile(file: File, previous: PreviousUpload | null, sentBytes = 0) {
   const key = `upload-${nextKey++}`;
   const upload = newUpload(file, key);
   if (previous) resumeFrom(upload, previous);
-  entries.set(key, { file, upload, endpoint: at(HOME_ENDPOINT), search: null });
+  entries.set(key, { file, upload, endpoint: at(HOME_ENDPOINT), search: null, isAtNearest: false });
   update({
     sessions: [...queue.sessions, openSession(key, file.name, file.size, sentBytes)],
     unfinished: queue.unfinished.filter(
@@ -192,6 +201,8 @@ function newUpload(file: File, key: string): Upload {
   let videoId: string | null = null;
   let ticket: string | null = null;
   let isIndexSent = false;
+  /** The node that has just taken over the new upload. */
+  let nearest: Endpoint | null = null;
   const place = placeOf(file);
   return new Upload(file, {
     endpoint: HOME_ENDPOINT,
@@ -202,13 +213,15 @@ function newUpload(file: File, key: string): Upload {
       filename: file.name,
       filetype: file.type || "application/octet-stream",
       // A recording that the card already has is added once its hash is known, which shows the node that it is the same.
-      ...(place && !place.isStored && { card: place.key, cardName: place.name, cardPath: place.path }),
+      ...(place && !place.isStored && cardMetadata(place)),
     },
     chunkSize: CHUNK_BYTES,
     // Retries are controlled by `session.ts`.
     retryDelays: null,
     removeFingerprintOnSuccess: true,
     onUploadUrlAvailable: () => {
+      if (nearest) moveToNearest(key, nearest);
+      nearest = null;
       const uploadId = entries.get(key)?.upload.url?.split("/").at(-1);
       if (uploadId) dispatch(key, { kind: "created", uploadId });
     },
@@ -221,9 +234,12 @@ function newUpload(file: File, key: string): Upload {
       isIndexSent = true;
       await sendAhead(url, file, ticket && isElsewhere ? { [TICKET_HEADER]: ticket } : {});
     },
-    onAfterResponse: (_request, response: HttpResponse) => {
+    onAfterResponse: async (request, response: HttpResponse) => {
       videoId = response.getHeader("Reelmesh-Video-Id") || videoId;
       ticket = response.getHeader(TICKET_HEADER) || ticket;
+      const isNew = request.getMethod() === "POST" && response.getStatus() === 201 && file.size > 0;
+      const url = isNew && new URL(response.getHeader("Location") ?? "", request.getURL()).href;
+      if (url) nearest = await handOver(url, ticket ? { [TICKET_HEADER]: ticket } : {});
     },
     onSuccess: () => {
       entries.get(key)?.search?.stop();
@@ -243,6 +259,23 @@ function newUpload(file: File, key: string): Upload {
       void schedule();
     },
   });
+}
+
+function cardMetadata({ key, name, path, files }: Place): Record<string, string> {
+  return {
+    card: key,
+    cardName: name,
+    cardPath: path,
+    ...(files !== undefined && { cardFiles: String(files) }),
+  };
+}
+
+function moveToNearest(key: string, { node, origin }: Endpoint) {
+  const entry = entries.get(key);
+  if (!entry?.upload.url) return;
+  entry.upload.url = withOrigin(entry.upload.url, origin);
+  entry.isAtNearest = true;
+  dispatch(key, { kind: "move", node });
 }
 
 /** Adapts the upload to some errors. Returns whether a retry can then succeed. */
@@ -330,7 +363,10 @@ function moveToNextNode(key: string) {
   const entry = entries.get(key);
   if (!entry) return;
   const { upload, endpoint } = entry;
-  const next = nextEndpoint(new URL(upload.url ?? endpoint).origin);
+  const { origin } = new URL(upload.url ?? endpoint);
+  const next = entry.isAtNearest ? { node: null, origin: location.origin } : nextEndpoint(origin);
+  if (entry.isAtNearest) dropNearest(origin);
+  entry.isAtNearest = false;
   if (!next) return;
   entry.endpoint = withOrigin(endpoint, next.origin);
   if (upload.url !== null) upload.url = withOrigin(upload.url, next.origin);
@@ -381,6 +417,8 @@ async function searchDuplicate(key: string, entry: Entry) {
     // Delete the uploaded part on the node.
     void entry.upload.abort(entry.upload.url !== null).catch(() => undefined);
     entry.upload = newUpload(entry.file, key);
+    entry.isAtNearest = false;
+    dispatch(key, { kind: "move", node: null });
     schedule();
   });
   await search.headStart;

@@ -4,6 +4,7 @@ import { useQuery } from "@tanstack/react-query";
 import { request } from "../../api/client";
 import type { Page, Video } from "../../api/types";
 import { useNodes } from "../../cluster/queries";
+import { useNearestNode } from "../../api/nearest";
 
 const SAMPLES = 3;
 
@@ -14,13 +15,12 @@ export interface TargetNode {
   freeBytes: number | null;
   /** The shortest of a few round trips. */
   roundTripMs: number | null;
-  /** Number of other nodes. */
-  others: number;
 }
 
-/** The node that serves this page. Uploads move to another one only if it stops responding. */
+/** The node that serves this page, or a clearly nearer one. */
 export function useTargetNode(): TargetNode | null {
   const nodes = useNodes().data?.items;
+  const nearest = useNearestNode();
   const roundTrip = useQuery({
     queryKey: ["trip"],
     queryFn: async () => {
@@ -41,12 +41,13 @@ export function useTargetNode(): TargetNode | null {
   const here = nodes?.find(({ watches }) => watches !== null) ?? (nodes?.length === 1 ? nodes[0] : undefined);
   // Waits until all values are known, so that the text does not shift.
   if (!here || !nodes || roundTrip.isPending) return null;
+  const nearer = nearest?.acceptsUploads ? nodes.find(({ name }) => name === nearest.node) : undefined;
+  const target = nearer ?? here;
   return {
-    name: here.name,
-    site: nodes.some(({ site }) => site !== here.site) ? here.site : null,
-    freeBytes: here.disk_free_bytes,
-    roundTripMs: roundTrip.data ?? null,
-    others: nodes.length - 1,
+    name: target.name,
+    site: nodes.some(({ site }) => site !== target.site) ? target.site : null,
+    freeBytes: target.disk_free_bytes,
+    roundTripMs: (nearer ? nearest?.roundTripMs : roundTrip.data) ?? null,
   };
 }
 

@@ -1,0 +1,34 @@
+// Whether a camera card can be erased, according to the node.
+
+import { useQuery } from "@tanstack/react-query";
+import { Chip } from "../../ui/StateChip";
+import { fetchCard } from "./api";
+import { ORIGINALS as O } from "./strings";
+
+/** Cards have no event, and a safe card becomes unsafe when a node fails. */
+const UNSAFE_POLL_MS = 3000;
+const SAFE_POLL_MS = 15_000;
+
+export function CardSafety({ id }: { id: string }) {
+  const { data, error, isFetchedAfterMount } = useQuery({
+    queryKey: ["card", id],
+    queryFn: ({ signal }) => fetchCard(id, signal),
+    staleTime: 0,
+    refetchInterval: ({ state }) => (state.data?.safe_to_erase ? SAFE_POLL_MS : UNSAFE_POLL_MS),
+  });
+  // A cached response may be from before more files were added to the card.
+  if (!isFetchedAfterMount) return <span className="card-safety" role="status" />;
+  if (error || !data) return <CardStatus isSafe={false} detail={error?.message ?? ""} />;
+  return <CardStatus isSafe={data.safe_to_erase} detail={data.safety_detail} />;
+}
+
+export function CardStatus({ isSafe, detail }: { isSafe: boolean; detail: string }) {
+  return (
+    <span className="card-safety" role="status">
+      <Chip tone={isSafe ? "good" : "warn"} icon={isSafe ? "check" : "alert"}>
+        {isSafe ? O.safeToErase : O.keepCard}
+      </Chip>
+      <span className="hint">{detail}</span>
+    </span>
+  );
+}
