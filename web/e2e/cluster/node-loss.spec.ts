@@ -23,14 +23,13 @@ test("the web UI fails over to another node during playback, and returns", async
   test.slow();
   const [home, other] = cluster.nodes;
   errors.allow(/net::ERR_|503/);
-  for (const { url } of cluster.nodes) errors.allow(new RegExp(`^request to ${url}$`));
   const api = new Client(other.url);
   const file = await makeFilm(`${cluster.folder}/reel.mp4`, `testsrc2=s=480x270:r=25:d=${SECONDS}`, 50);
   const { id } = await api.waitForVideo(await api.upload(file));
 
   const servedElsewhere = [];
   page.on("response", (response) => {
-    if (response.ok() && !response.url().startsWith(home.url))
+    if (response.ok() && !response.url().startsWith(home.url) && !response.url().endsWith("/ping"))
       servedElsewhere.push(`${response.request().method()} ${response.url()}`);
   });
   const navigate = (name) => page.getByRole("link", { name, exact: true }).click();

@@ -104,4 +104,10 @@ export const clusterTest = test.extend({
     { timeout: 300_000 },
   ],
   node: ({ cluster }, use) => use(cluster.nodes[0]),
+  errors: ({ errors, cluster }, use) => {
+    // The web UI measures its round trip to the other site, and fails over to any node.
+    for (const { url } of cluster.nodes) errors.allow(new RegExp(`^request to ${url}$`));
+    errors.allow(/net::ERR_.*\/api\/v1\/ping$/);
+    return use(errors);
+  },
 });
