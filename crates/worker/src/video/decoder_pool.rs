@@ -157,8 +157,11 @@ unsafe extern "C" fn map_without_write_lock(
     };
     // SAFETY: GStreamer passes a meta that is attached to a live buffer.
     let buffer = unsafe { gst::BufferRef::from_ptr((*meta).buffer) };
+    // A view of another buffer's memory counts as writable, and only its flag protects it.
     let is_exclusive = buffer.is_all_memory_writable()
-        && (buffer.iter_memories()).all(|memory| memory.is_type("SystemMemory"));
+        && buffer.iter_memories().all(|memory| {
+            memory.is_type("SystemMemory") && !memory.flags().contains(gst::MemoryFlags::READONLY)
+        });
     // Keep the other flags: one of them tells GStreamer whether unmapping releases the buffer.
     let flags = if is_exclusive && flags & gst::ffi::GST_MAP_READ != 0 {
         flags & !gst::ffi::GST_MAP_WRITE
@@ -205,6 +208,14 @@ mod tests {
         let mut drawn = VideoFrameRef::from_buffer_ref_writable(output.make_mut(), &info).unwrap();
         assert_eq!(drawn.plane_data(0).unwrap()[0], 1);
         drawn.plane_data_mut(0).unwrap()[0] = 2;
+        assert_eq!(reference.plane_data(0).unwrap()[0], 1);
+
+        // Resizing a buffer replaces its shared memory with a read-only view.
+        let mut view = reference.buffer().copy();
+        let view = view.make_mut();
+        view.replace_all_memory(reference.buffer().peek_memory(0).share(..));
+        let mut drawn = VideoFrameRef::from_buffer_ref_writable(view, &info).unwrap();
+        drawn.plane_data_mut(0).unwrap()[0] = 3;
         assert_eq!(reference.plane_data(0).unwrap()[0], 1);
     }
 }
