@@ -124,7 +124,8 @@ fn with_marker(decoder: &str) -> String {
     )
 }
 
-/// Like [`video_decoder`], but can skip work that isn't visible at the upright size `largest`.
+/// Like [`video_decoder`], but can skip work that isn't visible at the upright size `largest`. Use
+/// it only for HLS renditions and thumbnails: the effect on other outputs wasn't measured.
 pub(crate) fn downscaled_decoder(
     video: &VideoTrack,
     largest: Resolution,
@@ -152,7 +153,7 @@ pub(crate) fn single_frame_decoder(codec: &str) -> Result<String, Error> {
     }
 }
 
-/// Like [`downscaled_decoder`], but can decode at a lower resolution that still covers the upright size
+/// Like [`video_decoder`], but can decode at a lower resolution that still covers the upright size
 /// `largest`, and then prefers `format`. [`Pipeline::SCALE`] must follow, because the size and the
 /// format can change with any frame.
 pub(crate) fn reducing_decoder(
@@ -162,7 +163,7 @@ pub(crate) fn reducing_decoder(
     threads: u16,
 ) -> Result<String, Error> {
     if half_prores::decoded_size(video, largest).is_none() {
-        return downscaled_decoder(video, largest, threads);
+        return video_decoder(&video.codec, threads);
     }
     Ok(with_marker(&half_prores::element(video, format, threads)))
 }

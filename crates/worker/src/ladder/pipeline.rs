@@ -24,7 +24,7 @@ use crate::encode::encoder::{self, ENCODER_DELAY, LOOK_AHEAD, RateControl};
 use crate::gpu::{self, plan::LadderPlan};
 use crate::pipeline::Pipeline;
 use crate::thumbnails::sprites::pipeline as sprites;
-use crate::video::colour;
+use crate::video::{colour, half_prores};
 
 /// Interval in frames between the IDR frames that the worker requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -177,16 +177,20 @@ fn in_software(
     let video = &probe.video;
     source(&probe.container)?;
     let is_cropped = !crop_to_even(video, top).is_empty();
+    let decoder = downscaled_decoder(video, top.resolution, threads.decoder)?;
     let (decoder, before_gate, after_gate) = if converts_while_scaling(video) && !is_cropped {
         let format = if needs_tone_mapping(video) {
             VideoFormat::I42010le
         } else {
             VideoFormat::I420
         };
-        let decoder = reducing_decoder(video, top.resolution, format, threads.decoder)?;
+        let decoder = if half_prores::decoded_size(video, top.resolution).is_some() {
+            reducing_decoder(video, top.resolution, format, threads.decoder)?
+        } else {
+            decoder
+        };
         (decoder, tag(video), convert_to_top(video, top, format))
     } else {
-        let decoder = downscaled_decoder(video, top.resolution, threads.decoder)?;
         (decoder, normalise(video), to_top(video, top))
     };
     let mut text = format!(

@@ -362,6 +362,15 @@ mod tests {
     }
 
     #[test]
+    fn hevc_is_always_deblocked() {
+        let mut probe = probe();
+        "hevc".clone_into(&mut probe.video.codec);
+        probe.video.bit_depth = 10;
+        let text = planned(&probe, &preset("prores-proxy"), 1).video.text;
+        assert!(!text.contains(Pipeline::SKIP_DEBLOCKING), "{text}");
+    }
+
+    #[test]
     fn interlaced_video_stays_interlaced() {
         let mut probe = probe();
         probe.video.field_order = "bff".to_owned();

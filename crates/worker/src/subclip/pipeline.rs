@@ -298,6 +298,18 @@ mod tests {
     }
 
     #[test]
+    fn hevc_is_always_deblocked() {
+        let mut probe = probe();
+        "hevc".clone_into(&mut probe.video.codec);
+        let (width, height) = (8192, 4320);
+        probe.video.coded = Resolution { width, height };
+        probe.video.display = probe.video.coded;
+        let plan = plan(&task(probe), None).unwrap();
+        let text = plan.encode.unwrap().pipeline.text;
+        assert!(!text.contains(Pipeline::SKIP_DEBLOCKING), "{text}");
+    }
+
+    #[test]
     fn one_encoder_has_all_threads() {
         for (threads, used) in [(0, 1), (2, 2), (64, 8)] {
             let mut task = task(probe());

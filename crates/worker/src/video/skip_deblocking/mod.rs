@@ -19,25 +19,28 @@ use protocol::media::probe::VideoTrack;
 use self::rewrite::Rewriter;
 use crate::audio::lock;
 use crate::elements::turned;
+use crate::ladder::pipeline::is_progressive;
 use crate::pipeline::internal;
 
 /// Whether to skip the filter if no output is larger than the upright size `largest`.
 pub(crate) fn applies(video: &VideoTrack, largest: Resolution) -> bool {
     let (coded, largest) = (video.coded, turned(largest, video.rotation));
-    video.codec == "hevc" && largest.width <= coded.width / 2 && largest.height <= coded.height / 2
+    let is_halved = largest.width <= coded.width / 2 && largest.height <= coded.height / 2;
+    // A field has only half the rows, so downscaling wouldn't hide its block edges.
+    video.codec == "hevc" && is_halved && is_progressive(video)
 }
 
 /// Rewrites the frames that enter `decoder`. A byte stream, as in MPEG-TS, stays unchanged.
 pub(crate) fn install(decoder: &gst::Element) -> Result<(), Failure> {
     let pad = decoder.static_pad("sink");
     let pad = pad.ok_or_else(|| internal("the decoder has no sink pad"))?;
-    let rewriter = Mutex::new(None);
+    let stream = Mutex::new(Stream::default());
     let mask = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_DOWNSTREAM;
     pad.add_probe(mask, move |_, info| {
         if let Some(gst::EventView::Caps(event)) = info.event().map(|event| event.view()) {
-            *lock(&rewriter) = rewriter_for(event.caps());
+            lock(&stream).set_caps(event.caps());
         } else if let Some(buffer) = info.buffer_mut()
-            && let Some(rewriter) = lock(&rewriter).as_mut()
+            && let Some(rewriter) = lock(&stream).rewriter.as_mut()
             && let Some(frame) = (buffer.map_readable().ok()).and_then(|it| rewriter.rewrite(&it))
         {
             let memory = gst::Memory::from_mut_slice(frame);
@@ -46,6 +49,23 @@ pub(crate) fn install(decoder: &gst::Element) -> Result<(), Failure> {
         gst::PadProbeReturn::Ok
     });
     Ok(())
+}
+
+/// The decoder's input.
+#[derive(Default)]
+struct Stream {
+    caps: Option<gst::Caps>,
+    rewriter: Option<Rewriter>,
+}
+
+impl Stream {
+    /// Starts again only if `caps` are new. Otherwise, the decoder keeps its in-band parameter sets.
+    fn set_caps(&mut self, caps: &gst::CapsRef) {
+        if self.caps.as_deref() != Some(caps) {
+            self.caps = Some(caps.to_owned());
+            self.rewriter = rewriter_for(caps);
+        }
+    }
 }
 
 fn rewriter_for(caps: &gst::CapsRef) -> Option<Rewriter> {

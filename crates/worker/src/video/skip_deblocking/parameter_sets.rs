@@ -28,12 +28,14 @@ pub(super) struct Sps {
 }
 
 impl Sps {
-    /// Reads up to the ID, and returns it and the highest temporal ID.
-    pub(super) fn read_start(reader: &mut Reader<'_>) -> Option<(u32, u32)> {
+    /// Reads up to the ID, and returns it, the profile and the highest temporal ID.
+    pub(super) fn read_start(reader: &mut Reader<'_>) -> Option<(u32, u32, u32)> {
         reader.bits(4)?;
         let highest = reader.bits(3)?;
         // The nesting flag, and `profile_tier_level()`.
-        reader.bits(1 + 96)?;
+        reader.bits(1 + 3)?;
+        let profile = reader.bits(5)?;
+        reader.bits(88)?;
         let mut sub_layer_bits = 0;
         for _ in 0..highest {
             sub_layer_bits += 88 * reader.bits(1)? + 8 * reader.bits(1)?;
@@ -41,7 +43,7 @@ impl Sps {
         if highest > 0 {
             reader.bits(2 * (8 - highest) + sub_layer_bits)?;
         }
-        Some((reader.golomb(15)?, highest))
+        Some((reader.golomb(15)?, profile, highest))
     }
 
     /// Reads the rest. Returns `None` for monochrome video, separate colour planes, scaling lists

@@ -20,11 +20,17 @@ const SLICES_END: u32 = 32;
 const SPS: u32 = 33;
 const PPS: u32 = 34;
 
+/// Main, Main 10, Main Still Picture and the range extensions. In later profiles, an SPS extension
+/// can add fields to slice headers.
+const PROFILES: [u32; 4] = [1, 2, 3, 4];
+
 /// The parameter sets of a stream by their IDs; `None` for those that aren't supported.
 #[derive(Debug, Default)]
 pub(super) struct Rewriter {
     sequences: BTreeMap<u32, Option<Sps>>,
     pictures: BTreeMap<u32, Option<Pps>>,
+    /// Whether the decoder's parameter sets may differ from these, so that no frame is rewritten.
+    is_disabled: bool,
 }
 
 impl Rewriter {
@@ -49,22 +55,34 @@ impl Rewriter {
         for unit in &units {
             self.remember(unit);
         }
-        if !frame.is_empty() || self.pictures.contains_key(&SPARE_PPS_ID.into()) {
+        // The decoder may discard a truncated frame together with its parameter sets.
+        self.is_disabled |= !frame.is_empty();
+        if self.is_disabled || self.pictures.contains_key(&SPARE_PPS_ID.into()) {
             return None;
         }
         let mut rewritten = Vec::new();
+        let mut first_pps_id = None;
         for unit in units {
             let mut reader = Reader::new(unit);
-            let (kind, layer, temporal_id) = read_unit_header(&mut reader)?;
+            let (kind, _, temporal_id) = read_unit_header(&mut reader)?;
+            // A parameter set after a slice has replaced the one that the slice refers to.
+            if matches!(kind, SPS | PPS) && first_pps_id.is_some() {
+                return None;
+            }
             if kind >= SLICES_END {
                 append_unit(&mut rewritten, &[unit])?;
                 continue;
             }
-            if layer != 0 || !NON_REFERENCE_SLICES.contains(&kind) {
+            if !NON_REFERENCE_SLICES.contains(&kind) {
                 return None;
             }
             let is_first = reader.flag()?;
-            let pps = self.pictures.get(&reader.golomb(63)?)?.as_ref()?;
+            let pps_id = reader.golomb(63)?;
+            // The spare PPS is sent once, with the first slice, and must fit all the others.
+            if first_pps_id.replace(pps_id) != (!is_first).then_some(pps_id) {
+                return None;
+            }
+            let pps = self.pictures.get(&pps_id)?.as_ref()?;
             let sps = self.sequences.get(&pps.sps_id)?.as_ref()?;
             // Higher temporal layers can refer to a non-reference frame of a lower one.
             if temporal_id != sps.highest_temporal_id {
@@ -83,9 +101,12 @@ impl Rewriter {
     fn remember(&mut self, unit: &[u8]) -> Option<()> {
         let reader = &mut Reader::new(unit);
         match read_unit_header(reader)? {
+            // Layers share the IDs of parameter sets, and are predicted from each other's frames.
+            (_, 1.., _) => self.is_disabled = true,
             (SPS, 0, _) => {
-                let (id, highest) = Sps::read_start(reader)?;
-                self.sequences.insert(id, Sps::read(reader, highest));
+                let (id, profile, highest) = Sps::read_start(reader)?;
+                let sps = Sps::read(reader, highest).filter(|_| PROFILES.contains(&profile));
+                self.sequences.insert(id, sps);
             }
             (PPS, 0, _) => {
                 self.pictures.insert(reader.golomb(63)?, Pps::read(reader));

@@ -39,6 +39,7 @@ fn only_non_reference_frames_change_and_only_slightly() {
         "wpp=0:deblock=1,-1:temporal-mvp=0",
         "weightb=1:ref=4",
         "temporal-layers=1",
+        "hash=1",
     ] {
         let [exact, fast] = ["avdec_h265", &skipping].map(|decoder| samples(options, decoder));
         let mut changed = Vec::new();
@@ -78,6 +79,70 @@ fn damaged_headers_cause_no_panic() {
     assert_eq!(rewriter.rewrite(&frame[..frame.len() - 1]), None);
 }
 
+/// A stream's caps, its SPS and PPS, and the two slices of a non-reference frame.
+fn units() -> (gst::Caps, [Vec<u8>; 4]) {
+    let samples = samples("slices=2", "identity");
+    let caps = samples[0].caps().unwrap().to_owned();
+    let hvcc = caps.structure(0).unwrap().get::<gst::Buffer>("codec_data");
+    let hvcc = hvcc.unwrap().map_readable().unwrap().to_vec();
+    let [sps, pps] = [33, 34].map(|kind| {
+        // The array has one entry: a length below 256, and a NAL unit.
+        let is_array =
+            |it: &[u8]| it[0] & 63 == kind && it[1..4] == [0, 1, 0] && it[5] == kind << 1;
+        let at = hvcc.windows(6).position(is_array).unwrap();
+        hvcc[at + 5..][..hvcc[at + 4].into()].to_vec()
+    });
+    let mut rewriter = rewriter_for(&caps).unwrap();
+    let mut frames = samples.iter().map(bytes);
+    let frame = frames.find(|it| rewriter.rewrite(it).is_some()).unwrap();
+    let (length, rest) = frame.split_first_chunk().unwrap();
+    let (first, rest) = rest.split_at(u32::from_be_bytes(*length) as usize);
+    (caps, [sps, pps, first.to_vec(), rest[4..].to_vec()])
+}
+
+fn frame(units: &[&[u8]]) -> Vec<u8> {
+    let length = |unit: &[u8]| u32::try_from(unit.len()).unwrap().to_be_bytes();
+    let units = units.iter().map(|unit| [&length(unit), *unit].concat());
+    units.flatten().collect()
+}
+
+#[test]
+fn a_frame_stays_unchanged_unless_one_pps_fits_all_its_slices() {
+    let (caps, [_, pps, first, second]) = units();
+    let mut rewriter = rewriter_for(&caps).unwrap();
+    let mut is_rewritten = |units: &[&[u8]]| rewriter.rewrite(&frame(units)).is_some();
+    assert!(is_rewritten(&[&pps, &first, &second]));
+    assert!(!is_rewritten(&[&second]));
+    assert!(!is_rewritten(&[&first, &second, &first, &second]));
+    assert!(!is_rewritten(&[&first, &second, &pps]));
+    assert!(is_rewritten(&[&first, &second]));
+}
+
+#[test]
+fn rewriting_stops_if_the_decoder_may_have_other_parameter_sets() {
+    let (caps, [sps, pps, first, second]) = units();
+    let slices = frame(&[&first, &second]);
+    let mut second_layer = pps.clone();
+    second_layer[1] |= 1 << 3;
+    let mut screen_content = sps;
+    screen_content[3] = 9;
+    for cause in [
+        frame(&[&second_layer]),
+        frame(&[&screen_content]),
+        [&frame(&[&pps]), &slices[..9]].concat(),
+    ] {
+        let mut stream = Stream::default();
+        // Repeated caps must not restore the parameter sets in them.
+        let mut rewrite = |frame: &[u8]| {
+            stream.set_caps(&caps);
+            stream.rewriter.as_mut().unwrap().rewrite(frame)
+        };
+        assert!(rewrite(&slices).is_some());
+        rewrite(&cause);
+        assert_eq!(rewrite(&slices), None);
+    }
+}
+
 #[test]
 fn the_filter_is_skipped_only_at_half_the_size_or_less() {
     let mut video = ProbeBuilder::new(3840, 2160, 60).build().video;
@@ -87,4 +152,6 @@ fn the_filter_is_skipped_only_at_half_the_size_or_less() {
     assert!(applies(&video, size(1920, 1080)) && !applies(&video, size(2560, 1440)));
     video.rotation = 90;
     assert!(applies(&video, size(1080, 1920)) && !applies(&video, size(1920, 1080)));
+    "tff".clone_into(&mut video.field_order);
+    assert!(!applies(&video, size(1080, 1920)));
 }
