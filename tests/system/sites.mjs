@@ -327,7 +327,8 @@ for (const source of accepted) {
   assert.deepEqual([video.generation, video.project], [source.generation, project.id]);
   const jobs = await cluster.jobs(source.id);
   assert.ok(jobs.some(isPiece), `${source.name} has pieces`);
-  for (const { kind, state, attempts } of jobs) assert.deepEqual([kind, state, attempts], [kind, "done", 0]);
+  // The one attempt is the offline render.
+  for (const { kind, state, attempts } of jobs) assert.deepEqual([kind, state, attempts], [kind, "done", 1]);
   const listing = `${BUCKET_URL}?list-type=2&prefix=hls/${source.id}/${source.generation}/`;
   await untilPasses(async () => assert.match(await (await fetch(listing)).text(), /\/master\.m3u8</));
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::access::users::{ChangeProject, CreateProject, MoveVideos, UserCommand};
+use catalog::access::users::{ChangeProject, CreateProject, CreateUser, MoveVideos, UserCommand};
 use catalog::placement::SiteRulesChange;
 use catalog::upload::offline::{File, Item};
 use coordinator::raft::Handle;
@@ -15,7 +15,7 @@ use node_core::link::Link;
 use node_core::origin::Origin;
 use node_core::renditions::{Renditions, Store, keeper};
 use protocol::cluster::format_level::{Only, Since};
-use protocol::id::{GenerationId, ProjectId, VideoId};
+use protocol::id::{GenerationId, PersonId, ProjectId, VideoId};
 use protocol::job::Unit;
 use testkit::world::{at_ms, blob, upload_id, video_id};
 use tokio::time::sleep;
@@ -46,6 +46,14 @@ impl Site {
             data,
             catalog,
         };
+        let admin = UserCommand::CreateUser(CreateUser {
+            person: PersonId::from_uuid(uuid::Uuid::from_u128(1)),
+            name: "admin".to_owned(),
+            full_name: String::new(),
+            is_admin: true,
+            invitation: None,
+        });
+        site.change(admin).await;
         let (project, name) = (project(), "Show".to_owned());
         let create = UserCommand::CreateProject(CreateProject { project, name });
         site.change(create).await;

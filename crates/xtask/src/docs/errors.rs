@@ -27,8 +27,12 @@ const CONSTRUCTORS: [(&str, &str, usize, Option<u16>); 9] = [
 const TYPES: [&str; 4] = ["Failure", "Invalid", "Problem", "VideoError"];
 
 /// Functions that choose a code or pass one on. Every string in them that looks like a code is one.
-const INDIRECT: [(&str, &[&str]); 12] = [
+const INDIRECT: [(&str, &[&str]); 14] = [
     ("crates/catalog/src/limits.rs", &["bounded_failure"]),
+    (
+        "crates/catalog/src/placement/repair.rs",
+        &["fail_without_original"],
+    ),
     ("crates/worker/src/input/check.rs", &["code", "with_detail"]),
     ("crates/worker/src/pipeline.rs", &["build"]),
     ("node/api/src/editing/error.rs", &["invalid"]),
@@ -46,6 +50,7 @@ const INDIRECT: [(&str, &[&str]); 12] = [
             "unavailable",
         ],
     ),
+    ("node/api/src/upload/card.rs", &["file"]),
     (TUS, &["parts", "into_response"]),
     ("node/api/src/view/video.rs", &["error"]),
     ("node/render/src/process/exit.rs", &["failure", "reported"]),
@@ -54,7 +59,7 @@ const INDIRECT: [(&str, &[&str]); 12] = [
 ];
 
 /// Strings in those functions that only look like codes.
-const NOT_CODES: [&str; 1] = ["fullrange"];
+const NOT_CODES: [&str; 2] = ["fullrange", "skipdeblocking"];
 
 /// Declares the upload errors.
 const UPLOAD: &str = "protocol/src/error_code.rs";

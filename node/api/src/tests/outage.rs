@@ -7,7 +7,6 @@ use catalog::Command;
 use catalog::access::caller::{Actor, Caller, Principal};
 use catalog::access::users::{Group, SetPassword, UserCommand, account_of};
 use catalog::upload::offline::{File, Item};
-use futures::StreamExt as _;
 use node_base::config::Oidc;
 use node_base::runtime::{Reading, now};
 use node_core::auth::oidc::{Account, Flow, Groups, Provider};
@@ -367,7 +366,9 @@ async fn users_sign_in_and_out_offline_within_the_period() {
     assert!(studio.works(&cli.to_string()).await);
     let until =
         (studio.node.api.catalog).read(|it| it.credential(&cli.hash()).unwrap().valid_until);
-    assert_eq!(until, Timestamp::default() + Span::from_secs(86_400));
+    let (first, last) = (Timestamp::default(), studio.node.api.catalog.now());
+    let day = Span::from_secs(86_400);
+    assert!((first + day..=last + day).contains(&until), "{until}");
 
     let signed_out = studio
         .with_token(&token, Method::DELETE, "/api/v1/session", "")

@@ -1,5 +1,11 @@
 //! Pure: computes the updates that bring one peer up to date with this node's own items.
 
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 

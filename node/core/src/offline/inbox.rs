@@ -3,6 +3,12 @@
 //! A node removes an item after importing it. The item is still shown here until this node's replica
 //! has that import too, so that its video doesn't disappear in between.
 
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::upload::offline::{Item, ItemId};

@@ -1,5 +1,11 @@
 //! Pure: the messages with which nodes exchange their pending items.
 
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
 use bincode::{Decode, Encode};
 use catalog::upload::offline::{File, Item, ItemId};
 

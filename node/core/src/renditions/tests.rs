@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 
 use catalog::access::caller::Caller;
-use catalog::access::users::{ChangeProject, CreateProject, UserCommand};
+use catalog::access::users::{ChangeProject, CreateProject, CreateUser, UserCommand};
 use catalog::cluster::node::Node;
 use catalog::placement::SiteRulesChange;
 use catalog::{Catalog, Command};
@@ -13,7 +13,7 @@ use node_base::authority::Identity;
 use protocol::cluster::alpn::RENDITION;
 use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::cluster::node_status::StatusReport;
-use protocol::id::{BlobHash, ProjectId};
+use protocol::id::{BlobHash, PersonId, ProjectId};
 use protocol::media::Resolution;
 use protocol::media::manifest::{Manifest, Object, Still};
 use testkit::world::{
@@ -182,6 +182,13 @@ fn a_node_that_is_gone_or_full_leaves_its_renditions_to_another() {
         ..ChangeProject::default()
     });
     let rules = [
+        UserCommand::CreateUser(CreateUser {
+            person: PersonId::from_uuid(uuid::Uuid::from_u128(1)),
+            name: "admin".to_owned(),
+            full_name: String::new(),
+            is_admin: true,
+            invitation: None,
+        }),
         UserCommand::CreateProject(CreateProject { project, name }),
         rule,
     ];

@@ -585,6 +585,12 @@ async fn a_file_that_is_imported_offline_is_tagged_and_moved_only_after_its_sync
     assert!(world.path("a.mov").exists(), "it is still waiting to sync");
     let items = world.catalogue.pending().own_items();
     assert_eq!(items.len(), 1);
+    let announce = node_core::blob::fixture::announce(NodeId(1), "");
+    world
+        .catalogue
+        .propose(Caller::Node, announce)
+        .await
+        .unwrap();
     for command in items[0].commands(NodeId(1), true, false) {
         world
             .catalogue

@@ -351,7 +351,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 141;
+const COMMANDS: usize = 144;
 
 fn person_id() -> PersonId {
     PersonId::derived(at_ms(0), 1, 11)

@@ -14,7 +14,7 @@ fn place(path: &str) -> Place {
         card: CardId::of_key("A001"),
         name: "A001".to_owned(),
         path: path.to_owned(),
-        files: Since(Some(3)),
+        files: Since(Some(4)),
         expected: Since::default(),
     }
 }
@@ -22,6 +22,11 @@ fn place(path: &str) -> Place {
 impl World {
     /// Imports the complete items, as the sync service does.
     async fn sync(&self) {
+        let announce = node_core::blob::fixture::announce(NodeId(1), "");
+        self.catalogue
+            .propose(Caller::Node, announce)
+            .await
+            .unwrap();
         let pending = self.catalogue.pending();
         for item in pending.own_items().iter().filter(|item| item.is_complete()) {
             for command in item.commands(NodeId(1), true, false) {
