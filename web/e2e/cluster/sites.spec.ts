@@ -6,7 +6,7 @@ import { Client } from "../support/client.mjs";
 import { expect, poll, clusterTest as test } from "../support/fixtures.mjs";
 import { makeVideo } from "../support/media.mjs";
 import { playable } from "../support/page.mjs";
-import { button, comment, expectText, openVideo, pollVideo } from "../support/ui.mjs";
+import { button, comment, expectText, holdRequests, openVideo, pollVideo } from "../support/ui.mjs";
 
 const SHORT = { seconds: 1 };
 const banner = (page) => page.locator(".banner-line");
@@ -84,6 +84,25 @@ test("a disconnected site uploads, plays and queues comments, and syncs later", 
     expect(markers.map(({ text }) => text)).toEqual(["First", "Second"]);
     await page.goto(`${south.url}/videos/${id}`);
     await expect(comment(page, "First")).toHaveCount(1);
+  });
+
+  await test.step("a changed sidecar file makes the card unsafe before its upload starts", async () => {
+    writeFileSync(`${card}/take.xml`, "<clip good/>");
+    await uploads.reload();
+    const release = await holdRequests(
+      uploads,
+      "**/api/v1/uploads",
+      (request) => request.method() === "POST",
+    );
+    await uploads.getByTestId("folder-picker").setInputFiles(card);
+    const [{ id }] = await api.list("/cards");
+    await poll(() => api.get(`/cards/${id}`)).toMatchObject({
+      safe_to_erase: false,
+      safety_detail: expect.stringContaining("The latest version of 1 of its 2 files"),
+    });
+    release();
+    await expect(cardStatus).toContainText("Safe to erase");
+    expect(await api.countVideos("status=uploading")).toBe(0);
   });
 });
 

@@ -9,6 +9,8 @@ import type { CardFile } from "../api/types";
 
 /** Bytes that are sampled at each end of a file, as the API prescribes. */
 const SAMPLE_BYTES = 32 * 1024;
+/** The BLAKE3 hash of no data. No stored file is empty, so it matches none. */
+const EMPTY_HASH = "af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262";
 
 /** The place of a file on a card. */
 export interface Place {
@@ -25,9 +27,16 @@ export interface Place {
   files?: number | undefined;
 }
 
-/** Adds an existing video, or with `null` an empty file, to a card. Returns whether it succeeded. */
-export function addToCard({ key, name, path, files }: Place, video: string | null): Promise<boolean> {
-  return request<unknown>("POST", "/cards", { body: { key, name, path, video, files } }).then(
+/**
+ * Adds an existing video, or with `null` an empty file, to a card. Returns whether it succeeded. `blake3` is the hash of
+ * the file in the folder; if the video has another, the card is unsafe until the file is uploaded.
+ */
+export function addToCard(
+  { key, name, path, files }: Place,
+  video: string | null,
+  blake3?: string,
+): Promise<boolean> {
+  return request<unknown>("POST", "/cards", { body: { key, name, path, video, files, blake3 } }).then(
     () => true,
     () => false,
   );
@@ -87,9 +96,17 @@ export async function rememberPlaces(
   for (const [name, onCard] of cards) {
     const match = await matchCard(name, onCard).catch(() => null);
     const stored = new Set(match?.stored_paths);
-    const earlier = match && (await filesOnCard(match.id));
+    const contents = match && (await filesOnCard(match.id));
+    const earlier = contents && [...contents.parts, ...contents.sidecars];
     const paths = [...onCard.map(([{ path }]) => path), ...(earlier ?? []).map(({ path }) => path)];
     const card = { id: match?.id, files: earlier ? fileCount(name, paths, skipped) : undefined };
+    if (match && contents) {
+      const local = new Map(onCard.map(([{ path }, file]) => [path, file]));
+      // Stills and audio files are recordings too.
+      for (const path of stored) local.delete(path);
+      for (const { path, id, hash } of await changedFiles(contents.sidecars, local))
+        await addToCard({ ...card, key: match.key, name, path }, id, hash);
+    }
     // Sends the new count at once, so that a card with more footage is no longer shown as safe to erase.
     const known = earlier?.find(({ id, is_lost }) => id !== null && !is_lost);
     if (match && known) await addToCard({ ...card, key: match.key, name, path: known.path }, known.id);
@@ -104,13 +121,32 @@ export function fileCount(name: string, paths: readonly string[], skipped: reado
   return new Set(paths).size + skipped.filter((path) => path.startsWith(`${name}/`)).length;
 }
 
-/** The files from earlier uploads of a card; `null` if they can't be loaded. */
-async function filesOnCard(id: string): Promise<CardFile[] | null> {
+/** The stored files that the card wrongly takes for current or for outdated, with their hashes in the folder. */
+async function changedFiles(stored: readonly CardFile[], local: ReadonlyMap<string, File>) {
+  const changed: { path: string; id: string; hash: string }[] = [];
+  for (const { path, id, blake3, is_outdated } of stored) {
+    const file = local.get(path);
+    if (!file || !id || !blake3) continue;
+    // An unreadable file may have changed.
+    const hash = (await hashOf(file).hash) ?? EMPTY_HASH;
+    if (is_outdated || hash !== blake3) changed.push({ path, id, hash });
+  }
+  return changed;
+}
+
+/**
+ * The files from earlier uploads of a card; `null` if they can't be loaded. Cameras rewrite `sidecars`, which include
+ * index files, but not the `parts` of recordings.
+ */
+async function filesOnCard(id: string): Promise<{ parts: CardFile[]; sidecars: CardFile[] } | null> {
   try {
     const { recordings, others } = await fetchCard(id);
-    return [...recordings.flatMap(({ parts, sidecars }) => [...parts, ...sidecars]), ...others];
+    return {
+      parts: recordings.flatMap(({ parts }) => parts),
+      sidecars: [...recordings.flatMap(({ sidecars }) => sidecars), ...others],
+    };
   } catch (error) {
-    return error instanceof ApiError && error.status === 404 ? [] : null;
+    return error instanceof ApiError && error.status === 404 ? { parts: [], sidecars: [] } : null;
   }
 }
 

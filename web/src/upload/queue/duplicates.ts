@@ -19,7 +19,7 @@ export interface Duplicate {
 export interface Search {
   /** The video with the same content; `null` if there is none, or if the search failed. */
   found: Promise<Duplicate | null>;
-  /** Resolves when the search or its head start is over. */
+  /** Resolves when the search or its head start is over, with the duplicate if one was found in time. */
   headStart: Promise<unknown>;
   stop: () => void;
 }

@@ -407,7 +407,7 @@ function isUploadForced(key: string): boolean {
 async function searchDuplicate(key: string, entry: Entry) {
   const search = findDuplicate(entry.file);
   entry.search = search;
-  void search.found.then(async (duplicate) => {
+  const handled = search.found.then(async (duplicate) => {
     if (!duplicate || entries.get(key) !== entry) return;
     const place = placeOf(entry.file);
     // The existing video takes the place on the card. If that fails, upload the file after all.
@@ -421,7 +421,8 @@ async function searchDuplicate(key: string, entry: Entry) {
     dispatch(key, { kind: "move", node: null });
     schedule();
   });
-  await search.headStart;
+  // Adding a duplicate to its card takes a request. An upload created in the meantime would be left behind on the node.
+  if (await search.headStart) await handled;
 }
 
 /** Loads unfinished uploads from local storage with their progress on the node, and removes expired ones. */
