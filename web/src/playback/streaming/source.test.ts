@@ -34,6 +34,14 @@ test("the player bypasses the CDN during rendering, and doesn't reload afterward
   expect(needsReload(source({ seekable: false }), source(READY))).toBe(false);
 });
 
+test("the player leaves the CDN when its node disconnects, and stays on the node afterwards", () => {
+  const connected = source({ ...READY, hls_url: CDN });
+  const disconnected = source({ ...READY, hls_url: CDN, direct_hls_url: PATH });
+  expect(needsReload(connected, disconnected)).toBe(true);
+  expect(needsReload(disconnected, disconnected)).toBe(false);
+  expect(needsReload(disconnected, connected)).toBe(false);
+});
+
 test("the player reloads for another generation, for full playlists and for a grant", () => {
   const preview = source({ seekable: false, hls_url: "/hls/v/early/master.m3u8" });
   expect(needsReload(preview, source())).toBe(true);

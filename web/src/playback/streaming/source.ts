@@ -5,6 +5,8 @@ import type { Rendition, Video } from "../../api/types";
 export interface StreamSource {
   /** The multivariant playlist. */
   url: string;
+  /** Whether the node asks players to bypass the CDN. */
+  isDirect: boolean;
   renditions: readonly Rendition[];
   /** The id of a private video, which needs a grant to play; otherwise `null`. */
   privateId: string | null;
@@ -23,6 +25,7 @@ export function sourceOf(video: Video): StreamSource | null {
   const isComplete = video.generation !== null && !renditions.some(({ on_demand }) => on_demand);
   return {
     url,
+    isDirect: url !== video.hls_url,
     renditions,
     privateId: video.private ? video.id : null,
     isOnDemand: video.seekable && !isComplete,
@@ -33,13 +36,15 @@ export function sourceOf(video: Video): StreamSource | null {
 
 /**
  * Whether a player that has loaded `loaded` must switch to `next`. It stays on the node when a finished video moves to the
- * CDN, because its on-demand segments remain available there.
+ * CDN, because its on-demand segments remain available there. It leaves the CDN when the node asks for that, as
+ * during an outage.
  */
 export function needsReload(loaded: StreamSource | null, next: StreamSource | null): boolean {
   if (!loaded || !next) return loaded !== next;
   const path = ({ url }: StreamSource) => url.slice(url.lastIndexOf("/hls/"));
   return (
     path(loaded) !== path(next) ||
+    (next.isDirect && next.url !== loaded.url) ||
     loaded.privateId !== next.privateId ||
     (next.isOnDemand && !loaded.isOnDemand)
   );

@@ -85,13 +85,19 @@ export function useHls(
     latest.current = source;
   });
   const loaded = useRef(source);
-  if (needsReload(loaded.current, source)) loaded.current = source;
+  /** Differs from `loaded` after a retry, which uses the latest URL. */
+  const attached = useRef(source);
+  if (needsReload(attached.current, source)) {
+    loaded.current = source;
+    attached.current = source;
+  }
   const loadedSource = loaded.current;
 
   // biome-ignore lint/correctness/useExhaustiveDependencies: another attempt or source starts over.
   useEffect(() => {
     const element = video.current;
     if (!element || !latest.current) return;
+    attached.current = latest.current;
     const { url, privateId, isPortable } = latest.current;
     let stopped = false;
     let timer: ReturnType<typeof setTimeout> | undefined;
