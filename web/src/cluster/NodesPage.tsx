@@ -111,7 +111,6 @@ function Alerts({ nodes, level, safety, now }: AlertsProps) {
   const alerts = alertsFor(nodes, upgrade, now);
   return (
     <section className="alerts" aria-label={NODES.alerts} aria-live="polite">
-      {safety && <SafetyAlert summary={safety} />}
       {alerts.length === 0 && !(safety && hasUnsafe(safety)) ? (
         <p className="alert alert-calm">
           <Icon name="check" />
@@ -128,6 +127,7 @@ function Alerts({ nodes, level, safety, now }: AlertsProps) {
           </div>
         ))
       )}
+      {safety && <SafetyAlert summary={safety} />}
       {upgrade && !upgrade.problem && (
         <p className="alert alert-progress">
           <Icon name="progress" />

@@ -61,6 +61,13 @@ it("reports nothing for healthy clusters", () => {
   expect(keys()).toEqual([]);
 });
 
+it("suspects the link first if no node of another site is online", () => {
+  const remote: Partial<Node> = { site: "berlin", state: "away" };
+  expect(keys(node("a"), node("b", remote), node("c", remote))[0]).toBe("bad site-berlin");
+  expect(keys(node("a"), node("b", remote), node("c", { site: "berlin" }))).not.toContain("bad site-berlin");
+  expect(keys(node("a"), node("w", { ...remote, role: "worker" }))).toEqual([]);
+});
+
 it("reports offline nodes and the remaining majority", () => {
   const offline: Partial<Node> = { state: "away" };
   expect(keys(node("a"), node("b"), node("c", offline))).toEqual(["bad away-c", "warn thin"]);

@@ -27,6 +27,12 @@ export function alertsFor(nodes: readonly Node[], upgrade: Upgrade | null, nowMs
     alerts.push({ key, tone, text, advice });
   const isUp = ({ state }: Node) => state === "up";
 
+  const sites = bySite(nodes.filter((node) => !isOfflineWorker(node)));
+  for (const [site, members] of sites) {
+    if (sites.length > 1 && !members.some(isUp))
+      add("bad", `site-${site}`, ALERTS.siteUnreachable(site), ALERTS.siteUnreachableAdvice);
+  }
+
   const voters = nodes.filter(({ role }) => role === "voter");
   const up = voters.filter(isUp).length;
   const needed = Math.floor(voters.length / 2) + 1;

@@ -89,6 +89,9 @@ export const NODES = texts("NODES", {
 } as const);
 
 export const ALERTS = texts("ALERTS", {
+  siteUnreachable: (site: string) => `No node at ${site} is reachable. The link to that site may be down.`,
+  siteUnreachableAdvice:
+    "Check the link first, because its nodes may still be running and accepting uploads. Don’t remove them or run “reelmesh cluster recover” unless they are permanently lost.",
   noMajority: (up: number, voters: number, needed: number) =>
     `Only ${up} of ${count(voters, "voter")} ${plural(up, "is", "are")} online, but a quorum requires ${needed}. Changes can’t be saved and jobs can’t start until more voters are back.`,
   noLeader: "The cluster has no leader. An election normally takes a few seconds.",

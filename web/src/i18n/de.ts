@@ -1289,7 +1289,7 @@ export default {
     notMeasured: "Noch nicht gemessen",
     connected: "Verbunden",
     brokenLinks: (links) => `Keine Antwort: ${links.map(([from, to]) => `${from} an ${to}`).join(", ")}`,
-    lag: "Replikationsrückstand",
+    lag: "Rückstand",
     entries: (number) => n(number, "Eintrag", "Einträge"),
   },
   ALERTS: {
@@ -1300,6 +1300,10 @@ export default {
       "Starten Sie die Voter, die offline sind, und prüfen Sie die Uhren aller Voter sowie das Netzwerk zwischen ihnen. Es gehen keine Daten verloren, und fertige Videos lassen sich weiterhin abspielen.",
     offline: (name, ago) => `${name} ist offline. Zuletzt online: ${ago.replace(/\.$/, "")}.`,
     offlineUnseen: (name) => `${name} ist offline und war seit dem Start dieses Knotens nicht erreichbar.`,
+    siteUnreachable: (site) =>
+      `Am Standort ${site} ist kein Knoten erreichbar. Möglicherweise ist die Verbindung unterbrochen.`,
+    siteUnreachableAdvice:
+      "Prüfen Sie zuerst die Verbindung, denn die Knoten dort laufen möglicherweise weiter und nehmen Uploads an. Entfernen Sie sie nur dann oder führen Sie „reelmesh cluster recover“ nur dann aus, wenn sie endgültig verloren sind.",
     offlineAdvice:
       "Andere Knoten übernehmen seine Jobs. Starten Sie Reelmesh auf dem betroffenen Rechner. Falls es bereits läuft, prüfen Sie das Protokoll und die Netzwerkverbindung.",
     bareMajority: (needed, all) =>

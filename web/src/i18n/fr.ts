@@ -1299,6 +1299,9 @@ export default {
       "Démarrez les votants hors ligne, puis vérifiez l’horloge de chaque votant et le réseau qui les relie. Aucune donnée n’est perdue et les vidéos terminées restent lisibles.",
     offline: (name, ago) => `${name} est hors ligne. Dernier contact ${ago}.`,
     offlineUnseen: (name) => `${name} est hors ligne et n’a pas répondu depuis le démarrage de ce nœud.`,
+    siteUnreachable: (site) => `Aucun nœud du site ${site} n’est joignable. La liaison est peut-être coupée.`,
+    siteUnreachableAdvice:
+      "Vérifiez d’abord la liaison, car ses nœuds fonctionnent peut-être encore et acceptent des fichiers. Ne les retirez pas et ne lancez pas « reelmesh cluster recover », sauf s’ils sont définitivement perdus.",
     offlineAdvice:
       "D’autres nœuds reprennent ses tâches. Démarrez Reelmesh sur sa machine. S’il est déjà lancé, vérifiez son journal et sa connexion réseau.",
     bareMajority: (needed, all) =>

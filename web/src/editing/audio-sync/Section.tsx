@@ -45,7 +45,7 @@ function Videos({ items }: { items: readonly SyncedSound[] }) {
 }
 
 function SoundOf({ video, items }: { video: Video; items: readonly SyncedSound[] }) {
-  const mayEdit = useHasLevel(video.project, "editor");
+  const mayEdit = useHasLevel(video.project, "editor") && !video.waiting_to_sync;
   const { busy, run } = useChange("synced-sound", "video");
   const [isChoosing, setChoosing] = useState(false);
   const used = items.find(({ is_used }) => is_used);

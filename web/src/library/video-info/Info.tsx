@@ -59,7 +59,12 @@ function Labels({ video }: { video: Video }) {
           {tag}
         </Link>
       ))}
-      <button className="button button-small button-quiet" type="button" onClick={() => setDialogOpen(true)}>
+      <button
+        className="button button-small button-quiet"
+        type="button"
+        disabled={video.waiting_to_sync}
+        onClick={() => setDialogOpen(true)}
+      >
         <Icon name="plus" />
         {VIDEO.labels}
       </button>

@@ -56,9 +56,9 @@ export function Panel({ video, editor, player }: PanelProps) {
     <aside className="panel" aria-label={TABS.label}>
       <OriginalNote video={video} />
       {isPlayable(video) && video.waiting_because.length > 0 && <WaitingNote video={video} />}
-      {mayEdit && <NextVersion video={video} />}
+      {mayEdit && !video.waiting_to_sync && <NextVersion video={video} />}
       <SoundQuestion video={video} onListen={() => player.current?.pause()} />
-      {isPlayable(video) && <Verdicts video={video} />}
+      {isPlayable(video) && !video.waiting_to_sync && <Verdicts video={video} />}
       <div className="panel-head">
         <div className="tabs" role="tablist" aria-label={TABS.label} onKeyDown={onKeyDown}>
           {tabs.map((each) => (
