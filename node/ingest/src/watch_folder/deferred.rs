@@ -9,6 +9,7 @@ use std::path::PathBuf;
 use node_base::listing::stable_files::FileStamp;
 use protocol::id::VideoId;
 use protocol::time::Timestamp;
+use tracing::warn;
 
 use super::Service;
 use super::journal::Journal;
@@ -16,10 +17,11 @@ use super::known::{Change, File};
 
 impl Service {
     /// Tags the videos that have been synced since their import, and moves their files away.
+    /// Removes those files from the listing `all`, in which they would look like new ones.
     pub(super) async fn finish_deferred(
-        &self,
+        &mut self,
         journal: &mut Journal,
-        all: &BTreeMap<PathBuf, FileStamp>,
+        all: &mut BTreeMap<PathBuf, FileStamp>,
         now: Timestamp,
     ) {
         let deferred: Vec<(PathBuf, File)> = (journal.known().files())
@@ -34,9 +36,23 @@ impl Service {
             let Some(video) = file.video.filter(|video| !self.is_waiting_to_sync(*video)) else {
                 continue;
             };
-            let video = self.repaired_by(video, &file).unwrap_or(video);
+            let name = path.display().to_string();
+            if self.is_held(video) {
+                if self.held.insert(video) {
+                    let sentence = format!(
+                        "{name} was imported while this node was disconnected, and is held in the trash. The file stays in the watched folder until a manager restores it."
+                    );
+                    warn!(folder = %self.options.path.display(), "{sentence}");
+                    self.report_problem(sentence);
+                }
+                continue;
+            }
+            if self.held.remove(&video) {
+                self.forget_problems(&name);
+            }
+            let video = self.replaced_by(video, &file).unwrap_or(video);
             file.video = Some(video);
-            let (name, exists) = (path.display(), self.exists(video));
+            let exists = self.exists(video);
             if exists {
                 match self.tag(video).await {
                     Ok(true) => {}
@@ -48,7 +64,7 @@ impl Service {
                 }
             } else {
                 self.report_problem(format!(
-                    "{name} was imported while this node was disconnected, but its video, {video}, is not in the library. It may be held in the trash for a manager. The file stays in the watched folder."
+                    "{name} was imported while this node was disconnected, but its video, {video}, has been deleted. The file stays in the watched folder."
                 ));
             }
             file.is_deferred = false;
@@ -58,14 +74,20 @@ impl Service {
             };
             self.record(journal, vec![change]);
             if exists && self.options.put_away && all.get(&path) == Some(&file.look) {
+                all.remove(&path);
                 let whole = self.options.path.join(&path);
                 self.put_away(journal, path, whole, file, now).await;
             }
         }
     }
 
-    /// The video that took the place of `video`, because the import repaired its lost original.
-    fn repaired_by(&self, video: VideoId, file: &File) -> Option<VideoId> {
+    fn is_held(&self, video: VideoId) -> bool {
+        let catalogue = self.handle.catalogue();
+        catalogue.read(|all| all.trashed(video).is_some_and(|one| one.held.is_some()))
+    }
+
+    /// The video that took the place of `video`, because it has the same content.
+    fn replaced_by(&self, video: VideoId, file: &File) -> Option<VideoId> {
         let content = file.content.filter(|_| !self.exists(video))?;
         self.handle.catalogue().read(|all| {
             let mut videos = all.videos_of_blob(&content);

@@ -30,7 +30,7 @@ use node_base::listing::stable_files::{self, FileStamp, StabilityTracker};
 use node_base::runtime::{blocking, now};
 use node_core::mount::Mount;
 use protocol::cluster::format_level::{FormatLevel, Since};
-use protocol::id::ProjectId;
+use protocol::id::{ProjectId, VideoId};
 use protocol::name::is_same;
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::{self, Place};
@@ -99,6 +99,8 @@ pub struct Service {
     cards: BTreeMap<PathBuf, Option<Identified>>,
     /// Skipped files that have already been logged.
     skipped: BTreeMap<PathBuf, Reason>,
+    /// Held uploads that have already been reported.
+    held: BTreeSet<VideoId>,
     /// Files whose import failed: their attributes at that time, the number of attempts, and the
     /// time of the next retry.
     failed: BTreeMap<PathBuf, (FileStamp, u32, Timestamp)>,
@@ -123,6 +125,7 @@ impl Service {
             caller: Caller::Node,
             cards: BTreeMap::new(),
             skipped: BTreeMap::new(),
+            held: BTreeSet::new(),
             failed: BTreeMap::new(),
         };
         (service, receiver)
@@ -227,11 +230,11 @@ impl Service {
     }
 
     async fn poll(&mut self, project: ProjectId, journal: &mut Journal, now: Timestamp) {
-        let Some(all) = self.list().await else {
+        let Some(mut all) = self.list().await else {
             return;
         };
         self.follow(journal, &all, now).await;
-        self.finish_deferred(journal, &all, now).await;
+        self.finish_deferred(journal, &mut all, now).await;
         self.write_old(journal);
         let mut ready = self.steady.handle(now, self.options.stable, all.clone());
         let unsettled = node_base::checksum_files::unsettled(&all, &ready);
@@ -440,6 +443,13 @@ impl Service {
         });
     }
 
+    /// Removes the earlier messages about the file `name`.
+    fn forget_problems(&self, name: &str) {
+        self.status.send_modify(|status| {
+            status.problems.retain(|problem| !problem.starts_with(name));
+        });
+    }
+
     async fn taken(
         &mut self,
         journal: &mut Journal,
@@ -458,14 +468,10 @@ impl Service {
             info!(path = %path.display(), video, "a file in a watched folder was already imported");
         }
         self.failed.remove(&path);
-        let name = path.display().to_string();
+        self.forget_problems(&path.display().to_string());
         self.status.send_modify(|status| {
             status.taken += u64::from(taken.is_new);
             status.waiting = status.waiting.saturating_sub(1);
-            // Remove earlier messages about this file.
-            status
-                .problems
-                .retain(|problem| !problem.starts_with(&name));
         });
         let before = journal.known().get(&path).cloned();
         let known = File {

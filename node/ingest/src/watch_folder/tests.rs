@@ -7,8 +7,9 @@ use std::time::Duration;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::access::users::{CreateProject, CreateUser, UserCommand};
+use catalog::access::users::{ChangeProject, CreateProject, CreateUser, UserCommand};
 use catalog::library::tags::SetLabels;
+use catalog::library::trash::TrashCommand;
 use catalog::review::ReviewCommand;
 use coordinator::raft;
 use globset::GlobBuilder;
@@ -606,7 +607,64 @@ async fn a_file_that_is_imported_offline_is_tagged_and_moved_only_after_its_sync
         .unwrap();
     node.service.step(&mut node.journal, at(60)).await;
     assert!(!world.path("a.mov").exists() && world.path("taken/a.mov").exists());
+    assert_eq!(node.status.borrow().problems, Vec::<String>::new());
     let tags: Vec<usize> =
         (world.catalogue).read(|all| all.videos().map(|video| video.labels.tags.len()).collect());
     assert_eq!(tags, [1]);
+}
+
+#[tokio::test]
+async fn a_held_file_is_moved_once_it_is_restored() {
+    let world = World::new();
+    let propose = |command: Command| world.catalogue.propose(Caller::Node, command);
+    let project = ProjectId::from_uuid(uuid::Uuid::from_u128(7));
+    let admin = UserCommand::CreateUser(CreateUser {
+        person: PersonId::from_uuid(uuid::Uuid::from_u128(8)),
+        name: "ana".to_owned(),
+        full_name: String::new(),
+        is_admin: true,
+        invitation: None,
+    });
+    propose(Command::People(Only(admin))).await.unwrap();
+    let name = "Coast".to_owned();
+    let create = UserCommand::CreateProject(CreateProject { project, name });
+    propose(Command::People(Only(create))).await.unwrap();
+    let announce = node_core::blob::fixture::announce(NodeId(1), "");
+    propose(announce).await.unwrap();
+    let mut node = world.start(|options| {
+        options.put_away = true;
+        options.project = Some("Coast".to_owned());
+    });
+    world.catalogue.simulate_outage(true);
+    world.write("a.mov", "content");
+    for secs in [0, 20] {
+        node.service.step(&mut node.journal, at(secs)).await;
+    }
+
+    world.catalogue.simulate_outage(false);
+    let set_quota = |bytes: u64| {
+        let change = ChangeProject {
+            project,
+            quota_bytes: Some(bytes),
+            ..ChangeProject::default()
+        };
+        Command::People(Only(UserCommand::ChangeProject(change)))
+    };
+    propose(set_quota(1)).await.unwrap();
+    let item = world.catalogue.pending().own_items().remove(0);
+    for command in item.commands(NodeId(1), true, false) {
+        propose(command).await.unwrap();
+    }
+    world.catalogue.pending().remove(item.id()).await.unwrap();
+    node.service.step(&mut node.journal, at(40)).await;
+    assert!(node.status.borrow().problems[0].contains("is held"));
+    assert!(world.path("a.mov").exists());
+
+    propose(set_quota(100)).await.unwrap();
+    let video = item.as_file().unwrap().video;
+    let restore = Command::Trash(Only(TrashCommand::Restore { video }));
+    propose(restore).await.unwrap();
+    node.service.step(&mut node.journal, at(60)).await;
+    assert!(world.path("taken/a.mov").exists());
+    assert_eq!(node.status.borrow().problems, Vec::<String>::new());
 }
