@@ -360,7 +360,7 @@ impl Pending {
                     effects.push(Effect::AccessChanged);
                     continue;
                 }
-                Item::SignIn(_) | Item::EmptyFile(_) => continue,
+                Item::SignIn(_) | Item::EmptyFile(_) | Item::CardReport(_) => continue,
             };
             let (video, project) = (file.video, file.project());
             let replica = &self.0.replica;

@@ -12,12 +12,15 @@ use catalog::library::video::Status;
 use catalog::render::generation::UnitState;
 use catalog::render::job::State;
 use catalog::upload::OpenUpload;
-use catalog::upload::offline::{ADOPT_WITHIN, EmptyFile, File, HoldReason, Item, SignIn};
+use catalog::upload::offline::{
+    ADOPT_WITHIN, CardReport, EmptyFile, File, HoldReason, Item, SignIn,
+};
 use catalog::{Catalog, Command, Reply};
 use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::codec;
 use protocol::id::{GenerationId, NodeId, ProjectId};
 use protocol::role::AccessLevel;
+use protocol::time::Timestamp;
 use protocol::upload::card::Place;
 use testkit::world::{
     at_ms, blob, card_id, node, offline_file, probe, totals, upload_id, video_id,
@@ -336,32 +339,99 @@ fn a_recording_is_never_replaced_but_an_older_sidecar_file_is() {
     }
 }
 
+/// Reports that the client's `INDEX.XML` has the content `number`.
+fn report(world: &mut World, number: u64, at: Timestamp) {
+    let place = Place {
+        expected: Since(Some(blob(number))),
+        ..place("INDEX.XML")
+    };
+    let node = NodeId(1);
+    sync_item(world, 1, &Item::CardReport(CardReport { place, at, node }));
+}
+
+/// Whether the first file of the card is outdated.
+fn is_outdated(world: &World) -> bool {
+    let mut files = world.catalog.files_of_card(card_id(1));
+    let (path, file) = files.next().expect("the card has a file");
+    let card = world.catalog.card(card_id(1)).expect("the card exists");
+    assert!(card.empty.is_empty());
+    card.is_outdated(path, file)
+}
+
+#[test]
+fn the_same_content_at_the_same_path_is_merged() {
+    for (path, is_permitted) in [("1.MP4", true), ("1.XML", true), ("1.MP4", false)] {
+        let mut world = studio();
+        sync(&mut world, card_file(1, path));
+        if !is_permitted {
+            world.people(member(1, EDITOR, None));
+        }
+        let same = Item::File(File {
+            blob: Some(blob(1)),
+            place: Some(Place {
+                files: Since(Some(3)),
+                ..place(path)
+            }),
+            ..file(2)
+        });
+        assert_eq!(sync_item(&mut world, 2, &same), Reply::Done);
+        assert_eq!(sync_item(&mut world, 2, &same), Reply::Already);
+        let catalog = &world.catalog;
+        assert_eq!(
+            (catalog.cards().count(), catalog.references(&blob(1))),
+            (1, 1)
+        );
+        assert_eq!(*catalog.card(card_id(1)).unwrap().files, Some(3));
+        assert_eq!(catalog.merged_into(video_id(2)), Some(video_id(1)));
+        assert_eq!(
+            catalog.video(video_id(1)).unwrap().copies,
+            [NodeId(1), NodeId(2)]
+        );
+        assert_eq!(accounted(catalog), (10, 1));
+    }
+}
+
+#[test]
+fn a_file_is_not_outdated_by_the_version_on_a_second_card() {
+    let mut world = studio();
+    let newer = File {
+        at: at_ms(1),
+        ..card_file(1, "INDEX.XML")
+    };
+    let older = File {
+        at: at_ms(-1),
+        ..card_file(2, "INDEX.XML")
+    };
+    sync(&mut world, newer);
+    sync(&mut world, older);
+    report(&mut world, 2, at_ms(0));
+    assert_eq!(world.catalog.cards().count(), 2);
+    assert!(!is_outdated(&world));
+    report(&mut world, 3, at_ms(1));
+    assert!(is_outdated(&world));
+}
+
+#[test]
+fn a_file_is_outdated_until_its_newest_held_version_is_restored() {
+    for (path, cards) in [("INDEX.XML", 1), ("1.MP4", 3)] {
+        let mut world = studio();
+        sync(&mut world, card_file(1, path));
+        world.people(member(1, EDITOR, None));
+        for number in [2, 3] {
+            sync(&mut world, card_file(number, path));
+        }
+        for video in [2, 3].map(video_id) {
+            assert!(is_outdated(&world), "{path}");
+            (world.by(MANAGER, trash(TrashCommand::Restore { video }))).unwrap();
+        }
+        assert!(!is_outdated(&world), "{path}");
+        assert_eq!(world.catalog.cards().count(), cards);
+    }
+}
+
 #[test]
 fn a_rewritten_file_is_outdated_until_it_is_replaced() {
     let mut world = studio();
-    let report = |world: &mut World, number: u64, at| {
-        let place = Place {
-            expected: Since(Some(blob(number))),
-            ..place("INDEX.XML")
-        };
-        let (by, node) = (file(1).by, NodeId(1));
-        sync_item(
-            world,
-            1,
-            &Item::EmptyFile(EmptyFile {
-                place,
-                by,
-                at,
-                node,
-            }),
-        );
-    };
-    let is_outdated = |world: &World| {
-        let (path, file) = world.catalog.files_of_card(card_id(1)).next().unwrap();
-        let card = world.catalog.card(card_id(1)).unwrap();
-        assert!(card.empty.is_empty());
-        card.is_outdated(path, file)
-    };
     sync(&mut world, card_file(1, "INDEX.XML"));
     assert!(!is_outdated(&world));
     report(&mut world, 2, at_ms(1));

@@ -14,6 +14,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bincode::{Decode, Encode};
 use catalog::access::caller::Caller;
+use catalog::access::users::Permission;
 use catalog::command::RenameVideo;
 use catalog::library::in_place::InPlaceCommand;
 use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
@@ -281,8 +282,16 @@ fn page(api: &Api, query: &VideoQuery) -> Page<Video> {
     responses((status = 200, body = Video), (status = 404, body = Problem)))]
 pub(crate) async fn one(
     State(api): State<Api>,
+    access: Access,
     Id(id): Id<VideoId>,
 ) -> Result<axum::Json<Video>, Error> {
+    // The uploader of a duplicate knows only the id that it had before its sync.
+    let merged = api.catalog.read(|catalog| {
+        let video = catalog.merged_into(id)?;
+        let is_visible = access.check(catalog, Permission::Watch, video).is_ok();
+        is_visible.then_some(video)
+    });
+    let id = merged.unwrap_or(id);
     probe_in_place(&api, id);
     shown(&api, id).map(axum::Json)
 }

@@ -90,13 +90,13 @@ pub(super) async fn identify(
 
 /// Finds the stored files that the card wrongly takes for current or for outdated. Returns the path,
 /// the stored video and the folder's hash of each. Cameras don't rewrite recordings, so these are
-/// not read.
+/// read only if they are marked as outdated.
 async fn compare(folder: &Folder, known: &[&CardFile]) -> Vec<(String, VideoId, Option<BlobHash>)> {
     let known: BTreeMap<&str, &CardFile> = known.iter().map(|file| (&*file.path, *file)).collect();
     let mut reports = Vec::new();
     for item in &folder.items {
-        let place = (item.place.as_ref()).filter(|place| !is_recording(&place.path));
-        let Some(file) = place.and_then(|place| known.get(&*place.path)) else {
+        let file = (item.place.as_ref()).and_then(|place| known.get(&*place.path));
+        let Some(file) = file.filter(|file| file.is_outdated || !is_recording(&file.path)) else {
             continue;
         };
         let (Some(video), Some(stored)) = (file.id, &file.blake3) else {

@@ -43,11 +43,26 @@ impl Exchange {
     async fn receive(&self, from: NodeId, update: Update) -> Response {
         let files = update.changed.iter().filter_map(Item::as_file);
         let complete: Vec<File> = files.filter(|file| file.blob.is_some()).cloned().collect();
+        let is_empty_file = |item: &&Item| matches!(item, Item::EmptyFile(_));
+        let empty: Vec<Item> = update
+            .changed
+            .iter()
+            .filter(is_empty_file)
+            .cloned()
+            .collect();
         let has_changes = !update.changed.is_empty();
         if !self.apply(from, update, has_changes) {
             return Response::Failed;
         }
         let pending = self.catalog().pending();
+        // An empty file has no original to copy, so every node that receives its record stores it.
+        for item in empty {
+            if let Err(error) = pending.store_copy(item).await
+                && !matches!(error, coordinator::offline::Error::Syncing)
+            {
+                warn!(%from, %error, "cannot store the copy of an empty card file");
+            }
+        }
         let nodes: Vec<NodeId> = self.inboxes().keys().copied().collect();
         for file in complete {
             let id = ItemId::File(file.video);

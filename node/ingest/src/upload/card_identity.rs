@@ -166,7 +166,8 @@ impl Matcher<'_> {
         self.catalog.is_disconnected() && !self.blobs.contains(blob)
     }
 
-    /// The cards of the project that may match, newest first.
+    /// The cards of the project that may match, newest first. Each is followed by its `NAME (2)` and
+    /// so on.
     fn candidates(&self, name: &str, history: &CardHistory) -> Vec<CardId> {
         self.catalog.read(|all| {
             let renamed = history.renamed.iter();
@@ -175,10 +176,12 @@ impl Matcher<'_> {
                 .collect();
             let mut cards: Vec<_> = (all.cards())
                 .filter(|card| is_same(&card.name, name.trim()) || renamed.contains(&card.id))
-                .filter(|card| is_in_project(all, card.id, self.project))
                 .collect();
             cards.sort_by_key(|card| Reverse(card.created_at));
-            cards.into_iter().map(|card| card.id).collect()
+            (cards.into_iter())
+                .flat_map(|card| std::iter::once(card.id).chain(all.overflow_cards(card.id)))
+                .filter(|card| is_in_project(all, *card, self.project))
+                .collect()
         })
     }
 

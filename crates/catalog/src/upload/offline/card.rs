@@ -1,7 +1,7 @@
 //! Pure: adds a pending file to its card, which may have changed at another site.
 
 use protocol::cluster::format_level::FormatLevel;
-use protocol::id::{CardId, VideoId};
+use protocol::id::{BlobHash, CardId, ProjectId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::card::{self, Place};
 
@@ -24,6 +24,57 @@ impl Catalog {
         ids.filter(|id| self.card(*id).is_some())
     }
 
+    /// Records the file count of `place`, and that the client's folder has the content `expected`
+    /// there. The stored file isn't outdated if that content is on a second card.
+    pub(super) fn apply_report(&mut self, place: &Place, expected: Option<BlobHash>) {
+        self.raise_file_count(place.card, *place.files);
+        let Some(hash) = expected else { return };
+        let slot = Slot::of(place);
+        let blob_on = |card: CardId| {
+            let path = place.path.clone();
+            self.video(self.file_at(&Slot { card, path })?)?.blob
+        };
+        let stored = blob_on(place.card);
+        let is_displaced =
+            (self.overflow_cards(place.card)).any(|card| blob_on(card) == Some(hash));
+        if !is_displaced {
+            self.expect_content(&slot, expected);
+        } else if self.expected_at(place) == expected {
+            self.expect_content(&slot, stored);
+        }
+    }
+
+    /// The content that a client has reported for `place`, if the card has other content.
+    pub(super) fn expected_at(&self, place: &Place) -> Option<BlobHash> {
+        self.card(place.card)?.expected.get(&place.path).copied()
+    }
+
+    /// Finds the file in `project` that has the content `blob` at the path that [`Self::put_on_card`]
+    /// would use, or at one that it would skip. The file count of `place` then applies to its card.
+    pub(super) fn match_on_card(
+        &mut self,
+        place: &Place,
+        blob: BlobHash,
+        project: ProjectId,
+        uploaded_at: Timestamp,
+    ) -> Option<VideoId> {
+        for number in 1..=CARDS_TRIED {
+            let tried = on_numbered_card(place, number);
+            let stored = self.file_at(&Slot::of(&tried)).filter(|id| {
+                (self.video(*id)).is_some_and(|it| it.blob == Some(blob) && *it.project == project)
+            });
+            if stored.is_some() {
+                self.raise_file_count(place.card, *place.files);
+                self.raise_file_count(tried.card, *place.files);
+                return stored;
+            }
+            if self.is_path_free(&tried, Some(uploaded_at)) {
+                break;
+            }
+        }
+        None
+    }
+
     /// Adds a video, or an empty file, to its card. If its path is taken, a video gets the same path
     /// on a second card, so that both files are kept. If no card accepts it, it stays in the library
     /// without one.
@@ -39,11 +90,6 @@ impl Catalog {
     ) {
         // The count applies even if the card already has this path.
         self.raise_file_count(place.card, *place.files);
-        self.expect_content(&Slot::of(place), *place.expected);
-        // This item only describes the stored file, and isn't an empty file.
-        if video.is_none() && place.expected.is_some() {
-            return;
-        }
         let known = video.and_then(|id| self.video(id));
         if known.is_some_and(|video| video.slots.iter().any(|slot| slot.path == place.path)) {
             return;

@@ -11,7 +11,7 @@ use protocol::codec;
 use protocol::id::{BlobHash, GenerationId, NodeId};
 use protocol::job::Unit;
 
-use super::{EmptyFile, File, Item, Render, SignIn};
+use super::{CardReport, EmptyFile, File, Item, Render, SignIn};
 use crate::Catalog;
 use crate::command::{Command, UnitTotals};
 use crate::context::Context;
@@ -50,6 +50,7 @@ pub enum SyncStep {
     } = 2,
     EmptyFile(Box<EmptyFile>) = 3,
     SignIn(Box<SignIn>) = 4,
+    CardReport(Box<CardReport>) = 5,
 }
 
 impl SyncStep {
@@ -58,7 +59,7 @@ impl SyncStep {
         match self {
             Self::File { copy, .. } => *copy,
             Self::Plan { node, .. } | Self::Units { node, .. } => Some(*node),
-            Self::EmptyFile(_) | Self::SignIn(_) => None,
+            Self::EmptyFile(_) | Self::SignIn(_) | Self::CardReport(_) => None,
         }
     }
 
@@ -76,6 +77,7 @@ impl Item {
             Self::File(file) => file_steps(file, node, has_copy, has_render),
             Self::EmptyFile(empty) => vec![SyncStep::EmptyFile(Box::new(empty.clone()))],
             Self::SignIn(sign_in) => vec![SyncStep::SignIn(Box::new(sign_in.clone()))],
+            Self::CardReport(report) => vec![SyncStep::CardReport(Box::new(report.clone()))],
         };
         let mut commands: Vec<Vec<SyncStep>> = Vec::new();
         let mut free_bytes = 0;
@@ -160,6 +162,7 @@ impl Catalog {
                 } => self.adopt_units(context, node, generation, &finished, is_last),
                 SyncStep::EmptyFile(empty) => self.import_empty_file(context, &empty),
                 SyncStep::SignIn(sign_in) => self.import_sign_in(context, &sign_in),
+                SyncStep::CardReport(report) => self.import_report(&report),
             };
         }
         Ok(if has_changed {

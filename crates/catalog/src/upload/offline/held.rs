@@ -151,12 +151,25 @@ impl Catalog {
 
     /// Completes the import of a held upload that has just been restored.
     pub(crate) fn release_held(&mut self, context: &mut Context, id: VideoId, held: Held) {
-        if let Ok(mut video) = self.video_or_refuse(id) {
-            *video.project = self.existing_project(*video.project);
-            self.put_video(context, video);
+        let Ok(mut video) = self.video_or_refuse(id) else {
+            return;
+        };
+        let project = self.existing_project(*video.project);
+        *video.project = project;
+        let (blob, uploaded_at) = (video.blob, video.created_at);
+        self.put_video(context, video);
+        let Some((place, blob)) = held.place.zip(blob) else {
+            return;
+        };
+        if self
+            .match_on_card(&place, blob, project, uploaded_at)
+            .is_none()
+        {
+            // A newer version of the file may still be held.
+            let expected = self.expected_at(&place);
+            self.put_on_card(context, None, Some(id), &place, Some(uploaded_at));
+            self.apply_report(&place, expected);
         }
-        let Some(place) = held.place else { return };
-        self.put_on_card(context, None, Some(id), &place, None);
         for path in held.empty_files {
             let place = Place {
                 path,

@@ -4,7 +4,7 @@
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::upload::FileKey;
 
-use super::{EmptyFile, File, Held, SignIn};
+use super::{CardReport, EmptyFile, File, Held, SignIn, merge_key};
 use crate::Catalog;
 use crate::access::api_token::Charge;
 use crate::access::audit_action::Action;
@@ -51,7 +51,8 @@ impl Catalog {
         receipt.is_none() || is_copy_new
     }
 
-    /// Does everything that an ordinary upload does, and holds the video if it isn't permitted.
+    /// Does everything that an ordinary upload does, and holds the video if it isn't permitted. If
+    /// its card already has the content, this returns that video instead of adding one.
     fn add_video(
         &mut self,
         context: &mut Context,
@@ -59,6 +60,16 @@ impl Catalog {
         blob: BlobHash,
         copy: Option<NodeId>,
     ) -> VideoId {
+        let place = file.place.as_ref();
+        let stored =
+            place.and_then(|place| self.match_on_card(place, blob, file.project(), file.at));
+        // An upload that the catalogue already has keeps its video, because users may have worked on it.
+        if let Some(video) = stored.filter(|_| self.original(file.video).is_none()) {
+            self.offline
+                .receipts
+                .insert(merge_key(file.video), Some(video));
+            return video;
+        }
         let by = self.with_current_secret(file.by);
         let reason = self.reason_to_hold(file);
         let id = if self.has_open_upload(file) {
@@ -71,9 +82,13 @@ impl Catalog {
             }
             id
         };
-        // A held upload must not change a card, so it gets its path when it is restored.
-        if let Some(place) = file.place.as_ref().filter(|_| reason.is_none()) {
-            self.put_on_card(context, by, Some(id), place, Some(file.at));
+        if let Some(place) = place.filter(|_| stored.is_none()) {
+            if reason.is_none() {
+                self.put_on_card(context, by, Some(id), place, Some(file.at));
+            } else {
+                // A held upload gets its path when it is restored. Until then, the card lacks it.
+                self.apply_report(place, Some(blob));
+            }
         }
         let can_edit = reason.is_none();
         if let Some(video) = self.repair_with_upload(context, id, blob, copy.as_slice(), can_edit) {
@@ -146,9 +161,19 @@ impl Catalog {
         if self.permits_empty_file(empty) {
             let by = self.with_current_secret(empty.by);
             self.put_on_card(context, by, None, &empty.place, None);
-        } else if empty.place.expected.is_none() {
+        } else {
+            self.apply_report(&empty.place, None);
             self.hold_empty_file(empty);
         }
+        true
+    }
+
+    /// Permissions aren't checked again, because a card must not seem complete when it isn't.
+    pub(super) fn import_report(&mut self, report: &CardReport) -> bool {
+        if (self.offline.receipts.insert(report.receipt_key(), None)).is_some() {
+            return false;
+        }
+        self.apply_report(&report.place, *report.place.expected);
         true
     }
 

@@ -21,6 +21,7 @@ pub enum Item {
     File(File) = 0,
     EmptyFile(EmptyFile) = 1,
     SignIn(SignIn) = 2,
+    CardReport(CardReport) = 3,
 }
 
 /// Identifies an item on all nodes. Append only.
@@ -32,6 +33,8 @@ pub enum ItemId {
     EmptyFile(BlobHash) = 1,
     /// The hash of the session's secret.
     SignIn(BlobHash) = 2,
+    /// The hash of the card's id and the path.
+    CardReport(BlobHash) = 3,
 }
 
 /// An upload, finished or not.
@@ -71,6 +74,16 @@ pub struct EmptyFile {
     pub node: NodeId,
 }
 
+/// A client's file count for a card, and its hash of a file that the card already has. A report never
+/// adds a path or a card.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct CardReport {
+    pub place: Place,
+    pub at: Timestamp,
+    /// The node that received it.
+    pub node: NodeId,
+}
+
 /// A session that was created with a password or through single sign-on.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct SignIn {
@@ -84,12 +97,12 @@ pub struct SignIn {
 
 impl Item {
     pub fn id(&self) -> ItemId {
+        let hash =
+            |place: &Place| BlobHash::of(format!("{}/{}", place.card, place.path).as_bytes());
         match self {
             Self::File(file) => ItemId::File(file.video),
-            Self::EmptyFile(EmptyFile { place, .. }) => {
-                let name = format!("{}/{}", place.card, place.path);
-                ItemId::EmptyFile(BlobHash::of(name.as_bytes()))
-            }
+            Self::EmptyFile(empty) => ItemId::EmptyFile(hash(&empty.place)),
+            Self::CardReport(report) => ItemId::CardReport(hash(&report.place)),
             Self::SignIn(sign_in) => ItemId::SignIn(sign_in.session.credential),
         }
     }
@@ -99,6 +112,7 @@ impl Item {
         match self {
             Self::File(File { node, .. })
             | Self::EmptyFile(EmptyFile { node, .. })
+            | Self::CardReport(CardReport { node, .. })
             | Self::SignIn(SignIn { node, .. }) => *node,
         }
     }
@@ -106,7 +120,7 @@ impl Item {
     pub const fn as_file(&self) -> Option<&File> {
         match self {
             Self::File(file) => Some(file),
-            Self::EmptyFile(_) | Self::SignIn(_) => None,
+            Self::EmptyFile(_) | Self::CardReport(_) | Self::SignIn(_) => None,
         }
     }
 
@@ -115,12 +129,13 @@ impl Item {
         self.as_file().is_none_or(|file| file.blob.is_some())
     }
 
-    /// The sort key for imports: sign-ins, then files, then empty files, each oldest first.
+    /// The sort key for imports: sign-ins, files, empty files and then reports, each oldest first.
     pub const fn order(&self) -> (u8, Timestamp) {
         match self {
             Self::SignIn(sign_in) => (0, sign_in.at),
             Self::File(file) => (1, file.at),
             Self::EmptyFile(empty) => (2, empty.at),
+            Self::CardReport(report) => (3, report.at),
         }
     }
 
@@ -129,6 +144,7 @@ impl Item {
         match self {
             Self::File(file) => file.blob.map(|blob| file.receipt_key(blob)),
             Self::EmptyFile(empty) => Some(empty.receipt_key()),
+            Self::CardReport(report) => Some(report.receipt_key()),
             Self::SignIn(sign_in) => Some(sign_in.session.credential),
         }
     }
@@ -158,6 +174,14 @@ impl EmptyFile {
     }
 }
 
+impl CardReport {
+    pub(super) fn receipt_key(&self) -> BlobHash {
+        let Place { card, path, .. } = &self.place;
+        let at = self.at.as_millis();
+        BlobHash::of(format!("report {at} {card}/{path}").as_bytes())
+    }
+}
+
 impl SignIn {
     /// Like [`Self::fingerprint`], but also defined for a user who has only single sign-on.
     pub fn password_of(user: &Person) -> BlobHash {
@@ -176,6 +200,7 @@ impl fmt::Display for ItemId {
         match self {
             Self::File(video) => write!(f, "file-{video}"),
             Self::EmptyFile(hash) => write!(f, "empty-{hash}"),
+            Self::CardReport(hash) => write!(f, "report-{hash}"),
             Self::SignIn(hash) => write!(f, "session-{hash}"),
         }
     }

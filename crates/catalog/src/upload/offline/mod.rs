@@ -20,7 +20,7 @@ use protocol::id::{BlobHash, VideoId};
 pub use adopt::{ADOPT_WITHIN, Render};
 pub use command::SyncStep;
 pub use held::{HELD_UNTIL, Held, HoldReason};
-pub use item::{EmptyFile, File, Item, ItemId, SignIn};
+pub use item::{CardReport, EmptyFile, File, Item, ItemId, SignIn};
 
 use crate::Catalog;
 
@@ -55,4 +55,15 @@ impl Catalog {
     pub fn has_imported(&self, item: &Item) -> bool {
         (item.receipt_key()).is_some_and(|key| self.offline.receipts.contains_key(&key))
     }
+
+    /// The video that a synced upload was merged into, because its card already had that content.
+    pub fn merged_into(&self, upload: VideoId) -> Option<VideoId> {
+        let video = self.offline.receipts.get(&merge_key(upload)).copied()??;
+        (self.original(upload).is_none() && self.video(video).is_some()).then_some(video)
+    }
+}
+
+/// The key of the additional receipt that leads from the id of a merged upload to its video.
+fn merge_key(upload: VideoId) -> BlobHash {
+    BlobHash::of(format!("merged {upload}").as_bytes())
 }

@@ -101,6 +101,7 @@ impl Catalog {
         match item {
             Item::File(file) => self.show_file(context, file),
             Item::EmptyFile(empty) => self.put_on_card(context, None, None, &empty.place, None),
+            Item::CardReport(report) => self.apply_report(&report.place, *report.place.expected),
             Item::SignIn(sign_in) => self.add_session(context, sign_in),
         }
     }

@@ -4,7 +4,7 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::upload::OpenUpload;
 use catalog::upload::card::{AddFile, CardCommand};
-use catalog::upload::offline::{EmptyFile, File, Item, ItemId};
+use catalog::upload::offline::{CardReport, EmptyFile, File, Item, ItemId};
 use coordinator::raft;
 use node_base::runtime::{blocking, now};
 use node_core::blob;
@@ -64,6 +64,22 @@ async fn file_empty(catalog: &raft::Handle, caller: Caller, place: Place) -> Res
     Ok(())
 }
 
+async fn report(catalog: &raft::Handle, mut place: Place) -> Result<(), Error> {
+    let (at, node) = (now(), catalog.node());
+    let item = |place: Place| Item::CardReport(CardReport { place, at, node });
+    let id = item(place.clone()).id();
+    // The new report replaces the one for this path, so it must keep what only that one says.
+    let merge = |old: Option<&Item>| {
+        if let Some(Item::CardReport(old)) = old {
+            *place.files = (*place.files).max(*old.place.files);
+            *place.expected = (*place.expected).or(*old.place.expected);
+        }
+        Some(item(place))
+    };
+    catalog.pending().update(id, merge).await?;
+    Ok(())
+}
+
 async fn file_video(
     catalog: &raft::Handle,
     blobs: &blob::Store,
@@ -83,7 +99,7 @@ async fn file_video(
     });
     let (video, is_there, is_counted, open) = found.ok_or(NO_MAJORITY)?;
     if is_there && place.expected.is_some() {
-        return file_empty(catalog, caller, place).await;
+        return report(catalog, place).await;
     }
     if is_there && is_counted {
         return Ok(());
@@ -102,8 +118,8 @@ async fn file_video(
         return Ok(());
     }
     if is_there {
-        // Only the file count is new. An empty file carries it, and never replaces a stored one.
-        return file_empty(catalog, caller, place).await;
+        // Only the file count is new.
+        return report(catalog, place).await;
     }
     let open = OpenUpload {
         upload: UploadId::from_uuid(uuid::Uuid::now_v7()),

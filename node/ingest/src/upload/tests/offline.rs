@@ -3,11 +3,14 @@
 use catalog::Command;
 use catalog::cluster::membership::ClusterCommand;
 use catalog::placement::MarkDamaged;
+use catalog::upload::card::CardCommand;
+use node_base::card_manifest::{CardManifest, ManifestFile};
 use protocol::cluster::format_level::{Only, Since};
-use protocol::id::{CardId, UploadId, VideoId};
+use protocol::id::{CardId, ProjectId, UploadId, VideoId};
 use protocol::upload::card::Place;
 
 use super::*;
+use crate::upload::card_identity::CardHistory;
 
 fn place(path: &str) -> Place {
     Place {
@@ -267,5 +270,66 @@ async fn uploading_a_lost_original_again_repairs_its_video_on_the_same_card() {
     assert_eq!(world.videos(), [(video, Some(blob))]);
     assert_eq!(world.catalogue.read(|all| all.cards().count()), 1);
     assert_eq!(node.upload_to_card(&path, "C1.MP4").await.video, video);
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn a_file_count_never_becomes_an_empty_file() {
+    let world = World::new();
+    let node = world.start();
+    let (path, _) = world.file("C1.MP4", 100);
+    let video = node.upload_to_card(&path, "C1.MP4").await.video;
+    world.catalogue.simulate_outage(true);
+    let counted = Place {
+        files: Since(Some(5)),
+        ..place("C1.MP4")
+    };
+    let filed = node.handle.file(Caller::Node, Some(video), &counted);
+    filed.await.unwrap();
+    let card = counted.card;
+    let count = (node.handle.catalogue()).read(|all| *all.card(card).unwrap().files);
+    assert_eq!(count, Some(5));
+
+    world.catalogue.simulate_outage(false);
+    let delete = Command::Card(CardCommand::Delete { card });
+    world.catalogue.propose(Caller::Node, delete).await.unwrap();
+    world.sync().await;
+    assert_eq!(world.catalogue.read(|all| all.cards().count()), 0);
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn a_folder_matches_the_second_card_that_has_its_recording() {
+    let world = World::new();
+    let node = world.start();
+    world.catalogue.simulate_outage(true);
+    let (lyon, _) = world.file("C1.MP4", 100);
+    node.upload_to_card(&lyon, "C1.MP4").await;
+    // Another site uses the path first.
+    let item = world.catalogue.pending().own_items().remove(0);
+    let at = protocol::time::Timestamp::default();
+    let berlin = catalog::upload::offline::Item::File(catalog::upload::offline::File {
+        upload: UploadId::derived(at, 1, 0),
+        video: VideoId::derived(at, 2, 0),
+        size_bytes: 200,
+        blob: Some(BlobHash::of(b"berlin")),
+        ..item.as_file().unwrap().clone()
+    });
+    world.catalogue.simulate_outage(false);
+    for command in berlin.commands(NodeId(1), false, false) {
+        let proposed = world.catalogue.propose(Caller::Node, command);
+        proposed.await.unwrap();
+    }
+    world.sync().await;
+
+    let manifest = CardManifest {
+        name: "A001".to_owned(),
+        project: None,
+        files: vec![ManifestFile::read(lyon.parent().unwrap(), "C1.MP4", 100).unwrap()],
+    };
+    let matcher = node.handle.matcher(ProjectId::LIBRARY);
+    let found = matcher.identify(&manifest, &CardHistory::default()).await;
+    let name = (world.catalogue).read(|all| all.card(found.id).unwrap().name.clone());
+    assert_eq!(name, "A001 (2)");
     node.stop().await;
 }
