@@ -14,8 +14,7 @@ use tracing::warn;
 
 use super::Store;
 use super::gc::{self, LocalStatus, UnknownOriginals};
-use super::replicate::reachable;
-use crate::node_status::Table;
+use crate::node_status::{Table, is_online};
 
 /// Time between two sweeps.
 const EVERY: Duration = Duration::from_mins(10);
@@ -84,7 +83,7 @@ pub async fn run(
         if catalog.linearize().await.is_err() || !catalog.is_clock_confirmed() {
             continue;
         }
-        let is_reachable = reachable(&catalog, &statuses.borrow(), now());
+        let statuses = statuses.clone();
         // A node without a replica only has files that it fetched, and gets few status reports.
         let is_cache = catalog.has_no_replica();
         let (catalog, blobs, unknown_originals) =
@@ -96,7 +95,13 @@ pub async fn run(
                 GRACE,
                 &unknown_originals,
                 |hash| {
-                    let counts = |node| is_cache || is_reachable(node);
+                    // A holder can fail during a long sweep, so get the reports for each file.
+                    let (reports, at) = (statuses.borrow().clone(), now());
+                    let counts = |node: NodeId| {
+                        is_cache
+                            || node == catalog.node()
+                            || reports.get(&node).is_some_and(|it| is_online(it, at))
+                    };
                     status_with_pending(&catalog, hash, &counts)
                 },
             )

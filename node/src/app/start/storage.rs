@@ -30,7 +30,7 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> 
         )
     });
     services.add_on_replica("register originals", |stop| {
-        blob::register::run(catalog.clone(), blobs.clone(), stop)
+        blob::register::run(catalog.clone(), blobs.clone(), statuses.watch(), stop)
     });
     // Tell the garbage collector how to recognise originals that were on this disk before the node
     // was created, and where to move them.
