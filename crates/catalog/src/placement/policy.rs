@@ -40,6 +40,9 @@ pub struct Policy {
     pub nodes: BTreeMap<NodeId, String>,
     /// The draining voters and learners at allowed sites.
     pub draining: BTreeMap<NodeId, String>,
+    /// Whether existing copies stay where they are, even if they share a site. They do below format
+    /// level 3, where a surplus copy can't be removed and a site's bandwidth can't be limited.
+    pub keeps_holders: bool,
 }
 
 impl Presence {
@@ -135,6 +138,9 @@ impl Policy {
 
     /// Whether no copy has to be added, moved or removed while all `holders` respond.
     pub fn is_settled(&self, holders: &[NodeId]) -> bool {
+        if self.keeps_holders {
+            return self.missing(holders, &|_| Presence::Ready) == 0;
+        }
         let covered = self.sites_of(holders.iter().copied());
         let possible = self.sites_of(self.nodes.keys().copied());
         let mut sites = self.sites.iter().map(String::as_str);
@@ -163,7 +169,8 @@ impl Policy {
         for (node, site) in candidates {
             let is_first_at_site = covered.insert(site);
             let is_required = is_first_at_site && self.sites.contains(site);
-            ranked.push(((!is_required, !is_first_at_site), *node));
+            let is_kept = self.keeps_holders && holders.contains(node);
+            ranked.push(((!is_kept, !is_required, !is_first_at_site), *node));
         }
         // The sort is stable, which keeps the order within each rank.
         ranked.sort_by_key(|(rank, _)| *rank);
@@ -185,6 +192,7 @@ impl Catalog {
         let mut policy = Policy {
             copies: usize::try_from(copies).unwrap_or(usize::MAX),
             sites: rules.originals.clone(),
+            keeps_holders: self.level() < FormatLevel::THIRD,
             ..Policy::default()
         };
         for node in self.voters_and_learners() {

@@ -39,15 +39,37 @@ struct Recorded {
     is_damaged: bool,
 }
 
+/// Backoff for a mismatch that an audit can't resolve, such as a file that can't be opened.
+#[derive(Debug, Default)]
+pub(super) struct SpotChecks {
+    found: Vec<(VideoId, bool)>,
+    /// Number of consecutive spot checks that had this result.
+    repeats: u32,
+}
+
+impl SpotChecks {
+    /// `found` has each mismatching video, and whether its copy is flagged as damaged.
+    pub(super) fn needs_audit(&mut self, found: Vec<(VideoId, bool)>) -> bool {
+        if found != self.found {
+            *self = Self { found, repeats: 0 };
+        }
+        self.repeats = self.repeats.saturating_add(1);
+        !self.found.is_empty() && self.repeats.is_power_of_two()
+    }
+}
+
 pub async fn run(catalog: Handle, store: Store, shutdown: CancellationToken) {
     let work = async {
         let mut damaged = store.damaged();
         let mut due_at = Instant::now();
+        let mut checks = SpotChecks::default();
         loop {
             if catalog.level() >= FormatLevel::THIRD && catalog.has_majority() {
                 let me = catalog.node();
                 let sample = catalog.read(|catalog| sample(catalog, me));
-                if Instant::now() >= due_at || !mismatches(&store, sample).await.is_empty() {
+                let found = mismatches(&store, sample).await;
+                let found = found.iter().map(|it| (it.video, it.is_damaged)).collect();
+                if checks.needs_audit(found) || Instant::now() >= due_at {
                     due_at = Instant::now();
                     match audit(&catalog, &store).await {
                         Ok(()) => due_at += AUDIT_EVERY,

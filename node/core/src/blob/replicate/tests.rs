@@ -29,9 +29,13 @@ struct Cluster {
 
 impl Cluster {
     fn new(sites: &[&str]) -> Self {
+        Self::at_level(FormatLevel::THIRD, sites)
+    }
+
+    fn at_level(level: FormatLevel, sites: &[&str]) -> Self {
         let mut cluster = Self {
             world: World {
-                catalog: Catalog::at_level(FormatLevel::THIRD),
+                catalog: Catalog::at_level(level),
                 log: Vec::new(),
             },
             trackers: BTreeMap::new(),
@@ -193,6 +197,41 @@ fn originals_with_the_fewest_copies_go_first() {
     }
     let single = cluster.upload(10, GB, &[1]);
     assert_eq!(cluster.started(3, 0)[0], single);
+}
+
+#[test]
+fn below_format_level_3_only_missing_copies_go_to_another_site() {
+    let mut cluster = Cluster::at_level(FormatLevel::SECOND, &["berlin", "berlin", "lyon"]);
+    cluster.upload(1, 1, &[1, 2]);
+    let single = cluster.upload(2, 1, &[1]);
+    assert_eq!(cluster.started(3, 0), [single]);
+    assert_eq!(cluster.trackers[&3].backlog(), (1, 0));
+}
+
+#[test]
+fn surveys_back_off_until_something_changes() {
+    let mut cluster = Cluster::new(&["berlin", "berlin"]);
+    let video = cluster.upload(1, 1, &[1]);
+    cluster.full = vec![2];
+    for secs in (0..600).step_by(3) {
+        assert!(cluster.started(2, secs).is_empty());
+    }
+    // At 0, 3, 9, 21, 45, 93, 189 and 381 s.
+    assert_eq!(cluster.trackers[&2].surveys, 8);
+    cluster.full.clear();
+    assert_eq!(cluster.started(2, 600), [video]);
+}
+
+#[test]
+fn a_mismatch_that_audits_cannot_resolve_starts_fewer_and_fewer_of_them() {
+    let video = Cluster::new(&["berlin"]).upload(1, 1, &[1]);
+    let mut checks = audit::SpotChecks::default();
+    let audits: Vec<u32> = (1..=20)
+        .filter(|_| checks.needs_audit(vec![(video, true)]))
+        .collect();
+    assert_eq!(audits, [1, 2, 4, 8, 16]);
+    assert!(checks.needs_audit(vec![(video, false)]));
+    assert!(!checks.needs_audit(Vec::new()));
 }
 
 #[tokio::test]

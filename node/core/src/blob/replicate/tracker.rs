@@ -13,7 +13,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::Catalog;
-use catalog::placement::{Holding, Presence, Source};
+use catalog::placement::{Holding, Policy, Presence, Source};
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 
@@ -21,6 +21,8 @@ use super::decision::{Start, View, Work, decide};
 
 /// Minimum interval between two surveys.
 const SURVEY_EVERY: Span = Span::from_secs(3);
+/// Upper bound of the backoff between surveys of the same holdings, in units of [`SURVEY_EVERY`].
+const SKIPS_MAX: u32 = 99;
 /// Number of videos surveyed per poll. It is limited because reading the catalogue blocks `apply`.
 const BATCH: usize = 1_000;
 /// Originals above this size have their own lanes, so that they don't hold up small ones.
@@ -61,13 +63,27 @@ pub(super) struct Tracker {
     timers: BTreeSet<(Timestamp, VideoId)>,
     /// The videos that the current survey has yet to evaluate, with the most urgent one last.
     survey: Vec<VideoId>,
-    surveys: u64,
+    pub(super) surveys: u64,
+    /// The holdings of the last survey.
+    surveyed: Vec<Unsettled>,
+    /// Number of surveys to skip while these holdings stay the same, and the number skipped so far.
+    skips: u32,
+    skipped: u32,
     /// When the holdings were last inspected, and which nodes were reachable.
     inspected: Option<(Timestamp, BTreeSet<NodeId>)>,
     /// For each node, its number of copies and when it last made progress.
     progress: BTreeMap<NodeId, (usize, Timestamp)>,
     bytes_in: u64,
     bytes_out: u64,
+}
+
+/// A holding whose copies may have to change, and the inputs of the decisions about it.
+#[derive(Debug, PartialEq, Eq)]
+struct Unsettled {
+    holding: Holding,
+    videos: usize,
+    policy: Policy,
+    presences: Vec<Presence>,
 }
 
 #[derive(Debug, Default)]
@@ -127,8 +143,7 @@ impl Tracker {
                 self.forget_settled();
             }
             if has_changed || self.survey.is_empty() {
-                self.survey = unsettled(catalog, view);
-                self.surveys += 1;
+                self.begin_survey(catalog, view, has_changed);
             }
         }
         for _ in 0..BATCH {
@@ -142,6 +157,25 @@ impl Tracker {
                 self.evaluate(catalog, view, video);
             }
         }
+    }
+
+    /// Starts a survey, with a backoff for originals that can't settle, such as on full disks.
+    fn begin_survey(&mut self, catalog: &Catalog, view: &View, has_changed: bool) {
+        let (holdings, videos): (Vec<_>, Vec<_>) = unsettled(catalog, view).into_iter().unzip();
+        // Only a survey finds out that another node is stuck.
+        let is_waiting = |entry: &Entry| matches!(entry.start, Start::IfStuck { .. });
+        if has_changed || holdings != self.surveyed || self.entries.values().any(is_waiting) {
+            self.skips = 0;
+        } else if self.skipped < self.skips {
+            self.skipped += 1;
+            return;
+        } else {
+            self.skips = (self.skips * 2 + 1).min(SKIPS_MAX);
+        }
+        self.skipped = 0;
+        self.surveyed = holdings;
+        self.survey = videos.into_iter().flatten().copied().collect();
+        self.surveys += 1;
     }
 
     /// Takes as many tasks from the queues as their limits allow.
@@ -197,7 +231,7 @@ impl Tracker {
             ..old.unwrap_or_default()
         };
         let due_at = self.due_at(&entry);
-        if matches!(entry.start, Start::After(_)) && due_at > view.now {
+        if !matches!(entry.start, Start::IfStuck { .. }) && due_at > view.now {
             self.timers.insert((due_at, id));
         }
         let is_due = due_at <= view.now && !self.running.contains_key(&id);
@@ -271,27 +305,32 @@ impl Tracker {
     }
 }
 
-/// The videos whose copies may have to change, with those that have the fewest copies last.
-fn unsettled(catalog: &Catalog, view: &View) -> Vec<VideoId> {
-    let needs_work = |holding: &Holding| {
+/// The unsettled holdings and their videos, with those that have the fewest copies last.
+fn unsettled<'a>(catalog: &'a Catalog, view: &View) -> Vec<(Unsettled, &'a BTreeSet<VideoId>)> {
+    let mut found = Vec::new();
+    for (holding, videos) in catalog.holdings() {
         let has_source = !holding.intact.is_empty() || holding.source == Source::InPlace;
         let policy = catalog.policy(holding);
         let is_gone = |node: &NodeId| view.presence(*node, 0) == Presence::Gone;
         let is_settled = policy.is_settled(&holding.intact)
             && holding.damaged.is_empty()
             && !holding.intact.iter().any(is_gone);
-        has_source && policy.copies > 0 && !is_settled
-    };
-    let holdings = catalog.holdings();
-    let mut holdings: Vec<_> = holdings.filter(|(it, _)| needs_work(it)).collect();
-    holdings.sort_by_key(|(holding, _)| {
-        let holders = holding.intact.iter();
-        Reverse(
-            holders
-                .filter(|node| view.reachable.contains(*node))
-                .count(),
-        )
+        if has_source && policy.copies > 0 && !is_settled {
+            let presences = policy.nodes.keys().map(|node| view.presence(*node, 0));
+            let presences = presences.collect();
+            let inputs = Unsettled {
+                holding: holding.clone(),
+                videos: videos.len(),
+                policy,
+                presences,
+            };
+            found.push((inputs, videos));
+        }
+    }
+    found.sort_by_key(|(inputs, _)| {
+        let holders = inputs.holding.intact.iter();
+        let reachable = holders.filter(|node| view.reachable.contains(*node));
+        Reverse(reachable.count())
     });
-    let videos = holdings.into_iter().flat_map(|(_, videos)| videos);
-    videos.copied().collect()
+    found
 }
