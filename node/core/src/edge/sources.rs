@@ -1,16 +1,24 @@
 //! Reads an uncached object from the local renditions or from the origin.
 
+use std::future::ready;
 use std::io;
 use std::ops::Range;
+use std::pin::pin;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use bytes::Bytes;
+use futures::future::{Either, select};
 use futures::stream::{BoxStream, StreamExt as _, TryStreamExt as _};
 
 use super::{Error, Inner};
 use crate::origin;
 use crate::renditions::{Lookup, OpenFile, Order, Renditions, WHOLE};
 use crate::telemetry::metrics::{self, EdgeSource};
+
+/// If the origin takes longer than this, the rendering node at another site is asked too. That
+/// leaves the node most of the edge's deadline.
+const HEDGE_AFTER: Duration = Duration::from_secs(5);
 
 /// The places that can have one object.
 pub(super) struct Sources<'a> {
@@ -67,7 +75,7 @@ impl<'a> Sources<'a> {
             None => origin.await,
             Some(Order::LocalOnly) => local.await,
             Some(Order::LocalFirst) => or_else(local, origin).await,
-            Some(Order::OriginFirst) => or_else(origin, local).await,
+            Some(Order::OriginFirst) => hedged(origin, local).await,
         }
     }
 
@@ -130,6 +138,22 @@ async fn or_else<T>(
     }
 }
 
+/// Like [`or_else`], but also starts `second` if `first` is slow, and takes the earlier success.
+async fn hedged<T>(
+    first: impl Future<Output = Result<T, Error>>,
+    second: impl Future<Output = Result<T, Error>>,
+) -> Result<T, Error> {
+    let (mut first, second) = (pin!(first), pin!(second));
+    let early = tokio::time::timeout(HEDGE_AFTER, first.as_mut()).await;
+    if let Ok(result) = early {
+        return or_else(ready(result), second).await;
+    }
+    match select(first, second).await {
+        Either::Left((result, second)) => or_else(ready(result), second).await,
+        Either::Right((result, first)) => or_else(ready(result), first).await,
+    }
+}
+
 fn unavailable(error: &dyn std::error::Error) -> Error {
     Error::Unavailable(format!("the node with a local copy doesn't send it: {error}").into())
 }
@@ -139,4 +163,30 @@ fn is_growing_playlist(bytes: &[u8]) -> bool {
         && std::str::from_utf8(bytes).is_ok_and(|text| {
             text.contains("#EXT-X-PLAYLIST-TYPE:EVENT") && !text.contains("#EXT-X-ENDLIST")
         })
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::time::{Instant, sleep};
+
+    use super::*;
+
+    async fn read(secs: u64, found: Option<&'static str>) -> Result<&'static str, Error> {
+        sleep(Duration::from_secs(secs)).await;
+        found.ok_or(Error::NotFound)
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_hanging_origin_does_not_hide_the_rendering_node() {
+        for (origin, node, expected) in [
+            (read(2, Some("origin")), Some("node"), ("origin", 2)),
+            (read(2, None), Some("node"), ("node", 3)),
+            (read(3600, None), Some("node"), ("node", 6)),
+            (read(9, Some("origin")), None, ("origin", 9)),
+        ] {
+            let began = Instant::now();
+            let found = hedged(origin, read(1, node)).await.unwrap();
+            assert_eq!((found, began.elapsed().as_secs()), expected);
+        }
+    }
 }
