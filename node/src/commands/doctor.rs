@@ -177,11 +177,11 @@ fn variables_of(text: &str) -> impl Iterator<Item = (&str, &str)> {
 
 /// Checks the running node and the other nodes that it knows.
 async fn cluster(client: &Client, running: Option<Readiness>) -> Vec<Step> {
-    let step = |name, outcome, seen: String, mend: Option<String>| Step {
+    let step = |name, outcome, seen: String, hint: Option<String>| Step {
         name,
         outcome,
         seen,
-        mend,
+        mend: hint,
         took_ms: 0,
     };
     let Some(readiness) = running else {
@@ -205,8 +205,8 @@ async fn cluster(client: &Client, running: Option<Readiness>) -> Vec<Step> {
     }
     match client.fetch::<Page<Node>>("/nodes", &[]).await {
         Err(error) => {
-            let (outcome, mend) = unanswered(error.kind());
-            steps.push(step("cluster", outcome, error.to_string(), mend));
+            let (outcome, hint) = unanswered(error.kind());
+            steps.push(step("cluster", outcome, error.to_string(), hint));
         }
         Ok(page) => {
             // Older nodes do not have this route.
@@ -218,9 +218,9 @@ async fn cluster(client: &Client, running: Option<Readiness>) -> Vec<Step> {
             }
             for node in &page.items {
                 let is_cut_off = findings::is_site_unreachable(&page.items, &node.site);
-                let (outcome, seen, mend) = check_node(node);
+                let (outcome, seen, hint) = check_node(node);
                 // The finding about its site says what to do.
-                steps.push(step("cluster", outcome, seen, mend.filter(|_| !is_cut_off)));
+                steps.push(step("cluster", outcome, seen, hint.filter(|_| !is_cut_off)));
             }
             if let Some(seen) = findings::last_backup(&page.items, now()) {
                 steps.push(step("backup", Outcome::Ok, seen, None));
@@ -235,8 +235,8 @@ async fn cluster(client: &Client, running: Option<Readiness>) -> Vec<Step> {
                     step(finding.check, outcome, finding.text, Some(finding.hint))
                 })),
                 Err(error) => {
-                    let (outcome, mend) = unanswered(error.kind());
-                    steps.push(step("originals", outcome, error.to_string(), mend));
+                    let (outcome, hint) = unanswered(error.kind());
+                    steps.push(step("originals", outcome, error.to_string(), hint));
                 }
             }
         }
@@ -250,8 +250,8 @@ fn unanswered(kind: Kind) -> (Outcome, Option<String>) {
         return (Outcome::Failed, None);
     }
     // The node requires a token, which is not an error.
-    let mend = "to check the other nodes, run this command as the node's user or as root, or pass an API token with --api-token or REELMESH_TOKEN";
-    (Outcome::Skipped, Some(mend.to_owned()))
+    let hint = "to check the other nodes, run this command as the node's user or as root, or pass an API token with --api-token or REELMESH_TOKEN";
+    (Outcome::Skipped, Some(hint.to_owned()))
 }
 
 /// Outcome, finding and hint for one node of the cluster.
@@ -265,11 +265,11 @@ fn check_node(node: &Node) -> (Outcome, String, Option<String>) {
         return match &node.installed_version {
             None => (Outcome::Ok, seen, None),
             Some(next) => {
-                let mend = format!(
+                let hint = format!(
                     "wait for the automatic restart, or run `reelmesh nodes restart {name}`"
                 );
                 let seen = format!("{seen}; {next} is installed and needs a restart");
-                (Outcome::Warning, seen, Some(mend))
+                (Outcome::Warning, seen, Some(hint))
             }
         };
     }
@@ -280,15 +280,15 @@ fn check_node(node: &Node) -> (Outcome, String, Option<String>) {
     let start = format!("start it, and allow UDP traffic to {address}");
     if node.seen_at.is_none() {
         // Expected for a node that has just joined, and for all nodes after a leader election.
-        let mend = format!("if this persists, {start}");
+        let hint = format!("if this persists, {start}");
         let seen = format!("node {name} has not reported yet");
-        return (Outcome::Warning, seen, Some(mend));
+        return (Outcome::Warning, seen, Some(hint));
     }
-    let mend = format!("{start}; if its disk is lost, run `reelmesh nodes rm {name}`");
+    let hint = format!("{start}; if its disk is lost, run `reelmesh nodes rm {name}`");
     (
         Outcome::Failed,
         format!("node {name} is offline"),
-        Some(mend),
+        Some(hint),
     )
 }
 
@@ -310,9 +310,9 @@ mod tests {
 
     #[test]
     fn a_node_that_requires_a_token_is_not_reported_as_failed() {
-        let (outcome, mend) = unanswered(Kind::Refused);
+        let (outcome, hint) = unanswered(Kind::Refused);
         assert_eq!(outcome, Outcome::Skipped);
-        assert!(mend.is_some_and(|mend| mend.contains("REELMESH_TOKEN")));
+        assert!(hint.is_some_and(|hint| hint.contains("REELMESH_TOKEN")));
         assert_eq!(unanswered(Kind::Unreachable).0, Outcome::Failed);
     }
 }

@@ -228,14 +228,14 @@ impl Catalog {
             SafetyState::AtRisk => {
                 let sites = match found.missing_sites.join(", ") {
                     sites if sites.is_empty() => sites,
-                    sites => format!(", including one at each of these sites: {sites}"),
+                    sites => format!(" Required sites without a copy online: {sites}."),
                 };
                 let leaving = if found.lasting < found.available {
                     " Copies on workers, on draining nodes and at excluded sites don't count."
                 } else {
                     ""
                 };
-                format!("{has} online and needs {}{sites}.{leaving}", found.required)
+                format!("{has} online and needs {}.{sites}{leaving}", found.required)
             }
             SafetyState::Unreachable => format!(
                 "Every node with a copy of the original is offline: {}.",

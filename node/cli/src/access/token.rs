@@ -169,10 +169,12 @@ impl AccessArgs {
 pub(crate) struct Quota(pub(crate) Option<u64>);
 
 /// Decimal units, in which disks are sold and quotas are usually agreed.
-const DECIMAL: [(&str, u64); 3] = [
+const DECIMAL: [(&str, u64); 5] = [
     ("TB", 1_000_000_000_000),
     ("GB", 1_000_000_000),
     ("MB", 1_000_000),
+    ("kB", 1_000),
+    ("KB", 1_000),
 ];
 
 impl std::str::FromStr for Quota {
@@ -500,6 +502,8 @@ mod tests {
         let check = |text: &str, bytes| assert_eq!(text.parse().ok(), bytes, "{text}");
         check("none", Some(Quota(None)));
         check("500GB", Some(Quota(Some(500_000_000_000))));
+        check("100 kB", Some(Quota(Some(100_000))));
+        check("100KB", Some(Quota(Some(100_000))));
         check("2 TiB", Some(Quota(Some(2 << 40))));
         for bad in ["", "GB", "1.5GB", "-1GB", "999999999999TB", "many"] {
             check(bad, None);

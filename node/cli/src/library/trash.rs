@@ -109,7 +109,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     Ok(())
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
+#[expect(
+    clippy::print_stdout,
+    clippy::print_stderr,
+    reason = "this is the command line"
+)]
 fn list(trash: &[TrashedVideo]) {
     let row = |one: &TrashedVideo| {
         let kept_until = if one.held_because.is_some() && table::is_terminal() {
@@ -128,13 +132,20 @@ fn list(trash: &[TrashedVideo]) {
     };
     let rows: Vec<_> = trash.iter().map(row).collect();
     table::print_released(["ID", "SIZE", "DELETED", "BY", "KEPT UNTIL", "NAME"], &rows);
-    let held = |one: &TrashedVideo| Some([one.filename.clone(), one.held_because.clone()?]);
-    let held: Vec<_> = trash.iter().filter_map(held).collect();
-    if table::is_terminal() && !held.is_empty() {
-        println!("\nUploads from a disconnected site are held until you restore or delete them:");
-        for [name, reason] in held {
-            println!("  {}: {reason}", table::printable(&name));
-        }
+    let held = |one: &TrashedVideo| {
+        let reason = one.held_because.as_ref()?;
+        Some(format!("\n  {}: {reason}", table::printable(&one.filename)))
+    };
+    let held: String = trash.iter().filter_map(held).collect();
+    if held.is_empty() {
+        return;
+    }
+    let heading = "Uploads from a disconnected site are held until you restore or delete them:";
+    if table::is_terminal() {
+        println!("\n{heading}{held}");
+    } else {
+        // Scripts read the table, so standard output has nothing else.
+        eprintln!("{heading}{held}");
     }
 }
 

@@ -80,7 +80,8 @@ pub(super) async fn wait(
                 }
                 Err(error) if error.kind() != Kind::NotFound => return Err(error),
                 Err(_) if known_at.elapsed() < UNKNOWN_MAX => {
-                    "The node has not seen the upload yet.".to_owned()
+                    "The node doesn't list the video. It may be too new, deleted or held."
+                        .to_owned()
                 }
                 Err(_) => return Err(not_found(path, video)),
             };

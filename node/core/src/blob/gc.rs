@@ -38,7 +38,7 @@ pub fn sweep(
     store: &Store,
     now: SystemTime,
     grace: Duration,
-    strangers: &UnknownOriginals,
+    unknown_originals: &UnknownOriginals,
     fate: impl Fn(&BlobHash) -> LocalStatus,
 ) -> Result<Vec<BlobHash>, Error> {
     let mut gone = Vec::new();
@@ -51,9 +51,9 @@ pub fn sweep(
             if fate == LocalStatus::Keep || !is_older(store, &hash, now, grace) {
                 continue;
             }
-            let was_here = is_older(store, &hash, strangers.before, Duration::ZERO);
+            let was_here = is_older(store, &hash, unknown_originals.before, Duration::ZERO);
             if fate == LocalStatus::Unknown && (was_here || store.is_from_other_cluster(&hash)) {
-                match store.put_aside(&hash, &strangers.folder) {
+                match store.put_aside(&hash, &unknown_originals.folder) {
                     Ok(path) => {
                         warn!(path = %path.display(), "found an original that is not in the catalogue and moved it aside; upload it to add it to the library");
                     }
@@ -81,7 +81,7 @@ fn is_older(store: &Store, hash: &BlobHash, now: SystemTime, grace: Duration) ->
 mod tests {
     use super::*;
 
-    fn nobody() -> UnknownOriginals {
+    fn no_unknown_originals() -> UnknownOriginals {
         UnknownOriginals {
             folder: PathBuf::from("/nonexistent"),
             before: SystemTime::UNIX_EPOCH,
@@ -101,7 +101,7 @@ mod tests {
         };
         let (held_elsewhere, unknown) = (adopt(b"held elsewhere"), adopt(b"unknown"));
         let later = SystemTime::now() + Duration::from_hours(1);
-        let strangers = UnknownOriginals {
+        let unknown_originals = UnknownOriginals {
             folder: dir.path().join("found"),
             before: later,
         };
@@ -112,10 +112,17 @@ mod tests {
                 LocalStatus::Remove
             }
         };
-        let gone = sweep(&store, later, Duration::from_mins(1), &strangers, fate).unwrap();
+        let gone = sweep(
+            &store,
+            later,
+            Duration::from_mins(1),
+            &unknown_originals,
+            fate,
+        )
+        .unwrap();
         assert_eq!(gone, vec![held_elsewhere]);
         assert!(store.list().unwrap().is_empty());
-        let kept = std::fs::read(strangers.folder.join(unknown.to_string())).unwrap();
+        let kept = std::fs::read(unknown_originals.folder.join(unknown.to_string())).unwrap();
         assert_eq!(kept, b"unknown");
     }
 
@@ -146,17 +153,23 @@ mod tests {
         std::fs::write(&from, b"same").unwrap();
         let later = SystemTime::now() + Duration::from_hours(1);
         std::thread::scope(|scope| {
-            sweep(&store, later, Duration::from_mins(1), &nobody(), |_| {
-                // The blob is unreferenced here; a second upload of it arrives now.
-                let (done, adopted) = std::sync::mpsc::channel();
-                let (store, from) = (&store, &from);
-                scope.spawn(move || {
-                    store.adopt(from, &hash).unwrap();
-                    let _told = done.send(());
-                });
-                let _waited = adopted.recv_timeout(Duration::from_millis(200));
-                LocalStatus::Unknown
-            })
+            sweep(
+                &store,
+                later,
+                Duration::from_mins(1),
+                &no_unknown_originals(),
+                |_| {
+                    // The blob is unreferenced here; a second upload of it arrives now.
+                    let (done, adopted) = std::sync::mpsc::channel();
+                    let (store, from) = (&store, &from);
+                    scope.spawn(move || {
+                        store.adopt(from, &hash).unwrap();
+                        let _told = done.send(());
+                    });
+                    let _waited = adopted.recv_timeout(Duration::from_millis(200));
+                    LocalStatus::Unknown
+                },
+            )
             .unwrap();
         });
         assert!(store.contains(&hash));
@@ -183,10 +196,10 @@ mod tests {
                 LocalStatus::Unknown
             }
         };
-        let gone = sweep(&store, now, grace, &nobody(), fate).unwrap();
+        let gone = sweep(&store, now, grace, &no_unknown_originals(), fate).unwrap();
         assert!(gone.is_empty(), "too young");
         let later = now + 2 * grace;
-        let gone = sweep(&store, later, grace, &nobody(), fate).unwrap();
+        let gone = sweep(&store, later, grace, &no_unknown_originals(), fate).unwrap();
         assert_eq!(gone, vec![unnamed]);
         assert_eq!(store.list().unwrap(), vec![named]);
     }

@@ -78,6 +78,7 @@ pub(super) async fn run(
         report: Report {
             bars: Bars::new(shared),
             totals: Totals::default(),
+            last_reason: String::new(),
         },
         only,
         projects: (projects.iter().map(|one| (one.id, one.name.clone()))).collect(),
@@ -269,7 +270,9 @@ impl Download<'_> {
             blake3: video.map_or(Some(empty.as_str()), |video| video.blake3.as_deref()),
         };
         if video.is_some_and(|video| video.status == VideoStatus::Uploading) {
-            return Err(Failure::Item("it has not finished uploading".to_owned()));
+            let reason =
+                "it has not finished uploading; resume the upload, or delete it with `reelmesh rm`";
+            return Err(Failure::Item(reason.to_owned()));
         }
         let id = video.map_or(VideoId::LEAST, |video| video.id);
         let key = match place {

@@ -32,6 +32,8 @@ pub(super) struct Totals {
 pub(super) struct Report {
     pub(super) bars: Bars,
     pub(super) totals: Totals,
+    /// The reason in the last `Missing:` line, which the following lines don't repeat.
+    pub(super) last_reason: String,
 }
 
 impl Report {
@@ -42,7 +44,12 @@ impl Report {
 
     fn missing(&mut self, name: &str, video: Option<VideoId>, reason: &str) {
         self.totals.missing += 1;
-        let text = format!("Missing: {name}: {reason}");
+        let text = if self.last_reason == reason {
+            format!("Missing: {name}: same reason")
+        } else {
+            format!("Missing: {name}: {reason}")
+        };
+        reason.clone_into(&mut self.last_reason);
         self.bars.say(&table::printable(&text));
         let fields = json!({ "name": name, "video": video, "reason": reason });
         self.bars.event("missing", fields);

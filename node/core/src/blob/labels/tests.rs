@@ -192,10 +192,10 @@ async fn a_restored_catalogue_keeps_the_names_that_it_does_not_know() {
 async fn unknown_originals_of_another_cluster_go_to_found_under_their_names() {
     let dir = tempfile::tempdir().unwrap();
     let store = Node::start(dir.path(), NEW).await.store;
-    labelled(&store, b"1", "Film", None, "a.mov");
-    labelled(&store, b"2", "Film", Some(1), "CLIP/C1.MXF");
-    labelled(&store, b"3", "Film", Some(1), "CLIP/C1.XML");
-    labelled(&store, b"4", "Film", Some(2), "CLIP/C1.MXF");
+    labelled(&store, b"1", "Coast", None, "a.mov");
+    labelled(&store, b"2", "Coast", Some(1), "CLIP/C1.MXF");
+    labelled(&store, b"3", "Coast", Some(1), "CLIP/C1.XML");
+    labelled(&store, b"4", "Coast", Some(2), "CLIP/C1.MXF");
     labelled(&store, b"5", "..", None, "../../x");
     // The originals were copied to the disk after the node was created.
     let unknown = UnknownOriginals {
@@ -203,8 +203,8 @@ async fn unknown_originals_of_another_cluster_go_to_found_under_their_names() {
         before: SystemTime::UNIX_EPOCH,
     };
     let found = &unknown.folder;
-    fs::create_dir_all(found.join("Film")).unwrap();
-    fs::write(found.join("Film/a.mov"), b"x").unwrap();
+    fs::create_dir_all(found.join("Coast")).unwrap();
+    fs::write(found.join("Coast/a.mov"), b"x").unwrap();
     let later = SystemTime::now() + Duration::from_hours(1);
     let removed = gc::sweep(&store, later, Duration::ZERO, &unknown, |_| {
         LocalStatus::Unknown
@@ -212,9 +212,9 @@ async fn unknown_originals_of_another_cluster_go_to_found_under_their_names() {
     assert!(removed.unwrap().is_empty() && store.list().unwrap().is_empty());
 
     let read = |path: &str| fs::read_to_string(found.join(path)).unwrap();
-    assert_eq!([read("Film/a.mov"), read("Film/a-2.mov")], ["x", "1"]);
+    assert_eq!([read("Coast/a.mov"), read("Coast/a-2.mov")], ["x", "1"]);
     assert_eq!(read("_./_._.._x"), "5");
-    let mut cards = ["Film/A001", "Film/A001-2"];
+    let mut cards = ["Coast/A001", "Coast/A001-2"];
     cards.sort_by_key(|card| read(&format!("{card}/CLIP/C1.MXF")));
     assert_eq!(read(&format!("{}/CLIP/C1.XML", cards[0])), "3");
     assert_eq!(read(&format!("{}/CLIP/C1.MXF", cards[1])), "4");
@@ -224,13 +224,13 @@ async fn unknown_originals_of_another_cluster_go_to_found_under_their_names() {
 fn extraction_verifies_originals_and_can_be_repeated() {
     let dir = tempfile::tempdir().unwrap();
     let store = Store::open(dir.path().join("blobs")).unwrap();
-    labelled(&store, b"1", "Film", Some(1), "a.mov");
+    labelled(&store, b"1", "Coast", Some(1), "a.mov");
     let unnamed = adopt(&store, b"2");
-    let damaged = store.path(&labelled(&store, b"3", "Film", None, "b.mov"));
+    let damaged = store.path(&labelled(&store, b"3", "Coast", None, "b.mov"));
     fs::remove_file(&damaged).unwrap();
     fs::write(&damaged, b"4").unwrap();
     let out = dir.path().join("out");
-    let mut expected = vec![out.join("Film/A001/a.mov"), out.join(unnamed.to_string())];
+    let mut expected = vec![out.join("Coast/A001/a.mov"), out.join(unnamed.to_string())];
     expected.sort();
     for method in [Method::Copy, Method::Link] {
         let mut paths = Vec::new();
@@ -242,7 +242,7 @@ fn extraction_verifies_originals_and_can_be_repeated() {
         paths.sort();
         assert_eq!(paths, expected);
     }
-    assert_eq!(fs::read(out.join("Film/A001/a.mov")).unwrap(), b"1");
+    assert_eq!(fs::read(out.join("Coast/A001/a.mov")).unwrap(), b"1");
     assert_eq!(store.list().unwrap().len(), 3);
 }
 
