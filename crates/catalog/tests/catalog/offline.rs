@@ -43,7 +43,7 @@ fn studio() -> World {
     world.people(create(ADMIN, true));
     world.people(UserCommand::CreateProject(CreateProject {
         project: project(1),
-        name: "Film".to_owned(),
+        name: "Coast".to_owned(),
     }));
     for (user, role) in [
         (EDITOR, AccessLevel::Editor),
