@@ -635,6 +635,7 @@ async fn a_held_file_is_moved_once_it_is_restored() {
         options.put_away = true;
         options.project = Some("Coast".to_owned());
     });
+    let at = |secs: i64| Timestamp::from_millis(secs * 1000);
     world.catalogue.simulate_outage(true);
     world.write("a.mov", "content");
     for secs in [0, 20] {
