@@ -59,6 +59,11 @@ fn cluster_with_pool() -> (Cluster, String) {
     fs::write(&file, format!("{first}slots = 0\n")).expect("written");
     cluster.start(0, None);
     let url = cluster.machines[0].url.clone();
+    // The format level can't be raised until the node has registered itself.
+    eventually("the node is registered", || {
+        let nodes = String::from_utf8(cluster.fetch(0, "/api/v1/nodes")?).ok()?;
+        nodes.contains(r#""name":"a""#).then_some(())
+    });
     done(&["cluster", "finalise", "--to", &url]);
     let token = done(&["tokens", "create", "--pool", "night", "--to", &url]);
     (cluster, token.trim().to_owned())
