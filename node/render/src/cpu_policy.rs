@@ -14,9 +14,8 @@ pub enum CpuPolicy {
     Responsive,
     /// The kernel's default time slice.
     Normal,
-    /// `SCHED_BATCH`: the thread never preempts another when it wakes. Unlike with `SCHED_IDLE`, it
-    /// keeps the share of the CPU that its niceness gives it.
-    Batch,
+    /// `SCHED_IDLE`: any other thread preempts this one as soon as it wakes.
+    Idle,
 }
 
 impl CpuPolicy {
@@ -26,12 +25,12 @@ impl CpuPolicy {
         let Ok(niceness) = rustix::process::getpriority_process(None) else {
             return;
         };
-        // A change of the time slice keeps the policy that an administrator has chosen.
+        // Keep a policy that an administrator has chosen, unless the new one is lower.
         let keep = u64::from(libc::SCHED_FLAG_KEEP_POLICY.cast_unsigned());
         let (policy, flags, slice_ns) = match self {
             Self::Responsive => (libc::SCHED_OTHER, keep, SHORT_SLICE_NS),
             Self::Normal => (libc::SCHED_OTHER, keep, 0),
-            Self::Batch => (libc::SCHED_BATCH, 0, 0),
+            Self::Idle => (libc::SCHED_IDLE, 0, 0),
         };
         let attributes = libc::sched_attr {
             size: u32::try_from(size_of::<libc::sched_attr>()).expect("the struct is small"),
@@ -63,16 +62,16 @@ mod tests {
     }
 
     #[test]
-    fn policies_keep_the_niceness_and_are_inherited() {
+    fn only_the_idle_policy_changes_a_threads_share() {
         let check = || {
             let before = current();
             for policy in [CpuPolicy::Responsive, CpuPolicy::Normal] {
                 policy.apply();
                 assert_eq!(current(), before);
             }
-            CpuPolicy::Batch.apply();
+            CpuPolicy::Idle.apply();
             let inherited = std::thread::spawn(current).join().unwrap();
-            assert_eq!(inherited, (before.0, libc::SCHED_BATCH));
+            assert_eq!(inherited, (before.0, libc::SCHED_IDLE));
         };
         std::thread::spawn(check).join().unwrap();
     }

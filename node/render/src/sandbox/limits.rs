@@ -21,8 +21,8 @@ pub struct Limits {
     /// Maximum size of a written file.
     pub file_bytes: u64,
     pub open_files: u64,
-    /// Added to the niceness, so that workers never starve the node itself. At the maximum of 19,
-    /// the worker also gets the batch scheduling policy.
+    /// Added to the niceness, so that workers never starve the node itself. At
+    /// the maximum of 19, the worker also gets the idle scheduling policy.
     pub nice: i32,
 }
 
@@ -76,7 +76,7 @@ pub(super) fn apply(limits: &Limits) -> Result<(), Error> {
         open_files,
     )?;
     if nice >= NICEST {
-        CpuPolicy::Batch.apply();
+        CpuPolicy::Idle.apply();
     }
     system("the process priority", rustix::process::nice(nice)).map(drop)
 }
