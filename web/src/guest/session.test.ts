@@ -4,7 +4,7 @@ import type { Review, ReviewVideo } from "./types";
 
 const REVIEW = {
   title: "Cut 3",
-  videos: [{ id: "film", notes: [], verdicts: [] } as unknown as ReviewVideo],
+  videos: [{ id: "video", notes: [], verdicts: [] } as unknown as ReviewVideo],
   leading: null,
 } as unknown as Review;
 const NOTE = { in_frame: 12, text: "Too dark", name: "Ann", strokes: [] };
@@ -33,7 +33,7 @@ const texts = ({ state }: Session) => state.review?.videos[0]?.notes.map(({ text
 test("without a connection, a note is tried again with the same key", async () => {
   const session = new Session("/r/again", { review: REVIEW, passphrase: false });
   const asked = answers(null, null, [201, { ...NOTE, id: "1", comments: [] }]);
-  session.change({ kind: "note", video: "film", note: NOTE });
+  session.change({ kind: "note", video: "video", note: NOTE });
   await vi.advanceTimersByTimeAsync(100);
   expect([texts(session), session.state.isOffline]).toEqual([["Too dark"], true]);
   await vi.advanceTimersByTimeAsync(30_000);
@@ -46,7 +46,7 @@ test("without a connection, a note is tried again with the same key", async () =
 test("what a closed page had not sent, the next one sends", async () => {
   answers(null);
   const closed = new Session("/r/next", { review: REVIEW, passphrase: false });
-  const key = closed.change({ kind: "note", video: "film", note: NOTE });
+  const key = closed.change({ kind: "note", video: "video", note: NOTE });
   await vi.advanceTimersByTimeAsync(100);
   const next = new Session("/r/next", { review: REVIEW, passphrase: false });
   expect(texts(next)).toEqual(["Too dark"]);
@@ -71,8 +71,8 @@ test("a refused note is told, and does not hold up the next one", async () => {
   const session = new Session("/r/refused", { review: REVIEW, passphrase: false });
   const refused: string[] = [];
   session.onRefused = (_change, reason) => refused.push(reason);
-  session.change({ kind: "note", video: "film", note: NOTE });
-  session.change({ kind: "verdict", video: "film", decision: "approved", name: "Ann" });
+  session.change({ kind: "note", video: "video", note: NOTE });
+  session.change({ kind: "verdict", video: "video", decision: "approved", name: "Ann" });
   await vi.advanceTimersByTimeAsync(100);
   expect(refused).toEqual(["Too long."]);
   expect(asked).toHaveLength(2);
@@ -82,7 +82,7 @@ test("a refused note is told, and does not hold up the next one", async () => {
 test("the end of the link closes the review and keeps what was written", async () => {
   answers([404, { code: "link_not_found" }]);
   const session = new Session("/r/over", { review: REVIEW, passphrase: false });
-  session.change({ kind: "note", video: "film", note: NOTE });
+  session.change({ kind: "note", video: "video", note: NOTE });
   await vi.advanceTimersByTimeAsync(100);
   expect(session.state).toMatchObject({ gate: "ended", review: null });
   expect(session.state.pending).toHaveLength(1);
@@ -103,10 +103,10 @@ test("a deleted comment returns if the node kept it for a reply that the page di
 test("a comment waits for a disconnected node, and counts as sent if it already exists", async () => {
   const session = new Session("/r/disconnected", { review: REVIEW, passphrase: false });
   session.onRefused = vi.fn();
-  const saved = { ...REVIEW, videos: [{ id: "film", notes: [{ ...NOTE, id: "1" }], verdicts: [] }] };
+  const saved = { ...REVIEW, videos: [{ id: "video", notes: [{ ...NOTE, id: "1" }], verdicts: [] }] };
   vi.stubGlobal("EventSource", class extends EventTarget {});
   answers([503, { code: "not_leader" }], [409, { code: "exists" }], [200, saved]);
-  session.change({ kind: "note", video: "film", note: NOTE });
+  session.change({ kind: "note", video: "video", note: NOTE });
   await vi.advanceTimersByTimeAsync(100);
   expect([texts(session), session.state.isDisconnected]).toEqual([["Too dark"], true]);
   await vi.advanceTimersByTimeAsync(3000);
