@@ -43,6 +43,11 @@ const lock = JSON.parse(readFileSync("web/package-lock.json", "utf8"));
 const page = Object.entries(lock.packages).filter(([path, { dev, peer }]) => path && !dev && !peer);
 print("Packages in the page", page.map(([path, { version, license }]) => [path.split("node_modules/").pop(), version, license]));
 
+print("Algorithms and constants (see LICENSE-THIRD-PARTY)", [
+  ["ACES output transform", "1.3", "AMPAS"],
+  ["ACES output transform", "2.0", "Apache-2.0"],
+]);
+
 // Debian's builds; those of another system may have other licences.
 print("Needed on the machine, and not part of the release", [
   ["GStreamer", "1.22 or newer", "LGPL-2.1-or-later"],

@@ -46,7 +46,7 @@ fill() {
   local page
   for page in "$made"/*.1.gz; do put 0644 "$page" "usr/share/man/man1/${page##*/}"; done
   # Links between the documents work as in the repository.
-  for page in CHANGELOG.md SECURITY.md cluster.toml docs/{guides,reference,internals,images,cdn,proxy}/* packaging/{Containerfile,slurm/*}; do
+  for page in CHANGELOG.md LICENSE-THIRD-PARTY SECURITY.md cluster.toml docs/{guides,reference,internals,images,cdn,proxy}/* packaging/{Containerfile,slurm/*}; do
     put 0644 "$page" "usr/share/doc/reelmesh/$page"
   done
   put 0644 packaging/copyright usr/share/doc/reelmesh/copyright

@@ -23,6 +23,7 @@ packages_gpu=(gcc libavcodec-dev libc6-dev libffmpeg-nvenc-dev libglib2.0-dev li
 packages_cdn=(ffmpeg nginx varnish)
 packages_proxy=(caddy chromium curl haproxy iproute2 keepalived nginx openssl)
 packages_players=(chromium ffmpeg gir1.2-gstreamer-1.0 gstreamer1.0-tools openssl python3-gi)
+packages_sequences=(tesseract-ocr tesseract-ocr-eng unzip)
 packages_clients=(python3 python3-venv)
 packages_python=(python3 python3-venv)
 packages_references=(gcc libc6-dev python3 python3-venv)
@@ -41,11 +42,12 @@ for purpose in "$@"; do
     cdn) wanted+=("${packages_cdn[@]}") ;;
     proxy) wanted+=("${packages_proxy[@]}") ;;
     players) wanted+=("${packages_players[@]}") ;;
+    sequences) wanted+=("${packages_sequences[@]}") ;;
     clients) wanted+=("${packages_clients[@]}") ;;
     moto) wanted+=("${packages_python[@]}") ;;
     footage | quality-clips | takes | clip) wanted+=(ffmpeg) ;;
     web | nextest | linters | monitoring | slurm | s3s | azurite | older) ;;
-    python) wanted+=("${packages_python[@]}") ;;
+    python | colour | oiio) wanted+=("${packages_python[@]}") ;;
     references) wanted+=("${packages_references[@]}") ;;
     package) wanted+=("${packages_package[@]}") ;;
     *) echo "setup.sh: no such group: $purpose (see scripts/setup.sh)" >&2; exit 2 ;;
@@ -146,14 +148,16 @@ unpack_slurm() {
 case " $* " in *" slurm "*) unpack_slurm ;; esac
 
 install_python_tools() {
-  local list=tests/support/python/requirements.txt folder=target/python
-  cmp -s $list $folder/requirements.txt && return
+  local list=tests/support/python/$1 folder=target/$2
+  cmp -s "$list" "$folder/requirements.txt" && return
   echo "Installing from PyPI: $list"
-  python3 -m venv --clear $folder
-  $folder/bin/pip install --quiet --disable-pip-version-check --requirement $list
-  cp $list $folder/requirements.txt
+  python3 -m venv --clear "$folder"
+  "$folder/bin/pip" install --quiet --disable-pip-version-check --requirement "$list"
+  cp "$list" "$folder/requirements.txt"
 }
-case " $* " in *" python "*) install_python_tools ;; esac
+case " $* " in *" python "*) install_python_tools requirements.txt python ;; esac
+case " $* " in *" colour "*) install_python_tools colour-requirements.txt colour ;; esac
+case " $* " in *" oiio "*) [ -n "${OIIOTOOL:-}" ] || install_python_tools oiio-requirements.txt oiio ;; esac
 
 # Installs a program into target/tools unless it is on PATH. Compiling takes minutes, so it is the last resort.
 install_tool() {

@@ -80,6 +80,10 @@ export default defineConfig({
     ],
   },
   plugins: [contentSecurityPolicy(), routeFiles()],
+  // Scripts load other files relative to their own URL, which also works under a base path.
+  experimental: {
+    renderBuiltUrl: (_file, { hostType }) => (hostType === "js" ? { relative: true } : undefined),
+  },
   build: {
     target: "es2022",
     assetsInlineLimit: 0,

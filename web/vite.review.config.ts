@@ -49,6 +49,10 @@ export default defineConfig({
     ],
   },
   plugins: [inlineStyles(), onlyNeeded()],
+  // Scripts load other files relative to their own URL, which also works under a base path.
+  experimental: {
+    renderBuiltUrl: (_file, { hostType }) => (hostType === "js" ? { relative: true } : undefined),
+  },
   build: {
     target: "es2022",
     emptyOutDir: false,

@@ -106,6 +106,7 @@ async fn fill(catalog: &Handle, videos: u64, sizes: &[u64]) -> anyhow::Result<()
             filename: format!("Scene {:04}-Take-{}.mov", scattered >> 50, scattered % 1000),
             size_bytes: 4_000_000_000,
             node: ME,
+            sequence: Since(None),
         });
         catalog
             .propose(

@@ -43,6 +43,7 @@ fn main() -> anyhow::Result<()> {
     let file = Path::new(&file).canonicalize()?;
     let mut request = Request {
         input: file.to_string_lossy().into_owned(),
+        parts: Vec::new(),
         filename: "bench.mp4".to_owned(),
         output: folder.to_string_lossy().into_owned(),
         task: Task::Probe,

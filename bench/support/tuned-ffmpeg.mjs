@@ -36,7 +36,7 @@ async function timed(source, outputs) {
 }
 
 // ffmpeg chooses the number of threads. With one per encoder, as in Reelmesh, version 5.1 would leave cores idle.
-const encoder = ({ crf, maxKbps, x264 }) => [
+export const encoder = ({ crf, maxKbps, x264 }) => [
   ...`-c:v libx264 -preset superfast -profile:v high -crf ${crf} -g ${GOP_FRAMES}`.split(" "),
   ...`-maxrate ${maxKbps}k -bufsize ${2 * maxKbps}k -x264-params ${X264}:${x264}`.split(" "),
 ];

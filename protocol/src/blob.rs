@@ -7,8 +7,9 @@
 use bincode::{Decode, Encode};
 
 use crate::cluster::bandwidth::Class;
-use crate::cluster::format_level::Since;
-use crate::id::BlobHash;
+use crate::cluster::format_level::{Only, Since};
+use crate::id::{BlobHash, VideoId};
+use crate::sequence::FrameNumber;
 
 /// Requests a byte range of an original; one request per stream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
@@ -18,6 +19,17 @@ pub struct ReadRange {
     /// Maximum number of bytes to return.
     pub length: u64,
     pub pacing: Since<3, Pacing>,
+    /// If set, the range is read from this file instead of `blob`.
+    pub frame: Since<3, Option<InPlaceFrame>>,
+}
+
+/// A file of an image sequence on external storage, in the state that its frame list records.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub struct InPlaceFrame {
+    pub video: VideoId,
+    pub number: FrameNumber,
+    pub size_bytes: u64,
+    pub modified_ns: i64,
 }
 
 /// How a range is sent over a link with a bandwidth limit.
@@ -45,6 +57,8 @@ pub enum RangeResponse {
         /// Number of bytes that follow.
         length: u64,
     } = 1,
+    /// The file of an [`InPlaceFrame`] has changed or is gone.
+    Changed(Only<3, ()>) = 2,
 }
 
 /// Maximum size of a request or response in bytes, excluding file data.

@@ -179,6 +179,7 @@ fn site_samples() -> Vec<Vec<u8>> {
             offset: 1 << 33,
             length: 4096,
             pacing: Since::default(),
+            frame: Since::default(),
         }),
         record(&blob::Credit { bytes: 70_000 }),
         record(&rendition::ReadFile {

@@ -16,10 +16,12 @@ pub mod time;
 
 pub mod media;
 
+pub mod fields;
 pub mod marker;
 pub mod preset;
 pub mod review_link;
 pub mod role;
+pub mod sequence;
 pub mod subclip;
 pub mod webhook;
 

@@ -81,6 +81,18 @@ pub fn fitted(stem: &str, ending: &str) -> String {
     format!("{}{ending}", &stem[..stem.floor_char_boundary(room)])
 }
 
+/// Truncates a file name that is too long to be saved, keeping its extension.
+pub fn shortened(name: &str) -> String {
+    /// Longer endings are part of the name, not an extension.
+    const EXTENSION_BYTES: usize = 16;
+
+    let dot = name
+        .rfind('.')
+        .filter(|dot| name.len() - dot <= EXTENSION_BYTES);
+    let (stem, ending) = name.split_at(dot.unwrap_or(name.len()));
+    fitted(stem, ending)
+}
+
 /// The path of a temporary file next to `path`: the file name with `ending` appended. If that would
 /// be too long, a hash replaces the file name.
 pub fn beside(path: &Path, ending: &str) -> PathBuf {
@@ -97,6 +109,21 @@ pub fn beside(path: &Path, ending: &str) -> PathBuf {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_shortened_name_keeps_its_extension() {
+        assert_eq!(shortened("a.b.otio"), "a.b.otio");
+        let long = "a".repeat(251);
+        assert_eq!(
+            shortened(&format!("{long}.fcpxml")),
+            format!("{}.fcpxml", &long[..248])
+        );
+        assert_eq!(
+            shortened(&("名".repeat(255) + ".otio")),
+            "名".repeat(83) + ".otio"
+        );
+        assert_eq!(shortened(&format!("1.{long}{long}")).len(), 255);
+    }
 
     #[test]
     fn composed_and_decomposed_letters_are_one_name() {

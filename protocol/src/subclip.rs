@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::media::probe::{Probe, VideoTrack};
 use crate::media::timecode::{self, Counting, Timecode};
 use crate::media::{FrameRange, FrameRate};
+use crate::sequence::FrameNumber;
 
 /// How a subclip is rendered to a file. `smart`: the video is copied from the first keyframe on,
 /// and the frames before it are re-encoded; all of it is re-encoded if the source does not allow
@@ -72,6 +73,9 @@ pub fn check_smart_render(video: &VideoTrack) -> Result<(), &'static str> {
     if video.field_order != "progressive" {
         return Err("smart rendering does not support interlaced video");
     }
+    if !video.geometry.is_identity() {
+        return Err("smart rendering does not support cropped or mirrored video");
+    }
     if video.rotation != 0 || video.coded != video.display {
         return Err("smart rendering does not support rotated or anamorphic video");
     }
@@ -110,6 +114,7 @@ impl Mode {
 pub struct Clock {
     rate: FrameRate,
     start: Timecode,
+    first_number: Option<FrameNumber>,
 }
 
 /// Why a string is not a valid timecode for a [`Clock`].
@@ -133,7 +138,12 @@ impl Clock {
             Some(start) => start,
             None => Timecode::from_frame(0, Counting::new(rate, false)?),
         };
-        Some(Self { rate, start })
+        let first_number = probe.sequence().map(|sequence| sequence.first);
+        Some(Self {
+            rate,
+            start,
+            first_number,
+        })
     }
 
     /// A clock for video at `rate` that begins at the timecode `start`.
@@ -142,7 +152,23 @@ impl Clock {
     /// `start` is not a valid timecode at this rate.
     pub fn starting(rate: FrameRate, start: &str) -> Result<Self, timecode::Error> {
         let start = Timecode::parse(start, rate)?;
-        Ok(Self { rate, start })
+        Ok(Self {
+            rate,
+            start,
+            first_number: None,
+        })
+    }
+
+    /// This clock for an image sequence whose first frame has the number `first`.
+    #[must_use]
+    pub const fn numbered_from(mut self, first: FrameNumber) -> Self {
+        self.first_number = Some(first);
+        self
+    }
+
+    /// The number of the first frame; `None` unless the source is an image sequence.
+    pub const fn first_number(&self) -> Option<FrameNumber> {
+        self.first_number
     }
 
     pub const fn start(&self) -> Timecode {

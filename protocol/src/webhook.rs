@@ -1,7 +1,12 @@
 //! Pure: webhook event types and message formats.
 
+use bincode::de::Decoder;
+use bincode::enc::Encoder;
+use bincode::error::{DecodeError, EncodeError};
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
+
+use crate::cluster::format_level::Only;
 
 /// A type of event that a webhook can receive.
 // Append only.
@@ -64,7 +69,7 @@ impl EventKind {
 
 /// The format of a webhook's messages.
 // Append only.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[repr(u8)]
@@ -74,13 +79,61 @@ pub enum Format {
     Standard = 0,
     /// `{"text": …}`, for the incoming webhooks of Slack and compatible services.
     Slack = 1,
+    /// An Adaptive Card, for Microsoft Teams workflows. Requires format level 3.
+    Teams = 2,
 }
+
+// Not derived, because an `Only` field in `Teams` would also appear in the JSON.
+impl Encode for Format {
+    fn encode<E: Encoder>(&self, encoder: &mut E) -> Result<(), EncodeError> {
+        match self {
+            Self::Standard => 0_u32.encode(encoder),
+            Self::Slack => 1_u32.encode(encoder),
+            Self::Teams => Only::<3, u32>(2).encode(encoder),
+        }
+    }
+}
+
+impl<Context> Decode<Context> for Format {
+    fn decode<D: Decoder<Context = Context>>(decoder: &mut D) -> Result<Self, DecodeError> {
+        match u32::decode(decoder)? {
+            0 => Ok(Self::Standard),
+            1 => Ok(Self::Slack),
+            2 => Only::<3, ()>::decode(decoder).map(|_| Self::Teams),
+            _ => Err(DecodeError::Other("unknown webhook format")),
+        }
+    }
+}
+
+bincode::impl_borrow_decode!(Format);
 
 impl Format {
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Standard => "standard",
             Self::Slack => "slack",
+            Self::Teams => "teams",
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::format_level::FormatLevel;
+    use crate::codec::{decode, encode_at};
+
+    #[test]
+    fn the_teams_format_requires_format_level_3() {
+        for (format, number, level) in [
+            (Format::Standard, 0_u32, FormatLevel::SECOND),
+            (Format::Slack, 1, FormatLevel::SECOND),
+            (Format::Teams, 2, FormatLevel::THIRD),
+        ] {
+            let bytes = encode_at(level, &format).unwrap();
+            assert_eq!(bytes, encode_at(level, &number).unwrap());
+            assert_eq!(decode::<Format>(&bytes).unwrap(), format);
+        }
+        assert!(encode_at(FormatLevel::SECOND, &Format::Teams).is_err());
     }
 }

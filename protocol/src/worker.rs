@@ -1,8 +1,7 @@
 //! Pure: the protocol between a node and the sandboxed worker process that decodes media.
 //!
-//! The node writes one [`Request`] to the worker's standard input and closes it. If parts of the
-//! input file are still missing on the node, it instead follows the request with [`AvailableChunks`], and then
-//! with the number of each chunk that arrives.
+//! The node writes one [`Request`] to the worker's standard input and closes it. If the worker
+//! gets media from the node while it runs, a [`Supply`] follows the request instead.
 //!
 //! The worker writes [`Event`]s to its standard output, ending with [`Event::Done`] or
 //! [`Event::Failed`]. If neither arrives, because the worker exits, is killed by a signal or hangs,
@@ -26,6 +25,7 @@ use crate::job::Progress;
 use crate::media::probe::Probe;
 use crate::media::{FrameRange, Rendition, Resolution, waveform};
 use crate::preset::{Lut, Preset};
+use crate::sequence::FrameNumber;
 use crate::subclip::Mode;
 
 /// Maximum size of a record on a blocking pipe. It fits a task with the largest LUT.
@@ -34,8 +34,12 @@ const PIPE_MAX: usize = 4 << 20;
 /// One job attempt, with everything that the worker needs to know.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
 pub struct Request {
-    /// Absolute path of the original, to which the worker has read-only access.
+    /// Absolute path of the original, to which the worker has read-only access. For an image
+    /// sequence, it is the frame list.
     pub input: String,
+    /// Absolute paths of the other files of a spanned recording, in order. A video file is followed
+    /// by its audio files, if the camera stores audio separately.
+    pub parts: Vec<String>,
     /// Display name of the file for messages; never used as a path.
     pub filename: String,
     /// Absolute path of an empty folder for the results. The worker can write nowhere else.
@@ -49,6 +53,28 @@ pub struct Request {
 /// The chunks of the input that are on disk, as ranges of chunk numbers. A chunk has
 /// [`crate::upload::CHUNK_SIZE`] bytes.
 pub type AvailableChunks = Vec<Range<u32>>;
+
+/// What the node supplies on standard input while the worker runs.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub enum Supply {
+    /// Only these chunks of the input are on disk. The number of each chunk that arrives follows.
+    Chunks(AvailableChunks),
+    /// The input is an image sequence. A [`FrameReply`] follows for each [`Event::WantedFrame`], in
+    /// the same order.
+    Frames {
+        /// The LUT of the view, if it has one.
+        lut: Option<Lut>,
+    },
+}
+
+/// The node's answer to [`Event::WantedFrame`].
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub enum FrameReply {
+    /// The file follows as plain bytes.
+    File { size_bytes: u64 },
+    /// No attempt can read the file. The reason is a full sentence for users.
+    Unreadable { reason: String },
+}
 
 /// The work to do. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
@@ -83,6 +109,19 @@ pub enum Task {
 }
 
 impl Task {
+    /// The probe result of the input, if the task has one.
+    pub fn probe(&self) -> Option<&Probe> {
+        match self {
+            Self::Ladder(task) => Some(&task.probe),
+            Self::Audio(task) => Some(&task.probe),
+            Self::Stills(task) => Some(&task.probe),
+            Self::Clip(task) => Some(&task.probe),
+            Self::Proxy(task) => Some(&task.probe),
+            Self::Subtitles(task) => Some(&task.probe),
+            _ => None,
+        }
+    }
+
     /// The synced audio recording that the task reads in addition to the input.
     pub fn recording(&self) -> Option<&Recording> {
         match self {
@@ -394,7 +433,11 @@ pub struct ProxyTask {
     pub preset: Preset,
     /// The LUT that the preset refers to.
     pub lut: Option<Lut>,
-    /// Synced audio, whose tracks are added after the video's own.
+    /// The values of the preset's placeholders, except those that come from the probe result.
+    pub values: crate::preset::template::Values,
+    /// The PNG file of the preset's logo.
+    pub logo: Option<Vec<u8>>,
+    /// Synced audio, whose tracks are added after the video's own. In a review file it replaces them.
     pub recording: Option<Box<Recording>>,
     /// Frame size of the proxy as stored.
     pub size: Resolution,
@@ -417,6 +460,8 @@ pub enum Event {
     Failed(Failure) = 3,
     /// The worker will read these chunks of its input, in this order.
     Wanted(Vec<u32>) = 4,
+    /// The worker needs the file of this frame of an image sequence.
+    WantedFrame(FrameNumber) = 5,
 }
 
 /// The result of a task. Append only.

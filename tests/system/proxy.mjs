@@ -2,12 +2,12 @@
 // address` prints. A browser opens the page under its public address, uploads, receives events, makes a change and
 // plays a video. Then the node that serves it is killed while it works, and it must go on at the same address.
 //
-//     node tests/system/proxy.mjs PROGRAM [--only nginx,nginx-default-host,caddy,haproxy,keepalived] [--quick yes]
+//     node tests/system/proxy.mjs PROGRAM [--only nginx,nginx-default-host,nginx-subpath,caddy,haproxy,keepalived] [--quick yes]
 //
 // `quick`: a single node, which is not killed. keepalived needs root, and runs in network namespaces.
 //
 // @setup test
-// @args --quick yes --only nginx-default-host
+// @args --quick yes --only nginx-default-host,nginx-subpath
 
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
@@ -26,14 +26,15 @@ import { createCertificate, startNginx } from "../support/proxy.mjs";
 import { pause, until } from "../support/wait.mjs";
 
 const NAME = "reels.example";
+const SUBPATH = "/tools/reelmesh";
 const NODES = ["north-1", "north-2", "north-3"];
 const SETTINGS = `[render]\nladder = [{ height = 360, video_kbps = 400 }]\n[limits]\ndisk_reserve = "64MiB"\n`;
 
 const usage =
-  "proxy.mjs [PROGRAM] [--only nginx,nginx-default-host,caddy,haproxy,keepalived] [--quick yes]";
+  "proxy.mjs [PROGRAM] [--only nginx,nginx-default-host,nginx-subpath,caddy,haproxy,keepalived] [--quick yes]";
 // `network`: "own" if this process runs in a network namespace made for it.
 const defaults = {
-  only: "nginx,nginx-default-host,caddy,haproxy,keepalived",
+  only: "nginx,nginx-default-host,nginx-subpath,caddy,haproxy,keepalived",
   quick: "no",
   network: "shared",
 };
@@ -64,6 +65,12 @@ const PROXIES = {
       ["  proxy_set_header X-Forwarded-For $remote_addr;\n", ""],
       ["proxy_pass http://reelmesh;", `proxy_pass ${node.url};`],
     ]),
+  // Under a path, which this proxy strips. Every request outside the path gets a 404.
+  "nginx-subpath": (config) =>
+    nginx(config, [
+      [`location ${SUBPATH}/ { proxy_pass http://reelmesh; }`, `location ${SUBPATH}/ { proxy_pass http://reelmesh/; }`],
+      ["location = /metrics { return 404; }", `location = ${SUBPATH}/metrics { return 404; }`],
+    ]),
   caddy: async (config) => {
     const site = await configuration("caddy", config, HERE, [
       ["\tbind 127.0.0.1\n", `\tbind 127.0.0.1\n\ttls ${work}/cert.pem ${work}/key.pem\n`],
@@ -90,10 +97,13 @@ async function nginx(config, more) {
   return startNginx(join(work, "nginx"), site);
 }
 
+const baseOf = (name) => (name === "nginx-subpath" ? SUBPATH : "");
+
 /** Runs `task` with a proxy in front of `nodes`, which listens on `port`. */
 async function behind(name, port, nodes, task) {
   const proxy = await PROXIES[name](nodes[0].config, nodes);
-  const isReached = async () => (await ask(port, "GET", "/readyz").catch(() => null))?.status === 200;
+  const isReached = async () =>
+    (await ask(port, "GET", `${baseOf(name)}/readyz`).catch(() => null))?.status === 200;
   await until("the proxy reaches a node", isReached);
   await task();
   await killNow(proxy);
@@ -127,16 +137,16 @@ function ask(port, method, path, headers = {}, write = (out) => out.end()) {
 }
 
 /** Request data must reach the node while the request is still running, whatever its size. */
-async function passesOnWhatComes(port, node) {
+async function passesOnWhatComes(port, base, node) {
   const size = 24 << 20;
   const tus = { "tus-resumable": "1.0.0" };
-  const made = await ask(port, "POST", "/api/v1/uploads", {
+  const made = await ask(port, "POST", `${base}/api/v1/uploads`, {
     ...tus,
     "upload-length": size,
   });
   assert.equal(made.status, 201, made.text);
   const path = made.headers.location;
-  assert.ok(path.startsWith("/api/v1/uploads/"), `an address that holds behind any name: ${path}`);
+  assert.ok(path.startsWith(`${base}/api/v1/uploads/`), `an address that holds behind any name: ${path}`);
   const half = randomFillSync(Buffer.alloc(size / 2));
   const headers = {
     ...tus,
@@ -148,7 +158,7 @@ async function passesOnWhatComes(port, node) {
     out.write(half);
     await until("the first half is on the node", async () => {
       const { items } = await fetchJson(`${node}/api/v1/uploads`);
-      return items.find(({ url }) => url === path)?.received_bytes >= 8 << 20;
+      return items.find(({ url }) => base + url === path)?.received_bytes >= 8 << 20;
     });
     out.end(half);
   });
@@ -156,7 +166,7 @@ async function passesOnWhatComes(port, node) {
 }
 
 /** Checks which requests may change something through the proxy. */
-async function guards(port) {
+async function guards(port, base) {
   const bin = async (origin, site) => {
     const headers = {
       "content-type": "application/json",
@@ -164,14 +174,14 @@ async function guards(port) {
       ...(site && { "sec-fetch-site": site }),
     };
     const body = JSON.stringify({ name: `bin ${Math.random()}` });
-    return (await ask(port, "POST", "/api/v1/bins", headers, (out) => out.end(body))).status;
+    return (await ask(port, "POST", `${base}/api/v1/bins`, headers, (out) => out.end(body))).status;
   };
   assert.equal(await bin(`https://${NAME}:${port}`, "same-origin"), 201, "the page may change things");
   assert.equal(await bin("https://evil.example", "cross-site"), 403, "a foreign page may not");
   assert.equal(await bin("null", "cross-site"), 403, "nor one that hides where it comes from");
   assert.equal(await bin(`http://${NAME}`, "cross-site"), 403, "nor one of the same name without TLS");
-  assert.equal((await ask(port, "GET", "/metrics")).status, 404, "figures are not for the public");
-  assert.equal((await ask(port, "GET", "/docs")).status, 200);
+  assert.equal((await ask(port, "GET", `${base}/metrics`)).status, 404, "figures are not for the public");
+  assert.equal((await ask(port, "GET", `${base}/docs`)).status, 200);
 }
 
 async function inTheBrowser(name, browser, port) {
@@ -181,7 +191,11 @@ async function inTheBrowser(name, browser, port) {
   });
   const page = await context.newPage();
   const complaints = complaintsOf(page);
-  const base = `https://${NAME}:${port}`;
+  const base = `https://${NAME}:${port}${baseOf(name)}`;
+  const outside = [];
+  context.on("request", (sent) => {
+    if (sent.url().startsWith("https:") && !`${sent.url()}/`.startsWith(`${base}/`)) outside.push(sent.url());
+  });
   await page.goto(base);
   await page.getByRole("heading", { name: "Library" }).waitFor();
   // Another tab receives the events.
@@ -189,7 +203,7 @@ async function inTheBrowser(name, browser, port) {
   await events.goto(`${base}/docs`);
   await events.evaluate(() => {
     globalThis.seen = [];
-    new EventSource("/api/v1/events").addEventListener("video", ({ data }) =>
+    new EventSource("api/v1/events").addEventListener("video", ({ data }) =>
       seen.push(JSON.parse(data).status),
     );
   });
@@ -214,20 +228,44 @@ async function inTheBrowser(name, browser, port) {
 
   await marker(page);
   await screenshot(page, `${name}-changed`);
+
+  assert.ok(page.url().startsWith(`${base}/videos/${id}`), page.url());
+  await page.reload();
+  await page.getByText("Behind a proxy").first().waitFor();
+  await playsReviewLink(context, base, id);
+  assert.deepEqual(outside, [], "all requests are under the public URL");
   assert.deepEqual(complaints, [], "the console stays silent");
   await context.close();
   return id;
 }
 
+/** Creates a review link for a video, and checks that its page loads the video's segments. */
+async function playsReviewLink(context, base, video) {
+  const page = await context.newPage();
+  await page.goto(`${base}/docs`);
+  const link = await page.evaluate(
+    async (body) => {
+      const headers = { "content-type": "application/json" };
+      return (await fetch("api/v1/shares", { method: "POST", headers, body })).json();
+    },
+    JSON.stringify({ title: "Behind a proxy", items: [{ video }] }),
+  );
+  assert.ok(link.url?.startsWith(`${base}/r/`), JSON.stringify(link));
+  const segment = page.waitForResponse((response) => response.url().includes(".m4s") && response.ok());
+  await page.goto(link.url);
+  await page.getByRole("button", { name: "Play" }).first().click();
+  await segment;
+}
+
 /** One node, with everything that a user does. */
 async function alone(name, browser) {
   const port = await freePort();
-  const settings = `${SETTINGS}[http]\npublic_url = "https://${NAME}:${port}"\n`;
+  const settings = `${SETTINGS}[http]\npublic_url = "https://${NAME}:${port}${baseOf(name)}"\n`;
   const node = await TestNode.create(program, "proxied", { settings });
   await node.start();
   await behind(name, port, [node], async () => {
-    await guards(port);
-    await passesOnWhatComes(port, node.url);
+    await guards(port, baseOf(name));
+    await passesOnWhatComes(port, baseOf(name), node.url);
     await inTheBrowser(name, browser, port);
   });
   await node.remove();
@@ -412,8 +450,8 @@ if (proxies.length > 0) {
   const browser = await openBrowser(["--host-resolver-rules=MAP * 127.0.0.1"]);
   for (const name of proxies) {
     await alone(name, browser);
-    // The simplest configuration supports only one node.
-    if (quick !== "yes" && name !== "nginx-default-host") await together(name, browser);
+    // The variants of the nginx configuration are for one node.
+    if (quick !== "yes" && !name.startsWith("nginx-")) await together(name, browser);
   }
   await browser.close();
 }

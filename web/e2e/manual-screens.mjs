@@ -10,11 +10,15 @@ import { Client } from "./support/client.mjs";
 import { loadPlayer } from "./support/guest.mjs";
 import { playable } from "./support/page.mjs";
 import { PASSWORD } from "./support/seeds.mjs";
+import { uploadFrames } from "./support/sequence.mjs";
 import {
   button,
   chooseFromMenu,
+  enter,
   expectFrame,
+  expectText,
   expectVideoCount,
+  openVideo,
   pollVideo,
   press,
   selectVideos,
@@ -114,6 +118,23 @@ export async function stageManual(cluster, trailer) {
     await page.locator(".pool").getByText("2 workers").waitFor({ timeout: 120_000 });
   }
 
+  async function showSequence(page) {
+    page.setDefaultTimeout(120_000);
+    const path = (number) => join(cluster.folder, `sh010_v002.${number}.png`);
+    const output = "-frames:v 48 -start_number 1001".split(" ");
+    await run("ffmpeg", ["-v", "error", "-ss", "26", "-i", trailer, ...output, path("%04d")]);
+    const numbers = Array.from({ length: 48 }, (_, index) => 1001 + index);
+    const rendered = numbers.filter((number) => ![1017, 1018, 1019, 1036].includes(number));
+    const sequence = await ana.waitForVideo(await uploadFrames(page, rendered.map(path)));
+    await ana.patch(`/videos/${sequence.id}/fields`, { shot: "sh010", artist: "Ben Ito" });
+    await openVideo(page, sequence);
+    await press(page, "t");
+    await page.getByRole("textbox", { name: /^Frame\./ }).waitFor();
+    await enter(page, "1018");
+    await expectText(page, "Frame 1018 is missing.");
+    await page.getByRole("tab", { name: "Info" }).click();
+  }
+
   return {
     session,
     screens: [
@@ -124,6 +145,8 @@ export async function stageManual(cluster, trailer) {
       ["review-link", atComment, fillReviewLink],
       ["guest", new URL(link.url).pathname, reviewAsGuest],
       ["nodes", "/nodes", showPool],
+      // Last, because it adds a video to the library.
+      ["sequence", "/", showSequence],
     ],
   };
 }

@@ -17,6 +17,7 @@ import { BINARY, Client } from "./support/client.mjs";
 import { makeVideo } from "./support/media.mjs";
 import { limitUpload, playable } from "./support/page.mjs";
 import { NODE_NAME, startSeeded } from "./support/seeds.mjs";
+import { makeFrames, uploadFrames } from "./support/sequence.mjs";
 import { button, menuItem, press } from "./support/ui.mjs";
 
 const SIZES = {
@@ -24,6 +25,7 @@ const SIZES = {
   desktop: { viewport: { width: 1280, height: 800 } },
   mobile: { viewport: { width: 360, height: 780 }, hasTouch: true, isMobile: true, deviceScaleFactor: 2 },
 };
+const MANUAL = { viewport: { width: 1440, height: 900 }, colorScheme: "dark" };
 /** Time for images and animations to finish. */
 const SETTLE_MS = 1000;
 const JPEG_BYTES_MAX = 150_000;
@@ -61,7 +63,7 @@ async function captureManual(trailer) {
   const cookie = { name: "reelmesh_token", value: session, domain: new URL(url).hostname, path: "/" };
   for (const [name, path, prepare] of selected(screens)) {
     const storageState = { cookies: name === "guest" ? [] : [cookie] };
-    const options = { viewport: { width: 1440, height: 900 }, colorScheme: "dark", storageState };
+    const options = { ...MANUAL, baseURL: url, storageState };
     const page = await openPage(name, url + path, options);
     await prepare?.(page);
     await pause(3 * SETTLE_MS);
@@ -86,6 +88,7 @@ async function capturePages() {
   );
   // A node has only the logs of jobs that ran since it started.
   await api.waitForVideo(await api.upload(await makeVideo(join(node.folder, "Pickup.mov"))));
+  const sequence = `/videos/${await addSequence(node, api)}`;
   // A draining node starts no jobs, so these two videos stay in their states.
   await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
   await api.post(`/videos/${second.id}/render`, { missing: false });
@@ -104,6 +107,7 @@ async function capturePages() {
     ["video-quality", video, (page) => button(page, /^Quality/).click()],
     ["video-marks", video, (page) => press(page, "Home", "i", "Shift+ArrowRight", "o", "Enter")],
     ["video-proxy", video, openRelinkCheck],
+    ["sequence", sequence, showHeldFrame],
     ["video-rendering", `/videos/${second.id}`],
     ["video-probing", `/videos/${probing}`],
     ["video-failed", `/videos/${failed.id}`],
@@ -139,6 +143,23 @@ async function capturePages() {
       await page.close();
     }
   await node.remove();
+}
+
+/** Uploads a shot with a missing frame, and returns its id. */
+async function addSequence(node, api) {
+  const frames = await makeFrames(node.folder);
+  const page = await browser.newPage({ baseURL: node.url });
+  const id = await uploadFrames(page, frames(1001, 1002, 1003, 1005, 1006, 1007, 1008));
+  await page.close();
+  await api.waitForVideo(id);
+  await api.patch(`/videos/${id}/fields`, { shot: "sh010", artist: "Mia" });
+  return id;
+}
+
+async function showHeldFrame(page) {
+  await playable(page);
+  await press(page, "ArrowRight", "ArrowRight", "ArrowRight");
+  await page.getByRole("tab", { name: "Info" }).click();
 }
 
 async function openJobLog(page) {

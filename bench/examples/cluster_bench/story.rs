@@ -58,6 +58,7 @@ pub(crate) async fn tell(catalog: &Handle) -> anyhow::Result<()> {
                 filename: "measured.mov".to_owned(),
                 size_bytes: 1,
                 node,
+                sequence: Since(None),
             }),
         )
         .await?;

@@ -76,7 +76,11 @@ fn video(number: u64, filename: String) -> Video {
         in_place: Since::default(),
         shown_from: Since::default(),
         damaged_copies: Since::default(),
+        spanned: Since::default(),
         project: Since::default(),
+        sequence: Since(None),
+        pack: Since(None),
+        fields: Since::default(),
     }
 }
 
@@ -126,6 +130,7 @@ fn generation(video: &Video) -> Generation {
         source: Since(None),
         is_lazy: Since(false),
         rendered_offline_on: Since(None),
+        update: Since(None),
     }
 }
 

@@ -332,6 +332,7 @@ mod tests {
                 filename: "a.mov".to_owned(),
                 size_bytes: 10,
                 node: NODE,
+                sequence: protocol::cluster::format_level::Since(None),
             }))
             .await;
             self.propose(Command::CompleteUpload(CompleteUpload {

@@ -608,6 +608,7 @@ async fn prepare(cluster: &Cluster) {
             filename: "0.mp4".to_owned(),
             size_bytes: 1,
             node: NodeId(1),
+            sequence: protocol::cluster::format_level::Since(None),
         });
         propose_with_retry(cluster, open).await;
     }
@@ -750,6 +751,7 @@ impl Client {
             filename: format!("{number}.mov"),
             size_bytes: 100,
             node,
+            sequence: protocol::cluster::format_level::Since(None),
         });
         let complete = Command::CompleteUpload(CompleteUpload {
             upload,

@@ -76,6 +76,7 @@ pub async fn prepare(cluster: &Cluster) {
         filename: "first.mov".to_owned(),
         size_bytes: 1,
         node: NodeId(1),
+        sequence: protocol::cluster::format_level::Since(None),
     };
     let new = CreateProject {
         project: project(),

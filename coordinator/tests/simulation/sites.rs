@@ -293,6 +293,7 @@ impl Sites {
             filename: file.filename.clone(),
             size_bytes: file.size_bytes,
             node: file.node,
+            sequence: protocol::cluster::format_level::Since(None),
         };
         self.edit(Command::OpenUpload(open)).await;
         if self.happens(500) {

@@ -30,14 +30,17 @@ use crate::editing::bulk_add::Addition;
 use crate::editing::colour_transform::SetLook;
 use crate::editing::proxy::ProxyCommand;
 use crate::editing::proxy_rule::RuleCommand;
+use crate::library::fields::ChangeFields;
 use crate::library::in_place::InPlaceCommand;
 use crate::library::trash::TrashCommand;
 use crate::render::job::Placement;
 use crate::render::priority::PriorityCommand;
 use crate::review::review_link::ShareCommand;
+use crate::sequence::SequenceCommand;
 use crate::upload::card::CardCommand;
 use crate::upload::offline::SyncStep;
 use crate::upload::resume::IngestCommand;
+use crate::upload::span::SetClipMetadata;
 
 /// A change to the catalogue. The proposer chooses ids and times, so that `apply` is deterministic.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -157,6 +160,12 @@ pub enum Command {
     DuplicateJob(Only<3, DuplicateJob>) = 42,
     /// Imports an upload or a session that a node accepted while it was disconnected.
     Offline(Only<3, Vec<SyncStep>>) = 43,
+    /// Records which clips of a card continue each other.
+    ClipMetadata(Only<3, SetClipMetadata>) = 44,
+    /// Image sequences.
+    Sequence(Only<3, SequenceCommand>) = 45,
+    /// Changes the free-form fields of a video.
+    ChangeFields(Only<3, ChangeFields>) = 46,
 }
 
 /// The whole file is verified and stored in the blob store of `node`.
@@ -298,4 +307,6 @@ pub struct UnitTotals {
     pub size_bytes: u64,
     /// Number of frames in each rendition, or in a subclip's file; zero for audio and stills.
     pub frames: u64,
+    /// Number of frames of an image sequence whose file can't be shown.
+    pub bad_frames: Since<3, u32>,
 }

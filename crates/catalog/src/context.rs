@@ -52,6 +52,11 @@ impl Context {
         self.effects
     }
 
+    /// Whether the command can derive this many more ids.
+    pub(super) const fn can_derive(&self, ids: u16) -> bool {
+        self.derived.saturating_add(ids) <= 0x1000
+    }
+
     pub(super) fn job_id(&mut self) -> JobId {
         let (index, sequence) = self.next_position();
         JobId::derived(self.at, index, sequence)

@@ -35,6 +35,7 @@ pub fn check(catalog: &Catalog) -> Vec<Violation> {
     unfinished_videos_have_work(catalog, &mut found);
     charges_are_consistent(catalog, &mut found);
     pools_are_consistent(catalog, &mut found);
+    sequences_are_consistent(catalog, &mut found);
     found.0
 }
 
@@ -141,6 +142,40 @@ fn pools_are_consistent(catalog: &Catalog, found: &mut Violations) {
     }
 }
 
+fn sequences_are_consistent(catalog: &Catalog, found: &mut Violations) {
+    for video in catalog.videos() {
+        if let Some(pack) = video.pack() {
+            let owner = catalog.original(pack.sequence);
+            found.require(
+                owner.is_some_and(|it| it.sequence.is_some() && it.project == video.project),
+                "a pack is in the project of its sequence",
+                video.id,
+            );
+        }
+        let Some(sequence) = video.sequence() else {
+            continue;
+        };
+        found.require(
+            sequence.contents.is_some() == video.blob.is_some(),
+            "a sequence has a summary if and only if it has a frame list",
+            video.id,
+        );
+        let shown = (video.published.or(video.building)).and_then(|id| catalog.generation(id));
+        found.require(
+            shown.is_none_or(|it| catalog.probe_of(it) == video.probe.as_deref()),
+            "a sequence has the probe of the generation that plays",
+            video.id,
+        );
+    }
+    for generation in catalog.generations_to_copy() {
+        found.require(
+            generation.base() == catalog.video(generation.video).and_then(|it| it.published),
+            "units are inherited from the published generation",
+            generation.id,
+        );
+    }
+}
+
 fn uploads_and_videos_agree(catalog: &Catalog, found: &mut Violations) {
     for upload in catalog.uploads() {
         let video = catalog.video(upload.video);
@@ -153,7 +188,7 @@ fn uploads_and_videos_agree(catalog: &Catalog, found: &mut Violations) {
     for video in catalog.videos() {
         let open = video.upload.is_some_and(|id| catalog.upload(id).is_some());
         found.require(
-            open != video.blob.is_some(),
+            open != (video.blob.is_some() || video.sequence.is_some()),
             "a video has either an open upload or an original",
             video.id,
         );
@@ -181,7 +216,7 @@ fn videos_are_consistent(catalog: &Catalog, found: &mut Violations) {
         if let Some(place) = video.in_place.as_deref() {
             let there = catalog.index.places.find(&place.folder, &place.path);
             found.require(
-                place.missing.is_some() || there == Some(id),
+                place.missing.is_some() || there == Some(place.follows.unwrap_or(id)),
                 "a file is the original of one video",
                 id,
             );
@@ -467,8 +502,21 @@ fn cards_are_consistent(catalog: &Catalog, found: &mut Violations) {
             video.id,
         );
         found.require(
-            !video.is_kept || (video.probe.is_none() && !video.slots.is_empty()),
-            "a stored file belongs to a card and has no probe",
+            !video.is_kept
+                || (video.probe.is_none() && (video.is_part() || !video.slots.is_empty())),
+            "a stored file belongs to a card or a video, and has no probe",
+            video.id,
+        );
+        let has_part = |id: &protocol::id::VideoId| {
+            (catalog.video(*id))
+                .is_some_and(|part| part.is_kept && part.span().owners.contains(&video.id))
+        };
+        let has_owner = |id: &protocol::id::VideoId| {
+            (catalog.original(*id)).is_some_and(|owner| owner.span().parts.contains(&video.id))
+        };
+        found.require(
+            video.span().parts.iter().all(has_part) && video.span().owners.iter().all(has_owner),
+            "a video and its parts refer to each other",
             video.id,
         );
     }
@@ -519,9 +567,8 @@ fn has_valid_layout(generation: &Generation) -> bool {
         && even
         && !generation.renditions.is_empty()
         && pieces.count() == generation.pieces.len()
-        && generation.units.contains_key(&Unit::Stills)
         && audio.count() == generation.sound.len()
-        && generation.units.contains_key(&Unit::Subtitles) == generation.has_subtitles
+        && (generation.has_subtitles || !generation.units.contains_key(&Unit::Subtitles))
 }
 
 fn units_and_jobs_agree(catalog: &Catalog, generation: &Generation, found: &mut Violations) {
@@ -546,7 +593,11 @@ fn units_and_jobs_agree(catalog: &Catalog, generation: &Generation, found: &mut 
             // A job can be missing only if the generation is published, because its finished jobs
             // are eventually pruned.
             let is_over = generation.stage == Stage::Published;
-            found.require(is_over, "a unit has one job", subject());
+            found.require(
+                is_over || generation.inherits(*unit),
+                "a unit has one job",
+                subject(),
+            );
             continue;
         };
         let agrees = match state {

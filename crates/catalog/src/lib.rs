@@ -35,6 +35,7 @@ mod index;
 pub mod library;
 mod lookup;
 pub mod render;
+pub mod sequence;
 mod tables;
 
 use std::collections::BTreeMap;
@@ -82,6 +83,7 @@ use render::quarantine::Strikes;
 use request_dedup::{Session, SessionId};
 use review::ReviewTables;
 use review::comment::{Comment, Marker};
+use sequence::settings::DefaultsTable;
 use upload::Upload;
 use upload::card::Card;
 use upload::offline::OfflineTables;
@@ -117,6 +119,7 @@ pub struct Catalog {
     in_place: InPlaceTables,
     synced_sound: AudioSyncTables,
     looks: ColourTransformTable,
+    sequence_defaults: DefaultsTable,
     markers: OrdMap<MarkerId, Arc<Marker>>,
     comments: OrdMap<CommentId, Arc<Comment>>,
     /// Keys for private playback, oldest first. The last key is used for signing.
@@ -139,7 +142,7 @@ pub struct Catalog {
     trash: OrdMap<VideoId, Arc<Bundle>>,
     trashed_threads: OrdMap<(VideoId, MarkerId), Arc<TrashedThread>>,
     /// The deletion lock and bins that a moved video had in its previous projects. Videos that had
-    /// neither have no entry.
+    /// neither have no entry, except image sequences.
     moved: OrdMap<VideoId, Moved>,
     /// The audit log, keyed by entry number.
     history: BTreeMap<u64, Arc<Entry>>,
@@ -186,6 +189,9 @@ impl Catalog {
             && reply != Reply::Already
         {
             self.write_audit_log(context, by.who, authorization);
+        }
+        if reply != Reply::Already {
+            self.tend_sequences(context);
         }
         Ok(reply)
     }
@@ -241,6 +247,9 @@ impl Catalog {
             Command::Pool(Only(command)) => self.change_pools(context, command),
             Command::DuplicateJob(Only(command)) => self.duplicate_job(context, command),
             Command::Offline(Only(steps)) => self.sync_offline(context, steps),
+            Command::ClipMetadata(Only(command)) => self.set_clip_metadata(context, command),
+            Command::Sequence(Only(command)) => self.change_sequence(context, command),
+            Command::ChangeFields(Only(command)) => self.change_fields(context, &command),
         }
     }
 

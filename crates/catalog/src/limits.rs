@@ -2,7 +2,7 @@
 
 use protocol::cluster::format_level::FormatLevel;
 use protocol::codec;
-use protocol::failure::Failure;
+use protocol::failure::{Failure, FailureClass};
 use protocol::media::probe::{AudioTrack, Probe, Seeking};
 
 use super::outcome::Rejection;
@@ -20,8 +20,11 @@ pub const CLIP_NAME_MAX_CHARS: usize = 200;
 pub const PROXIES_PER_VIDEO_MAX: usize = 32;
 /// Maximum number of saved presets.
 pub const PRESETS_MAX: usize = 64;
-/// Maximum number of LUTs; each takes up to 1.6 MB.
-pub const LUTS_MAX: usize = 16;
+/// Maximum number of LUTs.
+pub const LUTS_MAX: usize = 1000;
+/// Maximum size of all LUTs together, which the catalogue holds in memory. A LUT with 33 points per
+/// axis takes 0.2 MB, and one with 65 points 1.6 MB.
+pub const LUTS_TOTAL_MAX_BYTES: u64 = 128 << 20;
 /// Maximum number of audio tracks stored from a probe.
 const AUDIO_TRACKS_MAX: usize = 32;
 /// Maximum number of warnings stored from a probe, and the size of each in bytes.
@@ -129,6 +132,23 @@ pub(super) fn bounded_failure(failure: Failure) -> Failure {
     Failure::new(failure.class, failure.code, failure.message, failure.detail)
 }
 
+/// Refuses a file that older nodes of a cluster at format level `level` can't render. The node that
+/// probed the file calls this, because `apply` must give the same result in older versions.
+///
+/// # Errors
+/// The failure to report instead of the probe result.
+pub fn check_supported(probe: &Probe, level: FormatLevel) -> Result<(), Failure> {
+    if probe.is_image_file() && level < FormatLevel::THIRD {
+        return Err(Failure::new(
+            FailureClass::Input,
+            "still_picture",
+            "Images and animations need format level 3, because older nodes can't render them. Upgrade all nodes, run `reelmesh cluster finalise`, and then retry.",
+            "",
+        ));
+    }
+    Ok(())
+}
+
 /// Trims the probe result of an unusual file so that it fits into one command, and drops fields
 /// that format level `level` does not have.
 pub fn fit_into_command(probe: &mut Probe, level: FormatLevel) {
@@ -210,10 +230,11 @@ pub(super) fn bounded_probe(mut probe: Probe) -> Probe {
     }
     if probe.found.seeking.index.len() > Seeking::INDEX_MAX_BYTES {
         // A part of an index is useless, so the source is read from its start instead.
-        probe.limit_to(FormatLevel::SECOND);
+        probe.remove_seeking();
     }
     probe.remarks.truncate(REMARKS_MAX);
-    for remark in &mut probe.remarks {
+    probe.warnings.truncate(REMARKS_MAX);
+    for remark in probe.remarks.iter_mut().chain(probe.warnings.iter_mut()) {
         cut(remark, REMARK_MAX_BYTES);
     }
     probe

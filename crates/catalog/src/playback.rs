@@ -42,6 +42,8 @@ pub enum DeliveryCommand {
     RequestSegment(Only<3, RequestSegment>) = 3,
     /// Renders all renditions of a lazy video in advance.
     RenderAllRenditions(Only<3, VideoId>) = 4,
+    /// Tries again to join the files of a spanned recording.
+    RetryJoin(Only<3, VideoId>) = 5,
 }
 
 /// Adds a signing key and drops the oldest.
@@ -138,6 +140,7 @@ impl Catalog {
             DeliveryCommand::RequestSegment(Only(request)) => {
                 self.request_segment(context, &request)
             }
+            DeliveryCommand::RetryJoin(Only(video)) => self.retry_join(context, video),
             DeliveryCommand::RenderAllRenditions(Only(video)) => {
                 self.render_all_renditions(context, video)
             }

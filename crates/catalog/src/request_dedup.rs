@@ -175,6 +175,7 @@ mod tests {
             filename: "a.mov".to_owned(),
             size_bytes: 1,
             node: NodeId(1),
+            sequence: Since(None),
         })
     }
 

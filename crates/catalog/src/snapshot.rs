@@ -8,6 +8,8 @@ use std::sync::Arc;
 
 use bincode::{Decode, Encode};
 use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::id::ProjectId;
+use protocol::sequence;
 use protocol::time::Timestamp;
 
 use super::Catalog;
@@ -89,6 +91,7 @@ pub enum Record {
     TrashedThread(Only<3, ThreadRecord>) = 32,
     Pool(Only<3, PoolRecord>) = 33,
     Receipt(Only<3, Receipt>) = 34,
+    SequenceDefaults(Only<3, (ProjectId, sequence::Settings)>) = 35,
 }
 
 impl Catalog {
@@ -143,6 +146,9 @@ impl Catalog {
         )
         .chain(self.pools.records().map(|p| Record::Pool(Only(p))))
         .chain(self.offline.records().map(|r| Record::Receipt(Only(r))))
+        .chain(
+            (self.sequence_defaults.clone().into_iter()).map(|d| Record::SequenceDefaults(Only(d))),
+        )
     }
 
     /// Builds a catalogue from `records`, with new indexes.
@@ -240,6 +246,9 @@ impl Catalog {
             Record::TrashedThread(Only(record)) => self.load_thread(record),
             Record::Pool(Only(record)) => self.pools.load(record),
             Record::Receipt(Only(receipt)) => self.offline.load(receipt),
+            Record::SequenceDefaults(Only((project, settings))) => {
+                self.sequence_defaults.insert(project, settings);
+            }
             Record::Card(card) => {
                 self.cards.insert(card.id, Arc::new(card));
             }

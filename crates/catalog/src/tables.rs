@@ -32,6 +32,8 @@ impl Catalog {
     pub(super) fn remove_video(&mut self, context: &mut Context, id: VideoId) {
         if let Some(old) = self.videos.remove(&id) {
             self.index.videos.updated(Some(&old), None);
+            self.index_span(id, Some(&old), None);
+            self.index.sequences.updated(Some(&old), None);
             self.index.places.updated(Some(&old), None);
             self.index.texts.remove(id, TextSource::Path);
             self.ignore_file(&old);
@@ -68,6 +70,7 @@ impl Catalog {
     pub(super) fn remove_generation(&mut self, context: &mut Context, id: GenerationId) {
         if let Some(old) = self.generations.remove(&id) {
             self.index.generations.updated(Some(&old), None);
+            self.index.sequences.generation_updated(id, None);
             context.wake(Effect::GenerationChanged(id));
         }
     }
@@ -131,6 +134,8 @@ impl Catalog {
     pub(super) fn load_first_video(&mut self, video: Video, unsorted: &mut Unsorted) {
         let new = Arc::new(video);
         self.index.videos.load(&new, unsorted);
+        self.index_span(new.id, None, Some(&new));
+        self.index.sequences.updated(None, Some(&new));
         if new.in_place.is_some() {
             self.index_place(None, &new);
         }
@@ -150,6 +155,11 @@ impl Catalog {
         }
         let old = self.videos.insert(new.id, Arc::clone(&new));
         self.index.videos.updated(old.as_deref(), Some(&new));
+        self.index_span(new.id, old.as_deref(), Some(&new));
+        self.index.sequences.updated(old.as_deref(), Some(&new));
+        if new.sequence.is_some() {
+            self.stop_ignoring(&new);
+        }
         let before = old.as_deref().and_then(|old| old.in_place.as_deref());
         if before != new.in_place.as_deref() {
             self.index_place(old.as_deref(), &new);
@@ -186,6 +196,7 @@ impl Catalog {
         let new = Arc::new(generation);
         let old = self.generations.insert(new.id, Arc::clone(&new));
         self.index.generations.updated(old.as_deref(), Some(&new));
+        self.index.sequences.generation_updated(new.id, Some(&new));
     }
 
     pub(super) fn load_clip(&mut self, clip: Clip) {

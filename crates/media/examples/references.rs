@@ -17,8 +17,8 @@ use anyhow::{Context as _, bail};
 use media::checksum::mhl::{self, MhlEntry, NewChecksumFile, NewMhlEntry};
 use media::checksum::{Algorithm, Hasher};
 use media::interchange::{
-    self, Format, FrameFormat, Location, Marker, Recording, Reel, Source, Subclip, TimecodeOrigin,
-    cube, read,
+    self, AudioFile, Format, FrameFormat, Location, Marker, Recording, Reel, Source, Subclip,
+    TimecodeOrigin, cube, read,
 };
 use protocol::marker::Colour;
 use protocol::media::{FrameRange, FrameRate, Resolution};
@@ -91,9 +91,11 @@ fn source(rate: FrameRate, drop_frame: bool) -> anyhow::Result<Source> {
         sample_rate: 48_000,
         // The audio recording starts 1.5 s before the video.
         recording: Some(Recording {
-            filename: "A001T003.wav".to_owned(),
-            location: Location::Name("A001T003.wav".to_owned()),
-            audio: vec![1, 1],
+            files: vec![AudioFile {
+                filename: "A001T003.wav".to_owned(),
+                location: Location::Name("A001T003.wav".to_owned()),
+                audio: vec![1, 1],
+            }],
             sample_rate: 48_000,
             samples: 48_000 * 3_600,
             first_sample: 0,
@@ -119,6 +121,7 @@ fn source(rate: FrameRate, drop_frame: bool) -> anyhow::Result<Source> {
             resolved: false,
         }],
         verdicts: Vec::new(),
+        sequence: None,
     })
 }
 

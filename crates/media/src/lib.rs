@@ -5,6 +5,7 @@ pub mod text;
 
 pub mod archive;
 pub mod checksum;
+pub mod clip_metadata;
 pub mod colour_transforms;
 pub mod hls;
 pub mod interchange;

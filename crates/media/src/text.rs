@@ -13,6 +13,9 @@ use std::borrow::Cow;
 
 use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 
+/// Ctrl-Z, which ends a DOS text file, and NUL, with which old tools fill the last block.
+const PADDING: [char; 2] = ['\u{1a}', '\0'];
+
 /// How to handle input that is not valid Unicode.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Legacy {
@@ -44,22 +47,20 @@ pub enum Error {
     NotUtf8(usize),
     #[error("it contains invalid {0} text; save the file as UTF-8")]
     Damaged(&'static str),
-    #[error("UTF-32 is not supported; save the file as UTF-8")]
-    Utf32,
     #[error("it declares the unsupported encoding {0:?}; save the file as UTF-8")]
     Unknown(String),
-    #[error("it is not a text file")]
+    #[error("it contains NUL bytes, so it is not a text file")]
     Binary,
 }
 
-/// Decodes UTF-8 and UTF-16, with or without a byte-order mark. `legacy` decides how other input is
-/// handled. Lines of the result end with `\n`.
+/// Decodes UTF-8, UTF-16 and UTF-32, with or without a byte-order mark. `legacy` decides how other
+/// input is handled. Lines of the result end with `\n`, and padding at the end is removed.
 ///
 /// # Errors
 /// The bytes are not text, or are in another encoding.
 pub fn decode(bytes: &[u8], legacy: Legacy) -> Result<Cow<'_, str>, Error> {
-    if let Some((encoding, rest)) = marked(bytes)? {
-        return unicode(encoding, rest);
+    if let Some(text) = detected(bytes) {
+        return text;
     }
     match str::from_utf8(bytes) {
         Ok(text) => checked(Cow::Borrowed(text)),
@@ -78,8 +79,8 @@ pub fn decode(bytes: &[u8], legacy: Legacy) -> Result<Cow<'_, str>, Error> {
 /// # Errors
 /// The bytes are not text, or not in the encoding that the document declares.
 pub fn decode_xml(bytes: &[u8]) -> Result<Cow<'_, str>, Error> {
-    if let Some((encoding, rest)) = marked(bytes)? {
-        return unicode(encoding, rest);
+    if let Some(text) = detected(bytes) {
+        return text;
     }
     let Some(label) = declared(bytes) else {
         return decode(bytes, Legacy::Refused);
@@ -95,20 +96,35 @@ pub fn decode_xml(bytes: &[u8]) -> Result<Cow<'_, str>, Error> {
     }
 }
 
-/// Detects the encoding from the first bytes, and strips any byte-order mark.
-fn marked(bytes: &[u8]) -> Result<Option<(&'static Encoding, &[u8])>, Error> {
-    if bytes.starts_with(&[0xff, 0xfe, 0, 0]) || bytes.starts_with(&[0, 0, 0xfe, 0xff]) {
-        return Err(Error::Utf32);
-    }
-    if let Some((encoding, length)) = Encoding::for_bom(bytes) {
-        return Ok(Some((encoding, &bytes[length..])));
-    }
-    // All supported formats begin with an ASCII character (XML 1.0, appendix F.1).
-    Ok(match bytes {
-        [first, 0, ..] if *first != 0 => Some((UTF_16LE, bytes)),
-        [0, second, ..] if *second != 0 => Some((UTF_16BE, bytes)),
-        _ => None,
+/// Decodes text whose first bytes show its encoding; `None` if they don't.
+fn detected(bytes: &[u8]) -> Option<Result<Cow<'_, str>, Error>> {
+    let damaged = Error::Damaged("UTF-32");
+    // Without a byte-order mark, rely on the first character, which is ASCII in all supported
+    // formats (XML 1.0, appendix F.1).
+    Some(match bytes {
+        [0xff, 0xfe, 0, 0, ..] => utf32(bytes, u32::from_le_bytes, damaged),
+        [0, 0, 0xfe, 0xff, ..] => utf32(bytes, u32::from_be_bytes, damaged),
+        [1..=0x7f, 0, 0, 0, ..] => utf32(bytes, u32::from_le_bytes, Error::Binary),
+        [0, 0, 0, 1..=0x7f, ..] => utf32(bytes, u32::from_be_bytes, Error::Binary),
+        [0xef, 0xbb, 0xbf, ..] => unicode(UTF_8, bytes),
+        [0xff, 0xfe, ..] | [1..=0xff, 0, ..] => unicode(UTF_16LE, whole_units(bytes, 2)),
+        [0xfe, 0xff, ..] | [0, 1..=0xff, ..] => unicode(UTF_16BE, whole_units(bytes, 2)),
+        _ => return None,
     })
+}
+
+/// Removes padding that leaves an incomplete code unit of `size` bytes at the end.
+fn whole_units(bytes: &[u8], size: usize) -> &[u8] {
+    let (whole, rest) = bytes.split_at(bytes.len() - bytes.len() % size);
+    let is_padding = rest.iter().all(|byte| PADDING.contains(&char::from(*byte)));
+    if is_padding { whole } else { bytes }
+}
+
+/// Decodes UTF-32, which `encoding_rs` doesn't support. Returns `error` if the input is invalid.
+fn utf32(bytes: &[u8], order: fn([u8; 4]) -> u32, error: Error) -> Result<Cow<'_, str>, Error> {
+    let letters = whole_units(bytes, 4).chunks(4);
+    let letters = letters.map(|unit| char::from_u32(order(unit.try_into().ok()?)));
+    checked(letters.collect::<Option<String>>().ok_or(error)?.into())
 }
 
 fn unicode<'a>(encoding: &'static Encoding, bytes: &'a [u8]) -> Result<Cow<'a, str>, Error> {
@@ -128,12 +144,30 @@ fn not_utf8(bytes: &[u8], valid: usize) -> Error {
     Error::NotUtf8(with_one_line_end(before).matches('\n').count() + 1)
 }
 
-/// Normalises line endings, and rejects binary data that happens to decode.
+/// Removes byte-order marks and padding, normalises line endings, and rejects binary data that
+/// happens to decode.
 fn checked(text: Cow<'_, str>) -> Result<Cow<'_, str>, Error> {
+    let text = match text {
+        Cow::Borrowed(text) => Cow::Borrowed(content(text)),
+        Cow::Owned(text) => Cow::Owned(content(&text).to_owned()),
+    };
     if text.contains('\0') {
         return Err(Error::Binary);
     }
     Ok(with_one_line_end(text))
+}
+
+/// The text between the byte-order marks, of which some applications write two, and the padding.
+fn content(text: &str) -> &str {
+    let text = text.trim_start_matches('\u{feff}');
+    let end = text.trim_end_matches(|c: char| PADDING.contains(&c) || c.is_whitespace());
+    let Some(start) = text[end.len()..].find(PADDING) else {
+        return text;
+    };
+    let (content, padding) = text.split_at(end.len() + start);
+    // NUL bytes that start in the middle of a line are not padding but an interrupted write.
+    let is_complete = padding.starts_with(PADDING[0]) || content.ends_with(['\n', '\r', '>', '}']);
+    if is_complete { content } else { text }
 }
 
 /// Replaces CRLF and CR with LF.
@@ -184,6 +218,17 @@ mod tests {
         forms.push(format!("\u{feff}{text}").into_bytes());
         forms.push(text.replace('\n', "\r").into_bytes());
         forms.push("Grüße, 漢字\r\nzwei\r".as_bytes().to_vec());
+        for order in [u32::to_le_bytes, u32::to_be_bytes] {
+            for text in [text.to_owned(), format!("\u{feff}{text}")] {
+                forms.push(text.chars().map(u32::from).flat_map(order).collect());
+            }
+        }
+        forms.push(format!("\u{feff}\u{feff}{text}").into_bytes());
+        for padding in ["\u{1a}", "\u{1a}\r\n", "\0\0\0", "\u{1a}\u{1a}\0\0"] {
+            forms.push(format!("{text}{padding}").into_bytes());
+            forms.push(utf16(&format!("{text}{padding}"), u16::to_le_bytes));
+        }
+        forms.push([utf16(text, u16::to_le_bytes), vec![0x1a]].concat());
         for form in forms {
             assert_eq!(decode(&form, Legacy::Refused).as_deref(), Ok(text));
             assert_eq!(decode(&form, Legacy::Windows1252).as_deref(), Ok(text));
@@ -228,7 +273,10 @@ mod tests {
         };
         check(b"ab\0\0cd", Error::Binary);
         check(b"\xff\xfea", Error::Damaged("UTF-16LE"));
-        check(b"\xff\xfe\0\0a\0\0\0", Error::Utf32);
+        check(b"\xff\xfe\0\0\0\xd8\0\0", Error::Damaged("UTF-32"));
+        check(b"\0\0\0\x18ftypmp42", Error::Binary);
+        check(b"\0\0\0\0\0\0\0\0", Error::Binary);
+        check(b"name = \"cut o\0\0\0\0", Error::Binary);
         check(b"\xef\xbb\xbf\xff", Error::NotUtf8(1));
         assert_eq!(decode(b"", Legacy::Refused).as_deref(), Ok(""));
     }

@@ -15,6 +15,7 @@
 
 mod convert;
 mod polyphase;
+pub mod rgb_to_yuv;
 pub mod shot_match;
 pub mod signature;
 mod taps;

@@ -1,5 +1,6 @@
 //! Builds probe results.
 
+use protocol::cluster::format_level::Since;
 use protocol::media::probe::{AudioTrack, Colour, Found, Probe, VideoTrack, Web};
 use protocol::media::{FrameRate, Resolution};
 
@@ -32,6 +33,9 @@ impl ProbeBuilder {
                 colorimetry: "bt709".to_owned(),
                 colour: Colour::default(),
                 hdr: false,
+                geometry: Since::default(),
+                alpha: Since::default(),
+                held_frames: Since::default(),
                 random_access: false,
             },
             audio: Vec::new(),
@@ -39,6 +43,7 @@ impl ProbeBuilder {
             reel: None,
             found: Found::default(),
             remarks: Vec::new(),
+            warnings: Since::default(),
             subtitles: Vec::new(),
         })
     }

@@ -122,6 +122,7 @@ pub fn preset(name: &str, lines: u32) -> Preset {
         burn_in: BurnIn::default(),
         look: Since::default(),
         synced_sound: Since::default(),
+        overlays: Since::default(),
     }
 }
 
@@ -229,6 +230,7 @@ pub fn totals(generation: &Generation, unit: Unit) -> UnitTotals {
             Unit::Clip | Unit::Proxy => generation.pieces[0].len(),
             Unit::Audio(_) | Unit::Stills | Unit::Subtitles => 0,
         },
+        bad_frames: Since(0),
     }
 }
 
@@ -373,6 +375,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
                 .to_owned(),
             size_bytes: u64::from(pick) << 28,
             node: NodeId(nodes),
+            sequence: Since(None),
         }),
         (3, ..) => Command::CompleteUpload(CompleteUpload {
             upload: upload_id(number),
@@ -451,6 +454,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
                 filename: "c.mp4".to_owned(),
                 size_bytes: u64::from(pick) << 28,
                 node: NodeId(nodes),
+                sequence: Since(None),
             },
             key: file_key(u64::from(twist % 3)),
         })),
@@ -606,6 +610,7 @@ pub fn add(world: &mut World, number: u64, name: &str, at: i64) {
         filename: name.to_owned(),
         size_bytes: 1,
         node: NodeId(1),
+        sequence: Since(None),
     });
     world.apply(at_ms(at), open).reply.expect("new");
 }

@@ -87,6 +87,9 @@ const CODECS: &[VideoCodec] = &[
     codec("indeo3", "", "avdec_indeo3", false),
     codec("indeo5", "", "avdec_indeo5", false),
     codec("fraps", "", "avdec_fraps", true),
+    // The worker decodes image files itself.
+    codec("image", "", "", false),
+    codec(crate::sequence::CODEC, "", "", false),
     codec("theora", "theoraparse", "theoradec", false),
     codec("flv1", "", "avdec_flv", false),
     codec("vp6f", "", "avdec_vp6f", false),
@@ -122,7 +125,32 @@ impl VideoCodec {
         self.decoder.is_empty() || gst::ElementFactory::find(self.decoder).is_some()
     }
 
-    /// Parser and decoder, joined by `!`. The decoder can use up to `threads` threads.
+    /// The bin that decodes the video together with the separate alpha stream of WebM.
+    fn alpha_stream_bin(self) -> Option<&'static str> {
+        match self.name {
+            "vp8" => Some("vp8alphadecodebin"),
+            "vp9" => Some("vp9alphadecodebin"),
+            _ => None,
+        }
+    }
+
+    /// Whether a decoder for a separate alpha stream is installed.
+    pub(crate) fn can_decode_alpha_stream(self) -> bool {
+        let bin = self.alpha_stream_bin();
+        bin.and_then(gst::ElementFactory::find).is_some()
+    }
+
+    /// Like [`Self::elements`], for a video with an alpha channel.
+    pub(crate) fn elements_with_alpha(&self, threads: u16) -> String {
+        match (self.alpha_stream_bin(), self.parser) {
+            (None, _) => self.elements(threads),
+            (Some(bin), "") => bin.to_owned(),
+            (Some(bin), parser) => format!("{parser} ! {bin}"),
+        }
+    }
+
+    /// Parser and decoder, joined by `!`. The decoder can use up to `threads` threads; that of
+    /// H.264 has at least two.
     pub fn elements(&self, threads: u16) -> String {
         let mut text = String::new();
         if !self.parser.is_empty() {
@@ -133,6 +161,9 @@ impl VideoCodec {
         }
         text.push_str(self.decoder);
         if self.has_threads {
+            // When H.264 starts at a non-IDR keyframe, libav allocates and frees frames for the
+            // missing references. Without frame threads, gst-libav loses the keyframe with them.
+            let threads = threads.max(if self.name == "h264" { 2 } else { 1 });
             let _ = write!(text, " max-threads={threads}");
         }
         if self.decoder.starts_with("avdec_") {

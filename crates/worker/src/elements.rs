@@ -12,12 +12,12 @@
 
 use protocol::failure::{Failure, FailureClass};
 use protocol::media::Resolution;
-use protocol::media::probe::VideoTrack;
+use protocol::media::probe::{Alpha, AudioTrack, VideoTrack};
 
 use crate::codec::VideoCodec;
 use crate::input::camera_raw::is_raw;
 use crate::pipeline::Pipeline;
-use crate::video::{half_prores, skip_deblocking};
+use crate::video::{conform, half_prores, skip_deblocking};
 
 /// Why no pipeline can be built for a job.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -72,6 +72,8 @@ pub(crate) fn source(container: &str) -> Result<String, Error> {
         "wav" | "aiff" => "wavparse",
         // parsebin detects the format that follows the tags.
         "aac" | "flac" | "mp3" => "parsebin",
+        // The worker decodes image files itself.
+        "gif" | "jpeg" | "png" | "sequence" | "tiff" | "webp" => return Ok(String::new()),
         // Camera raw formats are read by an element that the administrator installs.
         format if is_raw(format) => return Ok(String::new()),
         other => return Err(Error::Container(other.to_owned())),
@@ -107,13 +109,24 @@ fn entry_named(name: &str) -> String {
     format!("queue name={name} max-size-buffers=0 max-size-bytes=8388608 max-size-time=0")
 }
 
-/// Parser and decoder of a video codec, joined by `!`. The decoder can use up to `threads` threads.
-pub(crate) fn video_decoder(codec: &str, threads: u16) -> Result<String, Error> {
-    if codec == VideoTrack::PLACEHOLDER_CODEC {
+/// Parser and decoder of `video`, joined by `!`. The decoder can use up to `threads` threads. All
+/// frames come out opaque, and at the coded size.
+pub(crate) fn video_decoder(video: &VideoTrack, threads: u16) -> Result<String, Error> {
+    if video.codec == VideoTrack::PLACEHOLDER_CODEC {
         return Ok(format!("identity name={} silent=true", Pipeline::DECODED));
     }
-    let codec = VideoCodec::named(codec).ok_or_else(|| Error::VideoCodec(codec.to_owned()))?;
-    Ok(with_marker(&codec.elements(threads)))
+    let codec = VideoCodec::named(&video.codec);
+    let codec = codec.ok_or_else(|| Error::VideoCodec(video.codec.clone()))?;
+    let elements = match *video.alpha {
+        Alpha::None => codec.elements(threads),
+        Alpha::Straight | Alpha::Premultiplied => codec.elements_with_alpha(threads),
+    };
+    Ok(conformed(&elements, video))
+}
+
+/// Appends [`Pipeline::DECODED`] and the [`conform`] element to `decoder`.
+pub(crate) fn conformed(decoder: &str, video: &VideoTrack) -> String {
+    format!("{} ! {}", with_marker(decoder), conform::element(video))
 }
 
 /// Appends [`Pipeline::DECODED`] to `decoder`.
@@ -134,23 +147,21 @@ pub(crate) fn downscaled_decoder(
     match VideoCodec::named(&video.codec) {
         Some(codec) if skip_deblocking::applies(video, largest) => {
             let (elements, name) = (codec.elements(threads), Pipeline::SKIP_DEBLOCKING);
-            Ok(with_marker(&format!("{elements} name={name}")))
+            Ok(conformed(&format!("{elements} name={name}"), video))
         }
-        _ => video_decoder(&video.codec, threads),
+        _ => video_decoder(video, threads),
     }
 }
 
-/// Like [`video_decoder`], for a pipeline that needs only one frame, as soon as possible. Frame
+/// Parser and decoder for a probe, which needs one unchanged frame as soon as possible. Frame
 /// threads would fill their queue first, but H.265 can decode a frame's rows in parallel (WPP).
-pub(crate) fn single_frame_decoder(codec: &str) -> Result<String, Error> {
+pub(crate) fn single_frame_decoder(codec: VideoCodec) -> String {
     const SLICE_THREADS: u16 = 4;
-    match VideoCodec::named(codec) {
-        Some(codec) if codec.name == "hevc" => {
-            let elements = codec.elements(SLICE_THREADS);
-            Ok(with_marker(&format!("{elements} thread-type=slice")))
-        }
-        _ => video_decoder(codec, 1),
+    if codec.name == "hevc" {
+        let elements = codec.elements(SLICE_THREADS);
+        return with_marker(&format!("{elements} thread-type=slice"));
     }
+    with_marker(&codec.elements(1))
 }
 
 /// Like [`video_decoder`], but can decode at a lower resolution that still covers the upright size
@@ -163,7 +174,7 @@ pub(crate) fn reducing_decoder(
     threads: u16,
 ) -> Result<String, Error> {
     if half_prores::decoded_size(video, largest).is_none() {
-        return video_decoder(&video.codec, threads);
+        return video_decoder(video, threads);
     }
     Ok(with_marker(&half_prores::element(video, format, threads)))
 }
@@ -177,7 +188,8 @@ pub(crate) fn audio_decoder(codec: &str) -> Result<&'static str, Error> {
         // needs a second frame to decode the first.
         "mp3" | "mp2" | "mp1" => "mpegaudioparse ! avdec_mp3float",
         "opus" => "opusparse ! opusdec",
-        "vorbis" => "vorbisparse ! vorbisdec",
+        // vorbisparse would replace the timestamps with a sample count, which damage makes wrong.
+        "vorbis" => "vorbisdec",
         "flac" => "flacparse ! flacdec",
         "alac" => "avdec_alac",
         // tsdemux mistakes the AC-3 of Blu-ray and AVCHD for E-AC-3. The parser detects the real
@@ -191,8 +203,11 @@ pub(crate) fn audio_decoder(codec: &str) -> Result<&'static str, Error> {
         "alaw" | "pcm_alaw" => "alawdec",
         "mulaw" | "pcm_mulaw" => "mulawdec",
         "private1-lpcm" | "private-ts-lpcm" => "dvdlpcmdec",
+        AudioTrack::BLURAY_PCM => crate::audio::bluray_pcm::ELEMENT,
+        AudioTrack::ISO_PCM => "identity",
         "adpcm_ms" => "avdec_adpcm_ms",
-        "adpcm_ima_wav" => "avdec_adpcm_ima_wav",
+        // avdec_adpcm_ima_wav fails to start with the caps of avidemux and qtdemux.
+        "adpcm_ima_wav" => "adpcmdec",
         "adpcm_ima_qt" => "avdec_adpcm_ima_qt",
         "wma1" => "avdec_wmav1",
         "wma2" => "avdec_wmav2",
@@ -207,14 +222,31 @@ pub fn is_audio_decodable(codec: &str) -> bool {
     audio_decoder(codec).is_ok()
 }
 
-/// Filter that rotates frames upright. Ends with `!`, or is empty.
-pub(crate) fn upright(rotation: u16) -> &'static str {
-    match rotation % 360 {
-        90 => "videoflip video-direction=90r ! ",
-        180 => "videoflip video-direction=180 ! ",
-        270 => "videoflip video-direction=90l ! ",
-        _ => "",
+/// Filter that crops progressive frames of `video`. Ends with `!`, or is empty.
+pub(crate) fn crop(video: &VideoTrack) -> String {
+    let crop = video.geometry.crop;
+    if crop.is_empty() {
+        return String::new();
     }
+    format!(
+        "videocrop left={} top={} right={} bottom={} ! ",
+        crop.left, crop.top, crop.right, crop.bottom
+    )
+}
+
+/// Filter that mirrors and rotates the frames of `video` after [`crop`]. Ends with `!`, or is empty.
+pub(crate) fn upright(video: &VideoTrack) -> String {
+    let direction = match (video.rotation % 360, video.geometry.mirrored) {
+        (90, false) => "90r",
+        (180, false) => "180",
+        (270, false) => "90l",
+        (0, true) => "horiz",
+        (90, true) => "ur-ll",
+        (180, true) => "vert",
+        (270, true) => "ul-lr",
+        _ => return String::new(),
+    };
+    format!("videoflip video-direction={direction} ! ")
 }
 
 /// `size` after a rotation by `rotation` degrees, in either direction.
@@ -237,7 +269,13 @@ mod tests {
     fn unknown_formats_are_refused() {
         assert_eq!(source("m3u8"), Err(Error::Container("m3u8".to_owned())));
         assert_eq!(
-            video_decoder("unknown", 1),
+            video_decoder(
+                &VideoTrack {
+                    codec: "unknown".to_owned(),
+                    ..crate::ladder::pipeline::tests::probe().video
+                },
+                1
+            ),
             Err(Error::VideoCodec("unknown".to_owned()))
         );
         assert_eq!(

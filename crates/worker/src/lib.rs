@@ -10,12 +10,15 @@ pub mod demo_video;
 pub mod elements;
 pub mod encode;
 pub mod gpu;
+mod image;
 mod input;
 pub mod ladder;
 mod output;
 mod pipeline;
 pub mod probe;
 pub mod proxy;
+pub mod sequence;
+mod span;
 pub mod subclip;
 pub mod subtitles;
 pub mod thumbnails;
@@ -31,7 +34,7 @@ use std::time::{Duration, Instant};
 use protocol::failure::{Failure, FailureClass};
 use protocol::job::Progress;
 use protocol::subclip::Mode;
-use protocol::worker::{self, AvailableChunks, Event, Output, Request, Task};
+use protocol::worker::{self, Event, Output, Request, Supply, Task};
 
 /// Interval between progress events. Each one renews the job's lease in the parent and updates the
 /// progress bar.
@@ -109,13 +112,20 @@ fn serve(events: &mut File) -> Result<Output, Failure> {
         .map_err(|error| pipeline::internal(&error.to_string()))?
         .ok_or_else(|| pipeline::internal("no request was received"))?;
     let broken = |error: &dyn std::fmt::Display| pipeline::internal(&error.to_string());
-    let here: Option<AvailableChunks> =
-        worker::read_frame(&mut io::stdin().lock()).map_err(|error| broken(&error))?;
-    if let Some(here) = here {
-        let events = events.try_clone().map_err(|error| broken(&error))?;
-        input::original::expect_chunks(&request.input, here, events)
-            .map_err(|error| broken(&error))?;
-    }
+    let supply = worker::read_frame(&mut io::stdin().lock()).map_err(|error| broken(&error))?;
+    let shared_events = || events.try_clone().map_err(|error| broken(&error));
+    let _sequence = match supply {
+        Some(Supply::Chunks(here)) => {
+            input::original::expect_chunks(&span::paths(&request), here, shared_events()?)
+                .map_err(|error| broken(&error))?;
+            None
+        }
+        Some(Supply::Frames { lut }) => {
+            let pipe = sequence::Pipe::new(shared_events()?, io::stdin());
+            Some(sequence::mount(&request.input, pipe, lut)?)
+        }
+        None => None,
+    };
     let is_stream_copy = matches!(
         &request.task,
         Task::Clip(task)
@@ -159,15 +169,28 @@ fn init_gstreamer() -> Result<(), Failure> {
 /// # Errors
 /// The task failed. The parent stores and displays the failure.
 pub fn render(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Output, Failure> {
-    input::guard::run(request.input.as_ref(), || run_task(request, progress))
+    input::guard::run(&span::paths(request), || {
+        let _mount = span::mount(request)?;
+        run_task(request, progress)
+    })
 }
 
 fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Output, Failure> {
     let output = output::Output::new(&request.output);
     let mut progress = |done, total| progress(Progress { done, total });
     let gpu = request.gpu.as_ref();
-    let manifest = match &request.task {
-        Task::Probe => return Ok(Output::Probe(Box::new(probe::run(request)?))),
+    let sequence = sequence::mounted(&request.input);
+    if let Some(sequence) = &sequence {
+        sequence.begin(&request.task);
+    }
+    let mut manifest = match &request.task {
+        Task::Probe => {
+            if let Some(sequence) = sequence {
+                return Ok(Output::Probe(Box::new(sequence.probe()?)));
+            }
+            let probe = span::complete_probe(request, probe::run(request)?);
+            return Ok(Output::Probe(Box::new(probe)));
+        }
         Task::Ladder(task) => ladder::run(task, gpu, &request.input, &output, &mut progress)?,
         Task::Audio(task) => audio::run(task, &request.input, &output, &mut progress)?,
         Task::Stills(task) => {
@@ -193,6 +216,9 @@ fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Out
             return gpu::report::run(gpu, &output, &mut progress).map(Output::GpuReport);
         }
     };
+    if let Some(sequence) = sequence {
+        manifest.bad_frames = sequence.bad_frames(&request.task);
+    }
     output.finish(&manifest)?;
     Ok(Output::Manifest)
 }

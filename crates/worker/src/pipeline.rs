@@ -7,19 +7,22 @@ use std::sync::{Arc, Mutex, PoisonError};
 use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass};
 
-use super::audio::lock;
+use super::audio::{bluray_pcm, lock};
 use super::codec::VideoCodec;
 use super::input::fed;
 use crate::container::mp4::demux_patch::{self, Patch};
+use crate::container::mp4::iso_pcm::IsoPcm;
 use crate::container::mp4::layout::Layout;
 use crate::container::mp4::moov::Moov;
+use crate::container::mp4::movie::Movie;
 use crate::input::audio_reader::PacketFeed;
 use crate::input::original::Original;
 use crate::input::pcm_reader::PcmFeed;
 use crate::input::sample_reader::SampleFeed;
-use crate::input::short_audio::AudioDecoders;
-use crate::input::{matroska_time, original};
-use crate::video::{decoder_pool, full_range, half_prores, hdr_to_sdr, scale, skip_deblocking};
+use crate::input::{audio_decoders, matroska_time, original};
+use crate::video::{
+    conform, decoder_pool, full_range, half_prores, hdr_to_sdr, scale, skip_deblocking,
+};
 
 /// Longest wait for a bus message before progress is reported again.
 const TICK: gst::ClockTime = gst::ClockTime::from_mseconds(100);
@@ -111,7 +114,6 @@ pub(super) struct Running {
     /// GStreamer reports afterwards.
     failure_slot: FailureSlot,
     unlinked: Arc<AtomicBool>,
-    audio_decoders: AudioDecoders,
     /// The reader that supplies samples in place of a demuxer, if any. It starts when the pipeline
     /// does.
     feed: Mutex<Option<Feed>>,
@@ -127,6 +129,8 @@ enum Feed {
 
 /// Links the selected pads of a demuxer.
 struct Linker {
+    /// Path of the file.
+    input: String,
     selection: Selection,
     entries: Vec<gst::Pad>,
     /// The pads exposed so far, in track order.
@@ -156,7 +160,10 @@ impl Running {
     /// Builds `description` without an input file or links to demuxer pads.
     pub(super) fn build(description: &Pipeline) -> Result<Self, Failure> {
         hdr_to_sdr::register()?;
+        bluray_pcm::register()?;
         scale::register()?;
+        crate::video::rgb_to_yuv::register()?;
+        conform::register()?;
         half_prores::register()?;
         let element = gst::parse::launch(&description.text).map_err(|error| {
             let missing = error.matches(gst::ParseError::NoSuchElement);
@@ -186,8 +193,8 @@ impl Running {
         }
         decoder_pool::install(&pipeline);
         crate::gpu::setup::apply(&pipeline);
+        audio_decoders::keep_in_sync(&pipeline);
         Ok(Self {
-            audio_decoders: AudioDecoders::of(&pipeline),
             pipeline,
             failure_slot: FailureSlot::default(),
             unlinked: Arc::default(),
@@ -262,7 +269,7 @@ impl Running {
         selection: Selection,
         patches: Vec<Patch>,
     ) -> Result<Self, Failure> {
-        let running = Self::build(description)?;
+        let running = Self::build(&crate::span::source::reading(description, input))?;
         let source = running.element(Pipeline::SOURCE)?;
         original::set_location(&source, input)?;
         patch(&source, patches)?;
@@ -276,6 +283,7 @@ impl Running {
             entry.ok_or_else(|| internal("an entry has no sink pad"))
         });
         let linker = Arc::new(Linker {
+            input: input.to_owned(),
             selection,
             entries: entries.collect::<Result<_, Failure>>()?,
             exposed: Mutex::default(),
@@ -456,9 +464,7 @@ impl Running {
     fn handle_message(&self, message: &gst::Message) -> Result<bool, Failure> {
         match message.view() {
             gst::MessageView::Eos(_) => Ok(true),
-            gst::MessageView::Error(error) if self.audio_decoders.is_end_of_short_track(error) => {
-                Ok(false)
-            }
+            gst::MessageView::Error(error) if audio_decoders::is_silence(error) => Ok(false),
             gst::MessageView::Error(error) => Err(self
                 .failure_slot
                 .take()
@@ -521,7 +527,14 @@ impl Linker {
         let Some(entry) = self.entry_for(pad).filter(|entry| !entry.is_linked()) else {
             return;
         };
-        if let Err(error) = pad.link(entry) {
+        let linked = match iso_pcm_caps(&self.input, pad) {
+            Some(caps) => {
+                replace_caps(entry, caps);
+                pad.link_full(entry, gst::PadLinkCheck::HIERARCHY)
+            }
+            None => pad.link(entry),
+        };
+        if let Err(error) = linked {
             // Without this link nothing reaches the sinks, so record the failure and set
             // `unlinked`, which ends the run loop.
             let _ = self
@@ -575,6 +588,30 @@ impl Linker {
             }
         }
     }
+}
+
+/// The correct caps for `pad` of qtdemux, if it outputs an `ipcm` or `fpcm` track of `input`.
+fn iso_pcm_caps(input: &str, pad: &gst::Pad) -> Option<gst::Caps> {
+    let caps = caps_of(pad);
+    caps.structure(0)?
+        .name()
+        .strip_prefix("audio/x-gst-fourcc-")?;
+    let (id, index) = (track_id(pad)?, read_index(input).ok()??);
+    let movie = Movie::parse(&index).ok()?;
+    let track = movie.tracks.iter().find(|track| track.id == id)?;
+    IsoPcm::of(track).map(IsoPcm::caps)
+}
+
+/// Replaces all caps that arrive at `entry`.
+fn replace_caps(entry: &gst::Pad, caps: gst::Caps) {
+    entry.add_probe(gst::PadProbeType::EVENT_DOWNSTREAM, move |_, info| {
+        if let Some(gst::PadProbeData::Event(event)) = &mut info.data
+            && event.type_() == gst::EventType::Caps
+        {
+            *event = gst::event::Caps::new(&caps);
+        }
+        gst::PadProbeReturn::Ok
+    });
 }
 
 fn caps_of(pad: &gst::Pad) -> gst::Caps {
@@ -665,7 +702,7 @@ fn classify(error: &gst::glib::Error, debug: Option<&str>) -> Failure {
     internal(&detail)
 }
 
-fn undecodable(detail: &str) -> Failure {
+pub(super) fn undecodable(detail: &str) -> Failure {
     Failure::new(
         FailureClass::Input,
         "not_decodable",

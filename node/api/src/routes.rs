@@ -26,8 +26,8 @@ use crate::editing::{
     timeline_import,
 };
 use crate::library::{
-    bins_and_tags, checksum_file, folder, hidden_projects, original, probe, safety, saved_search,
-    thumbnail, trash, trash_comments, video, zip_download,
+    bins_and_tags, checksum_file, fields, folder, hidden_projects, original, probe, safety,
+    saved_search, sequence, thumbnail, trash, trash_comments, video, zip_download,
 };
 use crate::notify::{unsubscribe, webhook};
 use crate::playback::{grants, hls, steering};
@@ -87,6 +87,7 @@ pub(super) fn router(state: &Api) -> Router<Api> {
 fn api() -> Vec<Route> {
     let groups = [
         videos(),
+        sequences(),
         imports(),
         proxies(),
         reviews(),
@@ -109,6 +110,7 @@ fn videos() -> Vec<Route> {
         route!(safety::files, CheckedByHandler, Safe),
         route!(video::one, On(Video, Permission::Watch), Safe),
         route!(video::change, On(Video, Permission::Edit), Keyed),
+        route!(fields::change, On(Video, Permission::Edit), Keyed),
         route!(video::remove, On(Video, Permission::Edit), Keyed),
         route!(users::of_video, On(Video, Permission::Watch), Safe),
         route!(original::original, On(Video, Permission::DownloadOriginal), Safe),
@@ -139,6 +141,20 @@ fn videos() -> Vec<Route> {
         route!(export::of_many, CheckedByHandler, Safe),
         route!(zip_download::of_videos, CheckedByHandler, Safe).body_limit(zip_download::LIST_MAX_BYTES),
         route!(events::follow, CheckedByHandler, Safe),
+    ]
+}
+
+/// Image sequences.
+#[rustfmt::skip]
+fn sequences() -> Vec<Route> {
+    vec![
+        route!(sequence::open, CheckedByHandler, Keyed),
+        route!(sequence::set_settings, On(Video, Permission::Edit), Keyed),
+        route!(sequence::defaults, CheckedByHandler, Safe),
+        route!(sequence::set_defaults, CheckedByHandler, Keyed),
+        route!(sequence::status::status, On(Video, Permission::Watch), Safe),
+        route!(sequence::frames::list, On(Video, Permission::Watch), Safe),
+        route!(sequence::frames::download, On(Video, Permission::DownloadOriginal), Safe),
     ]
 }
 

@@ -133,6 +133,8 @@ pub struct Api {
     pub data_dir: PathBuf,
     /// Folders of this machine into which finished files are delivered.
     pub delivery_folders: Vec<PathBuf>,
+    /// The `[[deliver]]` sections of the whole cluster.
+    pub deliveries: Vec<node_base::config::DeliveryFolder>,
     /// The node reports not ready when its data disk has less free space than this.
     pub disk_floor_bytes: u64,
     /// Admits machines to the cluster.
@@ -265,6 +267,7 @@ impl Api {
                 .handle(),
             data_dir,
             delivery_folders: Vec::new(),
+            deliveries: Vec::new(),
             disk_floor_bytes: 1 << 30,
             file: watch::channel(None).1,
             unannounced: watch::channel(None).1,

@@ -409,6 +409,17 @@ mod tests {
     }
 
     #[test]
+    fn no_route_can_be_a_base_path() {
+        for page in PAGES.iter().filter(|page| !page.is_empty()) {
+            let url = format!("https://reels.example/{page}");
+            assert!(
+                node_base::config::PublicUrl::try_from(url).is_err(),
+                "{page}"
+            );
+        }
+    }
+
+    #[test]
     fn encodings_are_negotiated() {
         assert!(accepts("gzip, deflate, br", "br"));
         assert!(accepts("br;q=0.5", "br"));

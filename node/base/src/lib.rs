@@ -10,4 +10,5 @@ pub mod listing;
 pub mod local_socket;
 pub mod platform;
 pub mod runtime;
+pub mod text_file;
 pub mod upload_client;

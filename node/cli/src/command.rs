@@ -24,6 +24,9 @@ const SYNONYMS: [(&str, &str); 4] = [
 pub(crate) enum Command {
     #[command(flatten)]
     Video(VideoCommand),
+    /// Show and change the settings of image sequences.
+    #[command(alias = "sequence", after_help = examples!("sequences show sh010", "sequences set sh010 --fps 25"))]
+    Sequences(library::sequence::Args),
     /// List, restore or permanently delete videos in the trash.
     #[command(after_help = examples!("trash ls", "trash restore interview.mov"))]
     Trash(library::trash::Args),
@@ -33,6 +36,11 @@ pub(crate) enum Command {
     /// Manage tags on videos.
     #[command(alias = "tag", after_help = examples!("tags add interview.mov selects"))]
     Tags(library::tags::Args),
+    /// Show or change a video's fields, such as its shot and artist.
+    ///
+    /// Fields can be searched, and shown in burn-ins and slates.
+    #[command(after_help = examples!("fields interview.mov", "fields sh010.mov shot=sh010 artist=Ana", "fields sh010.mov --remove artist"))]
+    Fields(library::fields::Args),
     /// Organise videos into bins.
     #[command(alias = "bin", after_help = examples!("bins create Selects"))]
     Bins(library::bins::Args),
@@ -125,11 +133,12 @@ pub(crate) enum Command {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum VideoCommand {
-    /// Upload videos, audio files or camera cards.
+    /// Upload videos, audio files, image sequences or camera cards.
     ///
-    /// To resume an interrupted upload, run the same command again.
-    #[command(after_help = examples!("upload interview.mov --wait", "upload /media/A001 --project Documentary --wait-safe"))]
-    Upload(upload::Args),
+    /// To resume an interrupted upload, run the same command again. For an image sequence, this
+    /// sends only new and changed frames.
+    #[command(after_help = examples!("upload interview.mov --wait", "upload /media/A001 --project Documentary --wait-safe", "upload 'sh010.####.exr' --fps 24 --field shot=sh010 --wait", "upload 'sh010.####.exr' --frames 1001-1010 --expect 1001-1100", "upload renders/ --sequences"))]
+    Upload(Box<upload::Args>),
     /// List and search videos.
     #[command(after_help = examples!("ls", "ls interview --tag selects --sort filename"))]
     Ls(library::ls::Args),
@@ -139,8 +148,8 @@ pub(crate) enum VideoCommand {
     /// Download originals or proxies.
     ///
     /// Several videos are downloaded as one ZIP archive. With --all, a project or the whole library
-    /// is downloaded to a folder.
-    #[command(after_help = examples!("download interview.mov -o interview.mov", "download --bin Selects --proxies -o selects.zip", "download --all -o /mnt/archive", "download --all --project Documentary -o /mnt/archive --verify"))]
+    /// is downloaded to a folder. The frames of an image sequence are downloaded to a folder too.
+    #[command(after_help = examples!("download interview.mov -o interview.mov", "download sh010 --frames 1001-1010 -o sh010", "download --bin Selects --proxies -o selects.zip", "download --all -o /mnt/archive", "download --all --project Documentary -o /mnt/archive --verify"))]
     Download(library::download::Args),
     /// Rename a video.
     #[command(after_help = examples!("rename A001C003.mov interview.mov"))]
@@ -192,9 +201,11 @@ impl Command {
         match self {
             Self::Video(command) | Self::Videos(command) => command.run(shared),
             Self::Replaced(command) => command.run(shared),
+            Self::Sequences(args) => block_on(library::sequence::run(shared, args)),
             Self::Trash(args) => block_on(library::trash::run(shared, args)),
             Self::Cards(args) => block_on(interruptible(upload::cards::run(shared, args))),
             Self::Tags(args) => block_on(library::tags::run(shared, args)),
+            Self::Fields(args) => block_on(library::fields::run(shared, args)),
             Self::Bins(args) => block_on(library::bins::run(shared, args)),
             Self::Subclips(args) => block_on(editing::subclip::run(shared, args)),
             Self::Proxies(action) => block_on(editing::proxy::run(shared, action)),
@@ -227,7 +238,7 @@ impl Command {
 impl VideoCommand {
     fn run(self, shared: &Shared) -> Result<ExitCode, Error> {
         match self {
-            Self::Upload(args) => block_on(upload::run(shared, args)),
+            Self::Upload(args) => block_on(Box::pin(upload::run(shared, *args))),
             Self::Ls(args) => block_on(library::ls::run(shared, args)),
             Self::Show(args) => block_on(library::show::run(shared, args)),
             Self::Download(args) => block_on(interruptible(library::download::run(shared, args))),

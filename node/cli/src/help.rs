@@ -21,7 +21,7 @@ macro_rules! examples {
 pub const GROUPS: [(&str, &str); 6] = [
     (
         "Media",
-        "upload ls show download rename mv rm render trash cards tags bins",
+        "upload ls show download rename mv rm render sequences trash cards tags fields bins",
     ),
     ("Editing", "subclips proxies rules luts audio-sync"),
     ("Review", "comments versions approvals links"),

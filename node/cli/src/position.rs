@@ -2,6 +2,7 @@
 
 use protocol::http::library::video::Video;
 use protocol::media::FrameRate;
+use protocol::sequence::NumberRange;
 use protocol::subclip::Clock;
 
 use crate::{Error, Kind};
@@ -9,19 +10,47 @@ use crate::{Error, Kind};
 const HINT: &str = "use a timecode (01:00:10:00), seconds (1.5s) or a frame number (250)";
 
 /// Returns the frame of `video` at a position, counted from 0. Seconds count from the start of the
-/// video and are rounded to the nearest frame.
+/// video and are rounded to the nearest frame. For an image sequence, a number is the one in a
+/// frame's file name.
 pub(crate) fn frame(text: &str, video: &Video) -> Result<u64, Error> {
+    let not_analysed = || {
+        let message = format!("{} has not been analysed yet", video.filename);
+        Error::new(Kind::Refused, message).hint("wait until its frame rate is known, and try again")
+    };
+    if let Some(sequence) = &video.sequence
+        && let Ok(number) = text.parse::<i64>()
+    {
+        let range = sequence.frames.ok_or_else(not_analysed)?;
+        return index_of(number, range).ok_or_else(|| {
+            let (name, NumberRange { first, last }) = (&video.filename, range);
+            let message =
+                format!("frame {number} is outside {name}, which has frames {first} to {last}");
+            Error::new(Kind::Usage, message)
+        });
+    }
     if let Ok(frame) = text.parse() {
         return Ok(frame);
     }
-    let rate = video.frame_rate.ok_or_else(|| {
-        let message = format!("{} has not been analysed yet", video.filename);
-        Error::new(Kind::Refused, message).hint("wait until its frame rate is known, and try again")
-    })?;
+    let rate = video.frame_rate.ok_or_else(not_analysed)?;
     check_start(text, video)?;
     frame_at(text, rate, video.start_timecode.as_deref()).map_err(|reason| {
         Error::new(Kind::Usage, format!("invalid position {text:?}: {reason}")).hint(HINT)
     })
+}
+
+/// The index of a frame number. The number after the last frame is valid, as an out point.
+fn index_of(number: i64, range: NumberRange) -> Option<u64> {
+    let is_inside = (range.first..=range.last.saturating_add(1)).contains(&number);
+    is_inside.then(|| number.abs_diff(range.first))
+}
+
+/// Formats a position as the frame number of an image sequence, or else as a timecode or an index.
+pub(crate) fn label(number: Option<i64>, timecode: Option<&str>, index: u64) -> String {
+    match (number, timecode) {
+        (Some(number), _) => format!("frame {number}"),
+        (None, Some(timecode)) => timecode.to_owned(),
+        (None, None) => format!("frame {index}"),
+    }
 }
 
 /// Fails if `text` is a timecode before the first frame of `video`.
@@ -78,6 +107,16 @@ pub(crate) fn nanoseconds(seconds: &str) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn frame_numbers_count_from_the_first_frame() {
+        let range = NumberRange {
+            first: 1001,
+            last: 1010,
+        };
+        let indexes = [1000, 1001, 1011, 1012].map(|number| index_of(number, range));
+        assert_eq!(indexes, [None, Some(0), Some(10), None]);
+    }
 
     #[test]
     fn a_timecode_before_the_start_is_recognised() {

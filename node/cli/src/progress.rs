@@ -70,6 +70,19 @@ impl Bars {
         }
     }
 
+    /// Prints a warning as a line of text, or as a `warning` event.
+    pub(crate) fn warn(&self, message: &str) {
+        self.say(message);
+        self.event("warning", json!({ "message": message }));
+    }
+
+    /// Prints a detail message, but only on a terminal.
+    pub(crate) fn detail(&self, text: &str) {
+        if self.is_watched {
+            self.suspend(|| print_notice(text));
+        }
+    }
+
     /// Prints a JSON line, if the output is JSON.
     pub(crate) fn event(&self, event: &str, fields: Value) {
         if self.is_json {

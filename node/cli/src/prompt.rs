@@ -21,6 +21,22 @@ pub(super) fn confirm(question: &str) -> bool {
     is_yes
 }
 
+/// Asks a yes-or-no question whose default is yes. Returns `None` for Escape or Ctrl-C.
+pub(super) fn offer(question: &str) -> Option<bool> {
+    let terminal = Term::stderr();
+    terminal.write_str(&format!("{question} [Y/n] ")).ok()?;
+    let (answer, echo) = loop {
+        match terminal.read_key() {
+            Ok(Key::Enter | Key::Char('y' | 'Y')) => break (Some(true), "yes"),
+            Ok(Key::Char('n' | 'N')) => break (Some(false), "no"),
+            Ok(Key::Escape) | Err(_) => break (None, ""),
+            Ok(_) => {}
+        }
+    };
+    drop(terminal.write_line(echo));
+    answer
+}
+
 pub(super) fn password() -> Result<String, Error> {
     read().map_err(|error| {
         Error::new(Kind::Usage, format!("cannot read the password: {error}"))
@@ -30,8 +46,7 @@ pub(super) fn password() -> Result<String, Error> {
 
 fn read() -> io::Result<String> {
     if !io::stdin().is_terminal() {
-        let line = io::stdin().lines().next();
-        return line.unwrap_or_else(|| Err(io::Error::other("standard input is empty")));
+        return first_line(io::stdin().lock());
     }
     // On a redirected stream, `console` returns an empty password without asking.
     let terminal = [Term::stderr(), Term::stdout()]
@@ -46,6 +61,13 @@ fn read() -> io::Result<String> {
     }
 }
 
+/// Reads a piped password, without the byte-order mark that PowerShell and Notepad write.
+fn first_line(input: impl io::BufRead) -> io::Result<String> {
+    let line = input.lines().next();
+    let line = line.unwrap_or_else(|| Err(io::Error::other("standard input is empty")))?;
+    Ok(line.trim_start_matches('\u{feff}').to_owned())
+}
+
 /// Reads a line without echo. On Windows, `Term::read_secure_line` ignores Backspace.
 fn read_keys(terminal: &Term) -> io::Result<String> {
     let mut line = String::new();
@@ -55,6 +77,18 @@ fn read_keys(terminal: &Term) -> io::Result<String> {
             Key::Backspace => _ = line.pop(),
             Key::Char(character) => line.push(character),
             _ => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_piped_password_loses_its_byte_order_mark_but_not_its_spaces() {
+        for input in [" a b ", "\u{feff} a b \r\nmore"] {
+            assert_eq!(first_line(input.as_bytes()).unwrap(), " a b ");
         }
     }
 }

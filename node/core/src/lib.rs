@@ -13,4 +13,5 @@ pub mod offline;
 pub mod origin;
 pub mod playlists;
 pub mod renditions;
+pub mod sequence;
 pub mod telemetry;

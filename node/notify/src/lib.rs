@@ -3,15 +3,20 @@
 //! Queued messages and their responses are stored in the catalogue. A new leader therefore resumes
 //! where the old one stopped, and at worst sends one message per webhook twice.
 
+mod http;
 pub mod mail;
 mod mail_template;
 mod mailer;
+mod oauth;
+mod retry_after;
+mod secret;
+mod smtp;
 pub mod unsubscribe;
 mod webhook_payload;
 mod webhook_sender;
 mod webhook_target;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use catalog::access::caller::Caller;
@@ -22,8 +27,9 @@ use catalog::{Catalog, Command, Effect};
 use coordinator::raft::Handle;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
+pub use http::Proxy;
 pub use mailer::Mailer;
-use node_base::config::WebOrigin;
+use node_base::config::PublicUrl;
 use protocol::cluster::format_level::Only;
 use protocol::id::{MessageId, WebhookId};
 use protocol::time::Timestamp;
@@ -32,6 +38,7 @@ use tokio::sync::broadcast::error::RecvError;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 pub use webhook_payload::secret_text;
+use webhook_sender::Attempt;
 pub use webhook_sender::Sender;
 
 /// Maximum interval between polls of the catalogue, to notice when this node becomes the leader.
@@ -52,18 +59,23 @@ struct Outgoing {
 pub async fn run(
     catalog: Handle,
     sender: Sender,
-    page: Option<WebOrigin>,
+    page: Option<PublicUrl>,
     shutdown: CancellationToken,
 ) {
     let mut effects = catalog.effects();
     let mut sending = FuturesUnordered::new();
     // Send one message per webhook at a time, to keep them in order.
     let mut busy: BTreeSet<WebhookId> = BTreeSet::new();
+    // The last `Retry-After` of each webhook. A new leader doesn't know it, and uses the backoff.
+    let mut retry_times: BTreeMap<WebhookId, Timestamp> = BTreeMap::new();
     loop {
         let mut pause = TICK;
         if catalog.is_leader() && catalog.is_clock_confirmed() {
             let now = catalog.now();
-            for (outgoing, not_before) in catalog.read(|catalog| next(catalog, &busy)) {
+            retry_times.retain(|_, at| *at > now);
+            for (outgoing, backoff) in catalog.read(|catalog| next(catalog, &busy)) {
+                let retry_at = retry_times.get(&outgoing.webhook.id).copied();
+                let not_before = next_attempt(backoff, retry_at);
                 if let Some(later) = not_before.filter(|at| *at > now) {
                     let wait = Duration::from_millis(later.since(now).as_millis());
                     pause = pause.min(wait);
@@ -75,8 +87,10 @@ pub async fn run(
         }
         tokio::select! {
             () = shutdown.cancelled() => return,
-            Some(webhook) = sending.next() => {
+            Some((webhook, retry_at)) = sending.next() => {
                 busy.remove(&webhook);
+                retry_times.remove(&webhook);
+                retry_times.extend(retry_at.map(|at| (webhook, at)));
             }
             () = changed(&mut effects) => {}
             () = tokio::time::sleep(pause) => {}
@@ -101,6 +115,12 @@ fn next(catalog: &Catalog, busy: &BTreeSet<WebhookId>) -> Vec<(Outgoing, Option<
     next.collect()
 }
 
+/// The earliest time for the next attempt. `Retry-After` only extends a backoff, so a test message,
+/// which resets the backoff, is still sent immediately.
+fn next_attempt(backoff: Option<Timestamp>, retry_at: Option<Timestamp>) -> Option<Timestamp> {
+    backoff.map(|at| at.max(retry_at.unwrap_or(at)))
+}
+
 /// Waits until webhooks or their messages change.
 async fn changed(effects: &mut broadcast::Receiver<Effect>) {
     loop {
@@ -112,23 +132,23 @@ async fn changed(effects: &mut broadcast::Receiver<Effect>) {
     }
 }
 
-/// Sends one message and records the response.
+/// Sends one message and records the response. Also returns the time in its `Retry-After` header.
 async fn deliver(
     catalog: &Handle,
     sender: &Sender,
-    page: Option<&WebOrigin>,
+    page: Option<&PublicUrl>,
     outgoing: Outgoing,
-) -> WebhookId {
+) -> (WebhookId, Option<Timestamp>) {
     let Outgoing {
         webhook,
         message,
         event,
     } = outgoing;
-    let page = page.map(WebOrigin::as_str);
+    let page = page.map(PublicUrl::as_str);
     let body = catalog.read(|catalog| webhook_payload::body(catalog, &event, webhook.format, page));
     let body = body.expect("such a message is valid JSON");
     let now = catalog.now();
-    let answer = sender.send(&webhook, message, body, now).await;
+    let Attempt { answer, retry_at } = sender.send(&webhook, message, body, now).await;
     if !answer.is_success() {
         let host = webhook.url.host();
         warn!(webhook = %webhook.id, host, ?answer, "webhook delivery failed");
@@ -147,7 +167,7 @@ async fn deliver(
         }
         tokio::time::sleep(REPORT_PAUSE).await;
     }
-    webhook.id
+    (webhook.id, retry_at)
 }
 
 #[cfg(test)]

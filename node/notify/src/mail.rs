@@ -17,11 +17,13 @@ use node_base::authority;
 use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{MessageId, PersonId};
 use protocol::time::{Span, Timestamp};
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
 use super::mail_template;
-use super::mailer::{Email, Error, Mailer};
+use super::mailer::{Email, Mailer};
+use super::smtp::Error;
 
 /// Interval for polling the queued notifications.
 const TICK: Duration = Duration::from_secs(5);
@@ -51,6 +53,7 @@ pub struct Service {
     mailer: Option<Mailer>,
     /// Users whose email was rejected, and when to retry.
     refused: BTreeMap<PersonId, Timestamp>,
+    warnings: watch::Sender<Vec<String>>,
 }
 
 impl LeaderTask for Service {
@@ -77,12 +80,31 @@ impl Service {
             catalog,
             mailer,
             refused: BTreeMap::new(),
+            warnings: watch::Sender::new(Vec::new()),
         }
+    }
+
+    /// The warning for `/readyz` while this node is the leader and can't send email.
+    pub fn warnings(&self) -> watch::Receiver<Vec<String>> {
+        self.warnings.subscribe()
     }
 
     /// Sends the queued emails while this node is the leader, until `shutdown`.
     pub async fn run(self, shutdown: CancellationToken) {
-        leader_task::run(self.catalog.clone(), self, shutdown).await;
+        let (catalog, warnings) = (self.catalog.clone(), self.warnings.clone());
+        // A former leader sends nothing, so it would never notice that the server is back.
+        let clear_unless_leader = async {
+            while !shutdown.is_cancelled() {
+                tokio::time::sleep(TICK).await;
+                if !catalog.is_leader() {
+                    warnings.send_replace(Vec::new());
+                }
+            }
+        };
+        tokio::select! {
+            () = leader_task::run(catalog.clone(), self, shutdown.clone()) => {}
+            () = clear_unless_leader => {}
+        }
     }
 
     /// Sends all emails that are due.
@@ -109,7 +131,14 @@ impl Service {
             if let Some(letter) = letter {
                 match mailer.send(letter).await {
                     Ok(()) => {}
-                    Err(Error::Unavailable(error)) => return Err(error),
+                    Err(Error::Unavailable(error)) => {
+                        let reason = format!("{error:#}");
+                        self.warnings.send_replace(vec![format!(
+                            "Email can't be sent: {}. Emails stay queued; check [mail] in cluster.toml and run `reelmesh doctor`.",
+                            reason.trim_end_matches('.')
+                        )]);
+                        return Err(error);
+                    }
                     Err(error) if now < due + GIVEN_UP_AFTER => {
                         warn!(%person, %error, "cannot send an email, will retry");
                         self.refused.insert(person, now + REFUSED_PAUSE);
@@ -120,6 +149,7 @@ impl Service {
             }
             self.propose(NotifyCommand::Mailed { person, last }).await?;
         }
+        self.warnings.send_replace(Vec::new());
         Ok(())
     }
 

@@ -7,28 +7,35 @@ use std::time::Duration;
 use anyhow::Context as _;
 use lettre::message::header::{HeaderName, HeaderValue};
 use lettre::message::{Mailbox, MultiPart};
-use lettre::transport::smtp;
-use lettre::transport::smtp::authentication::Credentials;
-use lettre::transport::smtp::client::{Tls, TlsParameters};
+use lettre::transport::smtp::authentication::{Credentials, DEFAULT_MECHANISMS, Mechanism};
+use lettre::transport::smtp::client::{AsyncSmtpConnection, TlsParameters};
 use lettre::transport::smtp::extension::ClientId;
-use lettre::transport::smtp::response::Category;
-use lettre::{Address, AsyncSmtpTransport, AsyncTransport as _, Message, Tokio1Executor};
-use node_base::config::{Mail, MailTls, WebOrigin};
+use lettre::{Address, Message};
+use node_base::config::{Mail, MailOauth, MailTls, PublicUrl};
 use node_base::runtime;
+use tokio::time::timeout;
 
-/// Timeout for each response from the server.
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
+use super::http::Proxy;
+use super::oauth::{self, TokenCache};
+use super::secret::Source;
+use super::smtp::{self, Error, plain};
 
-type Server = AsyncSmtpTransport<Tokio1Executor>;
+/// Timeout for each of: connecting, authenticating, and sending an email.
+const STEP_TIMEOUT: Duration = Duration::from_secs(30);
+/// Timeout for the response to `QUIT`.
+const QUIT_TIMEOUT: Duration = Duration::from_secs(2);
+const PASSWORD_VARIABLE: &str = "REELMESH_MAIL_PASSWORD";
 
 /// Sends email. Cheap to clone.
 #[derive(Clone)]
 pub struct Mailer {
     settings: Arc<Mail>,
-    /// The password, if it is not in a file.
-    password: Option<Arc<str>>,
+    /// The password or OAuth client secret, if it is not in a file.
+    secret: Option<Arc<str>>,
+    token: Arc<TokenCache>,
+    proxy: Option<Proxy>,
     /// URL of the web UI, which is the base of all links.
-    page: WebOrigin,
+    page: PublicUrl,
 }
 
 impl fmt::Debug for Mailer {
@@ -41,7 +48,7 @@ impl fmt::Debug for Mailer {
 
 /// An email to one user.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Email {
+pub(crate) struct Email {
     pub to: Address,
     /// The `Message-ID`. It is the same for the same content, so that mail clients can hide
     /// duplicates.
@@ -53,30 +60,33 @@ pub struct Email {
     pub stop: Option<String>,
 }
 
-#[derive(Debug, thiserror::Error)]
-pub enum Error {
-    /// The server rejected this email, but may accept others.
-    #[error("the mail server rejected the email: {0:#}")]
-    Refused(#[source] smtp::Error),
-    /// No email can be sent at the moment.
-    #[error("cannot send email: {0:#}")]
-    Unavailable(#[from] anyhow::Error),
-}
-
 impl Mailer {
     /// Creates a mailer. Returns `None` if no mail server is configured, or no public URL for the
-    /// links. `password` is used if the settings name no password file.
-    pub fn new(
-        settings: &Mail,
-        password: Option<String>,
-        page: Option<&WebOrigin>,
-    ) -> Option<Self> {
+    /// links. `secret` is the value of [`Self::secret_variable`].
+    pub fn new(settings: &Mail, secret: Option<String>, page: Option<&PublicUrl>) -> Option<Self> {
         settings.address()?;
         Some(Self {
             settings: Arc::new(settings.clone()),
-            password: password.map(Arc::from),
+            secret: secret.map(Arc::from),
+            token: Arc::default(),
+            proxy: None,
             page: page?.clone(),
         })
+    }
+
+    /// The environment variable with the password or client secret, if the settings name no file.
+    pub const fn secret_variable(settings: &Mail) -> &'static str {
+        if settings.oauth.is_some() {
+            oauth::SECRET_VARIABLE
+        } else {
+            PASSWORD_VARIABLE
+        }
+    }
+
+    /// Requests OAuth tokens through `proxy`.
+    #[must_use]
+    pub fn through(self, proxy: Option<Proxy>) -> Self {
+        Self { proxy, ..self }
     }
 
     pub(crate) fn digest_hour(&self) -> u8 {
@@ -88,17 +98,12 @@ impl Mailer {
         self.page.as_str()
     }
 
-    pub async fn send(&self, letter: Email) -> Result<(), Error> {
+    pub(crate) async fn send(&self, letter: Email) -> Result<(), Error> {
         let message = self.message(letter)?;
-        let sent = self.server().await?.send(message).await;
-        sent.map(drop).map_err(|error| {
-            let category = error.status().map(|code| code.category);
-            if category == Some(Category::MailSystem) {
-                Error::Refused(error)
-            } else {
-                Error::Unavailable(plain(error))
-            }
-        })
+        let mut server = self.open().await?;
+        let sent = timeout(STEP_TIMEOUT, smtp::send(&mut server, &message)).await;
+        close(server).await;
+        sent.map_err(timed_out)?
     }
 
     /// Connects and authenticates to the server without sending anything.
@@ -106,52 +111,98 @@ impl Mailer {
     /// # Errors
     /// The server is unreachable or rejects the cluster.
     pub async fn check(&self) -> anyhow::Result<()> {
-        let server = self.server().await?;
-        let is_ready = server.test_connection().await.map_err(plain)?;
-        anyhow::ensure!(is_ready, "it did not respond as an SMTP server");
+        close(self.open().await?).await;
         Ok(())
     }
 
-    async fn server(&self) -> anyhow::Result<Server> {
+    /// Returns an authenticated connection.
+    async fn open(&self) -> anyhow::Result<AsyncSmtpConnection> {
+        if self.settings.user.is_empty() {
+            return self.connect().await;
+        }
+        if let Some(oauth) = &self.settings.oauth {
+            return self.open_with_token(oauth).await;
+        }
         let mailer = self.clone();
-        // This blocks while it reads the system's certificates and the password file.
-        runtime::blocking(move || mailer.open()).await
+        let password = runtime::blocking(move || mailer.password()).await?;
+        let server = self.connect().await?;
+        let opened = self
+            .authenticate(server, DEFAULT_MECHANISMS, password)
+            .await;
+        opened.map_err(|error| {
+            let text = error.to_string();
+            // Microsoft 365 responds with these codes if password authentication is disabled.
+            if text.contains("5.7.30") || text.contains("5.7.139") {
+                anyhow::anyhow!(
+                    "{text} (if the server no longer accepts passwords, configure [mail.oauth])"
+                )
+            } else {
+                error
+            }
+        })
     }
 
-    fn open(&self) -> anyhow::Result<Server> {
-        let (host, port) = self
-            .settings
-            .address()
-            .context("no mail server is configured")?;
-        let encryption = || TlsParameters::new(host.to_owned());
-        let tls = match self.settings.tls {
-            MailTls::Starttls => Tls::Required(encryption()?),
-            MailTls::Tls => Tls::Wrapper(encryption()?),
-            MailTls::None => Tls::None,
-        };
-        let mut server = Server::builder_dangerous(host)
-            .port(port)
-            .tls(tls)
-            .hello_name(ClientId::Domain(self.domain().to_owned()))
-            .timeout(Some(RESPONSE_TIMEOUT));
-        if !self.settings.user.is_empty() {
-            let credentials = Credentials::new(self.settings.user.clone(), self.password()?);
-            server = server.credentials(credentials);
+    async fn open_with_token(&self, oauth: &MailOauth) -> anyhow::Result<AsyncSmtpConnection> {
+        let (secret, proxy) = (self.secret.as_deref(), self.proxy.as_ref());
+        let token = self.token.get(oauth, secret, proxy).await?;
+        let server = self.connect().await?;
+        let opened = self
+            .authenticate(server, &[Mechanism::Xoauth2], token)
+            .await;
+        if opened.is_err() {
+            // The token may be revoked, or older than a permission that was granted since.
+            self.token.clear().await;
         }
-        Ok(server.build())
+        opened
+    }
+
+    async fn authenticate(
+        &self,
+        mut server: AsyncSmtpConnection,
+        mechanisms: &[Mechanism],
+        secret: String,
+    ) -> anyhow::Result<AsyncSmtpConnection> {
+        let user = &self.settings.user;
+        let credentials = Credentials::new(user.clone(), secret);
+        let reply = timeout(STEP_TIMEOUT, server.auth(mechanisms, &credentials)).await;
+        if let Err(error) = reply.map_err(timed_out)? {
+            close(server).await;
+            anyhow::bail!("cannot authenticate as {user}: {}", plain(error));
+        }
+        Ok(server)
+    }
+
+    async fn connect(&self) -> anyhow::Result<AsyncSmtpConnection> {
+        let address = self.settings.address();
+        let (host, port) = address.context("no mail server is configured")?;
+        let (implicit, upgrade) = match self.settings.tls {
+            MailTls::Starttls => (None, Some(tls_parameters(host).await?)),
+            MailTls::Tls => (Some(tls_parameters(host).await?), None),
+            MailTls::None => (None, None),
+        };
+        let name = ClientId::Domain(self.domain().to_owned());
+        // Boxed, because the futures of TLS connections are large.
+        let connect = Box::pin(async {
+            let address = (host.to_owned(), port);
+            let mut server =
+                AsyncSmtpConnection::connect_tokio1(address, None, &name, implicit, None).await?;
+            if let Some(parameters) = upgrade {
+                server.starttls(parameters, &name).await?;
+            }
+            Ok(server)
+        });
+        let connected = timeout(STEP_TIMEOUT, connect).await.map_err(timed_out)?;
+        connected.map_err(plain)
     }
 
     fn password(&self) -> anyhow::Result<String> {
-        let file = &self.settings.password_file;
-        if file.is_empty() {
-            let password = self.password.as_deref().map(str::to_owned);
-            return password
-                .context("neither mail.password_file nor REELMESH_MAIL_PASSWORD is set");
-        }
-        let password = std::fs::read_to_string(file);
-        let password =
-            password.with_context(|| format!("cannot read mail.password_file {file}"))?;
-        Ok(password.trim_end_matches(['\r', '\n']).to_owned())
+        let password = Source {
+            key: "mail.password_file",
+            file: &self.settings.password_file,
+            variable: PASSWORD_VARIABLE,
+            value: self.secret.as_deref(),
+        };
+        password.read()
     }
 
     /// The web UI's host name, without the port.
@@ -159,6 +210,7 @@ impl Mailer {
         let authority = self.page.authority();
         authority
             .rsplit_once(':')
+            .filter(|(_, port)| !port.ends_with(']'))
             .map_or(authority, |(host, _)| host)
     }
 
@@ -198,10 +250,20 @@ impl Mailer {
     }
 }
 
-/// Reduces an error to its root cause, such as a refused connection.
-fn plain(error: smtp::Error) -> anyhow::Error {
-    let error = anyhow::Error::from(error);
-    anyhow::anyhow!("{}", error.root_cause())
+async fn tls_parameters(host: &str) -> anyhow::Result<TlsParameters> {
+    let host = host.to_owned();
+    // This blocks while it reads the system's certificates.
+    runtime::blocking(move || TlsParameters::new(host).map_err(anyhow::Error::from)).await
+}
+
+async fn close(mut server: AsyncSmtpConnection) {
+    timeout(QUIT_TIMEOUT, server.abort())
+        .await
+        .unwrap_or_default();
+}
+
+fn timed_out(_: tokio::time::error::Elapsed) -> anyhow::Error {
+    anyhow::anyhow!("no response within {} seconds", STEP_TIMEOUT.as_secs())
 }
 
 #[cfg(test)]
@@ -215,7 +277,7 @@ mod tests {
             from: "Reels <reels@studio.example>".to_owned(),
             ..Mail::default()
         };
-        let page = WebOrigin::try_from("https://reels.example:8443".to_owned()).unwrap();
+        let page = PublicUrl::try_from("https://reels.example:8443".to_owned()).unwrap();
         let mailer = Mailer::new(&settings, None, Some(&page)).unwrap();
         let letter = Email {
             to: "ana@studio.example".parse().unwrap(),

@@ -17,12 +17,16 @@ use catalog::Catalog;
 use catalog::notify::event::{Event, EventDetail};
 use catalog::playback::Secret;
 use catalog::wording::reword;
+use protocol::fields::Fields;
 use protocol::id::{MarkerId, MessageId, ProjectId, ShareId, VideoId};
 use protocol::review_link::Decision;
 use protocol::time::Timestamp;
 use protocol::webhook::{EventKind, Format};
 use ring::hmac;
 use serde::Serialize;
+
+/// Keeps a message below the 28 KB that Teams accepts.
+const TEAMS_MAX_CHARS: usize = 4_000;
 
 /// The JSON of a message.
 #[derive(Debug, Serialize)]
@@ -44,6 +48,9 @@ struct Data<'a> {
     /// Names of the bins that the video is in.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     bins: Vec<&'a str>,
+    /// The video's free-form fields, if it has any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    fields: Option<&'a Fields>,
     /// The video's version number, starting at 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     version: Option<usize>,
@@ -57,6 +64,9 @@ struct Data<'a> {
     /// First frame of the comment.
     #[serde(skip_serializing_if = "Option::is_none")]
     frame: Option<u64>,
+    /// The same as a frame number, if the video is an image sequence.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    frame_number: Option<i64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<Cow<'a, str>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -91,6 +101,7 @@ pub(super) fn body(
         Format::Slack => serde_json::to_string(&serde_json::json!({
             "text": slack_text(event, &data),
         })),
+        Format::Teams => serde_json::to_string(&teams_message(event, &data)),
     }
 }
 
@@ -115,6 +126,7 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
             name: project.map_or("Library", |project| project.name.as_str()),
         },
         bins: bins.map(|bin| bin.name.as_str()).collect(),
+        fields: (video.map(|video| &*video.fields)).filter(|fields| !fields.is_empty()),
         version,
         url: page.map(|page| match event.video {
             Some(video) => format!("{page}/videos/{video}"),
@@ -130,6 +142,9 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
         | EventDetail::CommentResolved { marker, text } => {
             data.marker = Some(*marker);
             data.frame = catalog.marker(*marker).map(|marker| marker.frames.start);
+            let first = video.and_then(|video| Some(video.probe.as_deref()?.sequence()?.first));
+            data.frame_number =
+                (first.zip(data.frame)).map(|(first, frame)| first.saturating_add_unsigned(frame));
             data.text = Some(text.into());
         }
         EventDetail::VerdictSet { decision } => data.verdict = Some(*decision),
@@ -149,6 +164,44 @@ fn slack_text(event: &Event, data: &Data<'_>) -> String {
         Some(url) if !subject.is_empty() => format!("<{url}|{}>", subject.replace('|', "¦")),
         _ => subject,
     };
+    sentence(event, &subject, escaped)
+}
+
+/// Builds an Adaptive Card. The text is in a `TextRun`, which unlike a `TextBlock` is not Markdown.
+fn teams_message(event: &Event, data: &Data<'_>) -> serde_json::Value {
+    let text = sentence(event, &event.subject, str::to_owned);
+    // An invisible word joiner keeps Teams from evaluating `{{DATE(…)}}` and `{{TIME(…)}}`.
+    let text = text
+        .replace("{DATE(", "{\u{2060}DATE(")
+        .replace("{TIME(", "{\u{2060}TIME(");
+    let mut chars = text.chars();
+    let mut text: String = chars.by_ref().take(TEAMS_MAX_CHARS).collect();
+    text.extend(chars.next().map(|_| '…'));
+    let open = data.url.iter().map(|url| {
+        serde_json::json!({ "type": "Action.OpenUrl", "title": "Open in Reelmesh", "url": url })
+    });
+    let actions: Vec<serde_json::Value> = open.collect();
+    serde_json::json!({
+        "type": "message",
+        "attachments": [{
+            "contentType": "application/vnd.microsoft.card.adaptive",
+            "contentUrl": null,
+            "content": {
+                "$schema": "http://adaptivecards.io/schemas/adaptive-card.json",
+                "type": "AdaptiveCard",
+                "version": "1.2",
+                "body": [{
+                    "type": "RichTextBlock",
+                    "inlines": [{ "type": "TextRun", "text": text }],
+                }],
+                "actions": actions,
+            },
+        }],
+    })
+}
+
+/// Describes an event. `escaped` is applied to all user input except `subject`.
+fn sentence(event: &Event, subject: &str, escaped: fn(&str) -> String) -> String {
     let author = match event.author.as_str() {
         "" => "Someone".to_owned(),
         name => escaped(name),
@@ -260,6 +313,27 @@ mod tests {
         assert_eq!(rest.matches('<').count(), 0, "{text}");
         assert_eq!(rest.matches('>').count(), 1, "{text}");
         assert!(text.contains("&lt;!channel&gt;"), "{text}");
+    }
+
+    #[test]
+    fn a_comment_stays_plain_text_in_teams() {
+        let card = |text: &str| {
+            let (marker, text) = (MarkerId::LEAST, text.to_owned());
+            let body = written(EventDetail::CommentCreated { marker, text }, Format::Teams);
+            assert_eq!(body["type"], "message");
+            assert!(body.to_string().len() < 28_000);
+            body["attachments"][0]["content"].clone()
+        };
+        let markdown = card("**a** [b](https://c.example) {{DATE(2020)}}");
+        let text = "<@U1> commented on cut <v4>|&.mov: **a** [b](https://c.example) {{\u{2060}DATE(2020)}}";
+        let run = serde_json::json!({ "type": "TextRun", "text": text });
+        let body = serde_json::json!([{ "type": "RichTextBlock", "inlines": [run] }]);
+        assert_eq!(markdown["body"], body);
+        let url = format!("https://reels.example/videos/{}", VideoId::LEAST);
+        assert_eq!(markdown["actions"][0]["url"], url.as_str());
+        let long = card(&"名".repeat(20_000));
+        let text = long["body"][0]["inlines"][0]["text"].as_str().unwrap();
+        assert!(text.ends_with("名…"));
     }
 
     /// The expected values were computed with Python's `hmac` and `base64`.

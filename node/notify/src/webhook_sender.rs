@@ -1,10 +1,12 @@
-//! Sends a webhook message over HTTP, only to addresses that [`target`] allows.
+//! Sends a webhook message over HTTP, only to addresses that [`webhook_target`] allows.
+//!
+//! A proxy resolves names itself, so the address that it connects to can't be checked. Only
+//! `https://` URLs use the proxy: the certificate then shows that the receiver owns the name.
 
 use std::fmt;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
-use std::time::Duration;
 
 use catalog::notify::webhook::{Answer, Webhook};
 use coordinator::raft::Handle;
@@ -12,16 +14,15 @@ use futures::future::{BoxFuture, join_all};
 use ipnet::IpNet;
 use node_base::runtime;
 use protocol::id::MessageId;
-use protocol::time::Timestamp;
+use protocol::time::{Span, Timestamp};
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use reqwest::{Client, Url};
 use tokio::sync::OnceCell;
+use tokio::time::Instant;
 
-use super::webhook_payload;
+use super::http::{self, Proxy};
 use super::webhook_target::{self, Refused};
-
-/// Timeout for the response.
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
+use super::{retry_after, webhook_payload};
 
 type Lookup = Arc<dyn Fn(String) -> BoxFuture<'static, io::Result<Vec<IpAddr>>> + Send + Sync>;
 /// Returns the `host:port` addresses of the cluster's own machines.
@@ -32,7 +33,17 @@ type Check = Arc<dyn Fn(IpAddr, &[IpAddr]) -> Result<(), Refused> + Send + Sync>
 #[derive(Clone)]
 pub struct Sender {
     names: GuardedResolver,
-    client: Arc<OnceCell<Client>>,
+    proxy: Option<Proxy>,
+    direct: Arc<OnceCell<Client>>,
+    proxied: Arc<OnceCell<Client>>,
+}
+
+/// The result of a delivery attempt.
+#[derive(Debug)]
+pub(super) struct Attempt {
+    pub(super) answer: Answer,
+    /// The time in the receiver's `Retry-After` header.
+    pub(super) retry_at: Option<Timestamp>,
 }
 
 impl fmt::Debug for Sender {
@@ -73,8 +84,16 @@ impl Sender {
     pub(super) fn with(own: OwnAddresses, lookup: Lookup, check: Check) -> Self {
         Self {
             names: GuardedResolver { lookup, check, own },
-            client: Arc::default(),
+            proxy: None,
+            direct: Arc::default(),
+            proxied: Arc::default(),
         }
+    }
+
+    /// Sends messages for public `https://` URLs through `proxy`.
+    #[must_use]
+    pub fn through(self, proxy: Option<Proxy>) -> Self {
+        Self { proxy, ..self }
     }
 
     pub(super) async fn send(
@@ -83,9 +102,12 @@ impl Sender {
         id: MessageId,
         body: String,
         now: Timestamp,
-    ) -> Answer {
+    ) -> Attempt {
         let sent = self.try_send(webhook, id, body, now).await;
-        sent.unwrap_or_else(|error| Answer::Error(error.to_string()))
+        sent.unwrap_or_else(|error| Attempt {
+            answer: Answer::Error(error.to_string()),
+            retry_at: None,
+        })
     }
 
     async fn try_send(
@@ -94,19 +116,21 @@ impl Sender {
         id: MessageId,
         body: String,
         now: Timestamp,
-    ) -> anyhow::Result<Answer> {
+    ) -> anyhow::Result<Attempt> {
+        let began = Instant::now();
         let url = Url::parse(&webhook.url.0)?;
         // IP literals bypass the resolver and its check, so check them here.
         let host = url.host_str().unwrap_or_default();
         if let Ok(address) = host.trim_matches(['[', ']']).parse() {
             (self.names.check)(address, &self.names.own().await)?;
         }
+        let proxy = self.proxy_for(&url).await?;
         let at_secs = now.as_millis().div_euclid(1000);
         let previous = webhook.previous.as_ref().filter(|(_, until)| now < *until);
         let secrets = [Some(&webhook.secret), previous.map(|(secret, _)| secret)];
         let signed = webhook_payload::signatures(secrets.into_iter().flatten(), id, at_secs, &body);
         let request = self
-            .client()
+            .client(proxy)
             .await?
             .post(url)
             .header("content-type", "application/json")
@@ -114,45 +138,54 @@ impl Sender {
             .header("webhook-timestamp", at_secs.to_string())
             .header("webhook-signature", signed)
             .body(body);
-        let response = request.send().await.map_err(root_cause)?;
-        Ok(Answer::Status(response.status().as_u16()))
+        let response = request.send().await;
+        let response = response.map_err(|error| http::root_cause(error, proxy))?;
+        let took = Span::from_millis(began.elapsed().as_millis().try_into()?);
+        let retry_after = response.headers().get("retry-after");
+        let retry_after = retry_after.and_then(|value| value.to_str().ok());
+        Ok(Attempt {
+            answer: Answer::Status(response.status().as_u16()),
+            retry_at: retry_after.and_then(|value| retry_after::parse(value, now + took)),
+        })
+    }
+
+    /// The proxy for `url`, if it needs one. Fails if the host has a forbidden address.
+    async fn proxy_for(&self, url: &Url) -> Result<Option<&Proxy>, Refused> {
+        let Some(proxy) = self.proxy.as_ref().filter(|_| url.scheme() == "https") else {
+            return Ok(None);
+        };
+        // Behind a proxy, public names often don't resolve. They have no address to check.
+        let found = self
+            .names
+            .addresses(url.host_str().unwrap_or_default())
+            .await;
+        let own = self.names.own().await;
+        for address in &found {
+            (self.names.check)(*address, &own)?;
+        }
+        let is_internal = found.into_iter().any(webhook_target::is_private);
+        Ok((!is_internal).then_some(proxy))
     }
 
     /// The HTTP client. It is created on first use, because it loads all of the system's
     /// certificates.
-    async fn client(&self) -> anyhow::Result<&Client> {
-        let names = self.names.clone();
-        let make = move || {
-            drop(rustls::crypto::ring::default_provider().install_default());
-            let client = Client::builder()
-                .user_agent(concat!("reelmesh/", env!("CARGO_PKG_VERSION")))
-                .redirect(reqwest::redirect::Policy::none())
-                // A proxy would resolve names itself, and a pooled connection would still be used
-                // after its DNS record has changed.
-                .no_proxy()
-                .pool_max_idle_per_host(0)
-                .dns_resolver(names)
-                .timeout(RESPONSE_TIMEOUT)
-                .build();
-            client.map_err(anyhow::Error::from)
+    async fn client(&self, proxy: Option<&Proxy>) -> anyhow::Result<&Client> {
+        let cell = if proxy.is_some() {
+            &self.proxied
+        } else {
+            &self.direct
         };
-        self.client
-            .get_or_try_init(|| runtime::blocking(make))
-            .await
+        let (names, proxy) = (self.names.clone(), proxy.cloned());
+        let make = move || -> anyhow::Result<Client> {
+            let mut builder = http::builder(proxy.as_ref())?;
+            // The other client resolves only the proxy's name, which is usually private.
+            if proxy.is_none() {
+                builder = builder.dns_resolver(names);
+            }
+            Ok(builder.build()?)
+        };
+        cell.get_or_try_init(|| runtime::blocking(make)).await
     }
-}
-
-/// Reduces an error to its root cause, such as a forbidden address, without the receiver's URL.
-fn root_cause(error: reqwest::Error) -> anyhow::Error {
-    if error.is_timeout() {
-        return anyhow::anyhow!("no response within {} seconds", RESPONSE_TIMEOUT.as_secs());
-    }
-    let error = error.without_url();
-    let mut cause: &dyn std::error::Error = &error;
-    while let Some(deeper) = cause.source() {
-        cause = deeper;
-    }
-    anyhow::anyhow!("{cause}")
 }
 
 impl GuardedResolver {
@@ -160,15 +193,17 @@ impl GuardedResolver {
     async fn own(&self) -> Vec<IpAddr> {
         let machines = (self.own)();
         let hosts = machines.iter().filter_map(|one| one.rsplit_once(':'));
-        let found = hosts.map(|(host, _)| async move {
-            let host = host.trim_matches(['[', ']']);
-            match host.parse() {
-                Ok(address) => vec![address],
-                // A machine whose name does not resolve has no address to block.
-                Err(_) => (self.lookup)(host.to_owned()).await.unwrap_or_default(),
-            }
-        });
+        let found = hosts.map(|(host, _)| self.addresses(host));
         join_all(found).await.into_iter().flatten().collect()
+    }
+
+    /// The addresses of a name or IP literal. A name that does not resolve has none.
+    async fn addresses(&self, host: &str) -> Vec<IpAddr> {
+        let host = host.trim_matches(['[', ']']);
+        match host.parse() {
+            Ok(address) => vec![address],
+            Err(_) => (self.lookup)(host.to_owned()).await.unwrap_or_default(),
+        }
     }
 
     /// Resolves `host`. Fails unless all of its addresses are allowed.

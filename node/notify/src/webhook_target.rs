@@ -88,14 +88,17 @@ pub(super) fn check(address: IpAddr, own: &[IpAddr], allowed: &[IpNet]) -> Resul
     if is_own || METADATA.contains(&inner) || is_never(inner) {
         return Err(Refused::Never(address));
     }
-    let is_private = match inner {
-        IpAddr::V4(v4) => PRIVATE_V4.iter().any(|network| network.contains(&v4)),
-        IpAddr::V6(v6) => UNIQUE_LOCAL_V6.contains(&v6),
-    };
-    if is_private && !allowed.iter().any(|network| network.contains(&inner)) {
+    if is_private(inner) && !allowed.iter().any(|network| network.contains(&inner)) {
         return Err(Refused::Private(address));
     }
     Ok(())
+}
+
+pub(super) fn is_private(address: IpAddr) -> bool {
+    match embedded(address) {
+        IpAddr::V4(v4) => PRIVATE_V4.iter().any(|network| network.contains(&v4)),
+        IpAddr::V6(v6) => UNIQUE_LOCAL_V6.contains(&v6),
+    }
 }
 
 fn is_never(address: IpAddr) -> bool {

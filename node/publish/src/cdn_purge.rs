@@ -8,6 +8,7 @@ use std::time::Duration;
 use catalog::render::generation::Stage;
 use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
+use node_core::playlists::is_replaced;
 use protocol::id::{GenerationId, VideoId};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -46,6 +47,9 @@ struct Purger {
     /// forgets the generation, because the next leader may not know that generation.
     failed: VecDeque<(VideoId, GenerationId)>,
     retry_at: Instant,
+    /// Replaced generations of image sequences. They stay playable, so they are purged only when
+    /// they have been removed or their video is deleted.
+    replaced: BTreeSet<(VideoId, GenerationId)>,
 }
 
 impl Purger {
@@ -56,6 +60,7 @@ impl Purger {
             handled: BTreeSet::new(),
             failed: VecDeque::new(),
             retry_at: Instant::now(),
+            replaced: BTreeSet::new(),
         }
     }
 
@@ -98,14 +103,21 @@ impl LeaderTask for Purger {
     }
 
     async fn step(&mut self, catalog: &Handle) -> Result<(), Infallible> {
-        let retired: Vec<(VideoId, GenerationId)> = catalog.read(|state| {
-            let retired = state.generations_in(Stage::Retired);
+        let (mut retired, mut replaced) = (BTreeSet::new(), BTreeSet::new());
+        catalog.read(|state| {
             // The files of an on-demand render are served under the URLs of its parent.
-            retired
-                .filter(|generation| !generation.is_on_demand())
-                .map(|generation| (generation.video, generation.id))
-                .collect()
+            for generation in (state.generations_in(Stage::Retired)).filter(|it| !it.is_on_demand())
+            {
+                let list = if is_replaced(state, generation) {
+                    &mut replaced
+                } else {
+                    &mut retired
+                };
+                list.insert((generation.video, generation.id));
+            }
         });
+        retired.extend(self.replaced.difference(&replaced).copied());
+        self.replaced = replaced;
         // Stop tracking generations that the catalogue has forgotten; they are never listed again.
         let known: BTreeSet<GenerationId> = retired.iter().map(|(_, id)| *id).collect();
         self.handled.retain(|id| known.contains(id));

@@ -90,6 +90,7 @@ pub async fn open(
         filename: filename.to_owned(),
         size_bytes,
         node: ME,
+        sequence: protocol::cluster::format_level::Since(None),
     });
     catalog.propose(Caller::Node, command).await.unwrap();
     (video, upload)
@@ -257,6 +258,7 @@ async fn render_where(
             objects: u32::try_from(manifest.objects().count()).unwrap(),
             size_bytes: manifest.size_bytes(),
             frames: range.map_or(0, FrameRange::len),
+            bad_frames: protocol::cluster::format_level::Since(0),
         };
         finish(catalog, job, JobResult::Unit(totals)).await;
     }

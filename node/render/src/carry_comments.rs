@@ -8,6 +8,7 @@
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
+use std::ops::Range;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -22,7 +23,7 @@ use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use media::hls::{manifest, names};
 use node_base::runtime::blocking;
 use node_core::origin::Origin;
-use pixels::shot_match::{self, VideoVersion};
+use pixels::shot_match::{self, MatchedRange, VideoVersion};
 use pixels::signature::{Bars, Signatures};
 use protocol::cluster::format_level::Only;
 use protocol::cluster::node_status::PauseReason;
@@ -159,7 +160,7 @@ impl Service {
             let (old_rate, new_rate) = (rate(old.rate), rate(new.rate));
             let find = move || {
                 let frame_signatures = |signatures, rate| VideoVersion { signatures, rate };
-                shot_match::places(
+                match_comments(
                     frame_signatures(&old_signatures, old_rate),
                     frame_signatures(&new_signatures, new_rate),
                     &ranges,
@@ -242,6 +243,7 @@ impl Service {
             .context("cannot write a video segment")?;
         let request = Request {
             input: process::path_text(&file)?,
+            parts: Vec::new(),
             filename: String::new(),
             output: String::new(),
             task: Task::Signatures,
@@ -257,6 +259,24 @@ impl Service {
             End::Done(_) | End::Stopped => bail!("the worker returned an unexpected result"),
         }
     }
+}
+
+/// Finds each comment's frames in `new`. Between two stills, every comment is kept, because shot
+/// matching needs several frames. Its position is certain only if the images look the same.
+fn match_comments(
+    old: VideoVersion<'_>,
+    new: VideoVersion<'_>,
+    comments: &[Range<u64>],
+) -> Vec<Option<MatchedRange>> {
+    let (before, after) = (&old.signatures.frames, &new.signatures.frames);
+    if before.len() != 1 || after.len() != 1 {
+        return shot_match::places(old, new, comments);
+    }
+    let place = MatchedRange {
+        frames: 0..1,
+        is_sure: before == after,
+    };
+    vec![Some(place); comments.len()]
 }
 
 /// An init segment followed by media segments of the same rendition.
@@ -320,4 +340,30 @@ fn pairs(catalog: &Catalog) -> Vec<Pair> {
         })
     };
     catalog.waiting_carries().filter_map(pair).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{MatchedRange, Signatures, VideoVersion, match_comments};
+
+    #[test]
+    fn comments_on_a_still_are_carried_to_the_next_still() {
+        let still = |brightness: u8| Signatures {
+            frames: vec![std::array::from_fn(|_| brightness)],
+            bars: None,
+        };
+        let (first, brighter) = (still(100), still(110));
+        for (next, is_sure) in [(&first, true), (&brighter, false)] {
+            let [old, new] = [&first, next].map(|signatures| VideoVersion {
+                signatures,
+                rate: (1, 1),
+            });
+            let place = Some(MatchedRange {
+                frames: 0..1,
+                is_sure,
+            });
+            let places = match_comments(old, new, &[0..1, 0..1]);
+            assert_eq!(places, vec![place; 2]);
+        }
+    }
 }

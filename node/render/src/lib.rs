@@ -2,6 +2,7 @@
 
 pub mod audio_sync;
 pub mod carry_comments;
+pub mod clip_metadata;
 pub mod colour_transform;
 pub mod cpu_policy;
 pub mod gpu;

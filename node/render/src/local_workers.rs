@@ -140,14 +140,21 @@ impl LocalWorkers {
         let text = |path: &Path| process::path_text(path).map_err(|error| disk_failure(&error));
         let request = Request {
             input: text(input.path)?,
+            parts: Vec::new(),
             filename: input.filename.clone(),
             output: text(folder)?,
             task,
             gpu: None,
         };
         let stop = CancellationToken::new();
-        let run =
-            (self.launcher).run_with_parts(&request, input.parts, clocks, |_| {}, |_| {}, &stop);
+        let run = (self.launcher).run_with(
+            &request,
+            input.parts.map(process::Supplier::Parts),
+            clocks,
+            |_| {},
+            |_| {},
+            &stop,
+        );
         let end = tokio::select! {
             end = Box::pin(run) => end,
             failure = self.disk_fills_up() => return Err(failure),

@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex};
 
 use catalog::command::UnitTotals;
 use media::verify;
+use protocol::cluster::format_level::Since;
 use protocol::id::{GenerationId, JobId, NodeId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
@@ -175,6 +176,7 @@ pub(crate) fn totals(manifest: &Manifest) -> UnitTotals {
         objects: u32::try_from(count).unwrap_or(u32::MAX),
         size_bytes: manifest.size_bytes(),
         frames: manifest.frames.map_or(0, FrameRange::len),
+        bad_frames: Since(u32::try_from(manifest.bad_frames.len()).unwrap_or(u32::MAX)),
     }
 }
 

@@ -6,7 +6,7 @@
 
 #![expect(clippy::print_stderr, reason = "the parent reads the worker's stderr")]
 
-use std::io::Write as _;
+use std::io::{Read as _, Write as _};
 use std::os::unix::net::{UnixDatagram, UnixListener};
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
@@ -14,6 +14,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::node::Node;
@@ -30,7 +31,8 @@ use node_base::config::YieldPolicy;
 use node_core::blob;
 use node_render::gpu::pool::Sizing;
 use node_render::process::{
-    End, Launcher, Options, PREPARE_FLAG, Parts, SPARE_FLAG, SUBCOMMAND, TimeLimits,
+    End, Frames, Launcher, Options, PREPARE_FLAG, Parts, SPARE_FLAG, SUBCOMMAND, Supplier,
+    TimeLimits,
 };
 use node_render::sandbox::{self, Enforcement, Limits};
 use protocol::cluster::format_level::Since;
@@ -42,9 +44,12 @@ use protocol::job::{Progress, Unit};
 use protocol::media::Resolution;
 use protocol::media::manifest::{Manifest, Object, Still};
 use protocol::media::probe::Probe;
+use protocol::preset::Lut;
+use protocol::sequence::FrameNumber;
 use protocol::time::{Span, Timestamp};
 use protocol::worker::{
-    AvailableChunks, Encoder, Event, Output, Request, Task, read_frame, write_frame,
+    AvailableChunks, Encoder, Event, FrameReply, Output, Request, Supply, Task, read_frame,
+    write_frame,
 };
 use rustix::net::{AddressFamily, SocketAddrUnix, SocketType};
 use rustix::process::Signal;
@@ -67,6 +72,7 @@ fn main() -> ExitCode {
     let tests: Vec<Case> = vec![
         ("a_worker_reports", || Box::pin(a_worker_reports())),
         ("parts_are_brought", || Box::pin(parts_are_brought())),
+        ("frames_are_supplied", || Box::pin(frames_are_supplied())),
         ("confined", || Box::pin(confined())),
         (
             "the_attempts_are_real",
@@ -150,6 +156,7 @@ fn request(dir: &Path, what: &str) -> Request {
     let text = |name: &str| dir.join(name).to_str().expect("UTF-8").to_owned();
     Request {
         input: text("input"),
+        parts: Vec::new(),
         filename: what.to_owned(),
         output: text("output"),
         task: Task::Probe,
@@ -216,10 +223,52 @@ async fn parts_are_brought() {
         ("wants 1 9", End::Stopped),
     ] {
         let request = request(place.dir.path(), what);
-        let run =
-            place
-                .launcher
-                .run_with_parts(&request, Some(&FakeParts), SHORT, |_| {}, |_| {}, &stop);
+        let parts = Some(Supplier::Parts(&FakeParts));
+        let run = (place.launcher).run_with(&request, parts, SHORT, |_| {}, |_| {}, &stop);
+        assert_eq!(run.await, end, "{what}");
+    }
+}
+
+/// A sequence whose frame 2 is unreadable, and whose frame 9 is not available on any node.
+#[derive(Debug)]
+struct FakeFrames;
+
+impl FakeFrames {
+    /// Each file is larger than the pipe.
+    fn file(number: FrameNumber) -> Result<Bytes, String> {
+        match number {
+            2 => Err("It has changed.".to_owned()),
+            _ => Ok(number.to_le_bytes().repeat(300_000).into()),
+        }
+    }
+}
+
+impl Frames for FakeFrames {
+    fn lut(&self) -> Option<&Lut> {
+        None
+    }
+
+    fn read(&self, number: FrameNumber) -> BoxFuture<'_, Option<Result<Bytes, String>>> {
+        Box::pin(async move {
+            if number == 1 {
+                // Later frames arrive first, but the replies must keep the order of the requests.
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+            (number < 9).then(|| Self::file(number))
+        })
+    }
+}
+
+async fn frames_are_supplied() {
+    let place = place(Limits::default());
+    let stop = CancellationToken::new();
+    for (what, end) in [
+        ("reads 1 2 3", End::Done(Output::Manifest)),
+        ("reads 1 9", End::Stopped),
+    ] {
+        let request = request(place.dir.path(), what);
+        let frames = Some(Supplier::Frames(&FakeFrames));
+        let run = (place.launcher).run_with(&request, frames, SHORT, |_| {}, |_| {}, &stop);
         assert_eq!(run.await, end, "{what}");
     }
 }
@@ -545,6 +594,7 @@ impl Site {
                 filename: filename.to_owned(),
                 size_bytes: 5,
                 node: NODE,
+                sequence: Since(None),
             }),
             Command::CompleteUpload(CompleteUpload {
                 upload,
@@ -967,22 +1017,8 @@ fn worker(flag: Option<&str>) -> ExitCode {
             }
             say(&Event::Done(Output::Manifest));
         }
-        "wants 1 2" | "wants 1 9" => {
-            let mut stdin = std::io::stdin();
-            let here: Option<AvailableChunks> = read_frame(&mut stdin).expect("whole");
-            assert_eq!(here, Some(FakeParts.here()));
-            let chunks = what
-                .split(' ')
-                .skip(1)
-                .map(|chunk| chunk.parse().expect("a number"));
-            let mut wanted: Vec<u32> = chunks.collect();
-            say(&Event::Wanted(wanted.clone()));
-            while !wanted.is_empty() {
-                let arrived: Option<u32> = read_frame(&mut stdin).expect("whole");
-                wanted.retain(|chunk| Some(*chunk) != arrived);
-            }
-            say(&Event::Done(Output::Manifest));
-        }
+        "wants 1 2" | "wants 1 9" => want_chunks(what),
+        "reads 1 2 3" | "reads 1 9" => read_frames(what),
         "fails" => {
             let class = FailureClass::Input;
             let failure = Failure::new(class, "not_a_video", "It is a song.", "");
@@ -1128,6 +1164,46 @@ fn webp(size: Resolution) -> Vec<u8> {
     bytes.extend(side(size.height).to_le_bytes());
     bytes.extend([7, 0]);
     bytes
+}
+
+/// Requests the chunks that follow the first word of `what`, and waits for them.
+fn want_chunks(what: &str) {
+    let mut stdin = std::io::stdin();
+    let supply = read_frame(&mut stdin).expect("whole");
+    assert_eq!(supply, Some(Supply::Chunks(FakeParts.here())));
+    let chunks = what.split(' ').skip(1);
+    let mut wanted: Vec<u32> = chunks.map(|it| it.parse().expect("a number")).collect();
+    say(&Event::Wanted(wanted.clone()));
+    while !wanted.is_empty() {
+        let arrived: Option<u32> = read_frame(&mut stdin).expect("whole");
+        wanted.retain(|chunk| Some(*chunk) != arrived);
+    }
+    say(&Event::Done(Output::Manifest));
+}
+
+/// Requests the frames that follow the first word of `what` all at once, and checks the replies.
+fn read_frames(what: &str) {
+    let mut stdin = std::io::stdin();
+    let supply = read_frame(&mut stdin).expect("whole");
+    assert_eq!(supply, Some(Supply::Frames { lut: None }));
+    let numbers = what.split(' ').skip(1);
+    let numbers = numbers.map(|it| it.parse::<FrameNumber>().expect("a number"));
+    for number in numbers.clone() {
+        say(&Event::WantedFrame(number));
+    }
+    for number in numbers {
+        let file = match read_frame(&mut stdin).expect("whole") {
+            Some(FrameReply::File { size_bytes }) => {
+                let mut file = vec![0; usize::try_from(size_bytes).expect("small")];
+                stdin.read_exact(&mut file).expect("whole");
+                Ok(Bytes::from(file))
+            }
+            Some(FrameReply::Unreadable { reason }) => Err(reason),
+            None => return,
+        };
+        assert!(file == FakeFrames::file(number), "frame {number} differs");
+    }
+    say(&Event::Done(Output::Manifest));
 }
 
 fn say(event: &Event) {

@@ -63,11 +63,16 @@ pub(super) fn open(
         let options = Options {
             name: each.name(),
             source,
+            filter: each.filter().map_err(|error| origin::Error::Described {
+                text: error.to_string(),
+            })?,
+            configured: config.places.iter().map(config::InPlace::name).collect(),
             project: each.project.clone(),
             is_expected: node.role != Role::Worker || each.node.is_some(),
         };
         let (catalog, statuses) = (parts.catalog.clone(), parts.statuses.clone());
-        services.push(Service::new(options, catalog, blobs.clone(), statuses));
+        let (service, warnings) = Service::new(options, catalog, blobs.clone(), statuses);
+        services.push((service.with_sequences(parts.originals), warnings));
     }
     blobs.read_in_place(in_place);
     Ok(services)

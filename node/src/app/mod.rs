@@ -82,6 +82,9 @@ impl App {
         node: config::Node,
         options: Start,
     ) -> anyhow::Result<Self> {
+        for warning in config.warnings() {
+            warn!("{}; {}", warning.problem, warning.remedy);
+        }
         allow_open_files();
         let listeners = start::api::Listeners::open(node.http).await?;
         let address = listeners.acceptor.address();
@@ -101,7 +104,7 @@ impl App {
         let ingest = start::ingest::start(&core, address.port(), &mut features)?;
         let publish = start::publish::start(&core, &mut features);
         let backups = start::backups::start(&core, &mut features)?;
-        start::notify::start(&core, &mut features);
+        let mail = start::notify::start(&core, &mut features);
         let render = start::render::start(&core, &ingest, &mut rendering)?;
         start::sync::start(&core, &render, &mut features);
         let cluster =
@@ -110,6 +113,7 @@ impl App {
         services.append(rendering);
         let handles = start::api::Handles {
             backups,
+            mail,
             metrics,
             cluster,
             ingest,

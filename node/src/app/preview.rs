@@ -15,14 +15,14 @@ struct UploadInProgress {
     upload: Arc<ActiveUpload>,
 }
 
-/// Finds the uploads of this node that the catalogue knows.
+/// Finds the uploads of this node that the catalogue knows, apart from packs of frames.
 pub(super) fn find(uploads: &upload::Handle) -> Find {
     let uploads = uploads.clone();
     Arc::new(move |id| {
         let upload = uploads
             .find(id)
             .ok()
-            .filter(|upload| !upload.is_private())?;
+            .filter(|upload| !upload.is_private() && upload.meta().sequence.is_none())?;
         let uploads = uploads.clone();
         Some(Arc::new(UploadInProgress { uploads, upload }))
     })

@@ -66,7 +66,7 @@ pub(crate) struct ItemCounts {
 
 impl ItemCounts {
     pub(crate) fn of(catalog: &Catalog) -> Self {
-        let all = catalog.videos_after(None);
+        let all = (catalog.videos_after(None)).filter(|video| video.pack().is_none());
         let (kept, videos): (Vec<_>, Vec<_>) = all.partition(|video| video.is_kept);
         Self {
             videos: videos.len(),

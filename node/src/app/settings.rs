@@ -14,7 +14,7 @@ use catalog::Catalog;
 use coordinator::raft::{self, Handle};
 use node_base::config::Config;
 use node_base::config::shared::{self, RULES, Shared};
-use node_core::cluster::settings;
+use node_core::cluster::settings::{self, RECORD};
 use protocol::id::ClusterId;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -22,8 +22,6 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-/// File name in the data folder.
-const RECORD: &str = "settings.json";
 /// Interval between reads of the file. An edit that was applied to the cluster must be recorded
 /// before the file is edited again.
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
@@ -83,10 +81,9 @@ impl Record {
             .iter()
             .filter(|(key, value)| before(key) != Some(value) && !is_overruled(key, value));
         let changed = changed.map(|(key, value)| (key.clone(), value.clone()));
-        let removed =
-            (self.agreed.keys()).filter(|key| key.starts_with(RULES) && !file.contains_key(*key));
-        let removed = removed.map(|key| (key.clone(), Value::Null));
-        changed.chain(removed).collect()
+        changed
+            .chain(settings::removed_rules(&self.agreed, file))
+            .collect()
     }
 
     /// Records the values on which both agree. Returns whether the record changed.
@@ -365,6 +362,32 @@ mod tests {
         machines[0].restart().await;
         assert_eq!(rules(), 0);
         machines[0].restart().await;
+    }
+
+    #[tokio::test]
+    async fn apply_deletes_only_the_rules_that_were_removed_from_the_file() {
+        let catalog = Handle::in_memory(NodeId(1));
+        let (machine, other) = (Machine::new(&catalog), Machine::new(&catalog));
+        other.write("[[rule]]\nname = \"Other\"");
+        other.restart().await;
+        machine.write("[[rule]]\nname = \"Dailies\"\n[[rule]]\nname = \"sync\"");
+        machine.restart().await;
+        machine.write("[[rule]]\nname = \"Sync\"");
+        let partial = Shared::from([("delivery.private".to_owned(), json!(false))]);
+        for (file, expected) in [
+            (partial, vec!["dailies", "other", "sync"]),
+            (machine.service().config, vec!["other", "sync"]),
+        ] {
+            let file = settings::with_removed_rules(machine.dir.path(), &file).await;
+            let caller = catalog::access::caller::Caller::Node;
+            settings::apply(&catalog, caller, &file).await.unwrap();
+            let mut names: Vec<String> = catalog.read(|catalog| {
+                let rules = catalog.rules();
+                rules.map(|rule| rule.name.to_lowercase()).collect()
+            });
+            names.sort();
+            assert_eq!(names, expected);
+        }
     }
 
     #[tokio::test]

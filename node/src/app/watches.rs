@@ -31,6 +31,7 @@ pub(super) fn open(
         let options = Options {
             path: each.path.clone(),
             pattern: each.glob()?.compile_matcher(),
+            filter: each.filter()?,
             stable: each.stable.into(),
             rescan: Duration::from_millis(rescan.as_millis()),
             cards: each.cards,

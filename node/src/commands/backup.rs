@@ -133,7 +133,7 @@ pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Re
     match &restored.gone {
         Ok(0) => {}
         Ok(gone) => println!(
-            "The files for {} are missing from the origin {origin} and will be rendered again when the node starts. If you still have them, copy them there and restore again with --replace.",
+            "The files for {} are missing from the origin {origin} and will be rendered again when the node starts. If the origin is empty, publishing is paused until you run `reelmesh origin accept`. If you still have the files, copy them there and restore again with --replace.",
             count(*gone, "published render", "published renders")
         ),
         Err(error) => println!(

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use node_cli::{Error, Kind, Shared, table};
 use node_core::blob::labels::named_folder::{self, Method};
+use node_core::blob::labels::sequences;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -43,8 +44,8 @@ pub(crate) fn run(shared: &Shared, args: &Args) -> Result<(), Error> {
         Method::Copy
     };
     let (mut files, mut unnamed, mut failed) = (0_u64, 0_u64, 0_u64);
-    for (hash, blob) in originals {
-        match named_folder::extract(&blob, &hash, &args.output, method) {
+    for (hash, blob, result) in sequences::extract_all(originals, &args.output, method) {
+        match result {
             Ok(paths) => {
                 for path in paths {
                     files += 1;

@@ -139,7 +139,7 @@ fn token(args: &Args) -> Result<PoolToken, Error> {
             format!("cannot read a pool token from {path}: {why}"),
         )
     };
-    let text = std::fs::read_to_string(path).map_err(|error| invalid(&error))?;
+    let text = node_base::text_file::read(path).map_err(|error| invalid(&error))?;
     text.parse::<PoolToken>().map_err(|error| invalid(&error))
 }
 

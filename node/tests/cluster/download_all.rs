@@ -16,7 +16,7 @@ const CARD: [(&str, &str); 4] = [
     ("EMPTY.BIN", ""),
 ];
 
-fn single_node() -> Cluster {
+pub(super) fn single_node() -> Cluster {
     let mut cluster = Cluster::new();
     let socket = UdpSocket::bind("127.0.0.1:0").expect("a port");
     let text = format!(

@@ -4,6 +4,7 @@ mod addresses;
 mod download_all;
 mod pool;
 mod recovery;
+mod sequences;
 
 use std::fmt::Write as _;
 use std::fs;

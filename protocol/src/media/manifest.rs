@@ -250,6 +250,9 @@ pub struct Manifest {
     /// The subtitle tracks, in the same order as in the source.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub subtitles: Vec<Subtitles>,
+    /// The frames of an image sequence that could not be shown.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub bad_frames: Vec<crate::sequence::BadFrame>,
 }
 
 impl Manifest {

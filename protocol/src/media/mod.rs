@@ -1,9 +1,13 @@
 //! Pure: frame rates, frame sizes, frame ranges, and the ladder of renditions.
 
+mod audio_fit;
 pub mod isobmff;
+pub mod lead_in;
 pub mod manifest;
+pub mod poster;
 pub mod probe;
 pub mod probe_check;
+pub mod programme;
 pub mod timecode;
 pub mod waveform;
 
@@ -67,17 +71,19 @@ impl FrameRate {
         let whole = |text: &str| text.parse::<u32>().ok();
         let (num, den) = match (text.split_once('/'), text.split_once('.')) {
             (Some((num, den)), _) => whole(num).zip(whole(den)),
-            // NTSC rates such as 23.976, 23.98, 29.97, 59.94 and 119.88 are slightly below a whole
-            // number.
-            (None, Some((below, tail)))
-                if (1..=3).contains(&tail.len()) && whole(tail).is_some() =>
-            {
-                if tail.bytes().all(|digit| digit == b'0') {
-                    whole(below).map(|rate| (rate, 1))
+            (None, Some((below, tail))) if (1..=3).contains(&tail.len()) => {
+                let below = whole(below)?;
+                let thousandths = whole(&format!("{below}{tail:0<3}"))?;
+                // NTSC rates such as 23.976, 23.98, 29.97, 59.94 and 119.88 are slightly below a
+                // whole number.
+                let ntsc = (below + 1).checked_mul(1000)?;
+                let distance = (u64::from(ntsc) * 1000 / 1001).abs_diff(thousandths.into());
+                let is_ntsc = thousandths % 1000 != 0 && distance < 100;
+                Some(if is_ntsc {
+                    (ntsc, 1001)
                 } else {
-                    (whole(below).and_then(|rate| rate.checked_add(1)?.checked_mul(1000)))
-                        .map(|num| (num, 1001))
-                }
+                    (thousandths, 1000)
+                })
             }
             _ => whole(text).map(|rate| (rate, 1)),
         }?;

@@ -4,7 +4,10 @@ use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::format_level::{FormatLevel, Since};
+use crate::media::lead_in::LeadIn;
+use crate::media::programme::Programme;
 use crate::media::{FrameRate, Resolution};
+use crate::sequence::SequenceProbe;
 
 /// Technical properties of a source file.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
@@ -28,6 +31,11 @@ pub struct Probe {
     /// Unusual properties of the file that are corrected for, such as a variable frame rate, in
     /// full sentences.
     pub remarks: Vec<String>,
+    /// The remarks which say that the video doesn't look or sound as the file specifies, or that
+    /// a part of the file is left out.
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
+    pub warnings: Since<3, Vec<String>>,
     /// Text subtitles in the order of the file. Bitmap subtitles are not supported.
     #[serde(default)]
     pub subtitles: Vec<SubtitleTrack>,
@@ -51,6 +59,28 @@ pub struct Found {
     pub recording: Since<2, Recording>,
     #[serde(skip)]
     pub seeking: Since<3, Seeking>,
+    /// Identifies the file as a possible part of a spanned recording.
+    #[serde(skip)]
+    pub ends: Since<3, Option<Ends>>,
+    /// Number of further files that were probed together with the original, as one recording.
+    #[serde(skip)]
+    pub parts: Since<3, u32>,
+    #[serde(skip)]
+    pub lead_in: Since<3, LeadIn>,
+    #[serde(skip)]
+    pub programme: Since<3, Programme>,
+    #[serde(skip)]
+    pub sequence: Since<3, Option<Box<SequenceProbe>>>,
+}
+
+/// What decides whether one file continues the recording in another.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
+pub struct Ends {
+    /// Hash of the tracks and their formats. A worker can join files that have the same.
+    pub format: u64,
+    /// The earliest and latest video timestamps of a transport stream at 90 kHz, also of frames
+    /// that can't be decoded without the neighbouring file.
+    pub timestamps: Option<(u64, u64)>,
 }
 
 /// How workers start in the middle of a source that format level 2 can only read from its start.
@@ -111,8 +141,42 @@ impl Probe {
     /// Removes what the nodes of a cluster at format level `level` may not be able to use.
     pub fn limit_to(&mut self, level: FormatLevel) {
         if level < FormatLevel::THIRD {
-            let seeking = std::mem::take(&mut *self.found.seeking);
-            self.video.random_access &= !seeking.video;
+            self.remove_seeking();
+            if std::mem::take(&mut *self.found.lead_in).skips_frames() {
+                self.remarks.push(LeadIn::BELOW_LEVEL_3.to_owned());
+            }
+            if std::mem::take(&mut *self.found.programme) == Programme::Rewritten {
+                self.remarks.push(Programme::BELOW_LEVEL_3.to_owned());
+            }
+            self.remove_level_3_audio();
+            self.remove_geometry_and_alpha();
+            self.warnings.clear();
+            *self.found.ends = None;
+        }
+    }
+
+    /// Removes the seek points, and random access if it depends on them.
+    pub fn remove_seeking(&mut self) {
+        let seeking = std::mem::take(&mut *self.found.seeking);
+        self.video.random_access &= !seeking.video;
+    }
+
+    /// Removes the crop, mirroring and alpha, which workers at format level 2 don't apply.
+    fn remove_geometry_and_alpha(&mut self) {
+        let geometry = std::mem::take(&mut *self.video.geometry);
+        let alpha = std::mem::take(&mut *self.video.alpha);
+        if !geometry.crop.is_empty() {
+            self.video.display = self.video.display_size();
+        }
+        let features = [
+            (!geometry.crop.is_empty(), "crop"),
+            (geometry.mirrored, "mirroring"),
+            (alpha == Alpha::Straight, "alpha channel"),
+        ];
+        for (_, name) in features.into_iter().filter(|(is_used, _)| *is_used) {
+            self.remarks.push(format!(
+                "The video's {name} is ignored, because it was added before the cluster was upgraded to format level 3."
+            ));
         }
     }
 
@@ -121,9 +185,28 @@ impl Probe {
         self.video.codec == VideoTrack::PLACEHOLDER_CODEC
     }
 
+    /// Whether the file is an image file, such as a photo or an animated GIF.
+    pub fn is_image_file(&self) -> bool {
+        matches!(
+            self.container.as_str(),
+            "gif" | "jpeg" | "png" | "tiff" | "webp"
+        )
+    }
+
+    /// The details of an image sequence; `None` for other sources.
+    pub fn sequence(&self) -> Option<&SequenceProbe> {
+        self.found.sequence.as_deref()
+    }
+
+    /// Whether the file is a single image without audio.
+    pub fn is_still(&self) -> bool {
+        self.is_image_file() && self.pictures() == 1
+    }
+
     /// Number of source frames that are displayed, before any conversion of the frame rate.
     pub fn pictures(&self) -> u64 {
-        self.found.pictures.unwrap_or(self.video.frames)
+        let own = self.frames_before_hold();
+        self.found.pictures.unwrap_or(own)
     }
 }
 
@@ -185,7 +268,7 @@ pub struct VideoTrack {
     pub codec: String,
     /// Frame size as stored, before rotation and pixel aspect ratio are applied.
     pub coded: Resolution,
-    /// Frame size as displayed: upright, with square pixels.
+    /// Frame size as displayed: cropped and upright, with square pixels.
     pub display: Resolution,
     /// Pixel aspect ratio as width and height; both are 1 for square pixels.
     pub pixel_aspect: (u32, u32),
@@ -216,11 +299,102 @@ pub struct VideoTrack {
     /// Whether any part can be decoded from a keyframe shortly before it, so that several nodes can
     /// render the video together.
     pub random_access: bool,
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(value_type = Geometry))]
+    pub geometry: Since<3, Geometry>,
+    /// How the alpha channel is stored. Frames with one are composited over black.
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(value_type = Alpha))]
+    pub alpha: Since<3, Alpha>,
+    /// Number of frames at the end that repeat the last one, because the audio is longer than the
+    /// video. They are included in `frames`.
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(value_type = u64))]
+    pub held_frames: Since<3, u64>,
+}
+
+/// How stored frames are displayed, in addition to their rotation and pixel aspect ratio. They are
+/// cropped, then mirrored, then rotated.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeGeometry))]
+pub struct Geometry {
+    pub crop: Crop,
+    /// Whether frames are flipped horizontally.
+    pub mirrored: bool,
+    /// Whether the pixel aspect ratio is the one that the decoder reports, so that it can change in
+    /// mid-stream.
+    #[serde(skip)]
+    pub has_stream_aspect: bool,
+}
+
+impl Geometry {
+    /// Whether frames are neither cropped nor mirrored.
+    pub fn is_identity(&self) -> bool {
+        self.crop.is_empty() && !self.mirrored
+    }
+}
+
+/// Pixels that are hidden at each edge of the stored frame.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeCrop))]
+pub struct Crop {
+    pub left: u32,
+    pub top: u32,
+    pub right: u32,
+    pub bottom: u32,
+}
+
+impl Crop {
+    /// Whether no pixel is hidden.
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// The size of the visible part of a frame of `size`.
+    pub const fn apply(self, size: Resolution) -> Resolution {
+        Resolution {
+            width: size
+                .width
+                .saturating_sub(self.left.saturating_add(self.right)),
+            height: size
+                .height
+                .saturating_sub(self.top.saturating_add(self.bottom)),
+        }
+    }
+}
+
+/// The upright size of frames of size `visible` with square pixels. Their height is kept, and their
+/// width is scaled.
+pub fn display_size(visible: Resolution, (num, den): (u32, u32), rotation: u16) -> Resolution {
+    let width = u64::from(visible.width) * u64::from(num) + u64::from(den) / 2;
+    let width = u32::try_from(width / u64::from(den.max(1))).unwrap_or(visible.width);
+    let (width, height) = match rotation {
+        90 | 270 => (visible.height, width.max(1)),
+        _ => (width.max(1), visible.height),
+    };
+    Resolution { width, height }
+}
+
+/// The kind of a video's alpha channel. Append only.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeAlpha))]
+#[serde(rename_all = "snake_case")]
+pub enum Alpha {
+    #[default]
+    None,
+    Straight,
+    Premultiplied,
 }
 
 impl VideoTrack {
     /// The codec name of the placeholder video track of an audio-only file.
     pub const PLACEHOLDER_CODEC: &'static str = "none";
+
+    /// Computes [`Self::display`] from the coded size, crop, pixel aspect ratio and rotation.
+    pub fn display_size(&self) -> Resolution {
+        let visible = self.geometry.crop.apply(self.coded);
+        display_size(visible, self.pixel_aspect, self.rotation)
+    }
 
     /// Creates the placeholder video track for `duration_ns` of audio. The duration is rounded up
     /// to a whole frame.
@@ -256,6 +430,9 @@ impl VideoTrack {
             },
             hdr: false,
             random_access: true,
+            geometry: Since::default(),
+            alpha: Since::default(),
+            held_frames: Since::default(),
         }
     }
 }
@@ -334,6 +511,34 @@ mod tests {
         assert_eq!(frames((25, 1), 2_000_020_833), 51);
         assert_eq!(frames((30_000, 1001), 1_001_000_000), 30);
         assert_eq!(frames((24_000, 1001), 41_708_333), 1);
+    }
+
+    #[test]
+    fn crop_mirroring_and_alpha_need_format_level_3() {
+        let mut video = VideoTrack::plain(FrameRate::new(25, 1).unwrap(), 0);
+        (video.coded, video.rotation) = (video.display, 90);
+        (video.geometry.crop.top, video.geometry.mirrored) = (10, true);
+        *video.alpha = Alpha::Straight;
+        video.display = video.display_size();
+        let mut probe = Probe {
+            container: "mov".to_owned(),
+            web: Web::default(),
+            video,
+            audio: Vec::new(),
+            timecode: None,
+            reel: None,
+            found: Found::default(),
+            remarks: Vec::new(),
+            warnings: Since::default(),
+            subtitles: Vec::new(),
+        };
+        probe.limit_to(FormatLevel::THIRD);
+        assert_eq!(probe.video.display.to_string(), "80x160");
+        assert!(probe.remarks.is_empty());
+        probe.limit_to(FormatLevel::SECOND);
+        assert_eq!(probe.video.display.to_string(), "90x160");
+        assert_eq!(*probe.video.geometry, Geometry::default());
+        assert_eq!((*probe.video.alpha, probe.remarks.len()), (Alpha::None, 3));
     }
 
     #[test]

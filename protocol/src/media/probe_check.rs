@@ -36,13 +36,17 @@ pub fn check(probe: &Probe) -> Result<(), String> {
     let rules = [
         (num > 0 && den > 0 && num <= FPS_MAX * den, "frame rate"),
         (has_size(video.coded), "coded size"),
+        (has_size(video.geometry.crop.apply(video.coded)), "crop"),
         (has_size(video.display), "display size"),
         (
             video.pixel_aspect.0 > 0 && video.pixel_aspect.1 > 0,
             "pixel aspect ratio",
         ),
         (matches!(video.rotation, 0 | 90 | 180 | 270), "rotation"),
-        (video.frames > 0 && lasts_at_most_a_week, "frame count"),
+        (
+            video.frames > *video.held_frames && lasts_at_most_a_week,
+            "frame count",
+        ),
         (
             video.duration_ns > 0 && video.duration_ns <= 7 * DAY_NS,
             "duration",
@@ -100,6 +104,8 @@ pub fn check(probe: &Probe) -> Result<(), String> {
         ),
         (
             probe.remarks.len() <= REMARKS_MAX
+                && probe.warnings.len() <= probe.remarks.len()
+                && probe.warnings.iter().all(|it| probe.remarks.contains(it))
                 && probe
                     .remarks
                     .iter()

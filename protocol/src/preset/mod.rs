@@ -1,8 +1,9 @@
-//! Pure: presets of edit proxies: codec, size, LUT and burn-in.
+//! Pure: presets of edit proxies: codec, size, LUT, burn-ins and slate.
 
+mod codec;
+pub mod overlays;
 mod part;
-
-use std::fmt;
+pub mod template;
 
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
@@ -10,8 +11,12 @@ use serde::{Deserialize, Serialize};
 use crate::cluster::format_level::Since;
 use crate::id::BlobHash;
 use crate::media::Resolution;
-use crate::media::probe::VideoTrack;
+use crate::media::probe::{Probe, VideoTrack};
+use crate::media::timecode::Timecode;
+use crate::subclip::Clock;
 
+pub use codec::EditCodec;
+pub use overlays::Overlays;
 pub use part::LutPart;
 
 /// Maximum length of a preset name in bytes.
@@ -24,63 +29,6 @@ pub const LINES_MAX: u32 = 4320;
 pub const LINES_MIN: u32 = 64;
 /// Maximum number of LUT grid points per axis.
 pub const LUT_SIZE_MAX: u8 = 65;
-
-/// Video codec of an edit proxy. `h264_intra` is H.264 in which every frame is a keyframe.
-// Append only.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode, Serialize, Deserialize,
-)]
-#[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[repr(u8)]
-pub enum EditCodec {
-    ProresProxy = 0,
-    ProresLt = 1,
-    DnxhrLb = 2,
-    H264Intra = 3,
-}
-
-impl EditCodec {
-    pub const ALL: [Self; 4] = [
-        Self::ProresProxy,
-        Self::ProresLt,
-        Self::DnxhrLb,
-        Self::H264Intra,
-    ];
-
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::ProresProxy => "prores_proxy",
-            Self::ProresLt => "prores_lt",
-            Self::DnxhrLb => "dnxhr_lb",
-            Self::H264Intra => "h264_intra",
-        }
-    }
-
-    /// The codec name, as in [`VideoTrack::codec`].
-    pub const fn family(self) -> &'static str {
-        match self {
-            Self::ProresProxy | Self::ProresLt => "prores",
-            Self::DnxhrLb => "dnxhd",
-            Self::H264Intra => "h264",
-        }
-    }
-
-    /// Minimum frame size of the codec.
-    const fn smallest(self) -> Resolution {
-        let (width, height) = match self {
-            Self::DnxhrLb => (256, 120),
-            Self::ProresProxy | Self::ProresLt | Self::H264Intra => (16, 16),
-        };
-        Resolution { width, height }
-    }
-}
-
-impl fmt::Display for EditCodec {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.as_str())
-    }
-}
 
 /// Text burned into every frame.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
@@ -117,6 +65,10 @@ pub struct Preset {
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = bool))]
     pub synced_sound: Since<2, bool>,
+    /// Text burn-ins, mask, logo and slate; `null` for none.
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<Overlays>))]
+    pub overlays: Since<3, Option<Box<Overlays>>>,
 }
 
 /// A three-dimensional colour lookup table (LUT): an output colour for each point of a grid of
@@ -157,12 +109,60 @@ pub enum Error {
     },
     #[error("its name is not a line of 1 to 100 characters")]
     LutName,
+    #[error(transparent)]
+    Overlays(#[from] overlays::Error),
 }
 
 impl Preset {
-    /// The built-in presets.
-    pub fn built_in() -> Vec<Self> {
-        let preset = |name: &str, codec| Self {
+    /// Whether repeated frames are encoded separately, because each needs its own burned-in
+    /// counter or the codec is not intra-only. For the plain timecode burn-in, only videos with held
+    /// frames qualify: below format level 3, nodes verify that a proxy has one encoded frame for
+    /// each stored one.
+    pub fn encodes_repeats(&self, video: &VideoTrack) -> bool {
+        let has_held_frames = *video.held_frames > 0;
+        let counts_frames = (self.overlays.as_ref()).is_some_and(|it| it.text.counts_frames());
+        if self.codec.is_review() || counts_frames {
+            has_held_frames || video.variable_frame_rate
+        } else {
+            self.burn_in.timecode && has_held_frames
+        }
+    }
+
+    /// The number of frames before the first frame of the video: 1 with a slate, otherwise 0.
+    pub fn slate_frames(&self) -> u64 {
+        u64::from((self.overlays.as_ref()).is_some_and(|it| it.slate.is_some()))
+    }
+
+    /// The timecode of a proxy's first frame. With a slate it is one frame before the original's, so
+    /// that all other frames keep their timecode. `None` if the rate is too high for timecodes.
+    pub fn start_timecode(&self, probe: &Probe) -> Option<Timecode> {
+        let start = Clock::of(probe)?.start();
+        let day = u64::from(start.counting().frames_in_day());
+        Some(start.plus(day - self.slate_frames()))
+    }
+
+    /// Whether NLEs can use a proxy in place of its original, frame for frame.
+    pub fn is_for_editing(&self) -> bool {
+        !self.codec.is_review() && self.slate_frames() == 0
+    }
+
+    /// The number of frames that are encoded for a proxy, including the slate.
+    pub fn encoded_frames(&self, probe: &Probe) -> u64 {
+        let frames = if self.encodes_repeats(&probe.video) {
+            probe.video.frames
+        } else {
+            probe.pictures()
+        };
+        frames + self.slate_frames()
+    }
+
+    /// The hash of the logo's PNG file, if there is a logo.
+    pub fn logo_image(&self) -> Option<BlobHash> {
+        self.overlays.as_ref()?.logo_image()
+    }
+
+    fn plain(name: &str, codec: EditCodec) -> Self {
+        Self {
             name: name.to_owned(),
             version: 1,
             codec,
@@ -171,12 +171,33 @@ impl Preset {
             burn_in: BurnIn::default(),
             look: Since(false),
             synced_sound: Since(false),
-        };
+            overlays: Since(None),
+        }
+    }
+
+    /// The built-in presets for edit proxies. Their names are reserved.
+    pub fn built_in() -> Vec<Self> {
         vec![
-            preset("dnxhr-lb", EditCodec::DnxhrLb),
-            preset("h264-intra", EditCodec::H264Intra),
-            preset("prores-lt", EditCodec::ProresLt),
-            preset("prores-proxy", EditCodec::ProresProxy),
+            Self::plain("dnxhr-lb", EditCodec::DnxhrLb),
+            Self::plain("h264-intra", EditCodec::H264Intra),
+            Self::plain("prores-lt", EditCodec::ProresLt),
+            Self::plain("prores-proxy", EditCodec::ProresProxy),
+        ]
+    }
+
+    /// The built-in presets for review files, from format level 3. Clusters may already use their
+    /// names, so a saved preset takes precedence.
+    pub fn built_in_review() -> [Self; 2] {
+        let preset = |name, overlays| Self {
+            lines: 1080,
+            look: Since(true),
+            synced_sound: Since(true),
+            overlays: Since(overlays),
+            ..Self::plain(name, EditCodec::H264)
+        };
+        [
+            preset("h264", None),
+            preset("review", Some(Box::new(Overlays::review()))),
         ]
     }
 
@@ -193,7 +214,7 @@ impl Preset {
         if !(LINES_MIN..=LINES_MAX).contains(&self.lines) {
             return Err(Error::Lines(self.lines));
         }
-        Ok(())
+        Ok(self.overlays.as_deref().map_or(Ok(()), Overlays::check)?)
     }
 
     /// Whether the settings are equal, ignoring the version.
@@ -209,7 +230,7 @@ impl Preset {
 
     /// The frame size of a proxy of `video`: the original's coded size divided by the smallest
     /// integer that meets the line limit. If no integer divides it exactly, returns the nearest
-    /// even size.
+    /// even size. A review file has the displayed size, reduced to the line limit.
     ///
     /// # Errors
     /// The original is too small for the codec.
@@ -226,6 +247,9 @@ impl Preset {
                 smallest,
                 source_size: coded,
             });
+        }
+        if self.codec.is_review() {
+            return Ok(self.review_size(video.display));
         }
         // In 4:2:0, pairs of lines share their chroma samples. In interlaced video, this applies to
         // each field separately.
@@ -266,6 +290,22 @@ impl Preset {
             width: nearest(coded.width, 2),
             height: nearest(coded.height, lines_step),
         })
+    }
+
+    fn review_size(&self, display: Resolution) -> Resolution {
+        let shorter = u64::from(display.width.min(display.height));
+        let lines = u64::from(self.lines & !1);
+        if shorter <= lines {
+            return display.even();
+        }
+        let nearest_even = |side: u32| {
+            let pairs = (u64::from(side) * lines + shorter) / (2 * shorter);
+            u32::try_from(2 * pairs).unwrap_or(side)
+        };
+        Resolution {
+            width: nearest_even(display.width),
+            height: nearest_even(display.height),
+        }
     }
 }
 
@@ -338,6 +378,9 @@ mod tests {
             colorimetry: String::new(),
             colour: Colour::default(),
             hdr: false,
+            geometry: Since::default(),
+            alpha: Since::default(),
+            held_frames: Since::default(),
             random_access: false,
         }
     }
@@ -379,8 +422,23 @@ mod tests {
     }
 
     #[test]
+    fn a_review_file_has_the_displayed_shape() {
+        let [preset, _] = Preset::built_in_review();
+        for ((width, height), wanted) in [
+            ((4096, 1716), "2578x1080"),
+            ((2160, 3840), "1080x1920"),
+            ((1024, 576), "1024x576"),
+            ((641, 361), "640x360"),
+        ] {
+            let mut video = video(720, 576, "tff");
+            video.display = Resolution { width, height };
+            assert_eq!(preset.size(&video).unwrap().to_string(), wanted);
+        }
+    }
+
+    #[test]
     fn names_and_lines_are_limited_and_built_in_presets_are_valid() {
-        for preset in Preset::built_in() {
+        for preset in [Preset::built_in(), Preset::built_in_review().into()].concat() {
             assert_eq!(preset.check(), Ok(()));
             let name = |name: &str| Preset {
                 name: name.to_owned(),

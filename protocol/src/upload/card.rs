@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bincode::{Decode, Encode};
 
+pub use super::card_rules::Rules;
 use crate::cluster::format_level::Since;
 use crate::id::{BlobHash, CardId, ProjectId};
 
@@ -18,20 +19,20 @@ pub const PATH_BYTES_MAX: usize = 1024;
 /// Maximum number of files per card, so that one command can delete a card.
 pub const FILES_MAX: usize = 10_000;
 
-/// File extensions that are imported as videos.
-const VIDEO_EXTENSIONS: [&str; 20] = [
+/// File extensions that are imported as videos at every format level.
+pub(super) const VIDEO_EXTENSIONS: [&str; 20] = [
     "3gp", "avi", "flv", "insv", "m2t", "m2ts", "m4v", "mkv", "mov", "mp4", "mpeg", "mpg", "mts",
     "mxf", "ogv", "qt", "ts", "vob", "webm", "wmv",
 ];
 
 /// File extensions that are imported as audio recordings, unless the file belongs to a camera clip.
-const AUDIO_EXTENSIONS: [&str; 14] = [
+pub(super) const AUDIO_EXTENSIONS: [&str; 14] = [
     "aac", "aif", "aifc", "aiff", "bwf", "flac", "m4a", "mka", "mp3", "oga", "ogg", "opus", "rf64",
     "wav",
 ];
 
 /// Raw formats that cannot be rendered; they are grouped and stored like other files.
-const RAW: [&str; 6] = ["ari", "arx", "braw", "crm", "nev", "r3d"];
+pub(super) const RAW: [&str; 6] = ["ari", "arx", "braw", "crm", "nev", "r3d"];
 
 /// Raw formats that have one file for each frame.
 const RAW_FRAMES: [&str; 2] = ["ari", "arx"];
@@ -43,7 +44,7 @@ const PROXY_FOLDERS: [&str; 6] = ["PROXY", "Proxy", "proxy", "SUB", "Sub", "sub"
 const CLIP_FOLDERS: [&str; 2] = ["CLIP", "Clip"];
 
 /// Folders in which cameras store a recording's sidecar files: separate audio, proxies and
-/// thumbnails.
+/// thumbnails. [`Rules`] decides when a folder with such a name is an ordinary one.
 const SIDECAR_FOLDERS: [&str; 7] = [
     "audio", "icon", "proxy", "sub", "subclip", "thmbnl", "voice",
 ];
@@ -126,29 +127,25 @@ pub fn key<'a>(name: &str, files: impl IntoIterator<Item = (&'a str, u64, i64)>)
     format!("{name}/{path} {size_bytes} {modified_ms}")
 }
 
-/// Whether a card file is imported as a video. Standalone audio is imported too, but isn't matched
-/// here; all other files are stored unprocessed.
+/// Whether a card file is imported as a video. Standalone audio and images are imported too, but
+/// aren't matched here; all other files are stored unprocessed.
 pub fn is_video(path: &str) -> bool {
-    has_extension(path, &VIDEO_EXTENSIONS) && !is_sidecar_path(path)
+    Rules::Level3.is_video(path)
 }
 
 /// Whether a card file is an audio file, either standalone or belonging to a clip in its folder.
 pub fn is_audio(path: &str) -> bool {
-    has_extension(path, &AUDIO_EXTENSIONS) && !is_sidecar_path(path)
+    Rules::Level3.is_audio(path)
 }
 
-/// Whether `audio` is a file that the camera recorded separately for the clip at `video`. That is
-/// the case if both are in the same folder and have the same base name.
-pub fn is_audio_of(audio: &str, video: &str) -> bool {
-    let of = stem(video);
-    is_audio(audio)
-        && is_recording(video)
-        && split(audio).0 == split(video).0
-        && shortened(&stem(audio)).any(|stem| stem == of)
+/// Whether a card file is a photo, a graphic or an animation that is imported as a video. That
+/// excludes thumbnails and the frames of image sequences.
+pub fn is_image(path: &str) -> bool {
+    Rules::Level3.is_image(path)
 }
 
 fn is_recording(path: &str) -> bool {
-    is_video(path) || (has_extension(path, &RAW) && !is_sidecar_path(path))
+    Rules::Level3.is_recording(path)
 }
 
 /// Whether `clip` is a camera raw file that holds a clip rather than a single frame.
@@ -263,12 +260,12 @@ impl Clips {
     }
 }
 
-fn has_extension(path: &str, extensions: &[&str]) -> bool {
+pub(super) fn has_extension(path: &str, extensions: &[&str]) -> bool {
     let extension = extension(path).to_ascii_lowercase();
     extensions.contains(&extension.as_str())
 }
 
-fn is_sidecar_path(path: &str) -> bool {
+pub(super) fn is_sidecar_path(path: &str) -> bool {
     let (folder, name) = split(path);
     let folder = split(folder).1.to_ascii_lowercase();
     name.starts_with('.') || SIDECAR_FOLDERS.contains(&folder.as_str())
@@ -428,7 +425,7 @@ fn continues_in(file: File<'_>, next: File<'_>, limit: u64) -> bool {
 
 /// Yields `stem` and the shorter recording names that it could belong to, longest first. For
 /// example, `c0001m01` and `c0001_proxy` belong to `c0001`.
-fn shortened(stem: &str) -> impl Iterator<Item = &str> {
+pub(super) fn shortened(stem: &str) -> impl Iterator<Item = &str> {
     let heads = (1..=stem.len())
         .rev()
         .filter_map(|length| stem.split_at_checked(length));
@@ -459,7 +456,7 @@ fn common_folders(one: &str, other: &str) -> usize {
 }
 
 /// Splits a path into its folder and file name.
-fn split(path: &str) -> (&str, &str) {
+pub(super) fn split(path: &str) -> (&str, &str) {
     path.rsplit_once('/').unwrap_or(("", path))
 }
 
@@ -471,7 +468,7 @@ fn extension(path: &str) -> &str {
 }
 
 /// The file name without extension, in lower case.
-fn stem(path: &str) -> String {
+pub(super) fn stem(path: &str) -> String {
     let name = split(path).1;
     let stem = name.rsplit_once('.').map_or(name, |(stem, _)| stem);
     stem.to_ascii_lowercase()
@@ -552,6 +549,7 @@ mod tests {
             "DR01.WAV GX010001.MP4+GX010001.WAV",
             "0001AB.WAV",
         );
+        let is_audio_of = |audio, video| Rules::Level3.is_audio_of(audio, video);
         assert!(is_audio_of("A/C0001_S01.wav", "A/C0001.MP4"));
         assert!(!is_audio_of("A/C0001.wav", "B/C0001.MP4"));
         assert!(!is_audio_of("A/C0001.xml", "A/C0001.MP4"));

@@ -10,8 +10,10 @@
 //! hashed twice.
 
 pub mod card;
+mod card_rules;
 mod chunk;
 mod name;
+pub mod span;
 pub mod spool;
 mod storage;
 
@@ -72,6 +74,8 @@ pub struct Open {
     pub place: Option<Place>,
     /// The video's project. If `None`, the node chooses one.
     pub project: Since<2, Option<ProjectId>>,
+    /// If set, the file is a pack of frames for this image sequence.
+    pub sequence: Since<3, Option<VideoId>>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]

@@ -100,6 +100,7 @@ fn upload_requests(golden: &mut Golden) {
         secret: Some(Secret::from_bytes([7; 32])),
         place: Some(place()),
         project: Since(None),
+        sequence: Since(None),
     };
     let known = upload::Known {
         hash: hash(),
@@ -216,6 +217,7 @@ fn chunks(golden: &mut Golden) {
         offset: 1 << 33,
         length: 4 << 20,
         pacing: Since::default(),
+        frame: Since::default(),
     };
     golden.check("blob_request", &range);
     golden.check("blob_answer_missing", &RangeResponse::Missing);
@@ -387,8 +389,17 @@ fn sites(golden: &mut Golden) {
             class: Class::Original,
             needs_credit: true,
         }),
+        frame: Since::default(),
     };
     golden.check("blob_request_paced", &range);
+    let frame = Since(Some(protocol::blob::InPlaceFrame {
+        video: VideoId::derived(at(0), 1, 2),
+        number: 1001,
+        size_bytes: 70_000,
+        modified_ns: 1 << 60,
+    }));
+    golden.check("blob_request_frame", &ReadRange { frame, ..range });
+    golden.check("blob_answer_changed", &RangeResponse::Changed(Only(())));
     golden.check("blob_credit", &Only::<3, _>(Credit { bytes: 70_000 }));
     let read = rendition::ReadFile {
         key: "hls/video/generation/master.m3u8".to_owned(),

@@ -202,6 +202,12 @@ export class Reader {
       else if (part === "found") found.found = await mapEntries(was, (query) => this.#names(query));
       else if (part === "newest") {
         found.newest = (await this.json("/api/v1/videos?limit=200&versions=newest")).items.map(({ id }) => id);
+      } else if (part === "presets") {
+        // Later versions add built-in presets.
+        const list = await this.json("/api/v1/presets");
+        const names = (was.items ?? was).map(({ name }) => name);
+        const items = list.items.filter(({ name, built_in }) => !built_in || names.includes(name));
+        found.presets = Array.isArray(was) ? items : { ...list, items, total: items.length };
       } else if (part in ITEM_PATHS) {
         found[part] = await mapEntries(was, (id) => this.json(`/api/v1/${ITEM_PATHS[part](id)}`));
       } else {

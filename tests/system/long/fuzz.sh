@@ -11,3 +11,4 @@ echo "PROPTEST_RNG_SEED=$PROPTEST_RNG_SEED"
 tests/support/rust-test.sh --release --package protocol --lib fuzz
 tests/support/rust-test.sh --release --package node-api --lib fuzz
 tests/support/rust-test.sh --release --package prores --lib fuzz
+tests/support/rust-test.sh --release --package frames --lib fuzz

@@ -1,12 +1,13 @@
 // Generates small test files with FFmpeg.
 
-import { readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { seeded } from "../../../tests/support/chance.mjs";
 import { run } from "../../../tests/support/process.mjs";
 
 const ffmpeg = (...args) => run("ffmpeg", ["-v", "error", "-y", ...args]);
 const words = (text) => text.split(" ");
+const M2TS_PACKET_BYTES = 192;
 const SPEECH_RATE = 16_000;
 const SPEECH_INPUT = words(`-f s16le -ar ${SPEECH_RATE} -ac 1 -i`);
 
@@ -44,6 +45,40 @@ export async function makeLoop(file, video, seconds) {
   const output = words(`-map 0:v -map 1 -c copy -t ${seconds} -movflags faststart`);
   await ffmpeg("-stream_loop", "-1", "-i", video, "-i", silence, ...output, file);
   return file;
+}
+
+/** Makes a still of `size`, such as "2400x1600". The file name's extension selects the format. */
+export async function makeImage(file, size) {
+  await ffmpeg(...words(`-f lavfi -i testsrc2=s=${size} -frames:v 1 -update 1`), file);
+  return file;
+}
+
+/** Makes an animated GIF with 30 frames at 10 frames per second. */
+export async function makeGif(file) {
+  await ffmpeg(...words("-f lavfi -i testsrc2=s=160x90:r=10:d=3"), file);
+  return file;
+}
+
+/** Makes a video whose audio continues for 0.3 s after the last frame, which causes a warning. */
+export async function makeAudioTail(file) {
+  const inputs = words("-f lavfi -i testsrc2=s=320x180:r=25:d=1 -f lavfi -i sine=r=48000:d=1.3");
+  await ffmpeg(...inputs, ...words("-c:v libx264 -preset ultrafast -pix_fmt yuv420p -c:a pcm_s16le"), file);
+  return file;
+}
+
+/** Makes an AVCHD card with one recording of 100 frames, which is split into two files between two packets. */
+export async function makeSpannedCard(folder) {
+  const whole = `${folder}.m2ts`;
+  const inputs = words("-f lavfi -i testsrc2=s=320x180:r=25:d=4 -f lavfi -i sine=r=48000:d=4");
+  const codecs = words("-c:v libx264 -preset ultrafast -g 12 -pix_fmt yuv420p -c:a ac3 -ac 2");
+  await ffmpeg(...inputs, ...codecs, ...words("-f mpegts -mpegts_m2ts_mode 1"), whole);
+  const data = readFileSync(whole);
+  const cut = Math.floor(data.length / 2 / M2TS_PACKET_BYTES) * M2TS_PACKET_BYTES;
+  const stream = `${folder}/PRIVATE/AVCHD/BDMV/STREAM`;
+  mkdirSync(stream, { recursive: true });
+  writeFileSync(`${stream}/00000.MTS`, data.subarray(0, cut));
+  writeFileSync(`${stream}/00001.MTS`, data.subarray(cut));
+  return folder;
 }
 
 /** Writes raw samples with the rhythm of speech, which audio sync can match by waveform. */

@@ -6,8 +6,9 @@ import type { PageParam } from "./pagination";
 import type { Page, Problem, Video } from "./types";
 import { SHELL } from "../app/strings";
 import { withLocalTimes } from "../lib/format";
+import { readResponse, withBase } from "../lib/basePath";
 
-export const BASE = "/api/v1";
+export const BASE = withBase("/api/v1");
 
 /** A rejected or failed request. `status` is 0 if there was no response. */
 export class ApiError extends Error {
@@ -56,7 +57,7 @@ export async function request<T>(
     if (method !== "GET") return undefined as T;
     throw new ApiError(response.status, "unexpected_answer", SHELL.notANode);
   }
-  return (await response.json()) as T;
+  return (await readResponse(response)) as T;
 }
 
 /** Routes that ignore an `Idempotency-Key`. */

@@ -4,6 +4,7 @@
 
 import { useSyncExternalStore } from "react";
 import type { Node, Page } from "./types";
+import { withBase } from "../lib/basePath";
 
 /** An origin that answers requests of this page. */
 export interface Endpoint {
@@ -18,7 +19,7 @@ export interface Answering extends Endpoint {
 }
 
 /** Every node can answer this, from memory. */
-const PROBE_URL = "/api/v1/nodes";
+const PROBE_URL = withBase("/api/v1/nodes");
 const PROBE_MS = 3000;
 /** How often a page that went to another node looks for its own. */
 const RETURN_MS = 15_000;

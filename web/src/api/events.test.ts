@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { QueryClient } from "@tanstack/react-query";
-import { applyEvents, removed, replaced } from "./events";
-import type { Node, Pool, Video } from "./types";
+import { applyEvents, removed, replaced, withPosted } from "./events";
+import type { Marker, Node, Pool, Video } from "./types";
 
 const item = (id: string, status = "ready") => ({ id, status }) as Video;
 const pages = (...lists: Video[][]) => ({
@@ -34,6 +34,19 @@ it("updates a video in lists and in its own query", () => {
   });
   apply.video_deleted({ id: "a" });
   expect(client.getQueryData<ReturnType<typeof pages>>(all)?.pages[0]?.items).toEqual([]);
+});
+
+it("drops a file from lists when it becomes a part of a spanned recording", () => {
+  const client = new QueryClient();
+  const all = ["videos", { status: null, q: "", sort: "-created_at" }];
+  client.setQueryData(all, pages([item("a"), item("b")]));
+  const apply = applyEvents(client);
+  // The second event must not add it again.
+  for (const status of ["rendering", "ready"]) apply.video({ ...item("b", status), part_of: "a" });
+  expect(client.getQueryData<ReturnType<typeof pages>>(all)?.pages[0]).toMatchObject({
+    items: [{ id: "a" }],
+    total: 2,
+  });
 });
 
 it("adds a new node and updates a known one", () => {
@@ -74,4 +87,12 @@ it("replaces all pools, so that a removed pool disappears", () => {
   apply.pools({ items: [{ name: "day" }, { name: "night" }] as Pool[] });
   apply.pools({ items: [{ name: "night", workers: 3 }] as Pool[] });
   expect(client.getQueryData(["pools"])).toMatchObject({ items: [{ name: "night", workers: 3 }], total: 1 });
+});
+
+it("keeps a reply that arrived before the response to its comment", () => {
+  const thread = (...ids: string[]) => ({ id: "m", comments: ids.map((id) => ({ id })) }) as Marker;
+  expect(withPosted([], thread())).toEqual([thread()]);
+  expect(withPosted([thread("a")], thread())).toEqual([thread("a")]);
+  expect(withPosted([thread("a", "b")], thread("a"))).toEqual([thread("a", "b")]);
+  expect(withPosted([thread("a")], thread("a", "b"))).toEqual([thread("a", "b")]);
 });

@@ -27,6 +27,7 @@ import type {
 } from "./types";
 import { reachability } from "../cluster/sites/outage";
 import { followNearest } from "./nearest";
+import { parseResponse } from "../lib/basePath";
 
 /** Replaces an item by its id. Returns `null` if no page contains it. */
 export function replaced<T extends { id: string }>(data: Infinite<T>, item: T): Infinite<T> | null {
@@ -144,6 +145,13 @@ export function withMarker(markers: readonly Marker[], marker: Marker): Marker[]
   );
 }
 
+/** Adds the response to a new comment or reply, unless its event came first: a later one may have followed. */
+export function withPosted(markers: Marker[], posted: Marker): Marker[] {
+  const known = markers.find(({ id }) => id === posted.id)?.comments;
+  const hasAll = known && posted.comments.every(({ id }) => known.some((reply) => reply.id === id));
+  return hasAll ? markers : withMarker(markers, posted);
+}
+
 /** Writes to the cache, but keeps an invalidated query invalidated, unlike `setQueryData`. */
 function patch(client: QueryClient, queryKey: QueryKey, data: unknown) {
   const isInvalidated = client.getQueryState(queryKey)?.isInvalidated ?? false;
@@ -182,6 +190,9 @@ export function applyEvents(client: QueryClient) {
       client.setQueryData(["video", video.id], video);
       // While it is rendered, it changes every second.
       if (video.status === "ready") refresh("synced-sound");
+      // A change of the video can make its proxies outdated, without an event for them.
+      if (video.status === "ready" && client.getQueryData<Page<EditProxy>>(["proxies", video.id])?.total)
+        refresh("proxies");
       const bins = client.getQueryData<Facets>(["facets"])?.bins;
       for (const [key, data] of client.getQueriesData<Infinite<Video>>({ queryKey: ["videos"] })) {
         if (!data) continue;
@@ -339,7 +350,7 @@ export function followEvents(client: QueryClient, since: number | null = null): 
     for (const name of Object.keys(apply) as (keyof EventData)[]) {
       source.addEventListener(name, (event) => {
         try {
-          (apply[name] as (data: unknown) => void)(JSON.parse((event as MessageEvent<string>).data));
+          (apply[name] as (data: unknown) => void)(parseResponse((event as MessageEvent<string>).data));
         } catch {
           void client.invalidateQueries();
         }

@@ -3,6 +3,7 @@
 import type { QueryClient } from "@tanstack/react-query";
 import { NO_FILTER } from "../library/search/filter";
 import type { ClusterConnection, Job, Marker, Me, Page, Preset, EditProxy, Video } from "./types";
+import { parseResponse } from "../lib/basePath";
 
 interface InitialData {
   /** Position in the event log when the data was read. */
@@ -22,7 +23,7 @@ interface InitialData {
 
 function read(): InitialData | null {
   try {
-    return JSON.parse(document.getElementById("first")?.textContent ?? "null") as InitialData | null;
+    return parseResponse(document.getElementById("first")?.textContent ?? "null") as InitialData | null;
   } catch {
     return null;
   }

@@ -5,6 +5,7 @@
 import { useSyncExternalStore } from "react";
 import { currentOrigin, remoteEndpoints, type Endpoint } from "./endpoint";
 import type { Ping } from "./types";
+import { BASE_PATH } from "../lib/basePath";
 
 export interface Measured extends Endpoint {
   roundTripMs: number;
@@ -109,7 +110,7 @@ async function ping({ node, origin }: Endpoint): Promise<Measured | null> {
   try {
     const start = performance.now();
     const signal = AbortSignal.timeout(PING_TIMEOUT_MS);
-    const response = await fetch(`${origin}/api/v1/ping`, { cache: "no-store", signal });
+    const response = await fetch(`${origin}${BASE_PATH}/api/v1/ping`, { cache: "no-store", signal });
     const roundTripMs = performance.now() - start;
     const { connected, accepts_uploads } = (await response.json()) as Ping;
     return response.ok && connected ? { node, origin, roundTripMs, acceptsUploads: accepts_uploads } : null;

@@ -35,6 +35,11 @@ export type ChosenFor = Body<"ChosenFor">;
 /** How everybody sees a video. */
 export type ChosenLook = Body<"Look">;
 export type Video = Body<"Video">;
+/** The details of a video that is an image sequence. */
+export type Sequence = Body<"Sequence">;
+export type SequenceSettings = Body<"SequenceSettings">;
+export type ColourSpace = Body<"ColourSpace">;
+export type FrameStatus = Body<"FrameStatus">;
 export type Lut = Body<"Lut">;
 /** The files that an archive would have. */
 export type ArchiveSummary = Body<"ArchiveSummary">;

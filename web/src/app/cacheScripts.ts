@@ -2,6 +2,7 @@
 // only from the node of the page.
 
 import { canMove } from "../api/endpoint";
+import { withBase } from "../lib/basePath";
 
 /** By then the first page is complete. */
 const AFTER_MS = 5000;
@@ -15,7 +16,7 @@ export function cacheScripts() {
 }
 
 async function load() {
-  const response = await fetch("/routes.json");
+  const response = await fetch(withBase("/routes.json"));
   const { all } = (await response.json()) as { all: string[] };
-  for (const file of all) await (await fetch(`/${file}`, { priority: "low" })).arrayBuffer();
+  for (const file of all) await (await fetch(withBase(`/${file}`), { priority: "low" })).arrayBuffer();
 }

@@ -21,6 +21,7 @@ import { posterPainted } from "../lib/posterPainted";
 import { restoreScroll } from "../lib/router";
 import { loadPage, Site } from "./routes";
 import { loadLanguage } from "../i18n/language";
+import { routePath, withBase } from "../lib/basePath";
 
 const client = new QueryClient({
   defaultOptions: {
@@ -49,7 +50,9 @@ addEventListener("vite:preloadError", (event) => {
 });
 
 const untilAnswered = (): Promise<unknown> =>
-  fetch("/healthz").catch(() => new Promise((resolve) => setTimeout(resolve, 2000)).then(untilAnswered));
+  fetch(withBase("/healthz")).catch(() =>
+    new Promise((resolve) => setTimeout(resolve, 2000)).then(untilAnswered),
+  );
 
 // Starts listening now: the interaction may happen before the component that needs it is loaded.
 void firstInteraction();
@@ -57,7 +60,7 @@ void firstInteraction();
 async function start(root: HTMLElement) {
   const eventPosition = loadInitialData(client);
   // If loading fails, the page shows the error.
-  await Promise.allSettled([loadLanguage(), loadPage(location.pathname)]);
+  await Promise.allSettled([loadLanguage(), loadPage(routePath())]);
   createRoot(root).render(
     <StrictMode>
       <QueryClientProvider client={client}>

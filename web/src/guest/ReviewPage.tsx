@@ -22,6 +22,7 @@ import { isNewFilm, nextVisit, type Visit } from "./visit";
 import { Verdict } from "./Approval";
 import { W } from "./i18n";
 import { Refused } from "./comments/Refused";
+import { Still } from "./player/Still";
 
 interface ReviewPageProps {
   session: Session;
@@ -104,7 +105,7 @@ function FilmView({ session, state, review, video, film, player, together, visit
     ({ in_frame, out_frame }) => in_frame < film.end && out_frame > film.first,
   );
   const [rest] = useState(() => new Cell(film.first));
-  const [draft, change] = useDraft(session.link, film.id);
+  const [draft, change] = useDraft(session.link, film.id, film.numbering?.first ?? 0);
   const [isDrawing, setDrawing] = useState(false);
   const [pen, setPen] = usePen();
   const field = useRef<HTMLTextAreaElement>(null);
@@ -170,11 +171,36 @@ function FilmView({ session, state, review, video, film, player, together, visit
           } as unknown as ReviewNote,
         ]
       : [];
+  const board = isDrawing
+    ? {
+        layer: <Layer pen={pen} aspect={film.aspect} strokes={draft.strokes} onChange={setStrokes} />,
+        tools: (
+          <Tools
+            pen={pen}
+            strokes={draft.strokes}
+            onPen={setPen}
+            onChange={setStrokes}
+            onClose={() => setDrawing(false)}
+          />
+        ),
+      }
+    : null;
   const status = film.url ? null : statusOf(video);
   return (
     <>
       <div className="stage">
-        {status === null ? (
+        {film.still ? (
+          <Still
+            link={session.link}
+            film={film}
+            image={film.still}
+            handle={player}
+            notes={[...notes, ...unsent]}
+            board={board}
+            onComment={() => field.current?.focus()}
+            onViewed={() => report(1000, true)}
+          />
+        ) : status === null ? (
           <Player
             link={session.link}
             film={film}
@@ -187,25 +213,8 @@ function FilmView({ session, state, review, video, film, player, together, visit
               if (draft.strokes.length > 0) setDrawing(false);
             }}
             onAction={act}
-            onPlayed={report}
-            board={
-              isDrawing
-                ? {
-                    layer: (
-                      <Layer pen={pen} aspect={film.aspect} strokes={draft.strokes} onChange={setStrokes} />
-                    ),
-                    tools: (
-                      <Tools
-                        pen={pen}
-                        strokes={draft.strokes}
-                        onPen={setPen}
-                        onChange={setStrokes}
-                        onClose={() => setDrawing(false)}
-                      />
-                    ),
-                  }
-                : null
-            }
+            onPlayed={(element) => report(playedPermille(element), element.ended)}
+            board={board}
           />
         ) : (
           <div className="picture surround" data-status="">
@@ -225,7 +234,7 @@ function FilmView({ session, state, review, video, film, player, together, visit
         )}
         <Refused link={session.link} />
         {parts.welcome && <p className="welcome">{parts.welcome}</p>}
-        {!film.hasSound && film.url && <p className="hint">{W.noAudio}</p>}
+        {!film.hasSound && !film.still && film.url && <p className="hint">{W.noAudio}</p>}
         {review.verdicts && film.url && <Verdict session={session} video={video} />}
         <Notes
           session={session}
@@ -267,7 +276,8 @@ function FilmView({ session, state, review, video, film, player, together, visit
   );
 }
 
-function statusOf({ status }: ReviewVideo): string {
+function statusOf({ status, sequence }: ReviewVideo): string {
+  if (sequence?.files === 0) return W.noFrames;
   switch (status) {
     case "uploading":
       return W.uploading;
@@ -299,13 +309,16 @@ function useProgress(session: Session, video: string) {
       send();
     };
   }, [send]);
-  return (element: HTMLVideoElement) => {
-    const { played, duration, ended } = element;
-    const ranges = Array.from(
-      { length: played.length },
-      (_, at) => [played.start(at), played.end(at)] as const,
-    );
-    known.permille = Math.max(known.permille, permille(ranges, duration || 0));
-    if (ended || Date.now() - known.atMs >= REPORT_EVERY_MS) send();
+  return (seen: number, hasEnded: boolean) => {
+    known.permille = Math.max(known.permille, seen);
+    if (hasEnded || Date.now() - known.atMs >= REPORT_EVERY_MS) send();
   };
+}
+
+function playedPermille({ played, duration }: HTMLVideoElement): number {
+  const ranges = Array.from(
+    { length: played.length },
+    (_, at) => [played.start(at), played.end(at)] as const,
+  );
+  return permille(ranges, duration || 0);
 }

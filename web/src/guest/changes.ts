@@ -69,6 +69,8 @@ function withChange(review: Review, { key, change, atMs }: Pending): Review {
         id: key,
         in_frame,
         out_frame,
+        in_frame_number: null,
+        out_frame_number: null,
         in: null,
         out: null,
         colour: "red",

@@ -6,17 +6,18 @@ import { posterPainted } from "../lib/posterPainted";
 import { App } from "./App";
 import { Session, type First } from "./session";
 import { loadWords } from "./i18n";
+import { parseResponse, routePath, withBase } from "../lib/basePath";
 
 function first(): First {
   try {
-    return JSON.parse(document.getElementById("first")?.textContent ?? "") as First;
+    return parseResponse(document.getElementById("first")?.textContent ?? "") as First;
   } catch {
     return { review: null, passphrase: false };
   }
 }
 
 async function start(root: HTMLElement) {
-  const session = new Session(location.pathname.replace(/\/$/, ""), first());
+  const session = new Session(withBase(routePath()).replace(/\/$/, ""), first());
   await loadWords();
   render(h(App as never, { session }), root);
   await posterPainted();

@@ -5,6 +5,7 @@ import { requestOf, withAnswer, withIds, withPending, type Change, type Pending 
 import { load, store } from "./storage";
 import { clockOffset } from "./live-review/sync";
 import type { Leading, Review } from "./types";
+import { readResponse } from "../lib/basePath";
 
 /** The data that the node writes into the page. */
 export interface First {
@@ -160,7 +161,7 @@ export class Session {
       throw new Refusal(0, "unreachable", "");
     }
     const isJson = response.headers.get("content-type")?.includes("json");
-    const answer = isJson ? await response.json().catch(() => null) : null;
+    const answer = isJson ? await readResponse(response).catch(() => null) : null;
     if (response.ok) return answer as T;
     const { code = "", detail = "" } = (answer ?? {}) as { code?: string; detail?: string };
     throw new Refusal(response.status, code, detail);

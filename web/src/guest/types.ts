@@ -5,7 +5,10 @@ import type { Body } from "../api/types";
 export type Decision = Body<"Decision">;
 export type Lead = Body<"Lead">;
 export type Leading = Body<"Leading">;
-export type NewNote = Omit<Body<"NewNote">, "out_frame"> & { out_frame?: number };
+export type NewNote = Pick<Body<"NewNote">, "name" | "text" | "strokes"> & {
+  in_frame: number;
+  out_frame?: number;
+};
 export type NewStroke = Body<"NewStroke">;
 export type Review = Omit<Body<"Review">, "videos"> & { videos: ReviewVideo[] };
 export type ReviewComment = Body<"ReviewComment">;

@@ -31,6 +31,12 @@ test("a video is not called silent while its waveform is still being rendered", 
   expect(filmOf({ ...VIDEO, status: "ready" }).hasSound).toBe(false);
 });
 
+test("only a still has a large image", () => {
+  const thumbnails = [{ size: "1280w" }, { size: "4096w" }] as ReviewVideo["thumbnails"];
+  expect(filmOf({ ...VIDEO, thumbnails }).still).toEqual({ size: "4096w" });
+  expect(filmOf({ ...VIDEO, thumbnails: thumbnails.slice(0, 1) }).still).toBeNull();
+});
+
 test("notes are on frames, on ranges and on the whole film", () => {
   const film = filmOf(VIDEO);
   const [frame, range, whole] = [note(12, 13), note(10, 20), note(0, 200)];

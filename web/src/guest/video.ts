@@ -4,6 +4,8 @@ import type { ChosenLook, FrameRate, Thumbnail } from "../api/types";
 import type { Aspect } from "../review/drawings/strokes";
 import { timecodeAt } from "../playback/timecode";
 import type { ReviewNote, ReviewVideo } from "./types";
+import { largeImage } from "../playback/still/image";
+import { numberingOf, type Numbering } from "../playback/sequence/numbers";
 
 /** A film, or the part of it that the link shows. Frames count from the beginning of the whole film. */
 export interface Film {
@@ -14,6 +16,10 @@ export interface Film {
   /** First frame after it. */
   end: number;
   startTimecode: string | null;
+  /** Set for an image sequence. */
+  numbering: Numbering | null;
+  /** Changes when frames of a sequence arrive or are rendered; `null` for other videos. */
+  revision: string | null;
   aspect: Aspect;
   /** `null` while it cannot be played. */
   url: string | null;
@@ -21,12 +27,14 @@ export interface Film {
   isCut: boolean;
   hasSound: boolean;
   thumbnails: readonly Thumbnail[];
+  /** The large image of a still, which is shown instead of the player. */
+  still: Thumbnail | null;
   /** What everybody sees; `null` for the picture as it was recorded. */
   look: ChosenLook | null;
 }
 
 export function filmOf(video: ReviewVideo): Film {
-  const { clip, hls_url: url, look } = video;
+  const { clip, hls_url: url, look, sequence } = video;
   return {
     id: video.id,
     title: clip?.name || video.filename,
@@ -34,17 +42,21 @@ export function filmOf(video: ReviewVideo): Film {
     first: clip?.in_frame ?? 0,
     end: Math.max(1, clip?.out_frame ?? video.duration_frames ?? 1),
     startTimecode: video.start_timecode,
+    numbering: numberingOf(video),
+    revision: sequence ? `${video.generation} ${sequence.files} ${sequence.bad_frames}` : null,
     aspect: { width: video.width ?? 16, height: video.height ?? 9 },
     url,
     isCut: clip !== null,
     // The waveform is missing until all audio is rendered.
     hasSound: video.peaks_url !== null || video.status !== "ready",
     thumbnails: video.thumbnails,
+    still: largeImage(video.thumbnails),
     look: look?.look === "off" ? null : look,
   };
 }
 
-export const placeOf = (film: Film, frame: number) => timecodeAt(frame, film.rate, film.startTimecode);
+export const placeOf = (film: Film, frame: number) =>
+  film.numbering ? String(film.numbering.first + frame) : timecodeAt(frame, film.rate, film.startTimecode);
 
 /** Whether a note is about the film and not about one of its places. */
 export function isOnWhole(film: Film, { in_frame, out_frame }: Pick<ReviewNote, "in_frame" | "out_frame">) {

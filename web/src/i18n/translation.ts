@@ -28,6 +28,7 @@ import type { PALETTE } from "../app/command-palette/strings";
 import type { SIDEBAR, SEARCHES } from "../library/sidebar/strings";
 import type { SUBCLIPS } from "../editing/subclips/strings";
 import type { COMMAND_NAMES, MARKS, PLAYER, PROBLEMS, TIMELINE, TRACKS } from "../playback/strings";
+import type { STILL } from "../playback/still/strings";
 import type { LUTS } from "../editing/luts/strings";
 import type { PROXIES, REPORT, RELINK_RULES } from "../editing/edit-proxies/strings";
 import type { PROXY_RULES } from "../editing/proxy-rules/strings";
@@ -47,6 +48,8 @@ import type { OUTAGE } from "../cluster/sites/outageStrings";
 import type { SITES } from "../cluster/sites/strings";
 import type { ORIGINALS } from "../library/originals/strings";
 import type { OUTBOX } from "../review/outbox/strings";
+import type { SEQUENCE } from "../library/sequence/strings";
+import type { FIELDS } from "../library/fields/strings";
 
 type Text<T> = T extends string
   ? string
@@ -75,6 +78,9 @@ export interface Translation {
   COMMENTS: Text<typeof COMMENTS>;
   COMPARE: Text<typeof COMPARE>;
   FACTS: Text<typeof FACTS>;
+  FIELDS: Text<typeof FIELDS>;
+  SEQUENCE: Text<typeof SEQUENCE>;
+  STILL: Text<typeof STILL>;
   FILTERS: Text<typeof FILTERS>;
   /** Names of formats are the same everywhere. */
   FORMATS: Partial<Text<typeof FORMATS>>;

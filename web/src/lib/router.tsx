@@ -1,6 +1,7 @@
 // A minimal router on the History API.
 
 import { useSyncExternalStore, type AnchorHTMLAttributes, type MouseEvent, type ReactNode } from "react";
+import { routePath, withBase } from "./basePath";
 
 const listeners = new Set<() => void>();
 
@@ -14,7 +15,7 @@ function subscribe(listener: () => void) {
 }
 
 export function usePath(): string {
-  return useSyncExternalStore(subscribe, () => location.pathname);
+  return useSyncExternalStore(subscribe, () => routePath());
 }
 
 export function useSearch(): string {
@@ -32,14 +33,14 @@ interface Entry {
 const entry = () => (history.state ?? {}) as Entry;
 
 export function navigate(to: string, options: { replace?: boolean } = {}) {
-  const samePage = new URL(to, location.href).pathname === location.pathname;
+  const samePage = routePath(new URL(withBase(to), location.href).pathname) === routePath();
   if (options.replace) {
-    history.replaceState({ from: entry().from } satisfies Entry, "", to);
+    history.replaceState({ from: entry().from } satisfies Entry, "", withBase(to));
   } else {
     // For the back button.
     history.replaceState({ ...entry(), scrollY }, "");
-    const from = samePage ? entry().from : location.pathname + location.search;
-    history.pushState({ from } satisfies Entry, "", to);
+    const from = samePage ? entry().from : routePath() + location.search;
+    history.pushState({ from } satisfies Entry, "", withBase(to));
   }
   if (!samePage) scrollTo(0, 0);
   for (const listener of listeners) listener();
@@ -52,7 +53,7 @@ export function openedFrom(): string | null {
 
 /** Changes the address without telling the page, which already shows what it says. */
 export function replaceAddress(to: string) {
-  history.replaceState(history.state, "", to);
+  history.replaceState(history.state, "", withBase(to));
 }
 
 /** Calls `listener` after each navigation, until the returned function is called. */
@@ -82,5 +83,5 @@ export function Link({ to, onClick, ...rest }: LinkProps) {
     event.preventDefault();
     navigate(to);
   };
-  return <a href={to} onClick={follow} {...rest} />;
+  return <a href={withBase(to)} onClick={follow} {...rest} />;
 }

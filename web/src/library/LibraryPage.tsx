@@ -23,6 +23,7 @@ import { SHELL } from "../app/strings";
 import { Icon } from "../ui/Icon";
 import { Failed, Notice } from "../ui/states";
 import { uploadFiles } from "../upload/summary";
+import { routePath } from "../lib/basePath";
 
 const SelectionBar = lazy(() => import("./selection/SelectionBar"));
 const FilterPanel = lazy(() => import("./search/FilterPanel"));
@@ -53,7 +54,7 @@ export function Library() {
   const isFiltered = view.q !== "" || filterCount > 0;
   const change = (part: Partial<View>) => {
     // An undo may come when the library shows something else, or was left.
-    if (location.pathname !== "/") return;
+    if (routePath() !== "/") return;
     navigate(urlOf({ ...parseView(location.search), ...part }), { replace: true });
   };
   const [filtersOpen, setFiltersOpen] = useState(false);

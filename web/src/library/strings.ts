@@ -37,6 +37,7 @@ export const LIBRARY = texts("LIBRARY", {
   moreFailed: "Could not load more videos.",
   tryAgain: "Try again",
   openComments: (number: number) => count(number, "open comment"),
+  warnings: (number: number) => count(number, "warning"),
   select: (name: string) => `Select ${name}`,
   columns: {
     name: "Name",
@@ -63,4 +64,6 @@ export const LIBRARY = texts("LIBRARY", {
   deleted: (number: number, name: string) => `${plural(number, name, videos(number))} moved to the trash.`,
   deleteFailed: (number: number, name: string) =>
     `Could not move ${plural(number, name, videos(number))} to the trash.`,
+  noFrames: "No frames yet",
+  missingFrames: (number: number) => count(number, "missing", "missing"),
 } as const);

@@ -32,6 +32,12 @@ export const PLAYER = texts("PLAYER", {
   subtitles: "Subtitles",
   off: "Off",
   track: (number: number) => `Track ${number}`,
+  /** For image sequences. */
+  byNumber: {
+    goTo: "Go to frame (T)",
+    goToLabel: "Frame. Enter a frame number, or an offset such as +10 or -10.",
+    limits: (first: string, last: string) => `Enter a frame number between ${first} and ${last}.`,
+  },
 } as const);
 
 /** Why the video does not play. */

@@ -10,9 +10,11 @@ import { Link } from "../lib/router";
 import { UPLOAD } from "./strings";
 import { Icon } from "../ui/Icon";
 import { NextVersion } from "../review/versions/NextVersion";
-import { pause, remove, resume } from "./queue/queue";
+import { pause, remove, resume, sequenceOfSession } from "./queue/queue";
 import { isSent, permille, rate, secondsLeft, type Session } from "./session";
 import { guarantee } from "../library/originals/safety";
+import { rangeText } from "../playback/sequence/numbers";
+import type { FoundSequence } from "./sequence/find";
 
 interface SessionRowProps {
   session: Session;
@@ -22,6 +24,7 @@ interface SessionRowProps {
 
 export function SessionRow({ session, upload }: SessionRowProps) {
   const { key, phase, filename, sizeBytes } = session;
+  const sequence = sequenceOfSession(key);
   const tone = phase === "done" ? "good" : phase === "failed" ? "bad" : phase === "sending" ? "busy" : "idle";
   return (
     <li className="upload-row" data-phase={phase} data-video={session.videoId ?? undefined}>
@@ -33,13 +36,14 @@ export function SessionRow({ session, upload }: SessionRowProps) {
         )}
         <span className="hint numeric">{bytes(sizeBytes)}</span>
       </div>
+      {sequence && <FrameRange sequence={sequence} />}
       <ProgressBar permille={permille(session)} tone={tone} label={UPLOAD.progress(filename)} />
       <div className="upload-foot">
         {phase === "done" ? (
           <DoneLine session={session} />
         ) : phase === "known" && session.duplicate ? (
           <span role="status">
-            {UPLOAD.duplicate}{" "}
+            {sequence ? UPLOAD.framesExist : UPLOAD.duplicate}{" "}
             <Link to={`/videos/${session.duplicate.id}`}>{session.duplicate.filename}</Link>.
           </span>
         ) : (
@@ -50,10 +54,12 @@ export function SessionRow({ session, upload }: SessionRowProps) {
             <button
               className="button button-small"
               type="button"
-              aria-label={UPLOAD.uploadAnywayLabel(filename)}
+              aria-label={
+                sequence ? `${UPLOAD.replaceFrames}: ${filename}` : UPLOAD.uploadAnywayLabel(filename)
+              }
               onClick={() => resume(key)}
             >
-              {UPLOAD.uploadAnyway}
+              {sequence ? UPLOAD.replaceFrames : UPLOAD.uploadAnyway}
             </button>
           )}
           {(phase === "sending" || phase === "queued" || phase === "waiting") && (
@@ -91,8 +97,24 @@ export function SessionRow({ session, upload }: SessionRowProps) {
   );
 }
 
+function FrameRange({ sequence: { folder, frames } }: { sequence: FoundSequence }) {
+  const range = rangeText({ first: frames[0]?.number ?? 0, last: frames.at(-1)?.number ?? 0 });
+  return (
+    <p className="hint numeric upload-frames">
+      {UPLOAD.frames(range, frames.length)}
+      {folder && ` · ${folder}`}
+    </p>
+  );
+}
+
+/** The video of an uploaded file, or the spanned recording that the file has become a part of. */
+function useUploadedVideo(id: string) {
+  const whole = useVideo(id).data?.part_of;
+  return useVideo(whole ?? id).data;
+}
+
 function Uploaded({ id }: { id: string }) {
-  const video = useVideo(id).data;
+  const video = useUploadedVideo(id);
   if (!video) return null;
   return (
     <>
@@ -105,7 +127,7 @@ function Uploaded({ id }: { id: string }) {
       >
         {guarantee(video)}
       </p>
-      <NextVersion video={video} />
+      {video.id === id && <NextVersion video={video} />}
     </>
   );
 }
@@ -157,12 +179,17 @@ function DoneLine({ session }: { session: Session }) {
 
 /** The current status of the uploaded video. */
 function VideoLine({ id }: { id: string }) {
-  const { data: video } = useVideo(id);
+  const video = useUploadedVideo(id);
   return (
     <span className="upload-done">
       {video && <VideoChip video={video} />}
-      <Link to={`/videos/${id}`} data-testid="open-video">
-        {video?.status === "failed" ? UPLOAD.showError : video?.hls_url ? UPLOAD.play : UPLOAD.open}
+      {video && video.id !== id && <span className="hint">{UPLOAD.partOf(video.filename)}</span>}
+      <Link to={`/videos/${video?.id ?? id}`} data-testid="open-video">
+        {video?.status === "failed"
+          ? UPLOAD.showError
+          : video?.hls_url && !video.is_still
+            ? UPLOAD.play
+            : UPLOAD.open}
       </Link>
     </span>
   );

@@ -22,6 +22,7 @@ import { SessionList } from "./SessionList";
 import { isActive } from "./session";
 import { useSkipped } from "./skipped";
 import { useTargetNode } from "./queue/targetNode";
+import { grouping } from "./sequence/find";
 
 export default function Upload() {
   const heading = usePageTitle(UPLOAD.title);
@@ -37,6 +38,16 @@ export default function Upload() {
         {UPLOAD.title}
       </h1>
       <DropZone isSmall={sessions.length > 0} />
+      <label className="upload-separate">
+        <input
+          type="checkbox"
+          defaultChecked={!grouping.isOn}
+          onChange={(event) => {
+            grouping.isOn = !event.currentTarget.checked;
+          }}
+        />
+        {UPLOAD.separate}
+      </label>
       <TargetNodeNote />
       {unfinished.length > 0 && (
         <div className="upload-list">

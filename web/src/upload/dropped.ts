@@ -7,12 +7,20 @@ import { placeOf } from "./cards";
 import { filesOf } from "./folders";
 import { skippedFiles } from "./skipped";
 import { uploadFiles } from "./summary";
+import { routePath } from "../lib/basePath";
+import { separateSequences } from "./sequence/find";
 
 /** Final Cut Pro saves a folder with this ending, which macOS shows as one file. */
 const BUNDLE = /\.fcpxmld$/i;
 const LIST_IN_BUNDLE = "Info.fcpxml";
 
+/** Files without folders. */
 export async function takeFiles(files: readonly File[]) {
+  const { sequences, others } = await separateSequences(files.map((file) => [file.name, file]));
+  await distribute([...sequences, ...others.map(([, file]) => file)]);
+}
+
+async function distribute(files: readonly File[]) {
   // Files in folders belong to a card, which keeps its lists.
   const areLists = await Promise.all(files.map((file) => placeOf(file) === null && isCutList(file)));
   uploadFiles(files.filter((_, index) => !areLists[index]));
@@ -26,7 +34,7 @@ export async function takeEntries(entries: readonly FileSystemEntry[]) {
   const lists = await Promise.all(bundles.map(listIn));
   const skippedBefore = skippedFiles().size;
   const files = await filesOf(entries.filter((entry) => !isBundle(entry)));
-  await takeFiles(files);
+  await distribute(files);
   // Without an upload there is no panel to list the skipped files.
   if (files.length === 0 && skippedFiles().size > skippedBefore) navigate("/upload");
   showLists(lists.filter((list) => list !== null));
@@ -34,7 +42,7 @@ export async function takeEntries(entries: readonly FileSystemEntry[]) {
 
 function showLists(lists: readonly File[]) {
   if (lists.length === 0) return;
-  const video = /^\/videos\/([^/]+)/.exec(location.pathname)?.[1];
+  const video = /^\/videos\/([^/]+)/.exec(routePath())?.[1];
   openLists(lists, video ? decodeURIComponent(video) : null);
   navigate("/import");
 }

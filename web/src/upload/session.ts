@@ -13,7 +13,7 @@ export type Phase =
   | "done"
   /** Failed without automatic retry. */
   | "failed"
-  /** The library already has a video with the same content. Uploaded only if the user insists. */
+  /** The library has a video with the same content, or frames with the same numbers. Uploaded only if the user insists. */
   | "known";
 
 export interface Session {

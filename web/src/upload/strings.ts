@@ -22,9 +22,9 @@ export const UPLOAD = texts("UPLOAD", {
   unfinished: "Unfinished uploads",
   unfinishedHint: "Choose the same file again to resume the upload.",
   clearDone: "Clear finished",
-  drop: "Drop videos here, or choose files",
+  drop: "Drop videos or images here, or choose files",
   dropHint:
-    "MP4, MOV, MXF, MKV, WebM, TS, AVI or WAV. Originals are never modified. Interrupted uploads can be resumed, even after you close the tab.",
+    "MP4, MOV, MXF, MKV, WebM, TS, AVI, WAV, JPEG, PNG, TIFF, WebP or GIF. Originals are never modified. Interrupted uploads can be resumed, even after you close the tab.",
   choose: "Choose files",
   chooseFolder: "Choose folder",
   progress: (name: string) => `Upload progress: ${name}`,
@@ -47,6 +47,7 @@ export const UPLOAD = texts("UPLOAD", {
   toNode: (node: string) => `to node ${node}`,
   left: (time: string) => `${time} left`,
   done: "Uploaded.",
+  partOf: (name: string) => `Joined with ${name}`,
   toLibrary: "Go to library",
   showError: "Show error",
   duplicate: "This file is already in the library as",
@@ -71,4 +72,8 @@ export const UPLOAD = texts("UPLOAD", {
   open: "Open",
   cards: "Cards",
   cardIncomplete: "Some of its files haven’t been uploaded yet.",
+  separate: "Upload numbered images separately, not as a sequence",
+  frames: (range: string, number: number) => `Frames ${range} (${count(number, "file")})`,
+  framesExist: "Frames with these numbers already exist in",
+  replaceFrames: "Replace frames",
 } as const);

@@ -148,6 +148,7 @@ impl Farm {
             filename: format!("{number}.mp4"),
             size_bytes: attempt::bytes_of(costs::SOURCE_KBPS, seconds * 1000),
             node: HOLDERS[0],
+            sequence: protocol::cluster::format_level::Since(None),
         };
         let complete = CompleteUpload {
             upload,

@@ -29,6 +29,7 @@ use crate::library::video::Video;
 use crate::render::generation::Generation;
 use crate::render::job::{Job, Kind};
 use crate::render::units::Units;
+use crate::sequence::settings::lut_of;
 use crate::snapshot::Record;
 
 /// The records that one node needs for its own work. Two such sets can be compared quickly if
@@ -44,6 +45,7 @@ pub struct OwnWork {
     clips: BTreeMap<ClipId, Arc<Clip>>,
     proxies: BTreeMap<ProxyId, Arc<Proxy>>,
     luts: BTreeMap<BlobHash, Arc<Lut>>,
+    logos: BTreeMap<BlobHash, Arc<[u8]>>,
     looks: BTreeMap<TransformScope, Look>,
     sounds: BTreeMap<(VideoId, VideoId), SyncedSound>,
     folders: BTreeMap<String, Folder>,
@@ -105,6 +107,10 @@ impl OwnWork {
                 luts.flat_map(|lut| lut::records_of(lut, self.level))
                     .map(Record::Proxy),
             )
+            .chain(
+                (self.logos.values())
+                    .map(|png| Record::Proxy(ProxyRecord::Logo(Only(png.to_vec())))),
+            )
             .chain(folders.map(|folder| Record::InPlace(Only(folder))))
             .chain(audio_tracks.map(|pair| Record::SyncedSound(Only(pair))))
             .chain(looks.map(|look| Record::Look(Only(look))))
@@ -135,6 +141,10 @@ impl OwnWork {
     fn take_job(&mut self, catalog: &Catalog, job: &Arc<Job>) {
         self.jobs.insert(job.id, Arc::clone(job));
         self.take_video(catalog, job.video);
+        for file in catalog.inputs_of(job) {
+            self.take_video(catalog, file.id);
+        }
+        self.take_frames(catalog, job);
         if let Some(pair) = catalog.recording_of_job(job) {
             self.sounds.insert((pair.video, pair.recording), *pair);
             self.take_video(catalog, pair.recording);
@@ -150,6 +160,37 @@ impl OwnWork {
                 self.take_lut(catalog, *lut);
             }
             self.looks.insert(of, look);
+        }
+    }
+
+    /// If `job` belongs to an image sequence, adds where its frames are and the LUT of its view.
+    fn take_frames(&mut self, catalog: &Catalog, job: &Job) {
+        let video = catalog.video(job.video);
+        let Some((video, sequence)) = video.and_then(|it| Some((it, it.sequence()?))) else {
+            return;
+        };
+        for pack in catalog.packs_of(video.id).filter(|it| it.blob.is_some()) {
+            self.take_video(catalog, pack.id);
+        }
+        if let Some(folder) = sequence.storage().and_then(|name| catalog.folder(name)) {
+            self.folders.insert(folder.name.clone(), folder.clone());
+        }
+        for reader in catalog.frame_readers(video) {
+            self.take_node(catalog, reader);
+        }
+        let Kind::Unit { generation, unit } = job.kind else {
+            return;
+        };
+        let probe = (catalog.generation(generation)).and_then(|it| catalog.probe_of(it));
+        if let Some(lut) = probe.and_then(|it| lut_of(it.sequence()?.transform.view)) {
+            self.take_lut(catalog, lut);
+        }
+        // `Catalog::frame_policy` compares an update with the published generation.
+        if let Some(published) = video
+            .published
+            .filter(|_| video.building == Some(generation))
+        {
+            self.take_unit(catalog, published, unit);
         }
     }
 
@@ -184,11 +225,13 @@ impl OwnWork {
             if video.labels != Labels::default()
                 || !video.slots.is_empty()
                 || !video.rules.is_empty()
+                || !video.fields.is_empty()
             {
                 let video = Arc::make_mut(video);
                 video.labels = Labels::default();
                 video.slots = BTreeSet::new();
                 video.rules = Since::default();
+                video.fields = Since::default();
             }
         }
     }
@@ -226,6 +269,11 @@ impl OwnWork {
         if let Some(proxy) = catalog.proxy_of_generation(id) {
             if let Some(lut) = proxy.preset.lut {
                 self.take_lut(catalog, lut);
+            }
+            if let Some(hash) = proxy.preset.logo_image()
+                && let Some(png) = catalog.logo(hash)
+            {
+                self.logos.insert(hash, Arc::clone(png));
             }
             self.proxies.insert(proxy.id, Arc::clone(proxy));
         }

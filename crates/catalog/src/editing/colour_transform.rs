@@ -103,6 +103,12 @@ impl Catalog {
         match &of {
             TransformScope::Video(video) => {
                 let video = self.video_or_refuse(*video)?;
+                if look.is_some() && video.sequence.is_some() {
+                    return Err(Rejection::WrongState {
+                        what: format!("the video {:?}", video.filename),
+                        state: "an image sequence. Set its view instead".to_owned(),
+                    });
+                }
                 if look.is_some() && !supports_colour_transform(&video) {
                     return Err(Rejection::WrongState {
                         what: format!("{:?}", video.filename),
@@ -148,10 +154,10 @@ impl Catalog {
 }
 
 /// Whether a video can have a colour transform. HDR video is tone-mapped to SDR by the nodes
-/// instead, and audio files have no frames.
+/// instead, image sequences are rendered with their view, and audio files have no frames.
 fn supports_colour_transform(video: &Video) -> bool {
     let probe = video.probe.as_deref();
-    probe.is_none_or(|probe| !probe.video.hdr && !probe.is_audio())
+    video.sequence.is_none() && probe.is_none_or(|probe| !probe.video.hdr && !probe.is_audio())
 }
 
 /// Reports the video as changed if the setting is for a single video. A camera or project setting

@@ -19,6 +19,9 @@ use crate::outcome::{Rejection, Reply};
 /// Size of the largest LUT, in points per axis, that always fits into one command and one record.
 pub const WHOLE_SIZE_MAX: u8 = 19;
 
+/// The limit on the number of LUTs at format levels 1 and 2.
+const LUTS_BELOW_LEVEL_3: usize = 16;
+
 /// How long an incomplete LUT is kept after its most recent part arrived.
 const UNFINISHED_KEPT: Span = Span::from_secs(600);
 
@@ -110,7 +113,7 @@ impl Catalog {
         if self.proxy_tables.luts.contains(hash) {
             return Ok(Reply::Already);
         }
-        self.check_number_of_luts(hash)?;
+        self.check_room_for_lut(hash, lut.size)?;
         self.proxy_tables.luts.load(lut);
         Ok(Reply::Done)
     }
@@ -123,7 +126,7 @@ impl Catalog {
         }
         let unfinished = self.proxy_tables.luts.unfinished.get(&hash);
         match unfinished.and_then(|lut| lut.parts.first_key_value()) {
-            None => self.check_number_of_luts(hash)?,
+            None => self.check_room_for_lut(hash, part.size)?,
             Some((_, first)) if (&first.name, first.size) == (&part.name, part.size) => {}
             Some(_) => return Err(unusable(&"its parts do not belong together")),
         }
@@ -148,6 +151,14 @@ impl Catalog {
                 state: format!("used by preset {:?}", preset.name),
             });
         }
+        if self.is_view(hash) {
+            return Err(Rejection::WrongState {
+                what: "the LUT".to_owned(),
+                state:
+                    "the view of an image sequence or a project. Choose another view there first"
+                        .to_owned(),
+            });
+        }
         if self.is_colour_transform(hash) {
             return Err(Rejection::WrongState {
                 what: format!("look {hash}"),
@@ -162,15 +173,33 @@ impl Catalog {
         }
     }
 
-    fn check_number_of_luts(&self, new: BlobHash) -> Result<(), Rejection> {
+    /// Checks the limits for a new LUT of `size` points per axis. Unfinished LUTs count in full.
+    fn check_room_for_lut(&self, new: BlobHash, size: u8) -> Result<(), Rejection> {
         let luts = &self.proxy_tables.luts;
-        let others = luts.unfinished.keys().filter(|hash| **hash != new).count();
+        let others = luts.unfinished.iter().filter(|(hash, _)| **hash != new);
+        let unfinished = others.filter_map(|(_, lut)| lut.parts.values().next());
+        let sizes: Vec<u8> = (luts.whole.values().map(|lut| lut.size))
+            .chain(unfinished.map(|part| part.size))
+            .chain([size])
+            .collect();
+        let limit = if self.level() >= FormatLevel::THIRD {
+            limits::LUTS_MAX
+        } else {
+            LUTS_BELOW_LEVEL_3
+        };
+        limits::at_most("the number of looks", count(sizes.len()), count(limit))?;
+        // 16 LUTs of the largest size are far below this limit, so it only affects level 3.
         limits::at_most(
-            "the number of looks",
-            count(luts.whole.len() + others + 1),
-            count(limits::LUTS_MAX),
+            "the total size of all LUTs in bytes",
+            sizes.into_iter().map(table_bytes).sum(),
+            limits::LUTS_TOTAL_MAX_BYTES,
         )
     }
+}
+
+/// The memory that a LUT of `size` points per axis takes: three 16-bit values for each point.
+fn table_bytes(size: u8) -> u64 {
+    u64::from(size).pow(3) * 6
 }
 
 fn unusable(error: &dyn std::fmt::Display) -> Rejection {
@@ -280,5 +309,49 @@ mod tests {
         }
         assert!(send(&mut catalog, 0, lut(33, 99).parts().remove(0)).is_err());
         send(&mut catalog, 0, lut(33, 3).parts().remove(1)).expect("it was begun before");
+    }
+
+    #[test]
+    fn level_3_holds_many_small_luts() {
+        let mut catalog = Catalog::at_level(FormatLevel::THIRD);
+        let limit = u16::try_from(limits::LUTS_MAX).expect("it is small");
+        for number in 0..limit {
+            assert_eq!(catalog.save_lut(lut(2, number)), Ok(Reply::Done));
+        }
+        assert_eq!(reloaded(&catalog), catalog);
+        let refused = catalog.save_lut(lut(2, limit));
+        assert!(matches!(refused, Err(Rejection::Limit { given: 1001, .. })));
+        catalog.delete_lut(lut(2, 0).hash()).expect("it is unused");
+        assert_eq!(catalog.save_lut(lut(2, limit)), Ok(Reply::Done));
+    }
+
+    #[test]
+    fn the_total_size_of_luts_is_limited() {
+        let mut catalog = Catalog::at_level(FormatLevel::THIRD);
+        let first = lut(65, 0).parts().remove(0);
+        let begin = |catalog: &mut Catalog, number: u64| {
+            let lut = BlobHash::of(&number.to_be_bytes());
+            send(
+                catalog,
+                0,
+                LutPart {
+                    lut,
+                    ..first.clone()
+                },
+            )
+        };
+        let room = limits::LUTS_TOTAL_MAX_BYTES / table_bytes(65);
+        for number in 0..room {
+            assert_eq!(begin(&mut catalog, number), Ok(Reply::Done));
+        }
+        let refused = begin(&mut catalog, room);
+        assert!(matches!(
+            refused,
+            Err(Rejection::Limit {
+                limit: limits::LUTS_TOTAL_MAX_BYTES,
+                ..
+            })
+        ));
+        assert_eq!(catalog.save_lut(lut(2, 0)), Ok(Reply::Done));
     }
 }

@@ -10,6 +10,7 @@ use protocol::failure::Failure;
 use protocol::id::{ClipId, GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
+use protocol::media::probe::Probe;
 use protocol::subclip::Mode;
 use protocol::time::Timestamp;
 
@@ -116,6 +117,14 @@ impl Catalog {
         }
         limits::check_clip_name(&name)?;
         self.check_frames("the subclip", video, frames)?;
+        if let Some(record) = self.video(video)
+            && record.probe.as_deref().is_some_and(Probe::is_still)
+        {
+            return Err(Rejection::WrongState {
+                what: format!("{:?}", record.filename),
+                state: "a still image, which can't have subclips".to_owned(),
+            });
+        }
         limits::at_most(
             "the video's number of subclips",
             count(self.clips_of_video(video).count() + 1),
@@ -226,6 +235,7 @@ impl Catalog {
                 source: Since(None),
                 is_lazy: Since(false),
                 rendered_offline_on: Since(None),
+                update: Since(None),
             },
         );
         clip.rendering = Some(generation);

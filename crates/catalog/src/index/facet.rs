@@ -35,6 +35,15 @@ pub(crate) enum Facet {
     Bits(u8),
     /// A proxy rule that was applied to the video, and the rule's revision at that time.
     Rule(RuleId, u32),
+    /// The name and the folded value of a free-form field. This must stay the last variant, because
+    /// the index lists fields separately, as a range.
+    Field(Arc<(String, String)>),
+}
+
+impl Facet {
+    pub(crate) fn field(name: &str, value: &str) -> Self {
+        Self::Field(Arc::new((name.to_owned(), protocol::name::folded(value))))
+    }
 }
 
 /// The facets of a video.
@@ -47,6 +56,8 @@ pub(super) fn facets(video: &Video) -> Vec<Facet> {
     facets.extend(video.copies.iter().copied().map(Facet::Holder));
     facets.extend(Holding::of(video).map(Arc::new).map(Facet::Holding));
     facets.push(Facet::Project(*video.project));
+    let fields = video.fields.iter();
+    facets.extend(fields.map(|(name, value)| Facet::field(name, value)));
     let rules = video.rules.iter();
     facets.extend(rules.map(|(rule, revision)| Facet::Rule(*rule, *revision)));
     if let Some(probe) = video.probe.as_deref() {

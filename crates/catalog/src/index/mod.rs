@@ -24,6 +24,7 @@ use protocol::time::Timestamp;
 use protocol::upload::FileKey;
 
 use crate::library::video::Video;
+use crate::sequence::index::SequenceIndex;
 
 pub(super) use clips::ClipIndex;
 pub(super) use facet::Facet;
@@ -49,6 +50,9 @@ pub(super) struct Index {
     /// In-place originals by folder and path.
     pub(super) places: InPlaceIndex,
     pub(super) texts: TextIndex,
+    pub(super) sequences: SequenceIndex,
+    /// The clip metadata files that the leader has to read.
+    pub(super) unread_clip_metadata: BTreeSet<VideoId>,
     /// Requests with an idempotency key, oldest first.
     pub(super) asked: BTreeSet<(Timestamp, BlobHash)>,
     /// Videos in the trash by their original.

@@ -14,6 +14,8 @@ pub(crate) enum TextSource {
     Marker(MarkerId),
     Comment(CommentId),
     Path,
+    /// The file names of the parts of a spanned recording.
+    Parts,
 }
 
 /// Texts by video, normalised for searching.

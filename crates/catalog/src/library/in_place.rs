@@ -7,12 +7,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Since;
+use protocol::cluster::format_level::{Only, Since};
 use protocol::id::{BlobHash, NodeId, ProjectId, VideoId};
 use protocol::job::Priority;
 use protocol::time::Timestamp;
 use protocol::upload::card::check_path;
 
+use super::relink::{Duplicate, NewFiles};
 use super::tags::Labels;
 use super::video::{Status, Video};
 use crate::Catalog;
@@ -20,6 +21,7 @@ use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::render::job::{Job, Kind};
+use crate::sequence::Sequence;
 
 /// Maximum number of files in one command. A Raft log entry holds 64 KiB, so fewer fit if their
 /// paths are long.
@@ -38,6 +40,12 @@ pub struct InPlace {
     /// Whether the video has its real content hash rather than the placeholder.
     pub is_hashed: bool,
     pub missing: Option<Missing>,
+    /// Hash of the media data, which a metadata edit doesn't change.
+    pub essence: Since<3, Option<BlobHash>>,
+    /// The video that owns the path, if two videos share the file.
+    pub follows: Since<3, Option<VideoId>>,
+    /// Whether the file is an archived object, which can't be read until it is restored.
+    pub is_archived: Since<3, bool>,
 }
 
 /// When and why an in-place file went missing.
@@ -62,6 +70,24 @@ pub enum Loss {
 pub struct FileState {
     pub size_bytes: u64,
     pub modified_ns: i64,
+}
+
+impl FileState {
+    /// Whether both states can describe the same file. SMB, exFAT and FAT round modification times
+    /// to 100 ns, 10 ms and 2 s, and other file systems to 1 µs, 1 ms or 1 s.
+    pub fn matches(self, other: Self) -> bool {
+        const SECOND: i64 = 1_000_000_000;
+        let (one, two) = (self.modified_ns, other.modified_ns);
+        let resolutions = [100, 1_000, 1_000_000, 10_000_000, SECOND, 2 * SECOND];
+        let is_rounded = |resolution: i64| {
+            (one % resolution == 0) != (two % resolution == 0)
+                && one.abs_diff(two) < resolution.unsigned_abs()
+        };
+        // Two times in whole seconds come from the same kind of storage, so they must be equal.
+        let is_finer = one % SECOND != 0 || two % SECOND != 0;
+        self.size_bytes == other.size_bytes
+            && (one == two || (is_finer && resolutions.into_iter().any(is_rounded)))
+    }
 }
 
 /// A folder on external storage whose files appear as videos in the library.
@@ -98,6 +124,10 @@ pub enum InPlaceCommand {
     Render { videos: Vec<VideoId> } = 3,
     /// Files have been read and hashed.
     Hashed { files: Vec<HashedFile> } = 4,
+    /// Files were added or changed. Each is linked to the video with its footage, or gets a new one.
+    Added(Only<3, NewFiles>) = 5,
+    /// The unread object of this video is archived. Hashing it clears the mark.
+    Archived(Only<3, VideoId>) = 6,
 }
 
 /// Reports whether a node can read a folder.
@@ -128,6 +158,7 @@ pub struct HashedFile {
     pub video: VideoId,
     pub state: FileState,
     pub hash: BlobHash,
+    pub essence: Since<3, Option<BlobHash>>,
 }
 
 /// One record of a snapshot. Append only.
@@ -200,6 +231,18 @@ impl Video {
         let place = self.in_place.as_deref();
         place.is_some_and(|place| !place.is_hashed)
     }
+
+    /// Whether the original is an archived object in a bucket.
+    pub fn is_archived(&self) -> bool {
+        let place = self.in_place.as_deref();
+        place.is_some_and(|place| *place.is_archived && place.missing.is_none())
+    }
+
+    /// Whether the original is an in-place file without an essence hash.
+    pub fn lacks_essence(&self) -> bool {
+        let place = self.in_place.as_deref();
+        place.is_some_and(|place| place.essence.is_none())
+    }
 }
 
 impl Catalog {
@@ -259,47 +302,68 @@ impl Catalog {
         context: &mut Context,
         command: InPlaceCommand,
     ) -> Result<Reply, Rejection> {
+        let mut is_changed = false;
+        // Relink after the whole batch, because its later files may also have moved or disappeared.
+        let mut affected = Vec::new();
         match command {
-            InPlaceCommand::Mount(command) => self.mount_folder(context, command),
+            InPlaceCommand::Mount(command) => return self.mount_folder(context, command),
             InPlaceCommand::Found(FoundFiles { folder, files }) => {
                 check_number(files.len())?;
                 self.folder_or_refuse(&folder)?;
-                let mut reply = Reply::Already;
                 for file in files {
-                    if self.file_found(context, &folder, file) {
-                        reply = Reply::Done;
-                    }
+                    let (id, there) = (file.video, self.index.places.find(&folder, &file.path));
+                    is_changed |= self.file_found(context, &folder, file);
+                    affected.extend(there.into_iter().chain([id]));
                 }
-                Ok(reply)
+            }
+            InPlaceCommand::Added(Only(NewFiles { folder, files })) => {
+                check_number(files.len())?;
+                self.folder_or_refuse(&folder)?;
+                for file in files {
+                    is_changed |= self.file_added(context, &folder, file);
+                }
             }
             InPlaceCommand::Lost { folder, videos } => {
                 check_number(videos.len())?;
-                let mut reply = Reply::Already;
-                for id in videos {
-                    if self.file_lost(context, &folder, id, Loss::Gone) {
-                        reply = Reply::Done;
-                    }
+                for id in &videos {
+                    is_changed |= self.file_lost(context, &folder, *id, Loss::Gone);
                 }
-                Ok(reply)
+                affected = videos;
             }
             InPlaceCommand::Render { videos } => {
                 check_number(videos.len())?;
                 for id in videos {
                     self.begin_render(context, id);
                 }
-                Ok(Reply::Done)
+                is_changed = true;
             }
+            InPlaceCommand::Archived(Only(id)) => return self.file_archived(context, id),
             InPlaceCommand::Hashed { files } => {
                 check_number(files.len())?;
-                let mut reply = Reply::Already;
                 for file in files {
-                    if self.file_hashed(context, file) {
-                        reply = Reply::Done;
-                    }
+                    is_changed |= self.file_hashed(context, file);
+                    affected.push(file.video);
                 }
-                Ok(reply)
             }
         }
+        if !is_changed {
+            return Ok(Reply::Already);
+        }
+        for id in affected {
+            self.relink(context, id, Duplicate::Trash);
+        }
+        Ok(Reply::Done)
+    }
+
+    fn file_archived(&mut self, context: &mut Context, id: VideoId) -> Result<Reply, Rejection> {
+        let mut video = self.video_or_refuse(id)?;
+        let place = video.in_place.as_deref_mut();
+        let Some(place) = place.filter(|place| !place.is_hashed && !*place.is_archived) else {
+            return Ok(Reply::Already);
+        };
+        *place.is_archived = true;
+        self.put_video(context, video);
+        Ok(Reply::Done)
     }
 
     fn mount_folder(&mut self, context: &mut Context, command: Mount) -> Result<Reply, Rejection> {
@@ -341,7 +405,12 @@ impl Catalog {
     }
 
     /// Records a file that a scan found. Returns whether anything changed.
-    fn file_found(&mut self, context: &mut Context, folder: &str, file: FoundFile) -> bool {
+    pub(super) fn file_found(
+        &mut self,
+        context: &mut Context,
+        folder: &str,
+        file: FoundFile,
+    ) -> bool {
         let FoundFile {
             video: id,
             path,
@@ -365,17 +434,22 @@ impl Catalog {
             modified_ns: state.modified_ns,
             is_hashed: false,
             missing: None,
+            essence: Since(None),
+            follows: Since(None),
+            is_archived: Since(false),
         };
         if let Ok(mut video) = self.video_or_refuse(id) {
             let Some(known) = video.in_place.as_deref() else {
                 return false;
             };
             place.is_hashed = known.is_hashed;
+            *place.essence = *known.essence;
+            *place.is_archived = *known.is_archived;
             if *known == place || video.size_bytes != state.size_bytes {
                 return false;
             }
             video.in_place = Since(Some(Box::new(place)));
-            self.put_video(context, video);
+            self.put_with_followers(context, video);
             return true;
         }
         if self.original(id).is_some() || self.left_out(folder, &place.path) == Some(state) {
@@ -419,12 +493,22 @@ impl Catalog {
             in_place: Since(Some(Box::new(place))),
             shown_from: Since::default(),
             damaged_copies: Since::default(),
+            spanned: Since::default(),
+            sequence: Since(None),
+            pack: Since(None),
+            fields: Since::default(),
         };
         self.put_video(context, video);
         true
     }
 
-    fn file_lost(&mut self, context: &mut Context, folder: &str, id: VideoId, why: Loss) -> bool {
+    pub(super) fn file_lost(
+        &mut self,
+        context: &mut Context,
+        folder: &str,
+        id: VideoId,
+        why: Loss,
+    ) -> bool {
         let Ok(mut video) = self.video_or_refuse(id) else {
             return false;
         };
@@ -433,17 +517,20 @@ impl Catalog {
         };
         // Never change `Replaced` back to `Gone`: the path now belongs to another file.
         let is_recorded = |missing: Missing| missing.why == why || missing.why == Loss::Replaced;
-        if place.folder != folder || place.missing.is_some_and(is_recorded) {
+        if place.folder != folder
+            || place.follows.is_some()
+            || place.missing.is_some_and(is_recorded)
+        {
             return false;
         }
         let since = place.missing.map_or(context.at, |missing| missing.since);
         place.missing = Some(Missing { since, why });
-        self.put_video(context, video);
+        self.put_with_followers(context, video);
         true
     }
 
     /// Queues the probe of a video at low priority, so that uploads go first.
-    fn begin_render(&mut self, context: &mut Context, id: VideoId) {
+    pub(super) fn begin_render(&mut self, context: &mut Context, id: VideoId) {
         let Some(video) = self.video(id) else { return };
         let is_new = video.in_place.is_some() && video.probe.is_none() && video.failure.is_none();
         if !is_new || self.jobs_of_video(id).next().is_some() {
@@ -457,44 +544,70 @@ impl Catalog {
         self.put_job(context, job);
     }
 
-    fn file_hashed(&mut self, context: &mut Context, file: HashedFile) -> bool {
-        let HashedFile { video, state, hash } = file;
+    pub(super) fn file_hashed(&mut self, context: &mut Context, file: HashedFile) -> bool {
+        let HashedFile {
+            video,
+            state,
+            hash,
+            essence,
+        } = file;
         let Ok(mut video) = self.video_or_refuse(video) else {
             return false;
         };
+        let adds_essence = essence.is_some() && video.lacks_essence();
         // The file may have changed since it was hashed.
-        if video.state_in_place() != Some(state) || !video.is_unread() {
+        if video.state_in_place() != Some(state) || !(video.is_unread() || adds_essence) {
             return false;
+        }
+        if let Some(place) = video.in_place.as_deref()
+            && place.is_hashed
+            && video.blob != Some(hash)
+        {
+            // The file was overwritten without a change to its size or time.
+            return self.file_lost(context, &place.folder, video.id, Loss::Replaced);
         }
         if let Some(place) = video.in_place.as_deref_mut() {
             place.is_hashed = true;
+            place.essence = essence;
+            *place.is_archived = false;
         }
         video.blob = Some(hash);
-        self.put_video(context, video);
+        self.put_with_followers(context, video);
         true
     }
 
     /// Makes scans ignore the file of a deleted video. The file stays on external storage, and the
     /// next scan must not import it again.
     pub(crate) fn ignore_file(&mut self, video: &Video) {
-        if let (Some(state), Some(place)) = (video.state_in_place(), video.in_place.as_deref()) {
+        if let Some((storage, path)) = video.sequence().and_then(Sequence::place)
+            && let Some(contents) = video.sequence().and_then(|it| it.contents.as_ref())
+        {
+            let files = self.in_place.left_out.entry(storage.to_owned());
+            files.or_default().insert(path, contents.state());
+        }
+        let place = video.in_place.as_deref();
+        let place = place.filter(|place| place.follows.is_none());
+        if let (Some(state), Some(place)) = (video.state_in_place(), place) {
             let files = self.in_place.left_out.entry(place.folder.clone());
             files.or_default().insert(place.path.clone(), state);
         }
+        self.promote_follower(video.id);
     }
 
     /// Stops ignoring a file once it has a video again.
     pub(crate) fn stop_ignoring(&mut self, video: &Video) {
         let place = video.in_place.as_deref();
-        let Some(place) = place.filter(|place| place.missing.is_none()) else {
+        let place = place.filter(|place| place.missing.is_none());
+        let place = place.map(|place| (place.folder.as_str(), place.path.clone()));
+        let Some((folder, path)) = place.or_else(|| video.sequence()?.place()) else {
             return;
         };
-        let Some(files) = self.in_place.left_out.get_mut(&place.folder) else {
+        let Some(files) = self.in_place.left_out.get_mut(folder) else {
             return;
         };
-        files.remove(&place.path);
+        files.remove(&path);
         if files.is_empty() {
-            self.in_place.left_out.remove(&place.folder);
+            self.in_place.left_out.remove(folder);
         }
     }
 
@@ -503,6 +616,7 @@ impl Catalog {
         let Some(place) = video.in_place.as_deref_mut() else {
             return;
         };
+        *place.follows = None;
         let taken = self.index.places.find(&place.folder, &place.path);
         if taken.is_some() {
             let since = place.missing.map_or(self.at, |missing| missing.since);
@@ -511,7 +625,7 @@ impl Catalog {
         }
     }
 
-    fn folder_or_refuse(&self, name: &str) -> Result<&Folder, Rejection> {
+    pub(crate) fn folder_or_refuse(&self, name: &str) -> Result<&Folder, Rejection> {
         self.folder(name).ok_or_else(|| Rejection::NotFound {
             what: format!("folder {name:?}"),
         })

@@ -1,8 +1,11 @@
 //! Pure: videos, and how they are found, organised and deleted.
 
 pub mod bins;
+pub mod fields;
 pub mod in_place;
 pub mod query;
+pub mod relink;
+mod reprobe;
 pub mod saved_search;
 pub mod tags;
 pub mod trash;

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bincode::{Decode, Encode};
 use protocol::cluster::format_level::Since;
 use protocol::failure::Failure;
+use protocol::fields::Fields;
 use protocol::id::{BlobHash, GenerationId, NodeId, ProjectId, RuleId, UploadId, VideoId};
 use protocol::media::probe::Probe;
 use protocol::time::Timestamp;
@@ -16,7 +17,10 @@ use crate::Catalog;
 use crate::context::Context;
 use crate::limits;
 use crate::outcome::{Rejection, Reply};
+use crate::sequence::Sequence;
+use crate::sequence::pack::Pack;
 use crate::upload::card::Slot;
+use crate::upload::span::Spanned;
 
 /// A video. Target size: less than 1 KiB, so that a million fit in memory.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -62,6 +66,14 @@ pub struct Video {
     pub shown_from: Since<2, Option<VideoId>>,
     /// The nodes in `copies` whose file is damaged or missing on disk, in order.
     pub damaged_copies: Since<3, Vec<NodeId>>,
+    /// Its role in a recording that spans several files. [`Video::span`] reads it.
+    pub spanned: Since<3, Option<Box<Spanned>>>,
+    /// Set for an image sequence, whose original is its frame list.
+    pub sequence: Since<3, Option<Box<Sequence>>>,
+    /// Set for a file with frames of an image sequence.
+    pub pack: Since<3, Option<Box<Pack>>>,
+    /// Free-form fields, such as the shot and the artist.
+    pub fields: Since<3, Fields>,
 }
 
 /// Status of a video. Append only.
@@ -99,6 +111,37 @@ impl Status {
 }
 
 impl Video {
+    /// A video without an original.
+    pub(crate) fn new(id: VideoId, filename: String, project: ProjectId, at: Timestamp) -> Self {
+        Self {
+            id,
+            filename,
+            size_bytes: 0,
+            created_at: at,
+            upload: None,
+            blob: None,
+            copies: Vec::new(),
+            probe: None,
+            published: None,
+            building: None,
+            failure: None,
+            status: Status::Uploading,
+            labels: Labels::default(),
+            slots: BTreeSet::new(),
+            is_kept: false,
+            is_upload_terminated: Since(false),
+            project: Since(project),
+            rules: Since::default(),
+            in_place: Since::default(),
+            shown_from: Since::default(),
+            damaged_copies: Since::default(),
+            spanned: Since::default(),
+            sequence: Since::default(),
+            pack: Since::default(),
+            fields: Since::default(),
+        }
+    }
+
     /// Derives the status from the other fields.
     ///
     /// A video that is playable stays ready, whatever happens to a newer generation.

@@ -37,7 +37,7 @@ pub struct RetireCopy {
 
 impl Video {
     /// Records an intact copy on `node`.
-    pub(super) fn add_copy(&mut self, node: NodeId) {
+    pub(crate) fn add_copy(&mut self, node: NodeId) {
         self.remove_copy(node);
         self.copies.push(node);
         self.copies.sort_unstable();
@@ -72,7 +72,11 @@ impl Catalog {
         // The repair may have changed this video too.
         video = self.original(video.id).cloned().unwrap_or(video);
         video.add_copy(node);
+        let sequence = video.pack().map(|pack| pack.sequence);
         self.put_original(context, video);
+        if let Some(sequence) = sequence {
+            self.resume_jobs(context, sequence);
+        }
         Ok(Reply::Done)
     }
 

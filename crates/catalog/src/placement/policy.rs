@@ -224,7 +224,9 @@ impl Catalog {
     /// The seed for a video's placement. Videos with the same original prefer the same nodes, so
     /// that they share their copies. Below format level 3, the seed matches that of older nodes.
     pub fn placement_seed(&self, video: &Video) -> Vec<u8> {
-        match video.blob.filter(|_| self.level() >= FormatLevel::THIRD) {
+        // The frame list of a sequence keeps changing, and must not move to other nodes each time.
+        let blob = video.blob.filter(|_| video.sequence().is_none());
+        match blob.filter(|_| self.level() >= FormatLevel::THIRD) {
             Some(blob) => blob.as_bytes().to_vec(),
             None => video.id.as_uuid().as_bytes().to_vec(),
         }

@@ -13,6 +13,7 @@ use crate::library::tags::{BINS_PER_VIDEO_MAX, TAGS_PER_VIDEO_MAX};
 use crate::library::video::Video;
 use crate::render::job::{Job, Phase, State};
 use crate::review::review_link::ShareItem;
+use crate::sequence::unavailable::FRAMES_UNAVAILABLE;
 use crate::upload::card::SLOTS_PER_VIDEO_MAX;
 
 /// The failure codes of jobs that can't get their original.
@@ -40,7 +41,7 @@ impl Catalog {
         let upload = self.video_or_refuse(upload).ok()?;
         let repaired = repaired.into_iter().filter_map(|id| self.video(id));
         let mut video = repaired
-            .filter(|video| video.project == upload.project)
+            .filter(|video| video.project == upload.project && video.pack.is_none())
             .filter_map(|video| merged(video, &upload))
             .min_by_key(|video| video.filename != upload.filename)?;
         let (id, charge) = (video.id, self.charge(upload.id).copied());
@@ -75,7 +76,7 @@ impl Catalog {
 
     /// Records copies on `nodes` for the videos that lack `blob`, and retries the jobs that failed
     /// without it. Returns these videos.
-    pub(super) fn repair_originals(
+    pub(crate) fn repair_originals(
         &mut self,
         context: &mut Context,
         blob: BlobHash,
@@ -92,13 +93,17 @@ impl Catalog {
             for node in nodes {
                 video.add_copy(*node);
             }
+            self.index_pack_again(&mut video);
             let jobs = self.jobs_reading(&video);
             self.put_original(context, video);
             for id in jobs {
                 let has_failed = self.job(id).is_some_and(|job| {
                     let code = job.failure.as_ref().map(|failure| failure.code.as_str());
                     job.state == State::Failed
-                        && matches!(code, Some(ORIGINAL_MISSING | ORIGINAL_DAMAGED))
+                        && matches!(
+                            code,
+                            Some(ORIGINAL_MISSING | ORIGINAL_DAMAGED | FRAMES_UNAVAILABLE)
+                        )
                 });
                 if has_failed {
                     // A failed job can always be retried.
@@ -135,9 +140,9 @@ impl Catalog {
 
     /// Whether `job` can't succeed, because the original that it reads is lost.
     pub(crate) fn needs_lost_original(&self, job: &Job) -> bool {
-        let footage = self.video(job.video).map(|video| self.footage(video));
+        let mut inputs = self.inputs_of(job);
         self.level() >= FormatLevel::THIRD
-            && footage.is_some_and(|file| file.in_place.is_none() && self.lacks_original(file))
+            && inputs.any(|file| file.in_place.is_none() && self.lacks_original(file))
     }
 
     pub(crate) fn fail_without_original(&mut self, context: &mut Context, mut job: Job) {
@@ -148,11 +153,18 @@ impl Catalog {
         self.give_up(context, job, State::Failed, failure);
     }
 
-    /// The jobs that read the original of `file`. Those of a camera proxy belong to its raw clips.
+    /// The jobs that read the original of `file`. Those of a camera proxy or a part belong to the
+    /// videos that are rendered from it.
     fn jobs_reading(&self, file: &Video) -> Vec<JobId> {
         let mut jobs = Vec::new();
         if file.shown_from.is_none() {
             jobs.extend(self.job_ids_of_video(file.id));
+        }
+        for owner in &file.span().owners {
+            jobs.extend(self.job_ids_of_video(*owner));
+        }
+        if let Some(pack) = file.pack().filter(|_| !self.lacks_original(file)) {
+            jobs.extend(self.job_ids_of_video(pack.sequence));
         }
         for slot in file.slots.iter().filter(|_| file.is_kept) {
             let clips = self.clips_of(slot).map(|(_, clip)| clip);
@@ -164,7 +176,7 @@ impl Catalog {
     }
 
     /// Whether users have added something to a video that would be lost with it.
-    fn has_user_work(&self, id: VideoId) -> bool {
+    pub(crate) fn has_user_work(&self, id: VideoId) -> bool {
         let is_named = |item: &ShareItem| matches!(item, ShareItem::Video(video) | ShareItem::NewestOf(video) if *video == id);
         !self.marker_ids_of_video(id).is_empty()
             || !self.clip_ids_of_video(id).is_empty()
@@ -173,10 +185,12 @@ impl Catalog {
     }
 }
 
-/// Adds the card paths, tags and bins of `upload` to `video`; `None` if that exceeds a limit.
+/// Adds the card paths, tags, bins and fields of `upload` to `video`; `None` if that exceeds a
+/// limit or a field has two values.
 fn merged(video: &Video, upload: &Video) -> Option<Video> {
     let mut video = video.clone();
     video.slots.extend(upload.slots.iter().cloned());
+    *video.fields = protocol::fields::merged(&video.fields, &upload.fields)?;
     if !video.is_kept {
         let labels = &upload.labels;
         video.labels.tags.extend(labels.tags.iter().cloned());

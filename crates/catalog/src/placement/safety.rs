@@ -3,7 +3,7 @@
 //! Safety depends only on a video's [`Holding`]. A library has few different ones, so summaries and
 //! filters evaluate each holding once instead of each video.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 use protocol::http::library::original::{OriginalSafety, SafetyState, SafetySummary};
@@ -108,7 +108,7 @@ impl Catalog {
         video: &Video,
         is_online: &impl Fn(NodeId) -> bool,
     ) -> Option<OriginalSafety> {
-        let holding = Holding::of(video)?;
+        let holding = self.weakest_holding(video, &mut |it| self.safety_state(it, is_online))?;
         let found = self.assess(&holding, is_online);
         let number = |count| u32::try_from(count).unwrap_or(u32::MAX);
         Some(OriginalSafety {
@@ -122,6 +122,59 @@ impl Catalog {
         })
     }
 
+    /// The holding that a video's safety depends on. For a sequence, that is the one of its frames,
+    /// because its list can be rebuilt.
+    fn weakest_holding(
+        &self,
+        video: &Video,
+        state_of: &mut impl FnMut(&Holding) -> SafetyState,
+    ) -> Option<Holding> {
+        let own = Holding::of(video)?;
+        let Some(sequence) = video.sequence() else {
+            return Some(own);
+        };
+        if sequence.storage().is_some() {
+            return Some(Holding {
+                source: if sequence.is_missing {
+                    Source::InPlaceMissing
+                } else {
+                    Source::InPlace
+                },
+                intact: Vec::new(),
+                damaged: Vec::new(),
+                ..own
+            });
+        }
+        let packs = self
+            .packs_of(video.id)
+            .filter(|pack| pack.merge_sources().is_empty());
+        let holdings: BTreeSet<Holding> = packs.filter_map(Holding::of).collect();
+        holdings.into_iter().max_by_key(state_of)
+    }
+
+    /// Like [`Self::safety_state`], but assesses each holding only once.
+    fn cached_states(
+        &self,
+        is_online: &impl Fn(NodeId) -> bool,
+    ) -> impl FnMut(&Holding) -> SafetyState {
+        let mut states = BTreeMap::new();
+        move |holding: &Holding| {
+            let entry = states.entry(holding.clone());
+            *entry.or_insert_with(|| self.safety_state(holding, is_online))
+        }
+    }
+
+    /// The image sequences in the library whose frames are in one of the filter's states.
+    pub(crate) fn sequences_with_safety(&self, filter: &SafetyFilter) -> Vec<&Video> {
+        let is_online = |node: NodeId| filter.online.contains(&node);
+        let mut state_of = self.cached_states(&is_online);
+        let matching = self.sequences().filter(|video| {
+            let holding = self.weakest_holding(video, &mut state_of);
+            holding.is_some_and(|it| filter.states.contains(&state_of(&it)))
+        });
+        matching.collect()
+    }
+
     pub fn safety_state(
         &self,
         holding: &Holding,
@@ -130,25 +183,37 @@ impl Catalog {
         self.assess(holding, is_online).state
     }
 
-    /// Counts the originals that aren't safe, including sidecar files and the trash.
+    /// Counts the originals that aren't safe, including sidecar files and the trash. An image
+    /// sequence counts once, in place of its frame list and its packs.
     pub fn safety_summary(
         &self,
         is_visible: impl Fn(ProjectId) -> bool,
         is_online: impl Fn(NodeId) -> bool,
     ) -> SafetySummary {
-        let mut summary = SafetySummary::default();
-        for (holding, videos) in self.holdings() {
-            if !is_visible(holding.project) {
+        let mut state_of = self.cached_states(&is_online);
+        let mut counts = BTreeMap::<SafetyState, u64>::new();
+        for (holding, videos) in self.holdings().filter(|(it, _)| is_visible(it.project)) {
+            *counts.entry(state_of(holding)).or_default() += count(videos.len());
+        }
+        let trashed = self.trash().map(|it| &it.video);
+        let sequences = (self.sequences()).chain(trashed.filter(|it| it.sequence.is_some()));
+        for video in sequences.filter(|it| is_visible(*it.project)) {
+            let Some(weakest) = self.weakest_holding(video, &mut state_of) else {
                 continue;
-            }
-            match self.safety_state(holding, &is_online) {
-                SafetyState::AtRisk => summary.at_risk += count(videos.len()),
-                SafetyState::Unreachable => summary.unreachable += count(videos.len()),
-                SafetyState::Lost => summary.lost += count(videos.len()),
-                SafetyState::Safe | SafetyState::External => {}
+            };
+            *counts.entry(state_of(&weakest)).or_default() += 1;
+            let files = self.packs_of(video.id).chain([video]);
+            for holding in files.filter_map(Holding::of) {
+                let counted = counts.entry(state_of(&holding)).or_default();
+                *counted = counted.saturating_sub(1);
             }
         }
-        summary
+        let number = |state| counts.get(&state).copied().unwrap_or(0);
+        SafetySummary {
+            at_risk: number(SafetyState::AtRisk),
+            unreachable: number(SafetyState::Unreachable),
+            lost: number(SafetyState::Lost),
+        }
     }
 
     /// The first `limit` originals after `after`, in id order, whose holding passes `filter`, and

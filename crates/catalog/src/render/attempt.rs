@@ -27,6 +27,8 @@ use crate::render::scheduler::retry::{self, RetryDecision};
 pub(crate) enum Loss {
     /// The job finished, but its result files were lost before they were published.
     Files,
+    /// The frames of an image sequence were unavailable. The job's failure has the reason.
+    Frames,
     /// The lease expired. Below format level 3, this includes a node that released the job.
     Lease,
     /// The pool worker that ran the job stopped reporting.
@@ -66,6 +68,7 @@ impl Catalog {
                 if node.is_pool_worker() {
                     return Err(not_a_receiver(node));
                 }
+                self.repeat_if_lenient(context, &job);
                 self.end_job(context, job, State::Done);
                 let state = UnitState::Rendered {
                     node: lease.node,
@@ -134,6 +137,7 @@ impl Catalog {
             self.clear_strikes(worker, job.kind.work());
         }
         job.keep_attempt(worker);
+        self.repeat_if_lenient(context, &job);
         self.end_job(context, job, State::Done);
         let state = UnitState::Rendered {
             node: holder,
@@ -163,6 +167,10 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         job.check_lease(lease.epoch, lease.node)?;
+        if self.is_lack_of_frames(&job, &failure) {
+            self.retry_for_frames(context, job, node, failure);
+            return Ok(Reply::Done);
+        }
         // Viewers choose what is rendered on demand, and must not be able to bar a node.
         if !job.is_on_demand() {
             self.count_strike(lease.node, job.kind.work(), job.video, &failure);
@@ -189,7 +197,7 @@ impl Catalog {
                 job.wait(context.at + after);
                 self.put_job(context, job);
             }
-            RetryDecision::GiveUp => self.give_up(context, job, State::Failed, failure),
+            RetryDecision::GiveUp => self.fail_or_omit(context, job, failure),
         }
         Ok(Reply::Done)
     }
@@ -278,7 +286,7 @@ impl Catalog {
         // so those retries always back off. Farms kill pool workers routinely, so those never do.
         let free = match loss {
             Loss::Files => 0,
-            Loss::Lease => 2,
+            Loss::Lease | Loss::Frames => 2,
             Loss::Worker => job.lost_attempts,
             Loss::Released => {
                 job.wait(context.at);
@@ -298,6 +306,10 @@ impl Catalog {
                 self.put_job(context, job);
             }
             RetryDecision::GiveUp => {
+                if let Some(failure) = job.failure.clone().filter(|_| loss == Loss::Frames) {
+                    self.fail_or_omit(context, job, failure);
+                    return;
+                }
                 let what = if loss == Loss::Files {
                     "Its finished files were lost"
                 } else {
@@ -310,7 +322,7 @@ impl Catalog {
                 let failure =
                     Failure::new(FailureClass::Resource, "attempts_lost", message, reason);
                 job.failure = Some(failure.clone());
-                self.give_up(context, job, State::Failed, failure);
+                self.fail_or_omit(context, job, failure);
             }
         }
     }
@@ -326,6 +338,13 @@ impl Catalog {
     ) {
         if job.is_on_demand() {
             self.give_up_render(context, &job, failure);
+            return;
+        }
+        if self.is_reprobe(&job) {
+            self.remove_job(context, job.id);
+            return;
+        }
+        if self.give_up_join(context, &job, &failure) {
             return;
         }
         let (id, video) = (job.id, job.video);
@@ -346,7 +365,10 @@ impl Catalog {
         for other in others {
             self.end_job(context, other, State::Cancelled);
         }
-        if has_failed && self.fall_back_to_camera_proxy(context, video, &failure) {
+        if has_failed
+            && (self.fall_back_to_camera_proxy(context, video, &failure)
+                || self.fail_span_probe(context, video, &failure))
+        {
             return;
         }
         if let Some(video) = self.videos.get(&video) {
@@ -364,6 +386,18 @@ impl Catalog {
     ) -> Result<(), Rejection> {
         let mut video = self.video_or_refuse(job.video)?;
         let probe = limits::bounded_probe(probe);
+        if video.sequence.is_some() {
+            self.finish_sequence_probe(context, job, probe);
+            return Ok(());
+        }
+        if self.is_reprobe(&job) {
+            self.finish_reprobe(context, job, video, probe);
+            return Ok(());
+        }
+        if self.is_span_probe(&video, &probe) {
+            self.finish_span_probe(context, job, video, probe);
+            return Ok(());
+        }
         let id = context.generation_id();
         let planned = self.plan(id, video.id, context.at, &probe);
         video.probe = Some(Box::new(probe));
@@ -386,14 +420,17 @@ impl Catalog {
         Ok(())
     }
 
-    /// Stores a planned generation, and queues a job for each of its units.
+    /// Stores a planned generation, and queues a job for each unit that it doesn't inherit.
     pub(crate) fn queue_generation(
         &mut self,
         context: &mut Context,
         generation: Generation,
         priority: Priority,
     ) {
-        for unit in plan::units_in_order(&generation) {
+        let units = plan::units_in_order(&generation).into_iter();
+        for unit in
+            units.filter(|unit| generation.units.contains_key(unit) && !generation.inherits(*unit))
+        {
             let kind = Kind::Unit {
                 generation: generation.id,
                 unit,

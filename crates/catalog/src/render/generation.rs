@@ -19,6 +19,7 @@ use crate::Catalog;
 use crate::command::UnitTotals;
 use crate::context::Context;
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::sequence::update::Update;
 
 /// A generation and the progress of its units. A unit is the part that one job renders, such as a
 /// piece of video.
@@ -57,6 +58,8 @@ pub struct Generation {
     /// The node that started to render it while disconnected. Its site plays the files that are on
     /// that node until they are in the origin.
     pub rendered_offline_on: Since<3, Option<NodeId>>,
+    /// Set for the renditions of an image sequence.
+    pub update: Since<3, Option<Box<Update>>>,
 }
 
 /// Progress of a unit. Append only.
@@ -257,6 +260,13 @@ impl Catalog {
         if !*generation.is_lazy {
             self.retire_renders_of(context, id);
         }
+        let (video_id, is_first) = (video.id, video.published.is_none());
+        if !is_first {
+            self.switch(context, &mut video, &generation);
+        }
+        if let Some(update) = generation.update.as_deref_mut() {
+            update.inherited.clear();
+        }
         generation.stage = Stage::Published;
         self.put_generation(context, generation);
         if let Some(older) = video.published.replace(id) {
@@ -265,6 +275,7 @@ impl Catalog {
         video.building = None;
         video.failure = None;
         self.put_video(context, video);
+        self.link_by_name(context, video_id, is_first);
         Ok(Reply::Done)
     }
 

@@ -8,6 +8,7 @@ pub mod generation;
 pub mod job;
 mod lazy;
 pub mod on_demand;
+pub mod optional;
 pub(crate) mod passthrough;
 pub mod plan;
 pub mod priority;

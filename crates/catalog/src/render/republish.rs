@@ -26,9 +26,16 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         generation.check_stage(Stage::Published)?;
+        if generation.update.is_some() {
+            return self.render_sequence_again(context, generation.video);
+        }
         self.retire_renders_of(context, id);
         for state in generation.units.values_mut() {
             *state = UnitState::Pending;
+        }
+        // Optional units that failed get another attempt.
+        for unit in generation.omitted().collect::<Vec<_>>() {
+            generation.units.insert(unit, UnitState::Pending);
         }
         generation.stage = Stage::Building;
         let (video, building) = (generation.video, Some(id));

@@ -35,6 +35,10 @@ impl Units {
         }
     }
 
+    pub fn remove(&mut self, unit: Unit) {
+        self.0.retain(|(other, _)| *other != unit);
+    }
+
     pub fn len(&self) -> usize {
         self.0.len()
     }

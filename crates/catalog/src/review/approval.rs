@@ -12,8 +12,12 @@ use protocol::time::Timestamp;
 
 use super::pending_approval::of_video;
 use crate::Catalog;
+use crate::access::audit_action::Action;
+use crate::access::authorize::Authorization;
 use crate::access::caller::{AuthorId, Principal};
+use crate::access::users::Permission;
 use crate::context::Context;
+use crate::library::video::Video;
 use crate::limits::{self, count};
 use crate::notify::event::EventDetail;
 use crate::notify::mail::NoticeSubject;
@@ -114,6 +118,18 @@ impl Catalog {
         self.emit_event(context, video, &name, EventDetail::VerdictSet { decision });
         self.notify_users(context, video, &name, NoticeSubject::Verdict(decision));
         Ok(Reply::Done)
+    }
+
+    /// Withdraws the approvals of a sequence whose frames have changed. Requests for changes stay.
+    pub(crate) fn withdraw_approvals(&mut self, context: &mut Context, video: &Video) {
+        let approvals = self.verdicts(video.id).into_iter();
+        let approvals = approvals.filter(|it| it.decision == Decision::Approved);
+        for approval in approvals.cloned().collect::<Vec<_>>() {
+            self.reviews.verdicts.remove(&(video.id, approval.reviewer));
+            let mut entry = Authorization::on(video, Permission::Comment, Action::VerdictWithdraw);
+            entry.subject = format!("{} by {}", video.filename, approval.name);
+            self.write_audit_log(context, Principal::CLUSTER, entry);
+        }
     }
 
     /// Removes the approvals of a permanently deleted video.

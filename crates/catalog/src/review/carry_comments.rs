@@ -135,6 +135,21 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
+    /// Like [`Self::carry_notes`], but also if some comments have been carried before.
+    pub(crate) fn carry_again(&mut self, context: &mut Context, command: CarryComments) {
+        let to = command.to;
+        let Some(carry) = self.reviews.carries.get_mut(&to) else {
+            return;
+        };
+        let first_at = carry.carried_at.take();
+        carry.gone.clear();
+        // This can only fail if a version doesn't exist, and the caller has found both.
+        drop(self.carry_notes(context, command));
+        if let Some(carry) = self.reviews.carries.get_mut(&to) {
+            carry.carried_at = first_at.or(carry.carried_at);
+        }
+    }
+
     /// Copies `old` with its drawings and replies. Returns `None` if its frames are not in the new
     /// version or a limit is reached.
     fn repeat(

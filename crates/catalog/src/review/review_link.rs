@@ -487,6 +487,11 @@ impl Catalog {
         }
     }
 
+    /// Whether any review link lists `video` individually.
+    pub(crate) fn has_links(&self, video: VideoId) -> bool {
+        self.reviews.shares.by_video.contains_key(&video)
+    }
+
     /// Removes the review links of a removed project.
     pub(crate) fn forget_shares_of(&mut self, project: ProjectId) {
         let of_project = self.shares().filter(|share| share.project == project);

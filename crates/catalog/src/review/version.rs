@@ -150,7 +150,7 @@ impl Catalog {
         found.into_iter().map(|(_, id)| id).collect()
     }
 
-    pub(super) fn add_version(
+    pub(crate) fn add_version(
         &mut self,
         context: &mut Context,
         command: AddVersion,
@@ -206,6 +206,28 @@ impl Catalog {
             self.notify_reviewers(context, *newest, users);
         }
         Ok(Reply::Done)
+    }
+
+    /// Inserts `video`, which is in no stack, before `next`. No comments are carried over.
+    pub(crate) fn add_older_version(
+        &mut self,
+        context: &mut Context,
+        video: VideoId,
+        next: VideoId,
+        id: StackId,
+    ) {
+        let mut videos = self.versions_with_trashed(next);
+        if videos.len() >= VERSIONS_MAX {
+            return;
+        }
+        let place = videos.iter().position(|other| *other == next);
+        videos.insert(place.unwrap_or(0), video);
+        let id = self.reviews.stacks.of(next).map_or(id, |stack| stack.id);
+        self.reviews.stacks.put(Stack {
+            id,
+            videos: videos.clone(),
+        });
+        self.versions_changed(context, &videos);
     }
 
     pub(super) fn remove_version(

@@ -9,10 +9,10 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::time::Timestamp;
-use protocol::upload::card::{self, Place};
+use protocol::upload::card::{self, Place, Rules};
 
 use crate::Catalog;
 use crate::context::Context;
@@ -89,6 +89,8 @@ pub enum CardCommand {
     /// Removes a card. Its videos are kept, and sidecar files that are on no other card go to the
     /// trash.
     Delete { card: CardId } = 1,
+    /// Renames a card, because its folder was renamed.
+    Rename(Only<3, (CardId, String)>) = 2,
 }
 
 /// Adds a file to a card and creates the card if needed.
@@ -149,13 +151,17 @@ impl Catalog {
                 let before = before
                     .filter(|id| Some(*id) != file.video)
                     .and_then(|id| self.video(id));
-                let before = before.filter(|video| video.is_kept && video.slots.len() == 1);
+                let before = before
+                    .filter(|video| video.is_kept && !video.is_part() && video.slots.len() == 1);
                 (before.map(|video| video.id).into_iter().collect(), false)
             }
+            CardCommand::Rename(_) => (BTreeSet::new(), false),
             CardCommand::Delete { card } => {
                 let files = self.files_of_card(*card).map(|(_, file)| file);
                 let (own, others): (Vec<&Arc<Video>>, Vec<_>) = files.partition(|file| {
-                    file.is_kept && file.slots.iter().all(|slot| slot.card == *card)
+                    file.is_kept
+                        && !file.is_part()
+                        && file.slots.iter().all(|slot| slot.card == *card)
                 });
                 let is_gone = !own.is_empty() && others.is_empty();
                 (own.iter().map(|file| file.id).collect(), is_gone)
@@ -171,6 +177,7 @@ impl Catalog {
         match command {
             CardCommand::File(command) => self.add_file(context, command),
             CardCommand::Delete { card } => self.delete_card(context, card),
+            CardCommand::Rename(Only((card, name))) => self.rename_card(context, card, name),
         }
     }
 
@@ -236,6 +243,8 @@ impl Catalog {
             }
         };
 
+        let replaced = before.and_then(|id| self.video(id));
+        let replaces_sidecar = replaced.is_some_and(|file| file.is_kept);
         // The card was uploaded before, and this file has changed since.
         if let Some(before) = before {
             self.leave_card(context, before, &slot);
@@ -253,14 +262,34 @@ impl Catalog {
         self.cards.insert(card, Arc::new(updated));
         if let Some(mut video) = video {
             video.slots.insert(slot.clone());
-            self.update_is_kept(context, video);
+            let rules = self.rules_for(video.is_kept || replaces_sidecar);
+            self.apply_card_rules(context, video, rules);
             self.expect_content(&slot, expected);
             self.make_audio_sidecars(context, &slot);
             // Check now whether the file is a camera proxy. This normally happens when its upload
             // completes, but there is no upload if the cluster already has the content.
             if let Some(id) = id {
                 self.proxy_arrived(context, id);
+                self.card_file_changed(context, id);
             }
+        }
+        Ok(Reply::Done)
+    }
+
+    fn rename_card(
+        &mut self,
+        context: &mut Context,
+        id: CardId,
+        name: String,
+    ) -> Result<Reply, Rejection> {
+        limits::check_line("the card's name", &name, CARD_NAME_MAX_CHARS)?;
+        let card = self.cards.get_mut(&id);
+        let Some(card) = card.filter(|card| card.name != name) else {
+            return Ok(Reply::Already);
+        };
+        Arc::make_mut(card).name = name;
+        for (_, file) in self.files_of_card(id) {
+            context.wake(crate::outcome::Effect::VideoChanged(file.id));
         }
         Ok(Reply::Done)
     }
@@ -304,19 +333,23 @@ impl Catalog {
         true
     }
 
-    /// Whether the file at `slot` appears in the library: a video, standalone audio, or a camera
-    /// raw clip that has a decoder or a proxy.
-    fn is_library_item(&self, slot: &Slot) -> bool {
-        if card::is_video(&slot.path) {
+    /// Whether the file at `slot` appears in the library: a video, an image, standalone audio, or
+    /// a camera raw clip that has a decoder or a proxy.
+    fn is_library_item(&self, slot: &Slot, rules: Rules) -> bool {
+        if Rules::Level2.is_video(&slot.path) || rules.is_image(&slot.path) {
             return true;
+        }
+        if rules.is_video(&slot.path) {
+            // A folder named `Sub` can hold proxies outside a camera's own folders too.
+            return self.clips_of(slot).next().is_none();
         }
         // Format level 1 treats audio and raw files as sidecars.
         if self.level() < FormatLevel::new(2) {
             return false;
         }
-        if card::is_audio(&slot.path) {
+        if rules.is_audio(&slot.path) {
             let mut beside = self.files_in_same_folder(slot);
-            return !beside.any(|(path, _)| card::is_audio_of(&slot.path, path));
+            return !beside.any(|(path, _)| rules.is_audio_of(&slot.path, path));
         }
         card::is_raw(&slot.path) && (self.decodes_raw(&slot.path) || self.has_proxy(slot))
     }
@@ -337,11 +370,12 @@ impl Catalog {
 
     /// Turns audio files that belong to `clip`, but were uploaded before it, into sidecar files.
     fn make_audio_sidecars(&mut self, context: &mut Context, clip: &Slot) {
-        if !card::is_video(&clip.path) {
+        let rules = Rules::at(self.level());
+        if !rules.is_video(&clip.path) {
             return;
         }
         let audio_files = self.files_in_same_folder(clip);
-        let audio_files = audio_files.filter(|(path, _)| card::is_audio_of(path, &clip.path));
+        let audio_files = audio_files.filter(|(path, _)| rules.is_audio_of(path, &clip.path));
         let audio_files: Vec<VideoId> = audio_files.map(|(_, id)| id).collect();
         for id in audio_files {
             if let Some(audio) = self.videos.get(&id).filter(|audio| !audio.is_kept) {
@@ -352,12 +386,28 @@ impl Catalog {
     }
 
     /// Decides whether a file is a video or a sidecar file that is only stored.
-    pub(crate) fn update_is_kept(&mut self, context: &mut Context, mut video: Video) {
+    pub(crate) fn update_is_kept(&mut self, context: &mut Context, video: Video) {
+        let rules = self.rules_for(video.is_kept);
+        self.apply_card_rules(context, video, rules);
+    }
+
+    /// The newer rules don't apply to a stored sidecar file, so that an upgrade changes none.
+    fn rules_for(&self, was_kept: bool) -> Rules {
+        if was_kept {
+            Rules::Level2
+        } else {
+            Rules::at(self.level())
+        }
+    }
+
+    fn apply_card_rules(&mut self, context: &mut Context, mut video: Video, rules: Rules) {
         let was_kept = video.is_kept;
+        let is_library_item = |slot| self.is_library_item(slot, rules);
         // A file that was probed successfully stays a video.
-        video.is_kept =
-            video.probe.is_none() && !video.slots.iter().any(|slot| self.is_library_item(slot));
-        let (id, is_kept, is_whole) = (video.id, video.is_kept, video.blob.is_some());
+        let is_kept =
+            video.is_part() || (video.probe.is_none() && !video.slots.iter().any(is_library_item));
+        video.is_kept = is_kept;
+        let (id, is_whole) = (video.id, video.blob.is_some());
         if is_kept {
             video.failure = None;
             video.labels = Labels::default();
@@ -399,7 +449,7 @@ impl Catalog {
         };
         let mut video = (**video).clone();
         video.slots.remove(slot);
-        let is_orphan = video.is_kept && video.slots.is_empty();
+        let is_orphan = video.is_kept && video.slots.is_empty() && !video.is_part();
         if is_orphan
             && self.level() >= FormatLevel::THIRD
             && let Some(card) = self.card(slot.card)

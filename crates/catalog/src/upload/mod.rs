@@ -4,8 +4,7 @@ mod admission;
 pub mod card;
 pub mod offline;
 pub mod resume;
-
-use std::collections::BTreeSet;
+pub mod span;
 
 use bincode::{Decode, Encode};
 use protocol::cluster::format_level::Since;
@@ -19,11 +18,12 @@ use super::context::Context;
 use super::limits::{self, count};
 use super::outcome::{Rejection, Reply};
 use crate::access::api_token::{AccessCommand, OpenCharged};
+use crate::access::authorize::safeguard::denied;
 use crate::access::users::Permission;
-use crate::library::tags::Labels;
 use crate::library::trash::TrashCommand;
-use crate::library::video::{Status, Video};
+use crate::library::video::Video;
 use crate::render::job::{Job, Kind};
+use crate::sequence::pack::{Pack, PackState};
 use resume::{IngestCommand, Mirror, OpenWithKey};
 
 /// An open upload; deleted when it is complete.
@@ -52,6 +52,8 @@ pub struct OpenUpload {
     pub size_bytes: u64,
     /// The node that receives the chunks.
     pub node: NodeId,
+    /// Set if the file is a pack with frames of this image sequence.
+    pub sequence: Since<3, Option<VideoId>>,
 }
 
 impl OpenUpload {
@@ -112,7 +114,11 @@ impl Catalog {
             count(self.uploads.len() + 1),
             count(limits::UPLOADS_MAX),
         )?;
-        let (project, at) = (context.project(), context.at);
+        let project = match *command.sequence {
+            Some(sequence) => self.project_for_pack(sequence)?,
+            None => context.project(),
+        };
+        let at = context.at;
         self.check_project_quota(project, size_bytes)?;
         self.create_upload(context, command, key, project, at);
         Ok(Reply::UploadOpened { upload, video })
@@ -133,7 +139,13 @@ impl Catalog {
             filename,
             size_bytes,
             node,
+            sequence,
         } = command;
+        let pack = sequence.map(|sequence| Pack {
+            sequence,
+            number: 0,
+            state: PackState::Uploading,
+        });
         self.put_upload(
             context,
             Upload {
@@ -149,27 +161,11 @@ impl Catalog {
         self.put_video(
             context,
             Video {
-                id: video,
-                filename,
                 size_bytes,
-                created_at: at,
                 upload: Some(upload),
-                blob: None,
-                copies: Vec::new(),
-                probe: None,
-                published: None,
-                building: None,
-                failure: None,
-                status: Status::Uploading,
-                labels: Labels::default(),
-                slots: BTreeSet::new(),
-                is_kept: false,
-                is_upload_terminated: Since(false),
-                rules: Since::default(),
-                in_place: Since::default(),
-                shown_from: Since::default(),
-                damaged_copies: Since::default(),
-                project: Since(project),
+                is_kept: pack.is_some(),
+                pack: Since(pack.map(Box::new)),
+                ..Video::new(video, filename, project, at)
             },
         );
     }
@@ -192,6 +188,14 @@ impl Catalog {
         }
         let id = video.id;
         let can_edit = self.can_keep_upload(id);
+        if video.pack.is_some() {
+            if !can_edit {
+                return Err(denied("you don't have permission to do this"));
+            }
+            self.repair_originals(context, blob, &[node]);
+            self.store_original(context, video, blob, vec![node]);
+            return Ok(Reply::UploadCompleted { video: id });
+        }
         if let Some(video) = self.repair_with_upload(context, id, blob, &[node], can_edit) {
             return Ok(Reply::UploadCompleted { video });
         }
@@ -212,6 +216,7 @@ impl Catalog {
     ) {
         video.blob = Some(blob);
         video.copies = copies;
+        self.number_pack(&mut video);
         let (id, is_kept) = (video.id, video.is_kept);
         if let Some(upload) = video.upload {
             self.remove_upload(context, upload);
@@ -222,6 +227,7 @@ impl Catalog {
             self.put_job(context, Job::new(job, id, Kind::Probe, context.at));
         }
         self.proxy_arrived(context, id);
+        self.card_file_changed(context, id);
     }
 
     /// Whether the account that started an upload can still add videos to its project. If not, the

@@ -240,6 +240,7 @@ impl Catalog {
         let project = context.project();
         let same_name = known().find(|video| {
             (video.filename == filename && *video.project == project || video.id == id)
+                && video.pack.is_none()
                 && self.videos.contains_key(&video.id)
         });
         if let Some(known) = same_name {
@@ -283,7 +284,11 @@ impl Catalog {
                 in_place: Since::default(),
                 shown_from: Since::default(),
                 damaged_copies: Since::default(),
+                spanned: Since::default(),
                 project: Since(context.project()),
+                sequence: Since(None),
+                pack: Since(None),
+                fields: Since::default(),
             },
         );
         let job = context.job_id();

@@ -96,6 +96,10 @@ pub(super) const NOT_FOUND: &[(&str, &str)] = &[
     ("API token {name:?}", "there is no API token called {name}"),
     ("preset {name:?}", "there is no preset called {name}"),
     (
+        "logo {logo}",
+        "logo {logo} is not stored; upload its PNG file again",
+    ),
+    (
         "folder {name:?}",
         "there is no external storage folder called {name}",
     ),

@@ -4,7 +4,9 @@
 
 use std::collections::BTreeMap;
 
+use catalog::cluster::format_level::RaiseLevel;
 use catalog::command::Command;
+use catalog::editing::audio_sync::conflict::{self, Conflict};
 use catalog::editing::audio_sync::search::Search;
 use catalog::editing::audio_sync::{
     AudioMatch, AudioMatches, AudioSyncCommand, Choice, DecideAudioMatch, FoundBy, SyncState,
@@ -13,8 +15,8 @@ use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::library::trash::TrashCommand;
 use catalog::render::job::{Job, Kind, State};
 use catalog::{Catalog, Rejection, Reply};
-use protocol::cluster::format_level::{Only, Since};
-use protocol::id::VideoId;
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::id::{NodeId, VideoId};
 use protocol::media::FrameRate;
 use protocol::media::probe::{Probe, VideoTrack};
 use testkit::world::{
@@ -47,8 +49,12 @@ impl Library {
     }
 
     fn add(&mut self, number: u64, found: Probe) {
+        self.add_named(number, "a.mov", found);
+    }
+
+    fn add_named(&mut self, number: u64, name: &str, found: Probe) {
         self.now += 1000;
-        add(&mut self.world, number, "a.mov", self.now);
+        add(&mut self.world, number, name, self.now);
         complete(&mut self.world, number);
         finish_probe(&mut self.world, number, found);
     }
@@ -92,14 +98,19 @@ impl Library {
     }
 
     fn find(&mut self, recording: u64, video: u64, is_sure: bool) {
+        self.find_by(recording, video, FoundBy::Listening, is_sure);
+    }
+
+    fn find_by(&mut self, recording: u64, video: u64, found_by: FoundBy, is_sure: bool) {
         let found = AudioSyncCommand::Found(AudioMatches {
             recording: video_id(recording),
             until: video_id(video),
             places: vec![AudioMatch {
                 video: video_id(video),
                 start_ns: -SECOND,
-                found_by: FoundBy::Listening,
+                found_by,
                 is_sure,
+                conflict: Since(None),
             }],
         });
         assert_eq!(self.change(found), Ok(Reply::Done));
@@ -340,4 +351,97 @@ fn audio_sync_survives_the_trash_but_not_a_deletion() {
         .expect("there");
     let pair = library.world.catalog.synced_sound(video_id(1), recording);
     assert_eq!(pair, None);
+}
+
+/// A library with video 1 and recordings 2 and 3.
+fn with_two_recordings() -> Library {
+    let mut library = Library::new();
+    for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
+        let nodes = [NodeId(1)].into();
+        let raise = Command::RaiseLevel(Only(RaiseLevel { to, nodes }));
+        library.apply(raise).expect("the node supports it");
+    }
+    library.shoot(1);
+    library.record(2);
+    library.record(3);
+    library
+}
+
+#[test]
+fn a_waveform_match_takes_precedence_in_either_order() {
+    let (timecode, waveform) = ((2, FoundBy::Timecode), (3, FoundBy::Listening));
+    for order in [[timecode, waveform], [waveform, timecode]] {
+        let mut library = with_two_recordings();
+        for (recording, found_by) in order {
+            library.find_by(recording, 1, found_by, true);
+        }
+        assert_eq!(library.used(1), Some(video_id(3)));
+        let pair = library.world.catalog.synced_sound(video_id(1), video_id(2));
+        assert_eq!(
+            pair.map(|pair| (pair.state, *pair.conflict)),
+            Some((SyncState::Doubtful, Some(Conflict::OtherRecording)))
+        );
+    }
+}
+
+#[test]
+fn a_waveform_match_does_not_override_a_confirmed_match_or_the_camera_audio() {
+    for (choice, expected) in [(Choice::Use, Some(video_id(2))), (Choice::Keep, None)] {
+        let mut library = with_two_recordings();
+        library.find_by(2, 1, FoundBy::Timecode, true);
+        library.settle(1, 2, None, choice).expect("known");
+        library.find(3, 1, true);
+        library.find_by(2, 1, FoundBy::Timecode, false);
+        assert_eq!(library.used(1), expected);
+    }
+}
+
+#[test]
+fn the_previous_day_conflicts_but_an_unset_clock_does_not() {
+    let at = |at: &str, mut found: Probe| {
+        found.found.recording.at = Some(at.to_owned());
+        found
+    };
+    let audio = at("2026-03-04T08:00:00", recording());
+    let next_day = at("2026-03-05T08:00:03", video());
+    let unset = at("2016-01-01T00:10:00Z", video());
+    let check = |video: &Probe| conflict::find(&audio, video, None, -3 * SECOND);
+    assert_eq!(
+        (check(&next_day), check(&unset)),
+        (Some(Conflict::Date), None)
+    );
+    let mut library = Library::new();
+    for (number, found) in [(1, audio), (2, unset)] {
+        library.add(number, found);
+        library.render(number);
+    }
+    assert_eq!(library.searches()[0].videos, [video_id(2)]);
+}
+
+#[test]
+fn the_mono_files_of_a_take_are_used_together() {
+    let mut library = Library::new();
+    library.shoot(1);
+    for (number, name, first_sample) in [
+        (2, "T01_10.WAV", 48_000),
+        (3, "T01_2.WAV", 48_000),
+        (4, "T01_1.WAV", 48_000),
+        (5, "T02_1.WAV", 96_000),
+    ] {
+        let mut found = recording();
+        found.found.recording.first_sample = Some(first_sample);
+        library.add_named(number, name, found);
+        library.render(number);
+    }
+    library.find_by(2, 1, FoundBy::Timecode, true);
+    library.find(3, 1, true);
+    let names = |library: &Library| {
+        let catalog = &library.world.catalog;
+        let files = catalog.take_files(catalog.active_recording(video_id(1)).expect("used"));
+        let names: Vec<&str> = files.iter().map(|file| file.filename.as_str()).collect();
+        names.join(" ")
+    };
+    assert_eq!(names(&library), "T01_1.WAV T01_2.WAV T01_10.WAV");
+    library.settle(1, 4, Some(0), Choice::Wrong).expect("valid");
+    assert_eq!(names(&library), "T01_2.WAV T01_10.WAV");
 }

@@ -9,7 +9,7 @@ use catalog::library::video::{Status, Video};
 use catalog::render::job::Phase;
 use catalog::render::scheduler::{Forecast, View, waiting_because};
 use catalog::{Command, Rejection, Reply};
-use protocol::cluster::format_level::Only;
+use protocol::cluster::format_level::{Only, Since};
 use protocol::id::{NodeId, VideoId};
 use protocol::job::Priority;
 use testkit::world::{World, at_ms, blob, finish_probe, fresh_reports, node, probe, video_id};
@@ -225,6 +225,7 @@ fn a_hash_belongs_to_the_state_that_was_read() {
             video: video_id(1),
             state: state(size),
             hash: blob(1),
+            essence: Since(None),
         };
         InPlaceCommand::Hashed { files: vec![file] }
     };
@@ -303,6 +304,7 @@ fn any_order_of_changes_leaves_consistent_records() {
                     video,
                     state: state(pick(50, 2) + 1),
                     hash: blob(pick(50, 2)),
+                    essence: Since(Some(blob(9))),
                 };
                 studio.change(InPlaceCommand::Hashed { files: vec![file] })
             }

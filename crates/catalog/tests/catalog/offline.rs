@@ -129,6 +129,7 @@ fn open(world: &mut World) {
         filename: "1.mov".to_owned(),
         size_bytes: file(1).size_bytes,
         node: NodeId(1),
+        sequence: Since(None),
     };
     let open = open.into_command(None, file(1).token);
     world.by(EDITOR, open).expect("an editor can upload");

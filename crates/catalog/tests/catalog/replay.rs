@@ -162,6 +162,7 @@ fn a_broken_catalogue_is_noticed() {
         filename: "a.mp4".to_owned(),
         size_bytes: 1,
         node: protocol::id::NodeId(1),
+        sequence: protocol::cluster::format_level::Since(None),
     });
     world.apply(at_ms(0), open);
     world.assert_invariants();

@@ -615,6 +615,7 @@ fn whatever_nodes_do_all_videos_become_ready() {
             filename: format!("{number}.mp4"),
             size_bytes: 1000,
             node: NodeId(1),
+            sequence: protocol::cluster::format_level::Since(None),
         });
         world.apply(at_ms(0), open).reply.unwrap();
         let complete = Command::CompleteUpload(CompleteUpload {
@@ -706,6 +707,7 @@ fn a_flood_of_renders_does_not_hide_a_probe() {
             filename: "a.mp4".to_owned(),
             size_bytes: 1,
             node: NodeId(1),
+            sequence: protocol::cluster::format_level::Since(None),
         });
         world.apply(at_ms(0), open).reply.unwrap();
         let complete = Command::CompleteUpload(CompleteUpload {

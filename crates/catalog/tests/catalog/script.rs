@@ -248,6 +248,7 @@ fn access_of(words: &[&str]) -> AccessCommand {
                 filename: words[4].to_owned(),
                 size_bytes: words[5].parse().expect("a size"),
                 node: node_id(words[6]),
+                sequence: Since(None),
             },
             key: None,
         }),
@@ -284,6 +285,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
             filename: words[3].replace('_', " "),
             size_bytes: words[4].parse().expect("a size"),
             node: node_id(words[5]),
+            sequence: Since(None),
         }),
         "open-key" => Command::Ingest(IngestCommand::Open(OpenWithKey {
             open: OpenUpload {
@@ -292,6 +294,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
                 filename: words[3].to_owned(),
                 size_bytes: 1000,
                 node: node_id(words[4]),
+                sequence: Since(None),
             },
             key: file_key(number(words[5])),
         })),
@@ -385,6 +388,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
                 frames: words
                     .get(4)
                     .map_or(0, |frames| frames.parse().expect("frames")),
+                bad_frames: Since(0),
             }),
         }),
         "fail" => Command::FailJob(FailJob {

@@ -120,6 +120,7 @@ impl World {
             filename: format!("{number}.mov"),
             size_bytes: 1,
             node: NodeId(1),
+            sequence: Since(None),
         });
         self.apply(Some(by), open).expect("opened");
         let complete = Command::CompleteUpload(CompleteUpload {
@@ -720,6 +721,7 @@ fn an_upload_of_a_user_who_lost_access_goes_to_the_trash() {
                 filename: format!("{number}.mov"),
                 size_bytes: 1,
                 node: NodeId(1),
+                sequence: Since(None),
             },
             key: None,
         }))

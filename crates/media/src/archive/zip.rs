@@ -122,47 +122,68 @@ impl Entry {
     }
 }
 
-/// The central directory and end records, which list all files with their checksums and end the
-/// archive.
-pub fn directory(entries: &[Entry], checksums: &[u32]) -> Vec<u8> {
-    let mut offset = 0;
-    let mut out = Vec::new();
-    for (entry, checksum) in entries.iter().zip(checksums) {
-        out.extend(entry.record(*checksum, offset));
-        offset += length(entry);
+/// Writes the central directory, which lists all files with their checksums, one record at a time.
+#[derive(Debug, Default)]
+pub struct Directory {
+    count: u64,
+    size: u64,
+    /// Length of the files that have been listed.
+    offset: u64,
+}
+
+impl Directory {
+    /// The record of the next file.
+    pub fn record(&mut self, entry: &Entry, checksum: u32) -> Vec<u8> {
+        let record = entry.record(checksum, self.offset);
+        self.count += 1;
+        self.size += record.len() as u64;
+        self.offset += length(entry);
+        record
     }
-    let (count, size) = (entries.len() as u64, out.len() as u64);
-    if count >= MANY || size >= LARGE || offset >= LARGE {
-        let end = Writer::new(b"PK\x06\x06")
-            // Length of the rest of this record.
-            .u64(44)
-            .u16(MADE_BY)
-            .u16(VERSION_LARGE)
-            .put(&[0; 8])
-            .u64(count)
-            .u64(count)
-            .u64(size)
-            .u64(offset);
-        let locator = Writer::new(b"PK\x06\x07").u32(0).u64(offset + size).u32(1);
+
+    /// The records that end the archive.
+    pub fn end(&self) -> Vec<u8> {
+        let Self {
+            count,
+            size,
+            offset,
+        } = *self;
+        let mut out = Vec::new();
+        if count >= MANY || size >= LARGE || offset >= LARGE {
+            let end = Writer::new(b"PK\x06\x06")
+                // Length of the rest of this record.
+                .u64(44)
+                .u16(MADE_BY)
+                .u16(VERSION_LARGE)
+                .put(&[0; 8])
+                .u64(count)
+                .u64(count)
+                .u64(size)
+                .u64(offset);
+            let locator = Writer::new(b"PK\x06\x07").u32(0).u64(offset + size).u32(1);
+            out.extend(end.0);
+            out.extend(locator.0);
+        }
+        let few = u16::try_from(count.min(MANY)).expect("clipped");
+        let end = Writer::new(b"PK\x05\x06")
+            .put(&[0; 4])
+            .u16(few)
+            .u16(few)
+            .u32(clipped(size))
+            .u32(clipped(offset))
+            .u16(0);
         out.extend(end.0);
-        out.extend(locator.0);
+        out
     }
-    let few = u16::try_from(count.min(MANY)).expect("clipped");
-    let end = Writer::new(b"PK\x05\x06")
-        .put(&[0; 4])
-        .u16(few)
-        .u16(few)
-        .u32(clipped(size))
-        .u32(clipped(offset))
-        .u16(0);
-    out.extend(end.0);
-    out
 }
 
 /// Length of the whole archive.
-pub fn size_bytes(entries: &[Entry]) -> u64 {
-    let files: u64 = entries.iter().map(length).sum();
-    files + directory(entries, &vec![0; entries.len()]).len() as u64
+pub fn size_bytes(entries: impl IntoIterator<Item = Entry>) -> u64 {
+    let mut directory = Directory::default();
+    for entry in entries {
+        directory.record(&entry, 0);
+    }
+    directory.offset + directory.size + directory.end().len() as u64
 }
 
 /// Length of a file including its local header and data descriptor.
@@ -233,6 +254,13 @@ mod tests {
         }
     }
 
+    fn directory(entries: &[Entry], checksums: &[u32]) -> Vec<u8> {
+        let mut directory = Directory::default();
+        let records = entries.iter().zip(checksums);
+        let records = records.flat_map(|(entry, checksum)| directory.record(entry, *checksum));
+        [records.collect(), directory.end()].concat()
+    }
+
     /// Reads the little-endian `u64` at offset `at`.
     fn u64_at(bytes: &[u8], at: usize) -> u64 {
         u64::from_le_bytes(bytes[at..at + 8].try_into().expect("eight"))
@@ -250,7 +278,10 @@ mod tests {
         let sums = [crc32fast::hash(b"hello"), 0];
         let directory = directory(&entries, &sums);
         assert_eq!(out.len() + directory.len(), 247 + "a/é.mov".len() * 2 + 10);
-        assert_eq!(size_bytes(&entries), (out.len() + directory.len()) as u64);
+        assert_eq!(
+            size_bytes(entries.clone()),
+            (out.len() + directory.len()) as u64
+        );
         assert!(!directory.windows(4).any(|part| part == b"PK\x06\x06"));
         assert_eq!(dos_time(entries[0].modified_at), (0xa3e3, 0x5d76));
     }
@@ -269,7 +300,7 @@ mod tests {
         assert_eq!(u64_at(&directory, end + 24), 2);
         assert_eq!(u64_at(&directory, end + 48), next + length(&entries[1]));
         assert_eq!(
-            size_bytes(&entries),
+            size_bytes(entries.clone()),
             next + length(&entries[1]) + directory.len() as u64
         );
     }

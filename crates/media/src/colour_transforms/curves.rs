@@ -10,10 +10,11 @@
     reason = "constants as they are published"
 )]
 
-pub(super) type Rgb = [f64; 3];
-pub(super) type Matrix = [Rgb; 3];
-/// CIE xy chromaticities of red, green and blue.
-type Primaries = [[f64; 2]; 3];
+use colour::curves::{log_c3, log_c4, s_log3, ten, v_log};
+use colour::gamut::{
+    ARRI_WIDE_GAMUT3, ARRI_WIDE_GAMUT4, BT709, BT2020, D65, Matrix, Primaries, S_GAMUT3,
+    S_GAMUT3_CINE, V_GAMUT, inverse, product, to_xyz,
+};
 
 /// The input scale of a published formula.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -33,17 +34,10 @@ pub struct Curve {
     pub title: &'static str,
     unit: Unit,
     to_light: fn(f64) -> f64,
+    /// All gamuts here share the D65 white point.
     gamut: Primaries,
 }
 
-/// ITU-R BT.709. All gamuts here share the D65 white point.
-const BT709: Primaries = [[0.64, 0.33], [0.3, 0.6], [0.15, 0.06]];
-const WHITE: [f64; 2] = [0.3127, 0.329];
-/// ITU-R BT.2020.
-const BT2020: Primaries = [[0.708, 0.292], [0.17, 0.797], [0.131, 0.046]];
-/// Sony, "Technical Summary for S-Gamut3.Cine/S-Log3 and S-Gamut3/S-Log3": S-Gamut has the same primaries.
-const S_GAMUT3: Primaries = [[0.73, 0.28], [0.14, 0.855], [0.1, -0.05]];
-const S_GAMUT3_CINE: Primaries = [[0.766, 0.275], [0.225, 0.8], [0.089, -0.087]];
 /// Canon, "Input Transform Version 202007 for EOS C300 Mark II".
 const CINEMA_GAMUT: Primaries = [[0.74, 0.27], [0.17, 1.14], [0.08, -0.1]];
 
@@ -79,22 +73,16 @@ pub const ALL: [Curve; 14] = [
         "ARRI LogC3",
         Unit::Signal,
         log_c3,
-        [[0.684, 0.313], [0.221, 0.848], [0.0861, -0.102]],
+        ARRI_WIDE_GAMUT3,
     ),
     curve(
         "logc4",
         "ARRI LogC4",
         Unit::Signal,
         log_c4,
-        [[0.7347, 0.2653], [0.1424, 0.8576], [0.0991, -0.0308]],
+        ARRI_WIDE_GAMUT4,
     ),
-    curve(
-        "v-log",
-        "V-Log",
-        Unit::Code,
-        v_log,
-        [[0.73, 0.28], [0.165, 0.84], [0.1, -0.03]],
-    ),
+    curve("v-log", "V-Log", Unit::Code, v_log, V_GAMUT),
     curve("apple-log", "Apple Log", Unit::Signal, apple_log, BT2020),
     // The first cameras with Canon Log record only BT.709 primaries.
     curve("canon-log", "Canon Log", Unit::Code, canon_log, BT709),
@@ -143,10 +131,7 @@ impl Curve {
 
     /// The matrix that converts the curve's gamut to BT.709.
     pub(super) fn to_bt709(self) -> Matrix {
-        let (back, there) = (inverse(&to_xyz(&BT709)), to_xyz(&self.gamut));
-        let columns =
-            [0, 1, 2].map(|at| applied(&back, [there[0][at], there[1][at], there[2][at]]));
-        [0, 1, 2].map(|row| [columns[0][row], columns[1][row], columns[2][row]])
+        product(&inverse(&to_xyz(&BT709, D65)), &to_xyz(&self.gamut, D65))
     }
 }
 
@@ -158,44 +143,6 @@ fn s_log2(value: f64) -> f64 {
         219.0 * (ten((value - 0.616596 - 0.03) / 0.432699) - 0.037584) / 155.0
     } else {
         (value - CUT) / 3.53881278538813
-    }
-}
-
-/// Decodes S-Log3. Source: Sony, "Technical Summary for S-Gamut3.Cine/S-Log3 and S-Gamut3/S-Log3",
-/// section "S-Log3 to Scene Linear Reflection".
-fn s_log3(value: f64) -> f64 {
-    const CUT: f64 = 171.2102946929;
-    let code = value * 1023.0;
-    if code >= CUT {
-        ten((code - 420.0) / 261.5) * (0.18 + 0.01) - 0.01
-    } else {
-        (code - 95.0) * 0.01125 / (CUT - 95.0)
-    }
-}
-
-/// ARRI, "ALEXA Log C Curve – Usage in VFX", scene exposure at EI 800. Middle grey has the same
-/// level at every exposure index.
-fn log_c3(value: f64) -> f64 {
-    if value > 5.367655 * 0.010591 + 0.092809 {
-        (ten((value - 0.385537) / 0.24719) - 0.052272) / 5.555556
-    } else {
-        (value - 0.092809) / 5.367655
-    }
-}
-
-/// ARRI, "`LogC4` Logarithmic Color Space Specification". The linear segment is omitted because it
-/// applies only to negative signals.
-fn log_c4(value: f64) -> f64 {
-    let black = 95.0 / 1023.0;
-    (f64::exp2(14.0 * (value - black) / (1.0 - black) + 6.0) - 64.0) / ((262_144.0 - 16.0) / 117.45)
-}
-
-/// Panasonic, "VARICAM V-Log/V-Gamut".
-fn v_log(value: f64) -> f64 {
-    if value >= 0.181 {
-        ten((value - 0.598206) / 0.241514) - 0.00873
-    } else {
-        (value - 0.125) / 5.6
     }
 }
 
@@ -277,38 +224,10 @@ fn d_log(value: f64) -> f64 {
     }
 }
 
-fn ten(exponent: f64) -> f64 {
-    10.0_f64.powf(exponent)
-}
-
-pub(super) fn applied(matrix: &Matrix, colour: Rgb) -> Rgb {
-    matrix.map(|row| row[0] * colour[0] + row[1] * colour[1] + row[2] * colour[2])
-}
-
-/// The RGB-to-XYZ matrix. Its columns are the primaries, scaled so that they add up to white.
-fn to_xyz(primaries: &Primaries) -> Matrix {
-    let xyz = |[x, y]: [f64; 2]| [x / y, 1.0, (1.0 - x - y) / y];
-    let [red, green, blue] = primaries.map(xyz);
-    let columns = [0, 1, 2].map(|row| [red[row], green[row], blue[row]]);
-    let strength = applied(&inverse(&columns), xyz(WHITE));
-    columns.map(|row| [0, 1, 2].map(|at| row[at] * strength[at]))
-}
-
-fn inverse(matrix: &Matrix) -> Matrix {
-    let at = |row: usize, column: usize| matrix[row % 3][column % 3];
-    // With cyclic indices, the cofactor needs no separate sign.
-    let cofactor = |row: usize, column: usize| {
-        at(row + 1, column + 1) * at(row + 2, column + 2)
-            - at(row + 1, column + 2) * at(row + 2, column + 1)
-    };
-    let determinant: f64 = (0..3)
-        .map(|column| at(0, column) * cofactor(0, column))
-        .sum();
-    [0, 1, 2].map(|row| [0, 1, 2].map(|column| cofactor(column, row) / determinant))
-}
-
 #[cfg(test)]
 mod tests {
+    use colour::gamut::applied;
+
     use super::*;
 
     /// 10-bit code values and their reflectances, from the manufacturers' tables as quoted by

@@ -4,9 +4,10 @@
 //! curve is applied to the largest of the three channels and the others are scaled with it, so a
 //! lamp desaturates as it gets brighter but keeps its hue.
 
+use colour::gamut::{Rgb, applied};
 use protocol::preset::{LUT_SIZE_MAX, Lut};
 
-use super::curves::{Curve, Rgb, applied};
+use super::curves::Curve;
 
 /// The light level at which highlight compression starts.
 const KNEE: f64 = 0.2;

@@ -143,7 +143,7 @@ fn check(unit: Unit, manifest: &Manifest) -> Result<(), Error> {
         check_object(file, &[Kind::Init, Kind::Movie, Kind::Sound])?;
     }
     if let Some(proxy) = &manifest.proxy {
-        check_object(&proxy.object, &[Kind::Movie])?;
+        check_object(&proxy.object, &[Kind::Init, Kind::Movie])?;
     }
     let mut seen = BTreeMap::new();
     for object in manifest.objects() {

@@ -7,13 +7,35 @@ use super::{Named, events, one_line};
 const HEAD: &str = "video,reel,subclip,in,out,in_frame,out_frame,duration_frames,frame_rate,counting,kind,marker,colour,author,resolved";
 
 pub(super) fn write(sources: &[Named<'_>]) -> String {
-    let mut text = format!("{HEAD}\r\n");
+    // The last column tells apart videos that have the same name and no reel.
+    let has_ids = (sources.iter()).any(|named| named.source.reel.video_id().is_some());
+    let has_numbers = sources.iter().any(|named| named.source.sequence.is_some());
+    let mut text = HEAD.to_owned();
+    if has_numbers {
+        text.push_str(",in_frame_number,out_frame_number");
+    }
+    text.push_str(if has_ids { ",video_id\r\n" } else { "\r\n" });
+    let mut row = |named: &Named<'_>, name: &str, frames: FrameRange, rest: [&str; 5]| {
+        text.push_str(&row(named, name, frames, rest));
+        if has_numbers {
+            for index in [frames.start, frames.end] {
+                let sequence = named.source.sequence.iter();
+                text.push(',');
+                text.extend(sequence.map(|it| it.number(index).to_string()));
+            }
+        }
+        if has_ids {
+            text.push(',');
+            text.push_str(named.source.reel.video_id().unwrap_or_default());
+        }
+        text.push_str("\r\n");
+    };
     for event in events(sources) {
         // A source with markers but no subclips contributes no subclip row.
         if !event.named.source.clips.is_empty() {
             let name = event.clip.name.as_str();
             let rest = ["subclip", "", "", "", ""];
-            row(&mut text, event.named, name, event.clip.frames, rest);
+            row(event.named, name, event.clip.frames, rest);
         }
     }
     for named in sources {
@@ -22,7 +44,7 @@ pub(super) fn write(sources: &[Named<'_>]) -> String {
             let colour = marker.colour.as_str();
             let resolved = if marker.resolved { "yes" } else { "no" };
             let rest = ["marker", &marker.text, colour, &marker.author, resolved];
-            row(&mut text, named, "", marker.frames, rest);
+            row(named, "", marker.frames, rest);
         }
         for approval in &named.source.verdicts {
             let whole = FrameRange {
@@ -35,19 +57,13 @@ pub(super) fn write(sources: &[Named<'_>]) -> String {
             } else {
                 "needs changes"
             };
-            row(
-                &mut text,
-                named,
-                "",
-                whole,
-                ["verdict", said, "", &name, ""],
-            );
+            row(named, "", whole, ["verdict", said, "", &name, ""]);
         }
     }
     text
 }
 
-fn row(text: &mut String, named: &Named<'_>, name: &str, frames: FrameRange, rest: [&str; 5]) {
+fn row(named: &Named<'_>, name: &str, frames: FrameRange, rest: [&str; 5]) -> String {
     let clock = named.clock();
     let fields = [
         named.filename.clone(),
@@ -67,8 +83,7 @@ fn row(text: &mut String, named: &Named<'_>, name: &str, frames: FrameRange, res
         .chain(&rest)
         .map(|field| quoted(field))
         .collect();
-    text.push_str(&fields.join(","));
-    text.push_str("\r\n");
+    fields.join(",")
 }
 
 /// Quotes a field if needed. Text that a spreadsheet would run as a formula gets a leading

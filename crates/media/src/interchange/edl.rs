@@ -108,6 +108,9 @@ fn event(text: &mut String, event: &Event<'_>, number: u32) {
     let _ = write!(text, "* FROM CLIP NAME: {}\r\n", named.filename);
     let _ = write!(text, "* SOURCE FILE: {}\r\n", named.filename);
     let _ = write!(text, "* COMMENT: SUBCLIP {}\r\n", event.clip.name);
+    if let Some(id) = named.source.reel.video_id() {
+        let _ = write!(text, "* COMMENT: VIDEO ID {id}\r\n");
+    }
     for marker in event.markers() {
         let at = record.plus(marker.frames.start - frames.start);
         let colour = marker.colour.as_str().to_uppercase();

@@ -4,6 +4,8 @@
 //! of the subclips with video and every audio channel. Separately recorded audio goes on additional
 //! tracks below those.
 
+use std::collections::BTreeSet;
+
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::media::timecode::Timecode;
@@ -45,6 +47,14 @@ pub(super) fn write(title: &str, sources: &[Named<'_>], remarks: &mut Vec<String
         });
     });
     remark_mixed(sources, remarks);
+    let camera = sources.iter().map(Named::channels).max().unwrap_or(0);
+    let recorded = events.iter().filter_map(Event::recording);
+    let recorded = recorded.map(|(recording, _)| recording.channels()).max();
+    if camera + recorded.unwrap_or(0) > AUDIO_TRACKS_MAX {
+        remarks.push(format!(
+            "The timeline is limited to {AUDIO_TRACKS_MAX} audio tracks, so the remaining channels were left out."
+        ));
+    }
     remark_loose_markers(
         sources,
         "on full-length source clips next to the subclips",
@@ -214,7 +224,7 @@ fn sequence(
                         }
                     });
                 }
-                let mut described = vec![false; described.len()];
+                let mut described = BTreeSet::new();
                 for channel in 1..=recorded {
                     xml.element("track", &[], |xml| {
                         for ((event, number), linked) in events.iter().zip(1..).zip(&linked) {
@@ -323,11 +333,15 @@ fn recorded_item(
     id: &str,
     (recording, overlap): (&Recording, Overlap),
     channel: u64,
-    described: &mut [bool],
+    described: &mut BTreeSet<String>,
     links: impl FnOnce(&mut Xml),
 ) {
     /// Premiere's time base, which is divisible by all common frame rates and sample rates.
     const TICKS_PER_SECOND: u128 = 254_016_000_000;
+    let Some((number, channel)) = recording.channel(channel) else {
+        return;
+    };
+    let audio = &recording.files[number];
     let named = event.named;
     let clock_rate = named.clock().rate();
     let sample_rate = u128::from(recording.sample_rate);
@@ -349,17 +363,21 @@ fn recorded_item(
         xml.text("end", event.at + overlap.delay + overlap.frames);
         xml.text("pproTicksIn", ticks);
         xml.text("pproTicksOut", ticks + length);
-        let file = format!("sound-{}", event.source + 1);
-        if std::mem::replace(&mut described[event.source], true) {
+        let file = match number {
+            0 => format!("sound-{}", event.source + 1),
+            _ => format!("sound-{}-{}", event.source + 1, number + 1),
+        };
+        if described.contains(&file) {
             xml.empty("file", &[("id", &file)]);
         } else {
+            described.insert(file.clone());
             xml.element("file", &[("id", &file)], |xml| {
-                xml.text("name", one_line(&recording.filename));
-                xml.text("pathurl", recording.location.url("localhost"));
+                xml.text("name", one_line(&audio.filename));
+                xml.text("pathurl", audio.location.url("localhost"));
                 rate(xml, named);
                 xml.text("duration", frame_of(recording.samples));
                 xml.element("media", &[], |xml| {
-                    sounds(xml, &recording.audio, recording.sample_rate);
+                    sounds(xml, &audio.audio, recording.sample_rate);
                 });
             });
         }

@@ -56,7 +56,9 @@ pub(super) fn write(
             }
             for (index, named) in sources.iter().enumerate() {
                 if let Some(recording) = &named.source.recording {
-                    audio_asset(xml, index, recording);
+                    for number in 0..recording.files.len() {
+                        audio_asset(xml, index, recording, number);
+                    }
                 }
             }
         });
@@ -131,20 +133,21 @@ fn resource(xml: &mut Xml, index: usize, named: &Named<'_>, reader: Reader) {
     });
 }
 
-fn audio_asset(xml: &mut Xml, index: usize, recording: &Recording) {
+fn audio_asset(xml: &mut Xml, index: usize, recording: &Recording, number: usize) {
+    let file = &recording.files[number];
     let at = |samples| fraction(samples, recording.sample_rate.into());
     let attributes = [
-        ("id", audio_id(index)),
-        ("name", one_line(&recording.filename)),
+        ("id", audio_id(index, number)),
+        ("name", one_line(&file.filename)),
         ("start", at(recording.first_sample.into())),
         ("duration", at(recording.samples.into())),
         ("hasAudio", "1".to_owned()),
         ("audioSources", "1".to_owned()),
-        ("audioChannels", recording.channels().to_string()),
+        ("audioChannels", file.channels().to_string()),
         ("audioRate", recording.sample_rate.to_string()),
     ];
     xml.element("asset", &borrowed(&attributes), |xml| {
-        media(xml, &recording.location);
+        media(xml, &file.location);
     });
 }
 
@@ -180,19 +183,21 @@ fn connected(xml: &mut Xml, audio: &Connected<'_>) {
     } = *audio;
     xml.empty("adjust-volume", &[("amount", "-96dB")]);
     let first = recording.first_sample + overlap.from;
-    let attributes = [
-        ("ref", audio_id(audio.source)),
-        ("lane", "-1".to_owned()),
-        ("offset", seconds(start + overlap.delay, rate)),
-        ("name", one_line(&recording.filename)),
-        (
-            "start",
-            fraction(first.into(), recording.sample_rate.into()),
-        ),
-        ("duration", seconds(overlap.frames, rate)),
-        ("audioRole", "dialogue".to_owned()),
-    ];
-    xml.empty("asset-clip", &borrowed(&attributes));
+    for (number, file) in recording.files.iter().enumerate() {
+        let attributes = [
+            ("ref", audio_id(audio.source, number)),
+            ("lane", format!("-{}", number + 1)),
+            ("offset", seconds(start + overlap.delay, rate)),
+            ("name", one_line(&file.filename)),
+            (
+                "start",
+                fraction(first.into(), recording.sample_rate.into()),
+            ),
+            ("duration", seconds(overlap.frames, rate)),
+            ("audioRole", "dialogue".to_owned()),
+        ];
+        xml.empty("asset-clip", &borrowed(&attributes));
+    }
 }
 
 /// Writes a subclip. `offset` is its position if it is in a project.
@@ -343,8 +348,12 @@ fn asset_id(index: usize) -> String {
     format!("r{}", 2 * index + 2)
 }
 
-fn audio_id(index: usize) -> String {
-    format!("s{}", index + 1)
+/// The id of file `number` of the recording of source `index`.
+fn audio_id(index: usize, number: usize) -> String {
+    match number {
+        0 => format!("s{}", index + 1),
+        _ => format!("s{}-{}", index + 1, number + 1),
+    }
 }
 
 /// The time of frame `frames` in FCPXML notation: `3003/1000s`, or `5s` for whole seconds.

@@ -25,6 +25,7 @@ pub mod resolve_markers;
 
 mod picture;
 mod recording;
+mod sequence;
 mod timeline_markers;
 mod xml;
 
@@ -34,12 +35,15 @@ mod tests;
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::media::timecode::Timecode;
+use protocol::sequence::FrameNumber;
+use protocol::sequence::name::Pattern;
 use protocol::subclip::Clock;
 
 pub use location::Location;
 pub use picture::FrameFormat;
-pub use recording::Recording;
+pub use recording::{AudioFile, Recording};
 pub use reel::Reel;
+pub use sequence::Sequence;
 
 /// One video with its subclips and markers.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -52,6 +56,8 @@ pub struct Source {
     pub timecode: TimecodeOrigin,
     /// Length of the whole video in frames.
     pub frames: u64,
+    /// Set if the video is an image sequence.
+    pub sequence: Option<Sequence>,
     pub picture: FrameFormat,
     /// Number of channels of each audio track, in file order.
     pub audio: Vec<u16>,
@@ -153,7 +159,7 @@ pub enum Error {
     #[error("there are no subclips or comments to export")]
     Empty,
     #[error(
-        "{first:?} and {other:?} have different frame rates or drop-frame settings, which an EDL cannot mix; export them separately"
+        "{first:?} and {other:?} have different frame rates or drop-frame settings, which an EDL cannot mix"
     )]
     Mixed { first: String, other: String },
     #[error("an EDL supports at most 9999 events, but this export has {0}")]
@@ -232,7 +238,11 @@ pub fn write(format: Format, title: &str, sources: &[Source]) -> Result<Document
     let mut remarks = Vec::new();
     let text = match format {
         Format::AvidMarkers => avid_markers::write(&sources)?,
-        Format::Csv => csv::write(&sources),
+        Format::Csv => {
+            let why = "CSV doesn't support separately recorded audio";
+            recording::remark_left_out(&sources, why, &mut remarks);
+            csv::write(&sources)
+        }
         Format::Edl => edl::write(&title, &sources, &mut remarks)?,
         Format::Fcp7xml => fcp7xml::write(&title, &sources, &mut remarks),
         Format::Fcpxml => fcpxml::write(&title, &sources, fcpxml::Reader::FinalCut, &mut remarks),
@@ -243,6 +253,10 @@ pub fn write(format: Format, title: &str, sources: &[Source]) -> Result<Document
         Format::PremiereMarkers => fcp7xml::write_markers(&title, &sources)?,
         Format::ResolveMarkers => resolve_markers::write(&title, &sources)?,
     };
+    if format == Format::Fcpxml && sources.iter().any(|it| it.frame_files().is_some()) {
+        let text = "Final Cut Pro can't link to image sequences. Export with edit proxies instead.";
+        remarks.push(text.to_owned());
+    }
     Ok(Document { text, remarks })
 }
 
@@ -294,6 +308,12 @@ impl Event<'_> {
 impl Named<'_> {
     fn clock(&self) -> &Clock {
         &self.source.clock
+    }
+
+    /// The pattern and the first number of the frames that the export links to, if it does.
+    fn frame_files(&self) -> Option<(&Pattern, FrameNumber)> {
+        let sequence = self.source.sequence.as_ref()?;
+        Some((sequence.pattern.as_ref()?, sequence.first))
     }
 
     fn is_drop_frame(&self) -> bool {

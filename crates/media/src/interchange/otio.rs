@@ -6,7 +6,7 @@
 use protocol::media::{FrameRange, FrameRate};
 use serde_json::{Value, json};
 
-use super::recording::{Overlap, Recording};
+use super::recording::{AudioFile, Overlap, Recording};
 use super::{Event, Marker, Named, events, one_hour, remark_loose_markers};
 
 /// Maximum length of a marker name, taken from its text.
@@ -42,7 +42,7 @@ pub(super) fn write(title: &str, sources: &[Named<'_>], remarks: &mut Vec<String
         ));
     }
     let recorded = events.iter().filter_map(Event::recording);
-    let recorded = recorded.map(|(recording, _)| recording.audio.len());
+    let recorded = recorded.map(|(recording, _)| recording.tracks().count());
     for number in 1..=recorded.max().unwrap_or(0) {
         let items = events
             .iter()
@@ -122,35 +122,65 @@ fn clip(event: &Event<'_>, markers: &[Value]) -> Value {
             "out": named.clock().at(event.clip.frames.end).to_string(),
             "reel": named.source.reel.of_file(),
         } },
-        "media_reference": {
+        "media_reference": media_reference(named, available),
+    })
+}
+
+fn media_reference(named: &Named<'_>, available: FrameRange) -> Value {
+    // Resolve treats this as a path and does not URL-decode it.
+    let path = named.source.location.plain();
+    let available = range(available, named.clock().rate());
+    let metadata = json!({ "reelmesh": { "drop_frame": named.is_drop_frame() } });
+    let Some((pattern, first)) = named.frame_files() else {
+        return json!({
             "OTIO_SCHEMA": "ExternalReference.1",
             "name": named.filename,
-            // Resolve treats this as a path and does not URL-decode it.
-            "target_url": named.source.location.plain(),
-            "available_range": range(available, rate),
-            "metadata": { "reelmesh": { "drop_frame": named.is_drop_frame() } },
-        },
+            "target_url": path,
+            "available_range": available,
+            "metadata": metadata,
+        });
+    };
+    json!({
+        "OTIO_SCHEMA": "ImageSequenceReference.1",
+        "name": named.filename,
+        "target_url_base": path.strip_suffix(&named.source.filename).unwrap_or_default(),
+        "name_prefix": pattern.prefix,
+        "name_suffix": pattern.suffix,
+        "start_frame": first,
+        "frame_step": 1,
+        "rate": available["duration"]["rate"],
+        "frame_zero_padding": pattern.padding,
+        "missing_frame_policy": "hold",
+        "available_range": available,
+        "metadata": metadata,
     })
 }
 
 /// The items for audio track `number` of a recording, with gaps where it does not cover the clip.
 fn recorded_items(event: &Event<'_>, number: usize) -> Vec<Value> {
     let length = event.clip.frames.len();
-    match event.recording() {
-        Some((recording, overlap)) if recording.audio.len() >= number => {
+    let audio = event.recording();
+    let file = audio.and_then(|(recording, _)| recording.tracks().nth(number - 1));
+    match audio.zip(file) {
+        Some(((recording, overlap), file)) => {
             let rest = length - overlap.delay - overlap.frames;
             let gap = |frames| (frames > 0).then(|| gap(event, frames));
-            let clip = recorded_clip(event, recording, overlap);
+            let clip = recorded_clip(event, recording, file, overlap);
             let items = [gap(overlap.delay), Some(clip), gap(rest)];
             items.into_iter().flatten().collect()
         }
-        _ => vec![gap(event, length)],
+        None => vec![gap(event, length)],
     }
 }
 
 /// The clip for a recording. Its start is in samples, but its duration is in frames to match the
 /// video.
-fn recorded_clip(event: &Event<'_>, recording: &Recording, overlap: Overlap) -> Value {
+fn recorded_clip(
+    event: &Event<'_>,
+    recording: &Recording,
+    file: &AudioFile,
+    overlap: Overlap,
+) -> Value {
     let samples = |count: u64| {
         json!({
             "OTIO_SCHEMA": "RationalTime.1",
@@ -171,8 +201,8 @@ fn recorded_clip(event: &Event<'_>, recording: &Recording, overlap: Overlap) -> 
         "metadata": {},
         "media_reference": {
             "OTIO_SCHEMA": "ExternalReference.1",
-            "name": recording.filename,
-            "target_url": recording.location.plain(),
+            "name": file.filename,
+            "target_url": file.location.plain(),
             "available_range": {
                 "OTIO_SCHEMA": "TimeRange.1",
                 "start_time": samples(recording.first_sample),

@@ -6,13 +6,26 @@ use protocol::media::{FrameRange, FrameRate};
 
 use super::{Event, Location, Named, one_line};
 
-/// A separate audio recording that is synced to a video.
+/// One file of a recording.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Recording {
+pub struct AudioFile {
     pub filename: String,
     pub location: Location,
     /// Number of channels of each audio track, in file order.
     pub audio: Vec<u16>,
+}
+
+impl AudioFile {
+    pub(super) fn channels(&self) -> u64 {
+        self.audio.iter().map(|&count| u64::from(count)).sum()
+    }
+}
+
+/// A separate audio recording that is synced to a video.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Recording {
+    /// Several if each track was recorded to its own file. They have the same start and length.
+    pub files: Vec<AudioFile>,
     pub sample_rate: u32,
     /// Length in samples.
     pub samples: u64,
@@ -38,7 +51,25 @@ const ROUNDING_NS: i64 = 10_000;
 
 impl Recording {
     pub(super) fn channels(&self) -> u64 {
-        self.audio.iter().map(|&count| u64::from(count)).sum()
+        self.files.iter().map(AudioFile::channels).sum()
+    }
+
+    /// Finds the one-based `channel` of the whole recording. Returns the index of its file, and its
+    /// number in that file.
+    pub(super) fn channel(&self, mut channel: u64) -> Option<(usize, u64)> {
+        for (index, file) in self.files.iter().enumerate() {
+            if channel <= file.channels() {
+                return Some((index, channel));
+            }
+            channel -= file.channels();
+        }
+        None
+    }
+
+    /// The file of each audio track.
+    pub(super) fn tracks(&self) -> impl Iterator<Item = &AudioFile> {
+        let files = self.files.iter();
+        files.flat_map(|file| std::iter::repeat_n(file, file.audio.len()))
     }
 
     /// The part that overlaps `frames` of the video, in whole frames; `None` if there is no
@@ -76,11 +107,9 @@ impl Event<'_> {
 
 /// Adds a warning that lists any recordings left out of the document.
 pub(super) fn remark_left_out(sources: &[Named<'_>], why: &str, remarks: &mut Vec<String>) {
-    let recordings = sources.iter().filter_map(|named| {
-        let recording = named.source.recording.as_ref()?;
-        Some(one_line(&recording.filename))
-    });
-    let names: Vec<String> = recordings.collect();
+    let recordings = sources.iter().flat_map(|named| &named.source.recording);
+    let files = recordings.flat_map(|recording| &recording.files);
+    let names: Vec<String> = files.map(|file| one_line(&file.filename)).collect();
     if !names.is_empty() {
         remarks.push(format!("{why}, so it was left out: {}.", names.join(", ")));
     }
@@ -96,9 +125,7 @@ mod tests {
     #[track_caller]
     fn check(start_ns: i64, (num, den): (u32, u32), expected: Option<(u64, u64, u64)>) {
         let recording = Recording {
-            filename: "a.wav".to_owned(),
-            location: Location::Name("a.wav".to_owned()),
-            audio: vec![1],
+            files: Vec::new(),
             sample_rate: 48_000,
             samples: 960_000,
             first_sample: 0,

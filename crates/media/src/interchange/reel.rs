@@ -2,23 +2,31 @@
 
 use protocol::id::BlobHash;
 
+use super::one_line;
+
 /// The reel of a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Reel {
     /// The reel name stored in the file.
     OfFile(String),
-    /// The file has no reel name, but an EDL needs one. The generated name does not depend on the
-    /// other videos in the list, so that lists can be combined.
+    /// The file has no reel name.
     None {
         /// Name of the original.
         filename: String,
-        /// Distinguishes the file from others with the same name; empty if there are none.
+        /// The id of the video if others have the same name; otherwise empty.
         namesake: String,
     },
 }
 
 /// Maximum length of a reel name in an edit decision list (CMX 3600).
 const LENGTH: usize = 8;
+
+/// The reel of a source that has none: the auxiliary input.
+const NO_REEL: &str = "AX";
+
+/// Starts the placeholder for a reel name that doesn't fit into an EDL. It must not resemble the
+/// reel names that cameras write.
+const PLACEHOLDER: &str = "RM_";
 
 /// Names that mean black, colour bars or an unknown source.
 const RESERVED: [&str; 5] = ["AX", "BARS", "BL", "BLACK", "BLK"];
@@ -41,63 +49,89 @@ impl Reel {
         }
     }
 
-    /// All names that a list could use for this reel.
-    pub fn names(&self) -> Vec<String> {
-        let short = self.short().name;
-        self.of_file()
-            .map(str::to_owned)
-            .into_iter()
-            .chain([short])
-            .collect()
-    }
-
-    /// The name for CSV: the file's full reel name if it has one, otherwise the EDL name.
-    pub(super) fn in_table(&self) -> String {
+    /// The id of the video, if the file name and reel are not enough to identify it.
+    pub(super) fn video_id(&self) -> Option<&str> {
         match self {
-            Self::OfFile(name) => super::one_line(name),
-            Self::None { .. } => self.short().name,
+            Self::None { namesake, .. } if !namesake.is_empty() => Some(namesake),
+            _ => None,
         }
     }
 
-    /// The name for edit decision lists.
-    pub(super) fn short(&self) -> Short {
-        let (full, key) = match self {
-            Self::OfFile(name) => (super::one_line(name), String::new()),
-            Self::None { filename, namesake } => {
-                let name = super::one_line(filename);
+    /// All names that a list could use for this reel, including those that earlier versions
+    /// generated.
+    pub fn names(&self) -> Vec<String> {
+        let mut names = self.released_names(self.video_id().unwrap_or_default());
+        names.extend(self.of_file().map(str::to_owned));
+        names.extend(Some(self.short().name).filter(|name| name != NO_REEL));
+        names
+    }
+
+    /// The names that earlier versions exported for the video with the id `video`. They included
+    /// the id in the hash only while another video had the same name.
+    pub(super) fn released_names(&self, video: &str) -> Vec<String> {
+        let (full, keys) = match self {
+            Self::OfFile(name) => (one_line(name), vec![""]),
+            Self::None { filename, .. } => {
+                let name = one_line(filename);
                 let stem = name.rsplit_once('.').map_or(&*name, |(stem, _)| stem);
-                (stem.to_owned(), namesake.clone())
+                let mut keys = vec!["", video];
+                keys.dedup();
+                (stem.to_owned(), keys)
             }
         };
-        let name = match self {
-            Self::OfFile(_) => full.clone(),
-            Self::None { .. } => full.to_ascii_uppercase(),
+        let letters = full.chars().filter(char::is_ascii_alphanumeric).take(3);
+        let prefix: String = letters.map(|c| c.to_ascii_uppercase()).collect();
+        let names = keys.into_iter().map(|key| hashed(&prefix, &full, key));
+        names.collect()
+    }
+
+    /// The name for CSV: the file's full reel name, or an empty string.
+    pub(super) fn in_table(&self) -> String {
+        self.of_file().map(one_line).unwrap_or_default()
+    }
+
+    /// The name for edit decision lists. It doesn't depend on the other videos in the list, so that
+    /// lists can be combined.
+    pub(super) fn short(&self) -> Short {
+        let full = match self {
+            Self::OfFile(name) => one_line(name),
+            Self::None { filename, .. } => {
+                let name = camera_clip(filename).unwrap_or_else(|| NO_REEL.to_owned());
+                return Short { name, full: None };
+            }
         };
         let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'-');
-        let fits = (1..=LENGTH).contains(&name.len())
-            && name.bytes().all(is_plain)
-            && key.is_empty()
-            && !RESERVED.contains(&name.to_ascii_uppercase().as_str());
-        let name = if fits { name } else { hashed(&full, &key) };
-        Short {
-            full: (!full.is_empty() && !full.eq_ignore_ascii_case(&name)).then_some(full),
-            name,
-        }
+        let fits = (1..=LENGTH).contains(&full.len())
+            && full.bytes().all(is_plain)
+            && !RESERVED.contains(&full.to_ascii_uppercase().as_str());
+        let (name, full) = match full {
+            _ if fits => (full, None),
+            _ if full.is_empty() => (NO_REEL.to_owned(), None),
+            _ => (hashed(PLACEHOLDER, &full, ""), Some(full)),
+        };
+        Short { name, full }
     }
 }
 
-/// Three characters of the name followed by five of its hash, so that names with the same prefix
-/// differ.
-fn hashed(full: &str, key: &str) -> String {
+/// The roll and clip number at the start of a camera's file name: `A001C004` for both
+/// `A001C004_251224_R1AB.mov` and `A001_C004_1224AB.R3D`.
+fn camera_clip(filename: &str) -> Option<String> {
+    let (roll, rest) = filename.split_at_checked(4)?;
+    let (clip, rest) = rest.strip_prefix('_').unwrap_or(rest).split_at_checked(4)?;
+    let is_numbered = |part: &str| matches!(part.as_bytes(), [b'A'..=b'Z', digits @ ..] if digits.iter().all(u8::is_ascii_digit));
+    let is_clip = is_numbered(roll) && is_numbered(clip) && clip.starts_with('C');
+    (is_clip && rest.starts_with(['_', '.'])).then(|| format!("{roll}{clip}"))
+}
+
+/// Fills `prefix` up to [`LENGTH`] characters with a hash of `full` and `key`.
+fn hashed(prefix: &str, full: &str, key: &str) -> String {
     /// Crockford's Base32, which omits letters that look like digits.
     const DIGITS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
-    let letters = full.chars().filter(char::is_ascii_alphanumeric).take(3);
-    let mut name: String = letters.map(|c| c.to_ascii_uppercase()).collect();
     let hash = BlobHash::of(format!("{full}/{key}").as_bytes());
-    let digits = hash.as_bytes().iter().take(LENGTH - name.len());
-    name.extend(digits.map(|byte| char::from(DIGITS[usize::from(byte % 32)])));
-    name
+    let digits = hash.as_bytes().iter().take(LENGTH - prefix.len());
+    let digits = digits.map(|byte| char::from(DIGITS[usize::from(byte % 32)]));
+    prefix.chars().chain(digits).collect()
 }
 
 #[cfg(test)]
@@ -123,7 +157,7 @@ mod tests {
         check(&of_file("B012R7XY"), "B012R7XY", None);
         check(&of_file("Tape-1"), "Tape-1", None);
         let long = of_file("A001C003_240101_R1AB").short();
-        assert_eq!((long.name.len(), &long.name[..3]), (8, "A00"));
+        assert_eq!((long.name.len(), &long.name[..3]), (8, "RM_"));
         assert_eq!(long.full.as_deref(), Some("A001C003_240101_R1AB"));
         // Short names contain no spaces, because a space ends the reel field in an EDL.
         assert!(!of_file("Tape 1").short().name.contains(' '));
@@ -131,29 +165,20 @@ mod tests {
     }
 
     #[test]
-    fn files_without_a_reel_get_one_that_depends_on_them_alone() {
-        check(&none("C0001.MP4", ""), "C0001", None);
-        check(&none("early.mov", ""), "EARLY", None);
-        let name = |filename: &str, namesake: &str| none(filename, namesake).short().name;
-        let names = [
-            name("INTERVIEW_anna.mov", ""),
-            name("INTERVIEW_ben.mov", ""),
-            name("INTERVIEW.mov", ""),
-            name("C0001.MP4", "one card"),
-            name("C0001.MP4", "another card"),
-            name("BL.mov", ""),
-            name("漢字.mov", ""),
-            name("字漢.mov", ""),
-            name("", ""),
-        ];
-        for (at, name) in names.iter().enumerate() {
-            assert_eq!(name.len(), 8, "{name}");
-            assert!(name.bytes().all(|byte| byte.is_ascii_alphanumeric()));
-            assert!(!names[..at].contains(name), "{names:?}");
+    fn a_missing_reel_is_not_invented() {
+        check(&none("A001C004_251224_R1AB.mov", ""), "A001C004", None);
+        check(&none("B012_C004_1224AB.R3D", "id"), "B012C004", None);
+        for name in [
+            "C0001.MP4",
+            "SC12A_TK01 wide.mov",
+            "A001C0045.mov",
+            "漢字.mov",
+            "",
+        ] {
+            for namesake in ["", "id"] {
+                check(&none(name, namesake), "AX", None);
+                assert_eq!(none(name, namesake).in_table(), "");
+            }
         }
-        assert_eq!(
-            none("INTERVIEW_anna.mov", "").short().full.as_deref(),
-            Some("INTERVIEW_anna")
-        );
     }
 }

@@ -71,6 +71,24 @@ pub fn rules(pair: &Pair<'_>) -> Vec<Rule> {
     ]
 }
 
+/// Evaluates the rules for a proxy that starts with a slate. Its timecode matches if the frame
+/// after the slate has the original's start timecode.
+pub fn rules_with_slate(pair: &Pair<'_>) -> Vec<Rule> {
+    let mut rules = rules(pair);
+    let after_slate = Clock::of(&pair.proxy.facts).map(|clock| clock.at(1));
+    let is_aligned = after_slate == Clock::of(pair.original).map(|clock| clock.start());
+    for rule in &mut rules {
+        if rule.rule == "timecode" && is_aligned {
+            rule.proxy.push_str(" (slate)");
+            rule.holds = true;
+            rule.note.clear();
+        } else if rule.rule == "duration" {
+            "The proxy starts with a slate, so it is one frame longer than the original. Timecode and audio are not shifted.".clone_into(&mut rule.note);
+        }
+    }
+    rules
+}
+
 /// Whether each NLE accepts the proxy, given the results of `rules`.
 pub fn editors(rules: &[Rule]) -> Vec<Editor> {
     let broken = |insisted: bool, program: &Nle| -> Vec<String> {
@@ -243,7 +261,8 @@ fn pixel_aspect(original: &Probe, proxy: &Probe) -> Rule {
     };
     let (a, b) = original.video.pixel_aspect;
     let (c, d) = proxy.video.pixel_aspect;
-    let turned = original.video.rotation == proxy.video.rotation;
+    let turned = original.video.rotation == proxy.video.rotation
+        && original.video.geometry.mirrored == proxy.video.geometry.mirrored;
     let same = u64::from(a) * u64::from(d) == u64::from(b) * u64::from(c);
     rule(
         "pixel_aspect",
@@ -313,6 +332,36 @@ mod tests {
             full_range: false,
         };
         probe
+    }
+
+    #[test]
+    fn a_slate_keeps_the_timecode_and_is_reported_as_an_extra_frame() {
+        let mut original = source();
+        original.timecode = Some(protocol::media::probe::SourceTimecode {
+            text: "01:00:00:00".to_owned(),
+            drop_frame: false,
+            source: "mxf".to_owned(),
+        });
+        let broken = |frames_earlier: u64| {
+            let mut facts = original.clone();
+            let start = Clock::of(&original).unwrap().start();
+            let day = u64::from(start.counting().frames_in_day());
+            facts.timecode.as_mut().unwrap().text = start.plus(day - frames_earlier).to_string();
+            facts.video.frames += 1;
+            let mut rules = rules_with_slate(&Pair {
+                original: &original,
+                original_name: "a.mxf",
+                proxy: &proxy(facts),
+                proxy_name: "a.mov",
+            });
+            rules.retain(|rule| !rule.holds);
+            rules
+        };
+        let [duration] = &broken(1)[..] else {
+            panic!("{:?}", broken(1));
+        };
+        assert!(duration.note.contains("one frame longer"));
+        assert_eq!(broken(2)[0].rule, "timecode");
     }
 
     fn proxy(facts: Probe) -> Proxy {

@@ -118,6 +118,7 @@ pub(super) fn source(num: u32, den: u32, drop_frame: bool) -> Source {
             marker("=later", 70 * second, 70 * second + 1, Colour::Magenta),
         ],
         verdicts: Vec::new(),
+        sequence: None,
     }
 }
 
@@ -299,13 +300,59 @@ fn sources_that_a_format_cannot_combine_are_refused_or_separated() {
     }
 }
 
+fn audio_file(name: &str, audio: Vec<u16>) -> AudioFile {
+    AudioFile {
+        filename: name.to_owned(),
+        location: Location::Name(name.to_owned()),
+        audio,
+    }
+}
+
+#[test]
+fn every_file_of_a_take_is_exported_or_named_in_a_warning() {
+    let mut source = source(25, 1, false);
+    let names = ["T01_Tr1.WAV", "T01_Tr2.WAV", "T01_Tr3.WAV"];
+    source.recording = Some(Recording {
+        files: names.map(|name| audio_file(name, vec![1])).into(),
+        sample_rate: 48_000,
+        samples: 48_000 * 60,
+        first_sample: 480_000,
+        start_ns: -500_000_000,
+    });
+    let sources = std::slice::from_ref(&source);
+    let otio: serde_json::Value = serde_json::from_str(&text(Format::Otio, sources)).unwrap();
+    for (track, name) in (3..).zip(names) {
+        let clip = &otio["tracks"]["children"][track]["children"][0];
+        assert_eq!(clip["media_reference"]["name"], name);
+    }
+    for format in [Format::Fcpxml, Format::FcpxmlResolve] {
+        let text = text(format, sources);
+        xml(&text);
+        assert!(text.contains(r#"id="s1-3" name="T01_Tr3.WAV""#), "{text}");
+        assert_eq!(text.matches(r#"ref="s1-3" lane="-3""#).count(), 2);
+    }
+    let fcp7 = text(Format::Fcp7xml, sources);
+    xml(&fcp7);
+    for name in names {
+        assert_eq!(fcp7.matches(&format!("<pathurl>{name}<")).count(), 1);
+    }
+    // Each mono file has only channel 1.
+    for item in fcp7.split("<pproTicksIn>").skip(1) {
+        let (_, channel) = item.split_once("<trackindex>").unwrap();
+        assert!(channel.starts_with("1<"), "{item}");
+    }
+    assert_eq!(fcp7.matches("<pproTicksIn>").count(), 3 * 2);
+    for format in [Format::Edl, Format::Csv] {
+        let remarks = write(format, "t", sources).unwrap().remarks.join(" ");
+        assert!(remarks.contains(&names.join(", ")), "{remarks}");
+    }
+}
+
 #[test]
 fn recordings_have_tracks_of_their_own_and_the_camera_is_muted() {
     let mut source = source(25, 1, false);
     source.recording = Some(Recording {
-        filename: "12A-3.wav".to_owned(),
-        location: Location::Name("12A-3.wav".to_owned()),
-        audio: vec![2, 1],
+        files: vec![audio_file("12A-3.wav", vec![2, 1])],
         sample_rate: 48_000,
         samples: 48_000 * 60,
         first_sample: 480_000,
@@ -559,7 +606,7 @@ fn a_long_reel_stands_in_a_comment_and_a_missing_one_is_not_made_up() {
         assert!(!text.contains("\"reel\": \""), "{text}");
     }
     let list = text(Format::Edl, &[source]);
-    assert!(list.contains("\r\n001  X        "), "{list}");
+    assert!(list.contains("\r\n001  AX       "), "{list}");
 }
 
 /// Regression test: at 120 fps, timecodes had three digits for frames, which no NLE reads.

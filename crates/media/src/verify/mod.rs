@@ -358,8 +358,9 @@ fn proxy(folder: &Path, manifest: &Manifest, task: &ProxyTask) -> Result<(), Err
     let found = manifest.proxy.as_ref();
     let found = found.ok_or_else(|| Error::mismatch("the number of files", 1, 0))?;
     facts(&found.facts)?;
-    Error::unless_equal("the number of decoded frames", &wanted, &found.decoded)?;
-    Error::unless_equal("the number of matching frames", &wanted, &found.alike)?;
+    let encoded = task.preset.encoded_frames(&task.probe);
+    Error::unless_equal("the number of decoded frames", &encoded, &found.decoded)?;
+    Error::unless_equal("the number of matching frames", &encoded, &found.alike)?;
     let shown = match &found.frame_map {
         Some(map) => {
             let within = |source_frame: &&u32| u64::from(**source_frame) >= wanted;
@@ -377,9 +378,16 @@ fn proxy(folder: &Path, manifest: &Manifest, task: &ProxyTask) -> Result<(), Err
     };
     Error::unless_equal(
         "the number of displayed frames",
-        &shown,
+        &(shown + task.preset.slate_frames()),
         &found.facts.video.frames,
     )?;
+    if task.preset.slate_frames() > 0 {
+        let wanted = task.preset.start_timecode(&task.probe);
+        let start = protocol::subclip::Clock::of(&found.facts).map(|clock| clock.start());
+        let [wanted, start] =
+            [wanted, start].map(|it| it.map(|it| it.to_string()).unwrap_or_default());
+        Error::unless_equal("the timecode of the slate", &wanted, &start)?;
+    }
     Error::unless_equal("the frame size", &task.size, &found.facts.video.coded)?;
     outline(folder, &found.object)
 }
@@ -416,7 +424,7 @@ fn check_still(folder: &Path, still: &Still, source: Resolution) -> Result<(), E
     };
     let found = found.ok_or_else(|| Error::Image(name.clone()))?;
     Error::unless_equal(format!("the size of {name}"), &still.resolution, &found)?;
-    let widest = still.width_class.min(source.width);
+    let widest = still.width_class.min(source.width.max(2));
     if found.width > widest {
         let what = format!("the width of {name}");
         return Err(Error::mismatch(

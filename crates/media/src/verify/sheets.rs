@@ -11,9 +11,9 @@ use super::{Error, STILL_MAX, jpeg, read_bounded, waveform};
 const OUTLINE_MAX: u64 = 1 << 20;
 
 /// Checks that the sprite sheets have a thumbnail, with the right time, at every thumbnail interval
-/// in the task's range.
+/// in the task's range. A piece has no sheets if they could not be written.
 pub(super) fn check(folder: &Path, manifest: &Manifest, task: &LadderTask) -> Result<(), Error> {
-    let Some(cells) = task.cells else {
+    let Some(cells) = task.cells.filter(|_| !manifest.sheets.is_empty()) else {
         return Error::unless_equal("the number of sprite sheets", &0, &manifest.sheets.len());
     };
     let every = u64::from(cells.every_frames.max(1));

@@ -1,4 +1,4 @@
-//! Pure: reads the size of a lossy WebP image from its headers (RFC 9649, RFC 6386).
+//! Pure: reads the size of a WebP image from its headers (RFC 9649, RFC 6386).
 
 #![deny(
     clippy::disallowed_methods,
@@ -8,18 +8,36 @@
 
 use protocol::media::Resolution;
 
-/// The size of the image in `bytes`; `None` if it is not a complete file with one VP8 keyframe.
+/// The size of the image in `bytes`; `None` if it is not a complete file with one image.
 pub fn resolution(bytes: &[u8]) -> Option<Resolution> {
     let (size, body) = bytes.strip_prefix(b"RIFF")?.split_first_chunk::<4>()?;
     if usize::try_from(u32::from_le_bytes(*size)).ok()? != body.len() {
         return None;
     }
-    let (size, data) = body.strip_prefix(b"WEBPVP8 ")?.split_first_chunk::<4>()?;
+    let (kind, chunk) = body.strip_prefix(b"WEBPVP8")?.split_first()?;
+    let (size, data) = chunk.split_first_chunk::<4>()?;
     let size = usize::try_from(u32::from_le_bytes(*size)).ok()?;
     // Chunks are padded to an even length.
     if size.checked_next_multiple_of(2)? != data.len() {
         return None;
     }
+    match kind {
+        b' ' => lossy(data),
+        b'L' => lossless(data),
+        _ => None,
+    }
+}
+
+/// RFC 9649, 3.4: a signature, followed by the width and height less one, in 14 bits each.
+fn lossless(data: &[u8]) -> Option<Resolution> {
+    let bits = u32::from_le_bytes(*data.strip_prefix(&[0x2f])?.first_chunk()?);
+    Some(Resolution {
+        width: (bits & 0x3fff) + 1,
+        height: ((bits >> 14) & 0x3fff) + 1,
+    })
+}
+
+fn lossy(data: &[u8]) -> Option<Resolution> {
     // RFC 6386, 9.1: a keyframe has its lowest bit clear, followed by a start code and both
     // dimensions.
     let (tag, rest) = data.split_first_chunk::<3>()?;

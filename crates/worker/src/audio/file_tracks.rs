@@ -2,8 +2,6 @@
 //!
 //! This includes the video's own tracks and those of its synced audio recording.
 
-use std::fs::File;
-
 use protocol::failure::Failure;
 use protocol::media::probe::AudioTrack;
 use protocol::media::{FrameRange, FrameRate};
@@ -14,6 +12,7 @@ use crate::container::mp4::cut::{Cut, TrackCut};
 use crate::container::mp4::mov_tracks;
 use crate::container::mp4::movie::Movie;
 use crate::input::Input;
+use crate::input::original::Original;
 use crate::output::Output;
 use crate::pipeline::internal;
 use crate::proxy::pipeline::{PcmTrackPlan, pcm_track_plans};
@@ -47,7 +46,7 @@ pub(crate) fn sample_at(frame: u64, rate: FrameRate, sample_rate: u32) -> u64 {
 /// Decoded audio tracks, in file order.
 #[derive(Debug, Default)]
 pub(crate) struct ExportAudio {
-    tracks: Vec<(PcmTrackPlan, AudioTrack, PcmTrack)>,
+    tracks: Vec<(AudioTrack, PcmTrack)>,
 }
 
 impl ExportAudio {
@@ -67,7 +66,7 @@ impl ExportAudio {
         let begins_ns = part.begins_ns().saturating_sub(start_ns);
         let folder = scratch.subfolder(&format!("sound{}", self.tracks.len()))?;
         let samples = pcm::decode(track, end.saturating_sub(begin), begins_ns, input, &folder)?;
-        self.tracks.push((track.clone(), facts.clone(), samples));
+        self.tracks.push((facts.clone(), samples));
         Ok(())
     }
 
@@ -88,7 +87,9 @@ impl ExportAudio {
     /// The track descriptions for the file's index.
     pub(crate) fn described(&self) -> Vec<(&PcmTrackPlan, &AudioTrack)> {
         let tracks = self.tracks.iter();
-        tracks.map(|(track, facts, _)| (track, facts)).collect()
+        tracks
+            .map(|(facts, samples)| (&samples.plan, facts))
+            .collect()
     }
 
     /// Builds an index that contains only these tracks.
@@ -97,19 +98,20 @@ impl ExportAudio {
     }
 
     pub(crate) fn samples(&self) -> impl Iterator<Item = &PcmTrack> {
-        self.tracks.iter().map(|(_, _, samples)| samples)
+        self.tracks.iter().map(|(_, samples)| samples)
     }
 
     /// Appends these tracks to `cut`. `movie` must be parsed from [`ExportAudio::index`].
     pub(crate) fn behind<'a>(
         &self,
         mut cut: Cut<'a>,
-        mut files: Vec<File>,
+        mut files: Vec<Original>,
         movie: &'a Movie<'a>,
-    ) -> Result<(Cut<'a>, Vec<File>), Failure> {
+    ) -> Result<(Cut<'a>, Vec<Original>), Failure> {
         for (track, samples) in movie.tracks.iter().zip(self.samples()) {
             let file = samples.file.try_clone();
-            files.push(file.map_err(|error| internal(&error.to_string()))?);
+            let file = file.map_err(|error| internal(&error.to_string()))?;
+            files.push(file.into());
             cut.tracks.push(TrackCut {
                 track,
                 chunks: samples.chunks(files.len() - 1),

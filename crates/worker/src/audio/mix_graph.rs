@@ -11,6 +11,7 @@ use protocol::worker::AudioTask;
 
 use super::downmix::Downmix;
 use super::mix::{Limiter, Mixer};
+use super::pcm::can_be_float;
 use super::{CHANNELS, FRAME, PRIMING_FRAMES, SAMPLE_RATE, Timeline, lock};
 use crate::audio::waveform::PeakBuilder;
 use crate::container::audio_clock::AudioClock;
@@ -48,7 +49,8 @@ struct Mix {
     /// Indices of its tracks in the probe result, in the order of the mixer's inputs.
     tracks: Vec<u16>,
     mixer: Mixer,
-    /// `None` if the mix cannot clip, because it is a single track of at most two channels.
+    /// `None` if the mix cannot clip, because it is a single track of at most two channels that
+    /// is not floating-point PCM.
     limiter: Option<Limiter>,
     /// Position of the next sample for the encoder on the video's timeline.
     position: u64,
@@ -83,13 +85,14 @@ impl MixGraph {
             let source = encoder
                 .element(Pipeline::SOURCE)?
                 .downcast::<gst_app::AppSrc>();
-            let channels = |position: &u16| task.probe.audio.get(usize::from(*position));
-            let channels = output.tracks.iter().filter_map(channels);
-            let has_surround = channels.map(|track| track.channels).max() > Some(CHANNELS);
+            let track = |position: &u16| task.probe.audio.get(usize::from(*position));
+            let mut tracks = output.tracks.iter().filter_map(track);
+            let can_clip = output.tracks.len() > 1
+                || tracks.any(|track| track.channels > CHANNELS || can_be_float(track));
             Ok(Mix {
                 tracks: output.tracks.clone(),
                 mixer: Mixer::new(output.tracks.len()),
-                limiter: (has_surround || output.tracks.len() > 1).then(Limiter::default),
+                limiter: can_clip.then(Limiter::default),
                 position: samples.start,
                 waveform: task.waveform_samples().map(|range| {
                     (
@@ -256,7 +259,7 @@ impl Mix {
 
 /// Pushes samples to the encoder. The buffers have no timestamps, so the encoder derives them from
 /// the sample count and sees one continuous stream.
-fn push(source: &gst_app::AppSrc, samples: &[f32]) -> Result<(), Failure> {
+pub(super) fn push(source: &gst_app::AppSrc, samples: &[f32]) -> Result<(), Failure> {
     if samples.is_empty() {
         return Ok(());
     }

@@ -1,4 +1,5 @@
 //! Encodes audio to AAC that starts with the first frame of the video and ends with the last.
+//! If the audio is much longer, the probe has extended the video by holding its last frame.
 //!
 //! To encode one piece of a track, the encoder also gets audio before and after the piece, and the
 //! output for those parts is discarded. A cumulative piece gets everything before it, so its AAC
@@ -14,6 +15,7 @@
 //! encodes. In between, [`Timeline`] puts every sample at the position of its timestamp, so that
 //! late starts, gaps and overlaps cannot shift audio against video, and the tracks are mixed.
 
+pub(crate) mod bluray_pcm;
 pub(crate) mod decode;
 mod downmix;
 pub(crate) mod file_tracks;
@@ -22,6 +24,7 @@ mod mix_graph;
 pub(crate) mod pcm;
 pub mod pipeline;
 pub mod shift;
+pub(crate) mod stereo_file;
 mod timeline;
 mod track;
 pub mod waveform;

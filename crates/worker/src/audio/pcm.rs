@@ -1,12 +1,14 @@
 //! Decodes an audio track to sample-accurate PCM for NLEs.
 //!
-//! The result spans from the first video frame to the last.
+//! The result spans from the first video frame to the last. It has integer samples, which every NLE
+//! reads, unless they would clip.
 
 use std::fs::File;
 use std::sync::{Arc, Mutex};
 
 use crate::proxy::pipeline::PcmTrackPlan;
 use protocol::failure::Failure;
+use protocol::media::probe::AudioTrack;
 
 use super::{Timeline, lock};
 use crate::container::mp4::cut::{Chunk, Span};
@@ -17,10 +19,51 @@ use crate::pipeline::{internal, sample_time};
 /// Silence is written in blocks of this size.
 const SILENCE_BYTES: usize = 1 << 13;
 
+/// The bit depth that stands for big-endian floating-point samples.
+pub(crate) const FLOAT_BITS: u16 = 32;
+
+/// Whether `track` is PCM with a bit depth that floating-point samples have.
+pub(super) const fn can_be_float(track: &AudioTrack) -> bool {
+    track.sample_bits >= FLOAT_BITS
+}
+
+/// Whether the decoder of `track` can output samples above full scale.
+fn can_exceed_full_scale(track: &AudioTrack) -> bool {
+    const LOSSY: [&str; 11] = [
+        "aac", "aac_latm", "ac3", "dts", "eac3", "mp1", "mp2", "mp3", "vorbis", "wma1", "wma2",
+    ];
+    can_be_float(track) || LOSSY.contains(&track.codec.as_str())
+}
+
+impl PcmTrackPlan {
+    /// The same plan with floating-point samples.
+    pub(crate) fn as_float(&self) -> Self {
+        let mut plan = self.clone();
+        for integer in ["format=S16LE", "format=S24BE"] {
+            plan.pipeline.text = plan.pipeline.text.replace(integer, "format=F32BE");
+        }
+        plan.sample_bits = FLOAT_BITS;
+        plan
+    }
+}
+
+/// Whether any of the integer samples in `pcm` is at full scale.
+fn reaches_full_scale(pcm: &[u8], sample_bits: u16) -> bool {
+    let mut samples = pcm.chunks_exact((sample_bits / 8).into());
+    samples.any(|sample| {
+        matches!(
+            sample,
+            [0xff, 0x7f] | [0, 0x80] | [0x7f, 0xff, 0xff] | [0x80, 0, 0]
+        )
+    })
+}
+
 /// PCM samples of one audio track, in a file.
 #[derive(Debug)]
 pub(crate) struct PcmTrack {
     pub(crate) file: File,
+    /// The plan that was used, which has floating-point samples if integers would have clipped.
+    pub(crate) plan: PcmTrackPlan,
     count: u64,
     frame_bytes: u32,
     rate: u32,
@@ -36,10 +79,14 @@ pub(crate) fn decode(
     folder: &Output,
 ) -> Result<PcmTrack, Failure> {
     let frame_bytes = u32::from(task.channels) * u32::from(task.sample_bits / 8);
+    let facts = input.probe.audio.get(usize::from(task.position));
+    let can_clip = task.sample_bits != FLOAT_BITS && facts.is_some_and(can_exceed_full_scale);
     let writer = Arc::new(Mutex::new(PcmWriter {
         timeline: Timeline::new(length),
         stream: Some(folder.stream()?),
         frame_bytes: usize::try_from(frame_bytes).unwrap_or(1),
+        watched_bits: can_clip.then_some(task.sample_bits),
+        has_clipped: false,
     }));
     let (decode, clocks) = input.open_audio(&task.pipeline, &[task.position])?;
     let clock = clocks.into_iter().next();
@@ -68,10 +115,17 @@ pub(crate) fn decode(
         })
         .build();
     decode.sink(0)?.set_callbacks(callbacks);
-    let full = || lock(&writer).timeline.is_full();
-    decode.run(|| !full())?;
+    decode.run(|| {
+        let writer = lock(&writer);
+        !writer.timeline.is_full() && !writer.has_clipped
+    })?;
     drop(decode);
     let mut writer = lock(&writer);
+    if writer.has_clipped {
+        writer.stream = None;
+        let folder = folder.subfolder("float")?;
+        return self::decode(&task.as_float(), length, begins_ns, input, &folder);
+    }
     // A track that ends early is padded with silence.
     let rest = writer.timeline.remaining();
     writer.silence(rest)?;
@@ -80,6 +134,7 @@ pub(crate) fn decode(
     let object = stream.finish("samples", "pcm")?;
     Ok(PcmTrack {
         file: folder.open(&object)?,
+        plan: task.clone(),
         count: length,
         frame_bytes,
         rate,
@@ -91,6 +146,9 @@ struct PcmWriter {
     stream: Option<Stream>,
     /// Bytes of one sample of all channels.
     frame_bytes: usize,
+    /// The bit depth of the samples, if they can clip.
+    watched_bits: Option<u16>,
+    has_clipped: bool,
 }
 
 impl PcmWriter {
@@ -105,7 +163,11 @@ impl PcmWriter {
         };
         let (from, length) = (bytes(placed.skip), bytes(placed.take));
         match (pcm.get(from..from.saturating_add(length)), &mut self.stream) {
-            (Some(part), Some(stream)) => stream.write(part),
+            (Some(part), Some(stream)) => {
+                let watched = self.watched_bits;
+                self.has_clipped |= watched.is_some_and(|bits| reaches_full_scale(part, bits));
+                stream.write(part)
+            }
             _ => Ok(()),
         }
     }

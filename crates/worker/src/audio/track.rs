@@ -185,7 +185,7 @@ impl State {
     }
 }
 
-fn codec_data(sample: &gst::Sample) -> Result<Vec<u8>, Failure> {
+pub(super) fn codec_data(sample: &gst::Sample) -> Result<Vec<u8>, Failure> {
     let caps = sample
         .caps()
         .and_then(|caps| caps.structure(0))

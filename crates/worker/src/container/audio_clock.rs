@@ -1,5 +1,7 @@
 //! Pure: maps the samples of an audio track to the timeline of the video.
 
+use std::ops::Range;
+
 use super::mp4::movie::Track;
 
 /// Converts times of decoded samples, as a demuxer outputs them, to positions on the timeline of
@@ -92,6 +94,16 @@ impl AudioClock {
             [only] => Some(only.from.saturating_sub(only.at)),
             _ => None,
         }
+    }
+
+    /// When the media times `ns` start and stop playing; `None` if they are never played.
+    pub fn extent(&self, ns: Range<i64>) -> Option<Range<i64>> {
+        let played = self.parts.iter().filter_map(|part| {
+            let (from, to) = (ns.start.max(part.from), ns.end.min(part.to));
+            let at = |ns: i64| part.at.saturating_add(ns.saturating_sub(part.from));
+            (from < to).then(|| at(from)..at(to))
+        });
+        played.reduce(|first, last| first.start..last.end)
     }
 
     /// Returns the audible parts of a buffer with `count` samples at `rate` per second and the

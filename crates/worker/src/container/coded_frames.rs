@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use protocol::media::isobmff::Reader;
 
+use super::mpeg4::Mpeg4;
+
 /// Counts the displayed frames of one coded stream, buffer by buffer. A pair of fields is one
 /// frame.
 #[derive(Debug)]
@@ -12,6 +14,7 @@ pub enum Counter {
     Buffers,
     H264(Box<H264>),
     Mpeg2(Fields),
+    Mpeg4(Mpeg4),
     Theora,
     Vp8,
     Vp9,
@@ -23,11 +26,17 @@ impl Counter {
         match codec {
             "h264" => Self::H264(Box::default()),
             "mpeg2" => Self::Mpeg2(Fields::default()),
+            "mpeg4" => Self::Mpeg4(Mpeg4::default()),
             "theora" => Self::Theora,
             "vp8" => Self::Vp8,
             "vp9" => Self::Vp9,
             _ => Self::Buffers,
         }
+    }
+
+    /// Whether the stream so far is MPEG-4 with packed B-frames.
+    pub const fn is_packed(&self) -> bool {
+        matches!(self, Self::Mpeg4(mpeg4) if mpeg4.is_packed())
     }
 
     /// Returns the number of displayed frames that start in this buffer.
@@ -36,6 +45,7 @@ impl Counter {
             Self::Buffers => 1,
             Self::H264(h264) => h264.shown(buffer),
             Self::Mpeg2(fields) => mpeg2(fields, buffer),
+            Self::Mpeg4(mpeg4) => mpeg4.shown(buffer),
             // Theora, 6.1: header packets have the first bit set. An empty packet repeats the
             // previous frame.
             Self::Theora => buffer.first().map_or(1, |byte| u32::from(byte >> 7 == 0)),
@@ -389,18 +399,18 @@ pub(super) fn unescape(payload: &[u8], limit: usize) -> Vec<u8> {
 
 /// Reads bits, most significant first.
 #[derive(Debug)]
-struct Bits<'a> {
+pub(super) struct Bits<'a> {
     bytes: &'a [u8],
     at: usize,
 }
 
 impl<'a> Bits<'a> {
-    const fn new(bytes: &'a [u8]) -> Self {
+    pub(super) const fn new(bytes: &'a [u8]) -> Self {
         Self { bytes, at: 0 }
     }
 
     /// Reads up to 32 bits.
-    fn read(&mut self, count: u32) -> Option<u32> {
+    pub(super) fn read(&mut self, count: u32) -> Option<u32> {
         let mut value = 0_u32;
         for _ in 0..count.min(32) {
             let byte = *self.bytes.get(self.at / 8)?;

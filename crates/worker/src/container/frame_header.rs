@@ -240,7 +240,7 @@ fn digest(values: impl IntoIterator<Item = u32>) -> u64 {
 }
 
 /// Splits `bytes` into NAL units. The last one can be truncated.
-fn nal_units(bytes: &[u8], length_bytes: Option<usize>) -> impl Iterator<Item = &[u8]> {
+pub(super) fn nal_units(bytes: &[u8], length_bytes: Option<usize>) -> impl Iterator<Item = &[u8]> {
     let delimited = length_bytes.is_none().then(|| units(bytes));
     let mut rest = bytes;
     let prefixed = std::iter::from_fn(move || {

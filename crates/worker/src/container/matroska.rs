@@ -54,6 +54,15 @@ pub fn frames(mut file: impl Read + Seek, size_bytes: u64) -> io::Result<Option<
     Ok(samples.map(FrameIndex::of_all))
 }
 
+/// Restores the size and the identifier before a ProRes frame, which Matroska doesn't store.
+pub fn with_prores_header(frame: Vec<u8>) -> Vec<u8> {
+    if frame.get(4..8) == Some(b"icpf") {
+        return frame;
+    }
+    let size = u32::try_from(frame.len() + 8).unwrap_or(u32::MAX);
+    [&size.to_be_bytes()[..], b"icpf", &frame].concat()
+}
+
 /// Returns the frames in decoding order, with their times in nanoseconds.
 fn samples<F: Read + Seek>(mut file: Elements<F>) -> io::Result<Option<Vec<Sample>>> {
     let mut samples: Vec<Sample> = Vec::new();
@@ -169,14 +178,14 @@ fn block(bytes: &[u8]) -> Option<(u64, i16, u8, u64)> {
 }
 
 /// An unsigned integer of up to eight bytes.
-fn number(bytes: &[u8]) -> Option<u64> {
+pub(super) fn number(bytes: &[u8]) -> Option<u64> {
     let fold = |sum, byte: &u8| sum << 8 | u64::from(*byte);
     (bytes.len() <= 8).then(|| bytes.iter().fold(0, fold))
 }
 
 /// Reads a variable-size integer (RFC 8794, 4) and its length. The value is `None` if all its bits
 /// are set, which means an unknown size.
-fn variable(bytes: &[u8]) -> Option<(Option<u64>, usize)> {
+pub(super) fn variable(bytes: &[u8]) -> Option<(Option<u64>, usize)> {
     let first = *bytes.first()?;
     let zeros = first.leading_zeros();
     let length = zeros as usize + 1;
@@ -194,7 +203,7 @@ fn identifier(bytes: &[u8]) -> Option<(u32, usize)> {
 }
 
 /// Iterates over the children of an element in memory, stopping at the first truncated one.
-struct Children<'a>(&'a [u8]);
+pub(super) struct Children<'a>(pub(super) &'a [u8]);
 
 impl<'a> Iterator for Children<'a> {
     type Item = (u32, &'a [u8]);

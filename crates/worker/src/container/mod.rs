@@ -13,6 +13,8 @@ pub mod recording;
 
 pub mod gps;
 
+pub mod image_metadata;
+
 pub mod mxf;
 
 pub mod pcm_file;
@@ -32,8 +34,12 @@ pub mod audio_clock;
 pub mod timing;
 
 pub mod coded_frames;
+pub mod first_gop;
 pub mod frame_header;
+pub mod join;
 pub mod mp4;
+pub mod mpeg4;
+pub mod programme;
 pub mod seek;
 
 #[cfg(test)]

@@ -43,16 +43,16 @@ pub const HEAD_BYTES: u64 = 4 << 20;
 pub(super) const PARTITION: [u8; 13] = [
     0x06, 0x0e, 0x2b, 0x34, 0x02, 0x05, 0x01, 0x01, 0x0d, 0x01, 0x02, 0x01, 0x01,
 ];
-const METADATA: [u8; 7] = [0x06, 0x0e, 0x2b, 0x34, 0x02, 0x53, 0x01];
+pub(super) const METADATA: [u8; 7] = [0x06, 0x0e, 0x2b, 0x34, 0x02, 0x53, 0x01];
 /// Maximum number of metadata sets to read.
 const SETS_MAX: usize = 100_000;
 
 /// Set types, identified by the second-to-last byte of the key.
-const SEQUENCE: u8 = 0x0f;
-const SOURCE_CLIP: u8 = 0x11;
-const TIMECODE: u8 = 0x14;
-const MATERIAL_PACKAGE: u8 = 0x36;
-const SOURCE_PACKAGE: u8 = 0x37;
+pub(super) const SEQUENCE: u8 = 0x0f;
+pub(super) const SOURCE_CLIP: u8 = 0x11;
+pub(super) const TIMECODE: u8 = 0x14;
+pub(super) const MATERIAL_PACKAGE: u8 = 0x36;
+pub(super) const SOURCE_PACKAGE: u8 = 0x37;
 
 type Uid = [u8; 16];
 
@@ -131,6 +131,26 @@ pub fn facts(head: &[u8]) -> Option<HeaderMetadata> {
     Some(facts)
 }
 
+/// The properties with a `wanted` tag in the header metadata at the start of `head`, sorted.
+pub(super) fn properties(head: &[u8], wanted: impl Fn(u16) -> bool) -> Vec<(u16, Vec<u8>)> {
+    let mut found = Vec::new();
+    let mut rest = head;
+    while let Some((key, value, after)) = packet(rest) {
+        // Later partitions can repeat the metadata.
+        if key.starts_with(&PARTITION) && matches!(key[13], 3 | 4) {
+            break;
+        }
+        if key.starts_with(&METADATA) {
+            let all = Set::parse(key[14], value).properties.into_iter();
+            let all = all.filter(|(tag, _)| wanted(*tag));
+            found.extend(all.map(|(tag, value)| (tag, value.to_vec())));
+        }
+        rest = after;
+    }
+    found.sort_unstable();
+    found
+}
+
 /// Follows the tracks of the material package to those of the file package. Returns `None` if they
 /// play several clips or packages, or skip frames at the start, such as the pre-charge of a GOP.
 fn essence(material: &Set<'_>, sets: &BTreeMap<Uid, Set<'_>>) -> Option<Essence> {
@@ -172,7 +192,7 @@ fn essence(material: &Set<'_>, sets: &BTreeMap<Uid, Set<'_>>) -> Option<Essence>
 }
 
 /// Splits a KLV packet into key, value and the remaining bytes.
-fn packet(bytes: &[u8]) -> Option<(&[u8; 16], &[u8], &[u8])> {
+pub(super) fn packet(bytes: &[u8]) -> Option<(&[u8; 16], &[u8], &[u8])> {
     let (key, rest) = bytes.split_first_chunk::<16>()?;
     let (length, rest) = length(rest)?;
     let (value, rest) = rest.split_at_checked(usize::try_from(length).ok()?)?;

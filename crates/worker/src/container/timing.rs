@@ -96,7 +96,11 @@ impl Timing {
             });
         }
         let usual = grid.usual().or(mean).or(declared);
-        let frame_rate = conformed(usual.or_else(|| FrameRate::new(25, 1))?);
+        let usual = usual.or_else(|| FrameRate::new(25, 1))?;
+        let frame_rate = (grid.film_rate())
+            .or_else(|| declared.filter(|rate| grid.confirms(*rate, usual)))
+            .or_else(|| grid.rate_with_gaps(usual, declared))
+            .unwrap_or_else(|| conformed(usual));
         let duration_ns = u128::from(length) * 1_000_000_000 / u128::from(timescale);
         Some(Self {
             frame_rate,
@@ -121,6 +125,11 @@ const fn span_or(span: u64, length: u64) -> u64 {
     if span == 0 { length } else { span }
 }
 
+/// The tolerance of [`Grid::fits`], given the durations of a frame and of a tick.
+fn tolerance(frame: i128, tick: i128) -> i128 {
+    (frame / 8).max(2 * tick).min((frame - 1) / 2)
+}
+
 /// Compares timestamps with the regular grid of a frame rate.
 struct Grid<'a> {
     starts: &'a [i64],
@@ -138,7 +147,7 @@ impl Grid<'_> {
         // All times are multiplied by `num`, so that the frame duration is an integer.
         let num = i128::from(rate.num());
         let frame = i128::from(self.timescale) * i128::from(rate.den());
-        let allowed = (frame / 8).max(2 * num).min((frame - 1) / 2);
+        let allowed = tolerance(frame, num);
         let mut place = 0;
         self.starts.iter().all(|start| {
             let at = (i128::from(*start) - i128::from(*first)) * num;
@@ -146,6 +155,82 @@ impl Grid<'_> {
             place += frame;
             off <= allowed
         })
+    }
+
+    /// The rate near `usual` of a video that is constant apart from some dropped frames, unless an
+    /// NLE rate is as near.
+    fn rate_with_gaps(&self, usual: FrameRate, declared: Option<FrameRate>) -> Option<FrameRate> {
+        let is_near = |rate: &FrameRate| distance(*rate, usual) <= NEAR_PPM;
+        if is_near(&conformed(usual)) {
+            return None;
+        }
+        let rounded = FrameRate::new((usual.num() + usual.den() / 2) / usual.den(), 1);
+        let rates = [declared, rounded, Some(unrounded(usual))].into_iter();
+        rates
+            .flatten()
+            .filter(is_near)
+            .find(|rate| self.fits_with_gaps(*rate))
+    }
+
+    /// Like [`Self::fits`], but up to a quarter of the frames can follow a gap.
+    fn fits_with_gaps(&self, rate: FrameRate) -> bool {
+        let num = i128::from(rate.num());
+        let frame = i128::from(self.timescale) * i128::from(rate.den());
+        let slot = |start: &i64| {
+            let at = (i128::from(*start) - i128::from(self.starts[0])) * num;
+            let slot = (at + frame / 2) / frame;
+            ((at - slot * frame).abs() <= tolerance(frame, num)).then_some(slot)
+        };
+        let slots: Option<Vec<i128>> = self.starts.iter().map(slot).collect();
+        slots.is_some_and(|slots| {
+            let gaps = slots.windows(2).filter(|pair| pair[1] > pair[0] + 1);
+            slots.is_sorted_by(|a, b| a < b) && gaps.count() * 4 <= slots.len()
+        })
+    }
+
+    /// The rate of film with 2:3 pulldown, whose frames last two and three fields in turn.
+    fn film_rate(&self) -> Option<FrameRate> {
+        const FRAMES_MIN: usize = 8;
+        let (pairs, _) = self.starts.as_chunks::<2>();
+        let field = i64::from(self.timescale) / 60;
+        let has_cadence = |[first, second]: &[i64; 2]| {
+            let is_near = |fields: i64| {
+                second
+                    .abs_diff(*first)
+                    .abs_diff((fields * field).unsigned_abs())
+                    <= field.unsigned_abs() / 4
+            };
+            is_near(2) || is_near(3)
+        };
+        if self.starts.len() < FRAMES_MIN || !pairs.iter().all(has_cadence) {
+            return None;
+        }
+        // Two frames always last five fields. Pulldown is only used for NTSC.
+        let starts: Vec<i64> = pairs.iter().map(|[first, _]| *first).collect();
+        let pairs = Grid {
+            starts: &starts,
+            timescale: self.timescale,
+        };
+        FrameRate::new(24_000, 1001)
+            .filter(|_| FrameRate::new(12_000, 1001).is_some_and(|rate| pairs.fits(rate)))
+    }
+
+    /// Whether `declared` is an NLE rate that keeps the frames at the `usual` rate, and whether at
+    /// least a quarter of the frames last as long as it says. Timestamps in milliseconds can't tell
+    /// 30 from 30000/1001 in a short run of frames.
+    fn confirms(&self, declared: FrameRate, usual: FrameRate) -> bool {
+        let num = u128::from(declared.num());
+        let frame = u128::from(self.timescale) * u128::from(declared.den());
+        let allowed = (frame / 200).max(num);
+        let is_even = |pair: &&[i64]| {
+            (u128::from(pair[1].abs_diff(pair[0])) * num).abs_diff(frame) <= allowed
+        };
+        let keeps_frames = num * u128::from(usual.den())
+            >= u128::from(usual.num()) * u128::from(declared.den())
+            || distance(declared, usual) <= 20_000;
+        COMMON[CONFORMED].contains(&(declared.num(), declared.den()))
+            && keeps_frames
+            && self.starts.windows(2).filter(is_even).count() * 4 >= self.starts.len()
     }
 
     /// The rate implied by the most common frame interval. Phones drop frames in the dark, and
@@ -192,13 +277,16 @@ impl Grid<'_> {
 /// NLEs.
 const CONFORMED: std::ops::Range<usize> = 0..16;
 
+/// Maximum difference between a measured rate and the rate that it stands for.
+const NEAR_PPM: u128 = 5_000;
+
 /// The NLE frame rate for video whose typical rate is `usual`: the nearest within half a percent,
 /// or else the next higher integer rate.
 fn conformed(usual: FrameRate) -> FrameRate {
     let known = COMMON[CONFORMED].iter();
     let known = known.filter_map(|(num, den)| FrameRate::new(*num, *den));
     let near = known.clone().min_by_key(|rate| distance(*rate, usual));
-    let near = near.filter(|rate| distance(*rate, usual) <= 5_000);
+    let near = near.filter(|rate| distance(*rate, usual) <= NEAR_PPM);
     let faster =
         |rate: &FrameRate| u64::from(rate.num()) * u64::from(usual.den()) >= u64::from(usual.num());
     let mut above = known.filter(|rate| rate.den() == 1 && faster(rate));
@@ -330,6 +418,23 @@ mod tests {
         );
         let wrong = Timing::of(&starts, 167, 1000, Some(rate(50, 1))).expect("pictures");
         assert_eq!(wrong.frame_rate.num().div_ceil(wrong.frame_rate.den()), 30);
+    }
+
+    #[test]
+    fn pulldown_has_the_rate_of_film_or_of_ntsc() {
+        let conformed = |fields: &[i64], timescale: u32, declared| {
+            let durations = fields.iter().cycle().take(61);
+            let starts = durations.scan(0, |at, fields| Some(std::mem::replace(at, *at + fields)));
+            let ticks = |fields: i64| fields * i64::from(timescale) * 1001 / 60_000;
+            let starts: Vec<i64> = starts.map(ticks).collect();
+            let timing = Timing::of(&starts[..60], starts[60], timescale, declared);
+            timing.expect("frames").frame_rate
+        };
+        let (film, ntsc) = (rate(24_000, 1001), rate(30_000, 1001));
+        assert_eq!(conformed(&[2, 3], 1000, Some(ntsc)), film);
+        assert_eq!(conformed(&[3, 2], 90_000, None), film);
+        // Film that is mixed with video.
+        assert_eq!(conformed(&[2, 3, 2, 3, 2, 2], 1000, Some(ntsc)), ntsc);
     }
 
     #[test]

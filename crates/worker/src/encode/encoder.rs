@@ -179,7 +179,13 @@ pub(crate) fn at_fixed_rate(text: &str) -> String {
 /// IDR frames are inserted only where the worker requests them, at the same positions in every
 /// rendition, because `key-int-max` and `min-keyint` exceed the requested interval.
 fn x264(index: usize, rendition: &Rendition, keys: KeyframeInterval, threads: u16) -> String {
-    let keyint_max = keys.max.saturating_mul(4).max(8);
+    // At a few frames per second, a GOP is shorter than the encoder's delay, and requests would be
+    // lost. x264 then counts the frames itself.
+    let keyint_max = if keys.min == keys.max && keys.max < ENCODER_DELAY {
+        keys.max
+    } else {
+        keys.max.saturating_mul(4).max(8)
+    };
     let keyint_min = keyint_max / 2 + 1;
     let size = size_class(rendition);
     let (bframes, search) = [

@@ -15,6 +15,7 @@ use protocol::media::probe::VideoTrack;
 
 use super::plan::{ProxyPlan, scaling_steps};
 use crate::codec::VideoCodec;
+use crate::elements::conformed;
 use crate::pipeline::Pipeline;
 use crate::video::colour;
 
@@ -46,11 +47,7 @@ pub(super) const fn gpu_caps(api: Api) -> &'static str {
 /// The first error stops the decoder. By default it would go on and output garbage.
 pub(super) fn decode(decoder: &Decoder, caps: &str) -> String {
     let parser = VideoCodec::named(&decoder.codec).map_or("identity", |codec| codec.parser);
-    format!(
-        "{parser} ! {} max-errors=0 ! {caps} ! identity name={} silent=true",
-        decoder.element,
-        Pipeline::DECODED,
-    )
+    format!("{parser} ! {} max-errors=0 ! {caps}", decoder.element)
 }
 
 /// Outputs one progressive frame per coded frame; see [`Pipeline::DEINTERLACER`].
@@ -148,10 +145,10 @@ impl Scaler<'_> {
 /// `cudadownload` only maps the GPU's frames, so a change would be uploaded again. Starts with `!`,
 /// or is empty.
 pub(super) fn copy_if_changed(video: &VideoTrack) -> &'static str {
-    if colour::complete(video).full_range && video.bit_depth == 8 {
-        " ! videoconvert ! video/x-raw,format=I420"
-    } else {
-        ""
+    match video.bit_depth {
+        _ if !colour::converts_range(video) => "",
+        8 => " ! videoconvert ! video/x-raw,format=I420",
+        _ => " ! videoconvert ! video/x-raw,format=I420_10LE",
     }
 }
 
@@ -164,7 +161,7 @@ pub(crate) fn proxy_decoder(
 ) -> Option<String> {
     let decoder = plan.decoder?;
     let Some(element) = plan.scale else {
-        return Some(decode(decoder, "video/x-raw"));
+        return Some(conformed(&decode(decoder, "video/x-raw"), video));
     };
     let scaler = Scaler {
         api: plan.api,
@@ -174,7 +171,7 @@ pub(crate) fn proxy_decoder(
     };
     Some(format!(
         "{} ! {} ! {} ! {}{}",
-        decode(decoder, gpu_caps(plan.api)),
+        conformed(&decode(decoder, gpu_caps(plan.api)), video),
         scaler.tag(video),
         scaler.scale(video.coded, size),
         scaler.download(size),

@@ -20,7 +20,7 @@ use super::elements::{
     NV12, P010, PROGRESSIVE, Scaler, copy_if_changed, decode, deinterlace, gpu_caps,
 };
 use super::plan::{LadderPlan, fixed_interval, needs_colour_conversion};
-use crate::elements::{Error, entry, source, turned, upright, video_decoder};
+use crate::elements::{Error, conformed, entry, source, turned, upright, video_decoder};
 use crate::encode::encoder::{self, RateControl};
 use crate::ladder::pipeline::{self as software, KeyframeInterval, QUEUE, Threads};
 use crate::pipeline::Pipeline;
@@ -48,7 +48,7 @@ pub(crate) fn describe(
     };
     let (text, memory) = match (plan.decoder, plan.scale_source) {
         (Some(decoder), Some(element)) => {
-            let decoder = decode(decoder, gpu_caps(plan.api));
+            let decoder = conformed(&decode(decoder, gpu_caps(plan.api)), video);
             from_gpu(&decoder, video, top, plan, Scaler { element, ..scaler })
         }
         _ => from_system_memory(task, top, plan, scaler)?,
@@ -153,7 +153,7 @@ fn from_gpu(
         let (tag, caps) = (colour::normalised(video), software::raw_caps(video));
         let _ = write!(text, "{tag} ! videoconvert ! {caps} ! ");
     }
-    let (to_sdr, upright) = (software::to_sdr(video), upright(video.rotation));
+    let (to_sdr, upright) = (software::to_sdr(video), upright(video));
     let text = format!("{text}{to_sdr}{upright}identity silent=true");
     (text, Memory::System)
 }
@@ -168,9 +168,9 @@ fn from_system_memory(
 ) -> Result<(String, Memory), Error> {
     let video = &task.probe.video;
     let decoder = match plan.decoder {
-        Some(decoder) => decode(decoder, "video/x-raw"),
+        Some(decoder) => conformed(&decode(decoder, "video/x-raw"), video),
         // With the encoders on the GPU, the decoder is the bottleneck and gets all threads.
-        None => video_decoder(&video.codec, task.threads.clamp(2, 16))?,
+        None => video_decoder(video, task.threads.clamp(2, 16))?,
     };
     let mut normalise = software::normalise(video);
     if plan.scale_source.is_some() && software::is_progressive(video) {
@@ -199,7 +199,7 @@ fn from_system_memory(
         ),
         None => format!(
             "{text} ! {QUEUE} ! {}{} ! {}",
-            upright(video.rotation),
+            upright(video),
             scaler.upload(upright_source),
             scaler.scale(upright_source, size),
         ),

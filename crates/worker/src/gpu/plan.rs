@@ -10,7 +10,7 @@
 )]
 
 use protocol::gpu::{Api, Decoder, Gpu, GpuEncoder, Stages};
-use protocol::media::probe::VideoTrack;
+use protocol::media::probe::{Alpha, VideoTrack};
 use protocol::media::{Rendition, Resolution, VideoCodec};
 use protocol::preset::EditCodec;
 use protocol::subclip::Mode;
@@ -61,6 +61,9 @@ pub fn unused_because(task: &Task, gpu: &Gpu) -> Option<String> {
         }
         Task::Clip(task) if task.mode == Mode::Smart && task.probe.video.codec == "h264" => {
             return unused("only x264 can match the frames that a smart subclip copies");
+        }
+        Task::Proxy(task) if task.preset.codec.is_review() => {
+            return unused("review files are encoded with x264");
         }
         Task::Proxy(task) => {
             let reason = proxy_encoder(task, gpu).err();
@@ -135,6 +138,9 @@ fn decoder<'a>(
         let source = source_name(codec, video.bit_depth, &video.chroma);
         format!("the GPU has no decoder for {source}")
     })?;
+    if *video.alpha != Alpha::None {
+        return Err("it has an alpha channel".to_owned());
+    }
     let max = found.size_max;
     if size.width > max.width || size.height > max.height {
         return Err(format!(
@@ -150,6 +156,7 @@ fn decoder<'a>(
     let filters = &gpu.filters;
     let has_deinterlacer =
         filters.deinterlace.is_some() && filters.scale.is_some() && video.bit_depth == 8;
+    let deinterlaces = deinterlaces && video.geometry.is_identity();
     if is_progressive(video) || (deinterlaces && has_deinterlacer) {
         Ok(found)
     } else {
@@ -218,6 +225,8 @@ impl<'a> LadderPlan<'a> {
                 scale.filter(|_| !needs_tone_mapping(video) && video.coded == video.coded.even())
             }
         };
+        // Only the CPU crops and mirrors, and it does so before the frames are scaled.
+        let scale_source = scale_source.filter(|_| video.geometry.is_identity());
         // Frames that are downloaded anyway are rotated on the CPU, where they have 8 bits.
         let is_downloaded = decoder.is_some() && needs_colour_conversion(video);
         let rotates = video.rotation != 0 && scale_source.is_some() && !is_downloaded;
@@ -295,6 +304,7 @@ impl<'a> ProxyPlan<'a> {
     pub(crate) fn new(task: &ProxyTask, gpu: &'a Gpu) -> Self {
         let video = &task.probe.video;
         let decoder = decoder(video, gpu, false).ok();
+        let decoder = decoder.filter(|_| !task.preset.codec.is_review());
         // The scaler outputs 4:2:0, so it would discard half the chroma of a 4:2:2 source.
         let keeps_chroma = video.chroma == "4:2:0" || task.preset.codec == EditCodec::H264Intra;
         let scales = keeps_chroma && task.size != video.coded && task.size == task.size.even();

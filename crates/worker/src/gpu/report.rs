@@ -88,6 +88,7 @@ fn generate(
     drop(running);
     let probe = crate::probe::run(&Request {
         input: input.clone(),
+        parts: Vec::new(),
         filename: "sample.mov".to_owned(),
         output: String::new(),
         task: Task::Probe,

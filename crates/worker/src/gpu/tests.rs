@@ -195,6 +195,29 @@ fn check(task: &LadderTask, gpu: &Gpu, up: &[u32], down: &[u32]) -> String {
 }
 
 #[test]
+fn crop_mirroring_and_alpha_are_applied_in_software() {
+    let gpu = gpu(Api::Va);
+    let describe = |change: fn(&mut VideoTrack)| {
+        let mut task = ladder(source(DECODED[0]));
+        change(&mut task.probe.video);
+        let rate_control = RateControl::Average;
+        let pipeline = pipeline::of(&task, &task.renditions, Some(&gpu), rate_control);
+        let stages = stages(&Task::Ladder(task), &gpu);
+        assert!(stages.sessions > 0);
+        (pipeline.unwrap().text, stages.decode)
+    };
+    let (text, decodes) = describe(|video| video.geometry.crop.top = 140);
+    assert!(
+        decodes && text.contains("videocrop left=0 top=140"),
+        "{text}"
+    );
+    let (text, decodes) = describe(|video| video.geometry.mirrored = true);
+    assert!(decodes && text.contains("video-direction=horiz"), "{text}");
+    let (text, decodes) = describe(|video| *video.alpha = protocol::media::probe::Alpha::Straight);
+    assert!(!decodes && text.contains("composite=true"), "{text}");
+}
+
+#[test]
 fn sdr_frames_of_every_decoded_format_stay_on_the_gpu() {
     for (api, memory) in [(Api::Nvidia, "CUDAMemory"), (Api::Va, "VAMemory")] {
         for format in DECODED {

@@ -14,6 +14,7 @@ use crate::audio::pipeline::SAMPLE_RATE;
 use crate::container::audio_clock::AudioClock;
 use crate::container::mp4::audio_packets::{Packet, Packets};
 use crate::container::mp4::demux_patch;
+use crate::container::mp4::iso_pcm::IsoPcm;
 use crate::container::mp4::movie::{Kind, Track};
 use crate::container::seek::ts;
 use crate::pipeline::{FailureSlot, Pipeline, Running, internal};
@@ -115,9 +116,10 @@ impl<'a> AudioReader<'a> {
         let indexed = positions.iter().map(|position| {
             let track = tracks.get(usize::from(*position))?;
             let facts = input.probe.audio.get(usize::from(*position))?;
-            let (_, caps) = caps.iter().find(|(id, _)| *id == track.id)?;
+            let demuxed = || Some(caps.iter().find(|(id, _)| *id == track.id)?.1.clone());
+            let caps = IsoPcm::of(track).map(IsoPcm::caps).or_else(demuxed)?;
             let clock = AudioClock::of(track, movie.timescale, origin_ns)?;
-            IndexedTrack::of(track, &facts.codec, caps.clone(), clock)
+            IndexedTrack::of(track, &facts.codec, caps, clock)
         });
         let indexed: Option<Vec<_>> = indexed.collect();
         Ok(indexed.map(|tracks| reader(Source::Indexed(tracks))))
@@ -145,7 +147,7 @@ impl<'a> AudioReader<'a> {
 
     /// Builds `description` with at least the range `ns` of the video's timeline as its input. Also
     /// returns the clock of each track.
-    pub(super) fn open(
+    pub(crate) fn open(
         &self,
         description: &Pipeline,
         ns: &Range<i64>,
@@ -227,6 +229,25 @@ impl<'a> AudioReader<'a> {
         let tracks = tracks.ok_or_else(|| internal("an audio track is not in the seek index"))?;
         Ok((tracks, (!is_mxf).then_some(window.audio_bytes)))
     }
+}
+
+/// When each audio track starts and stops playing, in nanoseconds from the first video frame. The
+/// result is empty unless the file has an index that locates all samples.
+pub(crate) fn indexed_extents(input: Input<'_>) -> Result<Vec<Option<Range<i64>>>, Failure> {
+    let Some(index) = input.index()? else {
+        return Ok(Vec::new());
+    };
+    let movie = index.movie();
+    let movie = movie.map_err(|error| internal(&error.to_string()))?;
+    if movie.of_kind(Kind::Sound).count() != input.probe.audio.len() {
+        return Ok(Vec::new());
+    }
+    let origin_ns = input.video_start()?.unwrap_or(0);
+    let extent = |track: &Track<'_>| {
+        let ns = u128::from(track.duration) * 1_000_000_000 / u128::from(track.timescale);
+        AudioClock::of(track, movie.timescale, origin_ns)?.extent(0..i64::try_from(ns).ok()?)
+    };
+    Ok(movie.of_kind(Kind::Sound).map(extent).collect())
 }
 
 impl PacketFeed {

@@ -7,7 +7,7 @@
 //! | `empty_file` | is empty |
 //! | `not_media` | is of no known type |
 //! | `playlist` | only points to media elsewhere |
-//! | `still_picture` | is an image |
+//! | `still_picture` | is an image in a format that is not supported |
 //! | `no_video_track` | has neither video nor audio |
 //! | `no_sound` | has an audio track without samples |
 //! | `no_pictures` | has a video track without frames |
@@ -42,6 +42,10 @@ pub(crate) const MAX_SIDE: u32 = 16_384;
 /// Maximum number of pixels in a frame, 8192 x 8192. Decoders keep several frames, and at this size
 /// their memory is still acceptable.
 pub(crate) const MAX_PIXELS: u64 = 8192 * 8192;
+/// Maximum number of pixels in a still image. Above [`MAX_PIXELS`], it is reduced for viewing.
+pub(crate) const MAX_IMAGE_PIXELS: u64 = 250_000_000;
+/// Maximum size of an image file, and of its decoded samples. Decoding needs a few copies at once.
+pub(crate) const MAX_IMAGE_BYTES: u64 = 1 << 30;
 /// Maximum frames per second.
 pub(crate) const MAX_FRAME_RATE: u32 = 240;
 /// Maximum duration in hours.
@@ -100,8 +104,11 @@ pub(crate) enum Refusal {
         width: u32,
         height: u32,
     },
+    ImageTooLarge,
     Playlist,
-    StillImage,
+    UnsupportedImage {
+        name: String,
+    },
     TooLong,
     TooManyTracks {
         video: bool,
@@ -109,8 +116,12 @@ pub(crate) enum Refusal {
     Truncated {
         missing_bytes: u64,
     },
+    TruncatedImage,
     Undecodable {
         codec: String,
+    },
+    UndecodableImage {
+        format: &'static str,
     },
     Unreadable,
     UnsupportedCodec {
@@ -120,6 +131,10 @@ pub(crate) enum Refusal {
         name: String,
     },
     UnsupportedEdit,
+    /// GStreamer has no equivalent of the decoder's pixel format.
+    UnsupportedPixelFormat {
+        codec: String,
+    },
     UnsupportedAudioCodec {
         name: String,
     },
@@ -138,17 +153,17 @@ impl Refusal {
             Self::NoAudioSamples => "no_sound",
             Self::NoVideoTrack => "no_video_track",
             Self::NotMedia => "not_media",
-            Self::FrameTooLarge { .. } => "picture_too_large",
+            Self::FrameTooLarge { .. } | Self::ImageTooLarge => "picture_too_large",
             Self::Playlist => "playlist",
-            Self::StillImage => "still_picture",
+            Self::UnsupportedImage { .. } => "still_picture",
             Self::TooLong => "too_long",
             Self::TooManyTracks { .. } => "too_many_tracks",
-            Self::Truncated { .. } => "truncated",
-            Self::Undecodable { .. } => "undecodable",
+            Self::Truncated { .. } | Self::TruncatedImage => "truncated",
+            Self::Undecodable { .. } | Self::UndecodableImage { .. } => "undecodable",
             Self::Unreadable => "source_unreadable",
-            Self::UnsupportedCodec { .. } | Self::UnsupportedAudioCodec { .. } => {
-                "unsupported_codec"
-            }
+            Self::UnsupportedCodec { .. }
+            | Self::UnsupportedAudioCodec { .. }
+            | Self::UnsupportedPixelFormat { .. } => "unsupported_codec",
             Self::UnsupportedContainer { .. } => "unsupported_container",
             Self::UnsupportedEdit => "unsupported_edit",
         }
@@ -172,12 +187,23 @@ impl Refusal {
             Self::NoFrames => "This file's video track has no frames. Check the original and export it again.".into(),
             Self::NoAudioSamples => "This file's audio track is empty. Check the original and export it again.".into(),
             Self::NoVideoTrack => "This file has no playable video or audio track. Check the original and export it again.".into(),
-            Self::NotMedia => "Unsupported file type. Check that you selected a video or audio file.".into(),
+            Self::NotMedia => "Unsupported file type. Check that you selected a video, audio or image file.".into(),
             Self::FrameTooLarge { width, height } => format!(
                 "This video's resolution is {width} x {height}, but the maximum is {MAX_SIDE} pixels per side and 67 megapixels in total. Export it at a lower resolution."
             ),
             Self::Playlist => "This file is a playlist and contains no media. Upload the media file itself.".into(),
-            Self::StillImage => "Still images are not supported. Upload a video or audio file.".into(),
+            Self::ImageTooLarge => format!(
+                "This image is too large: the maximum is {} megapixels, and {} GiB both as a file and uncompressed. Export it at a lower resolution or bit depth.",
+                MAX_IMAGE_PIXELS / 1_000_000,
+                MAX_IMAGE_BYTES >> 30
+            ),
+            Self::TruncatedImage => "This image is incomplete: the end of the file is missing. Copy it again and upload the complete file.".into(),
+            Self::UndecodableImage { format } => format!(
+                "This {format} image could not be decoded. It is either damaged or uses an unsupported variant of the format. Export it again."
+            ),
+            Self::UnsupportedImage { name } => format!(
+                "Unsupported image format: {name}. Export the image as an 8-bit RGB JPEG or PNG."
+            ),
             Self::TooLong => format!("This video is longer than the maximum of {MAX_HOURS} hours. Split it and upload the parts."),
             Self::TooManyTracks { video: true } => format!(
                 "This file has more than {MAX_VIDEO_TRACKS} video tracks. Export it with only the track you need."
@@ -192,7 +218,7 @@ impl Refusal {
             Self::Undecodable { codec } => format!(
                 "This {codec} video could not be decoded. It is either damaged or uses an unsupported variant of the codec. Export it again, for example as H.264."
             ),
-            Self::Unreadable => "The uploaded file could not be read from the node's disk. The job will be retried.".into(),
+            Self::Unreadable => "The original could not be read. Check the storage, and that the node has permission to read the file.".into(),
             Self::UnsupportedCodec { name } => format!(
                 "Unsupported video codec: {name}. Export the video as H.264, HEVC, ProRes or AV1."
             ),
@@ -201,6 +227,9 @@ impl Refusal {
             ),
             Self::UnsupportedAudioCodec { name } => format!(
                 "Unsupported audio codec: {name}. Export the audio as WAV, FLAC or AAC."
+            ),
+            Self::UnsupportedPixelFormat { codec } => format!(
+                "This {codec} video's pixel format is not supported. Export it as 10-bit YUV 4:2:2 or 4:4:4, or as ProRes 4444 if it has an alpha channel."
             ),
             Self::UnsupportedEdit => "This file's edit list contains speed changes, which are not supported. Export it again with the speed changes rendered in.".into(),
         }
@@ -422,16 +451,21 @@ mod tests {
                 width: 20_000,
                 height: 20_000,
             },
+            Refusal::ImageTooLarge,
             Refusal::Playlist,
-            Refusal::StillImage,
+            Refusal::UnsupportedImage {
+                name: "HEIC".into(),
+            },
             Refusal::TooLong,
             Refusal::TooManyTracks { video: true },
             Refusal::Truncated {
                 missing_bytes: 123_456_789,
             },
+            Refusal::TruncatedImage,
             Refusal::Undecodable {
                 codec: "h264".into(),
             },
+            Refusal::UndecodableImage { format: "PNG" },
             Refusal::Unreadable,
             Refusal::UnsupportedCodec {
                 name: "DNxHR".into(),
@@ -443,7 +477,7 @@ mod tests {
             Refusal::UnsupportedEdit,
         ];
         let mut codes: Vec<_> = all.iter().map(Refusal::code).collect();
-        // Unsupported video and audio codecs share a code.
+        // Video, audio and images share some codes.
         codes.dedup();
         assert_eq!(codes, CODES);
         for refusal in all {

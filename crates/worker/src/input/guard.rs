@@ -15,19 +15,20 @@ use protocol::failure::{Failure, FailureClass};
 use crate::input::check::Refusal;
 use crate::input::original;
 
-/// Runs `task`. If it rejects `input` and the file has changed, returns a retryable failure
-/// instead.
+/// Runs `task`. If it rejects its `inputs` and one of them has changed, returns a retryable
+/// failure instead.
 pub(crate) fn run<T>(
-    input: &Path,
+    inputs: &[&Path],
     task: impl FnOnce() -> Result<T, Failure>,
 ) -> Result<T, Failure> {
-    let before = identity(input).ok();
+    let identities = || -> io::Result<Vec<_>> { inputs.iter().copied().map(identity).collect() };
+    let before = identities().ok();
     task().map_err(|failure| {
         if failure.class != FailureClass::Input {
             return failure;
         }
-        match identity(input) {
-            Ok(now) if before == Some(now) => failure,
+        match identities() {
+            Ok(now) if before.as_ref() == Some(&now) => failure,
             Ok(_) => Refusal::Unreadable.with_detail("the file changed while it was being read"),
             Err(error) => Refusal::Unreadable.with_detail(error.to_string()),
         }
@@ -59,7 +60,7 @@ mod tests {
         let code = |meanwhile: &dyn Fn() -> io::Result<()>| {
             fs::write(&input, "video").unwrap();
             fs::write(&copy, "video").unwrap();
-            let failed = run::<()>(&input, || {
+            let failed = run::<()>(&[Path::new("/"), &input], || {
                 meanwhile().unwrap();
                 Err(Refusal::Damaged.into())
             });

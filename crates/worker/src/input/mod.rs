@@ -7,16 +7,20 @@
 //! container, except for ranges: those of MXF files and transport streams are located by a
 //! [`window`], and those of Matroska files by their block headers.
 
+pub(crate) mod audio_decoders;
 pub(crate) mod audio_reader;
+pub(crate) mod avi_clock;
 pub(crate) mod camera_raw;
 pub(crate) mod check;
 pub(crate) mod coded_samples;
+pub(crate) mod demuxed_video;
 pub(crate) mod guard;
 pub(crate) mod matroska_time;
 pub(crate) mod original;
 pub(crate) mod pcm_reader;
+pub(crate) mod programme;
 pub(crate) mod sample_reader;
-pub(crate) mod short_audio;
+mod uncoded_frames;
 pub(crate) mod window;
 
 use std::io;
@@ -27,19 +31,22 @@ use gst::prelude::*;
 use protocol::failure::Failure;
 use protocol::media::FrameRange;
 use protocol::media::probe::{AudioTrack, Probe};
+use protocol::media::programme::Programme;
 
 use super::container::matroska;
 use super::elements::{sample_source, source};
-use super::pipeline::{Pipeline, Running, Selection, internal};
+use super::pipeline::{Pipeline, Running, Selection, internal, patch};
 use super::{audio, probe};
 use crate::container::audio_clock::AudioClock;
 use crate::container::mp4::demux_patch::{self, Patch};
 use crate::container::mp4::layout::Layout;
+use crate::container::mp4::lead_in;
 use crate::container::mp4::moov::Moov;
 use crate::container::mp4::movie::{Error, Kind, Movie};
 use crate::container::mp4::random_access::FrameIndex;
 use crate::container::mp4::samples::Presentation;
 use crate::container::mxf_op_atom::Atom;
+use crate::container::seek::ts_end;
 use crate::video::frame_map::Starts;
 use crate::video::placeholder;
 use audio_reader::AudioReader;
@@ -59,6 +66,8 @@ pub(super) struct Input<'a> {
 #[derive(Debug)]
 pub(super) struct Index {
     moov: Moov,
+    /// The time of frame 0 in ticks, if the video track has a lead-in.
+    media_time: Option<u64>,
 }
 
 impl<'a> Input<'a> {
@@ -71,7 +80,12 @@ impl<'a> Input<'a> {
         if !matches!(self.probe.container.as_str(), "mp4" | "mov") {
             return Ok(None);
         }
-        Index::read(self.path).map_err(|error| unreadable(&error))
+        let media_time = self.probe.found.lead_in.media_time;
+        let index = Index::read(self.path).map_err(|error| unreadable(&error))?;
+        Ok(index.map(|index| Index {
+            media_time,
+            ..index
+        }))
     }
 
     /// The frames of an MXF file with a single track.
@@ -96,6 +110,12 @@ impl<'a> Input<'a> {
         if self.probe.is_audio() {
             return placeholder::open(description, &self.probe.video, frames);
         }
+        if self.probe.sequence().is_some() {
+            return crate::sequence::open_video(description, self.path, self.probe, frames);
+        }
+        if self.probe.is_image_file() {
+            return crate::image::open_video(description, self.path, self.probe, frames);
+        }
         if camera_raw::is_raw(&self.probe.container) {
             return camera_raw::open_video(description, self.path, self.probe, frames);
         }
@@ -107,7 +127,9 @@ impl<'a> Input<'a> {
         if let Some(index) = self.index()?
             && let Some(feed) = SampleFeed::of(self, &index, frames)?
         {
-            return Running::with_feed(description, feed);
+            let running = Running::with_feed(description, feed)?;
+            uncoded_frames::install(&running, self.probe)?;
+            return Ok(running);
         }
         if let Some(atom) = self.atom()? {
             let caps = atom.caps.parse();
@@ -118,10 +140,24 @@ impl<'a> Input<'a> {
         if let Some(frames) = frames {
             return self.open_blocks(description, frames);
         }
+        // matroskademux 1.22 loses the timestamps of ProRes frames.
+        let video = &self.probe.video;
+        if self.probe.container == "mkv" && video.codec == "prores" && video.variable_frame_rate {
+            let end = self.probe.pictures();
+            return self.open_blocks(description, FrameRange { start: 0, end });
+        }
         let selection = Selection::Video {
             codec: self.probe.video.codec.clone(),
         };
-        self.demux(description, selection, Vec::new())
+        let running = self.demux(description, selection, Vec::new())?;
+        if let Some(bytes) = &self.probe.found.lead_in.cut_off_bytes {
+            patch(
+                &running.element(Pipeline::SOURCE)?,
+                vec![ts_end::hide(bytes)],
+            )?;
+        }
+        demuxed_video::install(&running, self.probe)?;
+        Ok(running)
     }
 
     /// The frames of a Matroska or WebM file.
@@ -169,8 +205,11 @@ impl<'a> Input<'a> {
 
     /// The keyframes in ascending order; `None` if the file has no usable frame index.
     pub(super) fn keyframes(self) -> Result<Option<Vec<u32>>, Failure> {
-        if camera_raw::is_raw(&self.probe.container) {
+        if camera_raw::is_raw(&self.probe.container) || self.probe.sequence().is_some() {
             return Ok(Some(probe::camera_raw::keyframes(self.probe.video.frames)));
+        }
+        if self.probe.is_image_file() {
+            return Ok(Some(vec![0]));
         }
         let found = &self.probe.found;
         if !found.seeking.index.is_empty() && !self.probe.video.variable_frame_rate {
@@ -216,7 +255,7 @@ impl<'a> Input<'a> {
             let mut selected = positions
                 .iter()
                 .filter_map(|it| tracks.get(usize::from(*it)));
-            if selected.any(|track| demux_patch::is_too_long(track))
+            if selected.any(|track| demux_patch::needs_reader(track))
                 && let Some(reader) = AudioReader::of(self, positions)?
             {
                 return reader.open(description, &(0..i64::MAX / 2));
@@ -267,6 +306,9 @@ impl<'a> Input<'a> {
     /// Time of the first displayed frame on the file's timeline; `None` if only a demuxer can
     /// determine it.
     pub(super) fn video_start(self) -> Result<Option<i64>, Failure> {
+        if let Some(start_ns) = self.probe.found.lead_in.start_ns {
+            return Ok(Some(start_ns));
+        }
         if self.probe.is_audio() {
             return Ok(None);
         }
@@ -294,7 +336,13 @@ impl<'a> Input<'a> {
         patches: Vec<Patch>,
     ) -> Result<Running, Failure> {
         let text = format!("{} {}", source(&self.probe.container)?, description.text);
-        Running::with_demuxer(&Pipeline { text }, self.path, selection, patches)
+        let running = Running::with_demuxer(&Pipeline { text }, self.path, selection, patches)?;
+        let extent = match *self.probe.found.programme {
+            Programme::Unknown if !self.probe.is_audio() => programme::Extent::Tables,
+            Programme::Rewritten => programme::Extent::Whole,
+            Programme::Unknown | Programme::Stable => return Ok(running),
+        };
+        running.with_stable_programme(self.path, extent)
     }
 }
 
@@ -367,11 +415,14 @@ impl Index {
         let Some(range) = layout.moov.filter(|_| layout.fragments == 0) else {
             return Ok(None);
         };
-        Ok(Moov::read(&mut file, &range)?.map(|moov| Self { moov }))
+        Ok(Moov::read(&mut file, &range)?.map(|moov| Self {
+            moov,
+            media_time: None,
+        }))
     }
 
     pub(super) fn movie(&self) -> Result<Movie<'_>, Error> {
-        Movie::parse(&self.moov.bytes)
+        Movie::parse(&self.moov.bytes).map(|movie| lead_in::hidden(movie, self.media_time))
     }
 
     /// The patches that make qtdemux output all samples of the `wanted` tracks. A compressed index

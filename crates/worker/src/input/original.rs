@@ -9,16 +9,19 @@ use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::ops::Range;
-use std::os::unix::fs::FileExt as _;
+use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
-use std::sync::{Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use gst::prelude::*;
 use protocol::failure::Failure;
 use protocol::upload::CHUNK_SIZE;
 use protocol::worker::{self, Event};
 
+use crate::container::join::recipe::Source;
 use crate::pipeline::internal;
+use crate::span::source::SpanSource;
+use crate::span::{self, Recording};
 
 /// The input of this process, if parts of it are missing.
 static PARTIAL: OnceLock<Partial> = OnceLock::new();
@@ -29,7 +32,8 @@ const WANTED_MAX: usize = 512;
 
 #[derive(Debug)]
 struct Partial {
-    path: PathBuf,
+    /// The files, with the offset of each among the chunks. Each file starts a new chunk.
+    files: Vec<(PathBuf, u64)>,
     events: File,
     chunks: Mutex<Chunks>,
     arrived: Condvar,
@@ -48,13 +52,17 @@ pub(crate) fn is_arriving() -> bool {
     PARTIAL.get().is_some()
 }
 
-/// Makes subsequent reads of the file at `path` wait for chunks that are not in `here`.
+/// Makes subsequent reads of the files at `paths` wait for chunks that are not in `here`.
 ///
 /// # Errors
 /// The listener thread cannot be started.
-pub(crate) fn expect_chunks(path: &str, here: Vec<Range<u32>>, events: File) -> io::Result<()> {
+pub(crate) fn expect_chunks(
+    paths: &[&Path],
+    here: Vec<Range<u32>>,
+    events: File,
+) -> io::Result<()> {
     let partial = PARTIAL.get_or_init(|| Partial {
-        path: PathBuf::from(path),
+        files: with_offsets(paths),
         events,
         chunks: Mutex::new(Chunks {
             here: here.into_iter().flatten().collect(),
@@ -74,9 +82,24 @@ pub(crate) fn expect_chunks(path: &str, here: Vec<Range<u32>>, events: File) -> 
     thread.spawn(listen).map(drop)
 }
 
+/// Pairs each file with its offset among the chunks of all files.
+fn with_offsets(paths: &[&Path]) -> Vec<(PathBuf, u64)> {
+    let mut end = 0;
+    let files = paths.iter().map(|path| {
+        let start = end;
+        // A missing file fails the task when it is opened.
+        let size_bytes = path.metadata().map_or(0, |metadata| metadata.len());
+        end += size_bytes.next_multiple_of(CHUNK_SIZE.into());
+        (path.to_path_buf(), start)
+    });
+    files.collect()
+}
+
 impl Partial {
-    fn of(path: &Path) -> Option<&'static Self> {
-        PARTIAL.get().filter(|partial| partial.path == path)
+    fn of(path: &Path) -> Option<(&'static Self, u64)> {
+        let partial = PARTIAL.get()?;
+        let (_, offset) = partial.files.iter().find(|(known, _)| known == path)?;
+        Some((partial, *offset))
     }
 
     fn lock(&self) -> MutexGuard<'_, Chunks> {
@@ -126,17 +149,17 @@ fn chunks_of(range: Range<u64>) -> Range<u32> {
     number(range.start)..number(range.end - 1).saturating_add(1)
 }
 
-/// An open original.
+/// A file on this node's disk.
 #[derive(Debug)]
-pub(crate) struct Original {
+pub(crate) struct DiskFile {
     file: File,
     size_bytes: u64,
-    partial: Option<&'static Partial>,
+    /// Set if chunks may be missing, with the offset of the file among the task's chunks.
+    partial: Option<(&'static Partial, u64)>,
 }
 
-impl Original {
-    pub(crate) fn open(path: impl AsRef<Path>) -> io::Result<Self> {
-        let path = path.as_ref();
+impl DiskFile {
+    pub(crate) fn open(path: &Path) -> io::Result<Self> {
         let file = File::open(path)?;
         Ok(Self {
             size_bytes: file.metadata()?.len(),
@@ -145,61 +168,165 @@ impl Original {
         })
     }
 
-    pub(crate) const fn size_bytes(&self) -> u64 {
-        self.size_bytes
+    /// The position of `range` among the task's chunks, if they may be missing.
+    fn arriving(&self, range: &Range<u64>) -> Option<(&'static Partial, Range<u64>)> {
+        let (partial, base) = self.partial?;
+        let place = |offset: u64| base + offset.min(self.size_bytes);
+        Some((partial, place(range.start)..place(range.end)))
+    }
+
+    fn read_at(&self, bytes: &mut [u8], offset: u64) -> io::Result<usize> {
+        let range = offset..offset.saturating_add(bytes.len() as u64);
+        if let Some((partial, range)) = self.arriving(&range) {
+            partial.wait_for(range)?;
+        }
+        self.file.read_at(bytes, offset)
+    }
+}
+
+/// An open original: one file, or all files of a spanned recording.
+#[derive(Debug)]
+pub(crate) struct Original {
+    content: Content,
+    position: u64,
+}
+
+#[derive(Debug)]
+enum Content {
+    File(Arc<DiskFile>),
+    Spanned(Recording),
+}
+
+impl Original {
+    pub(crate) fn open(path: impl AsRef<Path>) -> io::Result<Self> {
+        let path = path.as_ref();
+        let content = match span::mounted(path) {
+            Some(recording) => Content::Spanned(recording),
+            None => Content::File(Arc::new(DiskFile::open(path)?)),
+        };
+        Ok(Self {
+            content,
+            position: 0,
+        })
+    }
+
+    pub(crate) const fn of_file(file: Arc<DiskFile>) -> Self {
+        Self {
+            content: Content::File(file),
+            position: 0,
+        }
+    }
+
+    pub(crate) fn size_bytes(&self) -> u64 {
+        match &self.content {
+            Content::File(file) => file.size_bytes,
+            Content::Spanned(recording) => recording.recipe.size_bytes(),
+        }
+    }
+
+    /// The positions among the task's chunks of the parts of `range` that may be missing.
+    fn arriving(&self, range: Range<u64>) -> Vec<(&'static Partial, Range<u64>)> {
+        match &self.content {
+            _ if !is_arriving() => Vec::new(),
+            Content::File(file) => file.arriving(&range).into_iter().collect(),
+            Content::Spanned(recording) => {
+                let pieces = recording.recipe.locate(range);
+                let arriving = pieces.filter_map(|(source, range)| match source {
+                    Source::File(file) => recording.files.get(usize::from(file))?.arriving(&range),
+                    Source::Memory | Source::Zeros => None,
+                });
+                arriving.collect()
+            }
+        }
     }
 
     /// Whether this range can be read without blocking.
     pub(crate) fn has(&self, range: Range<u64>) -> bool {
-        let range = self.within(range);
-        self.partial.is_none_or(|partial| partial.has(range))
+        let mut arriving = self.arriving(range).into_iter();
+        arriving.all(|(partial, range)| partial.has(range))
     }
 
     /// Prefetches ranges that will be read in this order.
     pub(crate) fn announce(&self, ranges: impl Iterator<Item = Range<u64>>) -> io::Result<()> {
-        let Some(partial) = self.partial else {
+        let Some(partial) = PARTIAL.get() else {
             return Ok(());
         };
-        let wanted = ranges.flat_map(|range| chunks_of(self.within(range)));
+        let arriving = ranges.flat_map(|range| self.arriving(range));
+        let wanted = arriving.flat_map(|(_, range)| chunks_of(range));
         partial.ask(&mut partial.lock(), wanted)
     }
 
     pub(crate) fn read_exact_at(&self, bytes: &mut [u8], offset: u64) -> io::Result<()> {
-        self.wait_for(offset, bytes.len())?;
-        self.file.read_exact_at(bytes, offset)
+        FileExt::read_exact_at(self, bytes, offset)
     }
+}
 
-    fn wait_for(&self, offset: u64, length: usize) -> io::Result<()> {
-        let Some(partial) = self.partial else {
-            return Ok(());
+/// Wraps a complete file that the task has written, to be read along with the original.
+impl From<File> for Original {
+    fn from(file: File) -> Self {
+        Self::of_file(Arc::new(DiskFile {
+            size_bytes: file.metadata().map_or(0, |metadata| metadata.len()),
+            file,
+            partial: None,
+        }))
+    }
+}
+
+impl FileExt for Original {
+    fn read_at(&self, bytes: &mut [u8], offset: u64) -> io::Result<usize> {
+        let Recording { files, recipe, .. } = match &self.content {
+            Content::File(file) => return file.read_at(bytes, offset),
+            Content::Spanned(recording) => recording,
         };
-        partial.wait_for(self.within(offset..offset.saturating_add(length as u64)))
+        let range = offset..offset.saturating_add(bytes.len() as u64);
+        let Some((source, range)) = recipe.locate(range).next() else {
+            return Ok(0);
+        };
+        let index = |offset| usize::try_from(offset).map_err(io::Error::other);
+        let bytes = &mut bytes[..index(range.end - range.start)?];
+        match source {
+            Source::File(file) => return files[usize::from(file)].read_at(bytes, range.start),
+            Source::Memory => {
+                bytes.copy_from_slice(&recipe.memory()[index(range.start)?..index(range.end)?]);
+            }
+            Source::Zeros => bytes.fill(0),
+        }
+        Ok(bytes.len())
     }
 
-    fn within(&self, range: Range<u64>) -> Range<u64> {
-        range.start.min(self.size_bytes)..range.end.min(self.size_bytes)
+    fn write_at(&self, _: &[u8], _: u64) -> io::Result<usize> {
+        Err(io::ErrorKind::ReadOnlyFilesystem.into())
     }
 }
 
 impl Read for Original {
     fn read(&mut self, bytes: &mut [u8]) -> io::Result<usize> {
-        let offset = self.file.stream_position()?;
-        self.wait_for(offset, bytes.len())?;
-        self.file.read(bytes)
+        let length = self.read_at(bytes, self.position)?;
+        self.position += length as u64;
+        Ok(length)
     }
 }
 
 impl Seek for Original {
     fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
-        self.file.seek(to)
+        let position = match to {
+            SeekFrom::Start(offset) => Some(offset),
+            SeekFrom::Current(step) => self.position.checked_add_signed(step),
+            SeekFrom::End(step) => self.size_bytes().checked_add_signed(step),
+        };
+        self.position = position.ok_or(io::ErrorKind::InvalidInput)?;
+        Ok(self.position)
     }
 }
 
-/// Makes `source`, a `filesrc`, read the file at `path`.
+/// Makes `source`, an element from [`span::source::element_for`], read the original at `path`.
 pub(crate) fn set_location(source: &gst::Element, path: impl AsRef<Path>) -> Result<(), Failure> {
     let path = path.as_ref();
+    if let Some(source) = source.downcast_ref::<SpanSource>() {
+        return source.open(path);
+    }
     source.set_property("location", path);
-    let Some(partial) = Partial::of(path) else {
+    let Some((partial, _)) = Partial::of(path) else {
         return Ok(());
     };
     let pad = source.static_pad("src");
@@ -220,6 +347,20 @@ pub(crate) fn set_location(source: &gst::Element, path: impl AsRef<Path>) -> Res
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_file_starts_a_new_chunk() {
+        let size = u64::from(CHUNK_SIZE);
+        let dir = tempfile::tempdir().unwrap();
+        let paths = [size + 1, size, 5].map(|size_bytes| {
+            let path = dir.path().join(size_bytes.to_string());
+            File::create(&path).unwrap().set_len(size_bytes).unwrap();
+            path
+        });
+        let files = with_offsets(&paths.each_ref().map(PathBuf::as_path));
+        let offsets: Vec<u64> = files.iter().map(|(_, offset)| *offset).collect();
+        assert_eq!(offsets, [0, 2 * size, 3 * size]);
+    }
 
     #[test]
     fn a_range_touches_the_chunks_that_it_reads() {

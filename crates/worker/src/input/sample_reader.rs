@@ -292,10 +292,19 @@ impl SampleFeed {
         self.file
             .read_exact_at(&mut data, coded_frame.offset)
             .map_err(|error| unreadable(&error))?;
+        if VideoCodec::of(&self.caps).is_some_and(|codec| codec.name == "prores") {
+            return Ok(crate::container::matroska::with_prores_header(data));
+        }
         let Some((packet_bytes, pid)) = self.packets else {
             return Ok(data);
         };
-        ts::payload(&data, packet_bytes, pid).ok_or_else(|| internal("a frame's packets changed"))
+        let frame = ts::payload(&data, packet_bytes, pid);
+        let mut frame = frame.ok_or_else(|| internal("a frame's packets changed"))?;
+        // h265parse would count a last zero as part of the next frame; see `complete_start_codes`.
+        if VideoCodec::of(&self.caps).is_some_and(|codec| codec.name == "hevc") {
+            while frame.pop_if(|byte| *byte == 0).is_some() {}
+        }
+        Ok(frame)
     }
 
     /// Returns the row count and stride that GStreamer expects in an uncompressed frame; `None` for

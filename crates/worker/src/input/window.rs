@@ -65,6 +65,19 @@ impl<'a> Seekable<'a> {
         Ok(self.starts_in(first, &self.read(first, end, &[])?))
     }
 
+    /// The start times of the frames of an MXF file in decoding order, at least up to frame `end`.
+    /// They follow from the frames' own headers, whereas mxfdemux trusts the index table.
+    pub(crate) fn mxf_times_ns(input: Input<'_>, end: u64) -> Result<Option<Vec<u64>>, Failure> {
+        let Some(seekable) = Seekable::of(input)?.filter(|it| it.index.packet_bytes == 0) else {
+            return Ok(None);
+        };
+        let (first, end) = seekable.index.around(FrameRange { start: 0, end }, 0);
+        let frames = FrameIndex::of_all(seekable.read(first, end, &[])?.samples);
+        let rate = input.probe.video.frame_rate;
+        let times = frames.frames().map(|(frame, _)| rate.frame_to_ns(frame));
+        Ok(Some(times.collect()))
+    }
+
     /// Reads the audio tracks at `positions` for at least the range `ns` of the video's timeline.
     pub(super) fn audio(&self, ns: &Range<i64>, positions: &[u16]) -> Result<Window, Failure> {
         let rate = self.input.probe.video.frame_rate;

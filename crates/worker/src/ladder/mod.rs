@@ -13,7 +13,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass};
 use protocol::gpu::Gpu;
-use protocol::media::manifest::{Manifest, Track, TrackKind};
+use protocol::media::manifest::{Manifest, Sheet, Track, TrackKind};
 use protocol::media::{FrameRange, FrameRate, Rendition, SHORTEST_SEGMENT_MS, VideoCodec};
 use protocol::worker::LadderTask;
 
@@ -80,6 +80,7 @@ pub(super) fn run_pipeline(
     let video = &task.probe.video;
     let variable = video.variable_frame_rate;
     let source = Input::new(input, &task.probe);
+    let stored = stored_frames(task);
     let (frames, numbering, map) = source_frames(task, source)?;
     let running = source.open_video(pipeline, frames)?;
     let clock = TrackClock::new(task);
@@ -89,12 +90,12 @@ pub(super) fn run_pipeline(
         Timing {
             rate: video.frame_rate,
             variable,
-            frames: if variable { ALL_FRAMES } else { task.frames },
+            frames: if variable { ALL_FRAMES } else { stored },
             numbering,
         },
     );
-    let schedule =
-        variable.then(|| constant_rate::install(&gate_pad, video.frame_rate, task.frames));
+    let schedule = (variable || stored != task.frames)
+        .then(|| constant_rate::install(&gate_pad, video.frame_rate, task.frames));
     let after_gate = gate_pad.peer();
     let after_gate = after_gate.ok_or_else(|| internal("the gate is not linked"))?;
     let gop_clock = clock.clone();
@@ -133,6 +134,10 @@ pub(super) fn run_pipeline(
         true
     })?;
     drop(running);
+    let schedule = schedule.map(|schedule| schedule.map());
+    if !variable && let Some(shown) = &schedule {
+        check_hold(shown, stored)?;
+    }
     let mut captions = BTreeMap::new();
     let encoded = rungs.iter().map(|rung| rung.finish(&mut captions));
     let encoded = encoded.collect::<Result<Vec<_>, Failure>>()?;
@@ -146,16 +151,54 @@ pub(super) fn run_pipeline(
         .collect::<Result<Vec<_>, Failure>>()?;
     let manifest = Manifest {
         frames: Some(task.frames),
-        frame_map: map.or_else(|| Some(schedule?.map())),
+        frame_map: map.or(schedule).filter(|_| variable),
         tracks,
         captions,
-        sheets: match cells {
-            Some(cells) => cells.finish()?,
-            None => Vec::new(),
-        },
+        sheets: cells.map_or_else(|| Ok(Vec::new()), |cells| sheets(&cells, output))?,
         ..Manifest::default()
     };
     Ok((manifest, frame_check.fingerprints()))
+}
+
+/// Finishes the sprite sheets. They are optional, so a piece has none if any of them failed.
+fn sheets(capture: &SpriteCapture, output: &Output) -> Result<Vec<Sheet>, Failure> {
+    capture.finish().or_else(|failure| {
+        crate::log(&format!("warning: no sprite sheets: {}", failure.detail));
+        output.subfolder("sprites")?.remove()?;
+        Ok(Vec::new())
+    })
+}
+
+/// The frames of a constant-rate source that `task` shows. Held frames show the last one.
+fn stored_frames(task: &LadderTask) -> FrameRange {
+    if *task.probe.video.held_frames == 0 {
+        return task.frames;
+    }
+    let own = task.probe.frames_before_hold();
+    FrameRange {
+        start: task.frames.start.min(own.saturating_sub(1)),
+        end: task.frames.end.min(own),
+    }
+}
+
+/// Checks that the held frame is the last of `stored`, so that holding doesn't hide lost frames.
+/// `shown` has the position among the decoded frames for each output frame.
+fn check_hold(shown: &[u32], stored: FrameRange) -> Result<(), Failure> {
+    let (found, wanted) = (
+        shown.last().map_or(0, |last| u64::from(*last) + 1),
+        stored.len(),
+    );
+    if found == wanted {
+        return Ok(());
+    }
+    Err(Failure::new(
+        FailureClass::Verification,
+        "result_mismatch",
+        format!(
+            "The rendered output failed verification: {found} of {wanted} frames were decoded."
+        ),
+        "",
+    ))
 }
 
 /// The source frames to decode for a task, or `None` for all; how the gate numbers them; and the
@@ -177,14 +220,17 @@ fn source_frames(task: &LadderTask, source: Input<'_>) -> Result<SourceFrames, F
         let frames = starts.sources(rate, task.frames);
         return Ok((Some(frames), FrameNumbering::Time, Some(map)));
     }
+    let stored = stored_frames(task);
     if pipeline::is_progressive(video) {
-        return Ok((Some(task.frames), FrameNumbering::Time, None));
+        return Ok((Some(stored), FrameNumbering::Time, None));
     }
     // Count the frames, because the deinterlacer changes the first and last timestamp.
-    let first = start.saturating_sub(NEIGHBOURS);
+    let first = stored.start.saturating_sub(NEIGHBOURS);
     let frames = FrameRange {
         start: first,
-        end: end.saturating_add(NEIGHBOURS).min(video.frames),
+        end: end
+            .saturating_add(NEIGHBOURS)
+            .min(task.probe.frames_before_hold()),
     };
     Ok((Some(frames), FrameNumbering::ArrivalFrom(first), None))
 }
@@ -450,7 +496,7 @@ impl Rung {
         let caps = caps.ok_or_else(|| internal("the encoder has no caps"))?;
         let resolution = self.rendition.resolution;
         let colorimetry = caps.get::<&str>("colorimetry").unwrap_or_default();
-        let colour = Colour::from_colorimetry(colorimetry, resolution.height);
+        let colour = Colour::from_colorimetry(colorimetry, resolution);
         let mut init = |coding| {
             writer.init(&Media::Video {
                 resolution,

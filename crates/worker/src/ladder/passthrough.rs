@@ -49,7 +49,7 @@ pub(crate) fn run(
     writer.init(&Media::Video {
         resolution: rendition.resolution,
         coding: Coding::Avc(avcc),
-        colour: Colour::from_colorimetry(&video.colorimetry, rendition.resolution.height),
+        colour: Colour::from_colorimetry(&video.colorimetry, rendition.resolution),
     })?;
     let ends = task.cuts.iter().skip(1).copied().chain([task.frames.end]);
     for (number, (&start, end)) in (task.first_segment..).zip(task.cuts.iter().zip(ends)) {

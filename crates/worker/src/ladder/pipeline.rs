@@ -18,13 +18,13 @@ use protocol::media::probe::{Probe, VideoTrack};
 use protocol::worker::{LadderTask, Urgency};
 
 use crate::elements::{
-    Error, downscaled_decoder, entry, reducing_decoder, source, turned, upright,
+    Error, crop, downscaled_decoder, entry, reducing_decoder, source, turned, upright,
 };
 use crate::encode::encoder::{self, ENCODER_DELAY, LOOK_AHEAD, RateControl};
 use crate::gpu::{self, plan::LadderPlan};
 use crate::pipeline::Pipeline;
 use crate::thumbnails::sprites::pipeline as sprites;
-use crate::video::{colour, half_prores};
+use crate::video::{colour, half_prores, rgb_to_yuv};
 
 /// Interval in frames between the IDR frames that the worker requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -103,8 +103,7 @@ impl Threads {
     }
 
     /// Frame threads often wait for each other's reference frames, so it takes three to keep two
-    /// cores busy. The decoder must never have only one, because libav 5.1 then outputs garbage
-    /// when H.264 decoding starts at a non-IDR keyframe.
+    /// cores busy.
     fn new(cores: u16, urgency: Urgency) -> Self {
         if urgency == Urgency::Requested {
             // A single GOP has too few frames for more threads.
@@ -176,7 +175,7 @@ fn in_software(
     let top = ladder.first().ok_or(Error::NoRenditions)?;
     let video = &probe.video;
     source(&probe.container)?;
-    let is_cropped = !crop_to_even(video, top).is_empty();
+    let is_cropped = !video.geometry.crop.is_empty() || !crop_to_even(video, top).is_empty();
     let decoder = downscaled_decoder(video, top.resolution, threads.decoder)?;
     let (decoder, before_gate, after_gate) = if converts_while_scaling(video) && !is_cropped {
         let format = if needs_tone_mapping(video) {
@@ -265,7 +264,7 @@ fn convert_to_top(video: &VideoTrack, top: &Rendition, format: VideoFormat) -> S
         size.width,
         size.height,
         to_sdr(video),
-        upright(video.rotation),
+        upright(video),
     )
 }
 
@@ -279,7 +278,7 @@ pub(crate) fn to_top(video: &VideoTrack, top: &Rendition) -> String {
     };
     format!(
         "{}{}{} ! {to_sdr}",
-        upright(video.rotation),
+        upright(video),
         crop_to_even(video, top),
         scale(top, to_sdr.is_empty()),
     )
@@ -300,13 +299,14 @@ pub(crate) fn fewer_frames(index: usize, rendition: &Rendition, video: &VideoTra
     )
 }
 
-/// Converts frames to progressive 4:2:0 in a colour space that H.264 players support, at the
+/// Converts frames to cropped, progressive 4:2:0 in a colour space that H.264 players support, at the
 /// probe's constant rate. They have 8 bits, or 10 if [`to_sdr`] follows. Each element passes frames
 /// through if there is nothing to do.
 pub(crate) fn normalise(video: &VideoTrack) -> String {
     let mut text = format!(
-        "{} ! videoconvert ! {} ! ",
+        "{} ! {} ! {} ! ",
         colour::normalised(video),
+        rgb_to_yuv::converter(video),
         raw_caps(video),
     );
     if !is_progressive(video) {
@@ -317,7 +317,8 @@ pub(crate) fn normalise(video: &VideoTrack) -> String {
         // neighbour's timestamp.
         text.push_str("deinterlace mode=interlaced fields=top method=yadif ! ");
     }
-    text
+    // Crop before the gate, where frames are fingerprinted, so that hidden pixels don't count.
+    text + &crop(video)
 }
 
 pub(crate) fn is_progressive(video: &VideoTrack) -> bool {
@@ -348,6 +349,10 @@ pub(crate) fn raw_caps(video: &VideoTrack) -> String {
             colour::notation(colour::limited(video))
         );
     }
+    if video.codec == crate::sequence::CODEC {
+        let colorimetry = output_colorimetry(video);
+        return format!("video/x-raw,format=I420,colorimetry=(string){colorimetry}");
+    }
     let (first, second) = if colour::complete(video).matrix == 1 {
         ("bt709", "bt601")
     } else {
@@ -362,7 +367,10 @@ pub(crate) fn raw_caps(video: &VideoTrack) -> String {
 pub(crate) fn output_colorimetry(video: &VideoTrack) -> String {
     let codes = colour::limited(video);
     let own = colour::notation(codes);
-    if needs_tone_mapping(video) || codes.matrix == 1 {
+    if video.codec == crate::sequence::CODEC {
+        // Browsers agree on how to display the sRGB transfer function, unlike that of BT.709.
+        own
+    } else if needs_tone_mapping(video) || codes.matrix == 1 {
         "bt709".to_owned()
     } else if ["2:4:5:2", "2:4:16:2", "2:4:16:3"].contains(&own.as_str()) {
         own
@@ -375,7 +383,8 @@ pub(crate) fn output_colorimetry(video: &VideoTrack) -> String {
 fn crop_to_even(video: &VideoTrack, rendition: &Rendition) -> String {
     let (display, wanted) = (video.display, rendition.resolution);
     let square = video.pixel_aspect.0 == video.pixel_aspect.1;
-    if square && display != wanted && display.even() == wanted {
+    let is_larger = display.width >= wanted.width && display.height >= wanted.height;
+    if square && is_larger && display != wanted && display.even() == wanted {
         format!(
             "videocrop right={} bottom={} ! ",
             display.width - wanted.width,
@@ -447,6 +456,7 @@ pub(crate) mod tests {
             "queue name=entry max-size-buffers=0 max-size-bytes=8388608 max-size-time=0 ! \
              h264parse ! avdec_h264 max-threads=3 output-corrupt=true ! \
              identity name=decoded silent=true ! \
+             reelmeshconform width=1920 height=1080 par-n=1 par-d=1 ! \
              capssetter caps=\"video/x-raw,framerate=30000/1001,colorimetry=(string)2:3:5:1\" ! videoconvert ! {caps} ! \
              identity name=gate silent=true ! \
              reelmeshscale ! \
@@ -589,17 +599,22 @@ pub(crate) mod tests {
 
     #[test]
     fn videoconvert_changes_the_matrix_and_range_and_handles_fields() {
-        let changes: [fn(&mut VideoTrack); 4] = [
+        let changes: [fn(&mut VideoTrack); 3] = [
             |video| video.colour.full_range = true,
             |video| video.colour.matrix = 7,
             |video| video.field_order = "tff".to_owned(),
-            |video| video.chroma = "rgb".to_owned(),
         ];
         for change in changes {
             let text = from_prores(change);
             assert!(text.contains("avdec_prores"), "{text}");
             assert!(text.contains("videoconvert ! capsfilter"), "{text}");
         }
+    }
+
+    #[test]
+    fn our_own_element_converts_rgb() {
+        let text = from_prores(|video| video.chroma = "rgb".to_owned());
+        assert!(text.contains("reelmeshrgbtoyuv ! capsfilter"), "{text}");
     }
 
     #[test]

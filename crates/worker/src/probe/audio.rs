@@ -4,15 +4,15 @@ use protocol::media::probe::AudioTrack;
 
 use super::codec::audio_name;
 use super::index::{Index, Sound};
+use super::remarks::Remarks;
 use super::scan::{Kind, Scan, Stream};
 use crate::elements::is_audio_decodable;
 
+/// The codec name of a track without samples, which a demuxer doesn't expose.
+const EMPTY: &str = "empty";
+
 /// The audio tracks, combining metadata from the index and from the streams.
-pub(super) fn tracks(
-    scan: &Scan,
-    index: Option<&Index>,
-    remarks: &mut Vec<String>,
-) -> Vec<AudioTrack> {
+pub(super) fn tracks(scan: &Scan, index: Option<&Index>, remarks: &mut Remarks) -> Vec<AudioTrack> {
     let streams = || scan.of_kind(Kind::Audio);
     let tracks: Vec<AudioTrack> = match index {
         // List every track in the index, so that track positions do not depend on the demuxer.
@@ -30,20 +30,34 @@ pub(super) fn tracks(
             let sound = |position: usize| index.sound.get(position).filter(|_| matches);
             let streams = streams().enumerate();
             streams
-                .map(|(position, stream)| track(Some(stream), sound(position)))
+                .map(|(position, stream)| {
+                    let mut sounds = index.sound.iter();
+                    let by_id = sounds.find(|sound| stream.track == Some(sound.track));
+                    let mut track = track(Some(stream), by_id.or_else(|| sound(position)));
+                    // The index of a fragmented file doesn't cover the fragments.
+                    if !index.locates_samples() {
+                        track.duration_ns = duration_ns(stream);
+                    }
+                    track
+                })
                 .collect()
         }
         None => streams().map(|stream| track(Some(stream), None)).collect(),
     };
     for (number, track) in (1..).zip(&tracks) {
         if !is_audio_decodable(&track.codec) {
-            remarks.push(format!(
-                "Audio track {number} was skipped because its codec ({}) is not supported.",
-                track.codec
-            ));
+            let why = match track.codec.as_str() {
+                EMPTY => "it contains no audio".to_owned(),
+                codec => format!("its codec ({codec}) is not supported"),
+            };
+            remarks.warn(format!("Audio track {number} was skipped because {why}."));
         }
     }
     tracks
+}
+
+fn duration_ns(stream: &Stream) -> u64 {
+    stream.span.map_or(0, |(first, last)| last - first)
 }
 
 fn track(stream: Option<&Stream>, indexed: Option<&Sound>) -> AudioTrack {
@@ -59,6 +73,8 @@ fn track(stream: Option<&Stream>, indexed: Option<&Sound>) -> AudioTrack {
     // Prefer the sample rate and channel count in the AAC header, because the demuxers and parsers
     // of GStreamer 1.22 only guess them.
     let own = [caps, container].into_iter().find_map(aac_config);
+    let iso_pcm = indexed.and_then(|audio| audio.iso_pcm);
+    let own = own.or_else(|| iso_pcm.map(|pcm| (pcm.sample_rate, pcm.channels)));
     let (sample_rate, channels) = own.unwrap_or_else(|| {
         let channels = u16::try_from(number("channels")).unwrap_or(0);
         (u32::try_from(number("rate")).unwrap_or(0), channels)
@@ -76,37 +92,37 @@ fn track(stream: Option<&Stream>, indexed: Option<&Sound>) -> AudioTrack {
             && code != "und"
     });
     let codec = match (stream, indexed) {
+        (None, Some(audio)) if audio.duration_ns == 0 => EMPTY.to_owned(),
+        _ if iso_pcm.is_some() => AudioTrack::ISO_PCM.to_owned(),
+        (None, Some(audio)) if audio.codec.is_empty() => "unknown".to_owned(),
         (None, Some(audio)) => audio.codec.to_lowercase(),
-        // dvdlpcmdec turns these samples into noise, so use a name that has no decoder.
         _ if audio_name(container) == "private-ts-lpcm" && sample_bits(caps) != 16 => {
-            "private-ts-lpcm24".to_owned()
+            AudioTrack::BLURAY_PCM.to_owned()
         }
         // Use the container's codec name. The element that parses these streams also decodes them,
         // so the parsed caps would say PCM.
         (Some(stream), _) if stream.is_lpcm() => audio_name(container),
         _ => audio_name(caps),
     };
-    let span = stream.and_then(|stream| stream.span);
     let layout = match indexed {
         Some(audio) if audio.layout.is_some() => audio.layout.clone().unwrap_or_default(),
         // Some versions of qtdemux invent a layout for PCM.
-        Some(_) if codec.starts_with("pcm") && channels > 2 => String::new(),
+        Some(_) if codec.contains("pcm") && channels > 2 => String::new(),
         _ => layout(caps, container, channels),
     };
+    let indexed_bits = indexed.map_or(0, |audio| audio.sample_bits);
     AudioTrack {
         codec,
         channels,
         sample_rate,
         language: indexed.and_then(|audio| audio.language.clone()).or(tagged),
-        duration_ns: indexed.map_or_else(
-            || span.map_or(0, |(first, last)| last - first),
-            |audio| audio.duration_ns,
-        ),
+        duration_ns: indexed
+            .map_or_else(|| stream.map_or(0, duration_ns), |audio| audio.duration_ns),
         label: indexed
             .and_then(|audio| audio.label.clone())
             .or_else(|| stream.and_then(title)),
         layout,
-        sample_bits: match indexed.map_or(0, |audio| audio.sample_bits) {
+        sample_bits: match iso_pcm.map_or(indexed_bits, |pcm| pcm.sample_bits) {
             0 => sample_bits(caps),
             bits => bits,
         },
@@ -156,7 +172,8 @@ fn has_fixed_layouts(caps: &gst::Caps) -> bool {
 
 /// Bit depth of uncompressed samples; 0 if the codec has none.
 fn sample_bits(caps: &gst::Caps) -> u16 {
-    let info = gst_audio::AudioInfo::from_caps(caps).ok();
+    let fixed = Some(caps).filter(|caps| caps.is_fixed());
+    let info = fixed.and_then(|caps| gst_audio::AudioInfo::from_caps(caps).ok());
     info.map_or(0, |info| u16::try_from(info.depth()).unwrap_or(0))
 }
 

@@ -13,8 +13,9 @@ use protocol::media::probe::{
 };
 use protocol::media::timecode::Counting;
 
+use super::remarks::Remarks;
 use super::scan::{Kind, Scan};
-use super::{Headers, audio, recording};
+use super::{Headers, audio, audio_check, recording};
 use crate::container::pcm_file::{Coding, PcmFile};
 use crate::container::pcm_tracks;
 use crate::container::recorder::RecorderMetadata;
@@ -36,7 +37,7 @@ struct Facts {
 }
 
 /// Probes a WAV or AIFF file.
-pub(super) fn of_pcm(file: &PcmFile, remarks: Vec<String>) -> Result<Probe, Failure> {
+pub(super) fn of_pcm(file: &PcmFile, remarks: Remarks) -> Result<Probe, Failure> {
     if file.missing_bytes > 0 {
         let missing_bytes = file.missing_bytes;
         return Err(Refusal::Truncated { missing_bytes }
@@ -89,7 +90,7 @@ pub(super) fn of_streams(
     path: &Path,
     headers: Headers,
     scan: &Scan,
-    mut remarks: Vec<String>,
+    mut remarks: Remarks,
 ) -> Result<Probe, Failure> {
     let index = headers.index.as_ref();
     let audio = audio::tracks(scan, index, &mut remarks);
@@ -106,7 +107,7 @@ pub(super) fn of_streams(
         return Err(Refusal::UnsupportedAudioCodec { name }.into());
     }
     if scan.error.is_some() {
-        remarks.push("The file is damaged. Only the readable part will play.".to_owned());
+        remarks.warn("The file is damaged. Only the readable part will play.");
     }
     let rate = index.and_then(|index| index.audio_only.as_ref()?.rate);
     let container = match (headers.container.demuxer, audio.first()) {
@@ -136,7 +137,7 @@ pub(super) fn of_streams(
     if facts.duration_ns == 0 {
         return Err(Refusal::NoAudioSamples.with_detail(scan.error.clone().unwrap_or_default()));
     }
-    facts.probe(remarks)
+    audio_check::run(&path.to_string_lossy(), facts.probe(remarks)?)
 }
 
 fn default_rate() -> FrameRate {
@@ -144,7 +145,7 @@ fn default_rate() -> FrameRate {
 }
 
 impl Facts {
-    fn probe(self, remarks: Vec<String>) -> Result<Probe, Failure> {
+    fn probe(self, remarks: Remarks) -> Result<Probe, Failure> {
         let rate = self.rate.unwrap_or_else(default_rate);
         check_time(rate, self.duration_ns)?;
         let video = VideoTrack::plain(rate, self.duration_ns);
@@ -154,6 +155,11 @@ impl Facts {
             web: protocol::media::probe::Web::default(),
             found: Found {
                 seeking: Since::default(),
+                ends: Since(None),
+                parts: Since(0),
+                sequence: Since(None),
+                lead_in: Since::default(),
+                programme: Since::default(),
                 reel_source: reel_source.map(str::to_owned),
                 key_pictures: Keyframes::of(vec![0], video.frames),
                 pictures: None,
@@ -163,7 +169,8 @@ impl Facts {
             audio: self.audio,
             timecode: self.timecode,
             reel,
-            remarks,
+            remarks: remarks.all,
+            warnings: Since(remarks.warnings),
             subtitles: Vec::new(),
         })
     }

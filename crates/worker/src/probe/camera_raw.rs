@@ -7,7 +7,7 @@ use protocol::cluster::format_level::Since;
 use protocol::failure::Failure;
 use protocol::media::Resolution;
 use protocol::media::probe::{
-    AudioTrack, Found, Keyframes, Probe, Recording, SourceTimecode, VideoTrack, Web,
+    AudioTrack, Found, Keyframes, Probe, Recording, SourceTimecode, VideoTrack, Web, display_size,
 };
 use protocol::media::timecode::Timecode;
 
@@ -57,7 +57,7 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
         video: VideoTrack {
             codec: "raw".to_owned(),
             coded,
-            display: video_format::display(coded, frame.pixel_aspect, 0),
+            display: display_size(coded, frame.pixel_aspect, 0),
             pixel_aspect: frame.pixel_aspect,
             rotation: 0,
             frame_rate: rate,
@@ -70,6 +70,9 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
             hdr: video_format::is_hdr(colour),
             colorimetry: video_format::colorimetry_name(colour),
             colour,
+            geometry: Since::default(),
+            alpha: Since::default(),
+            held_frames: Since::default(),
             random_access: true,
         },
         audio: audio.collect::<Result<_, _>>()?,
@@ -80,6 +83,11 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
         }),
         found: Found {
             seeking: Since::default(),
+            ends: Since(None),
+            parts: Since(0),
+            sequence: Since(None),
+            lead_in: Since::default(),
+            programme: Since::default(),
             reel_source: reel.as_ref().map(|_| format.to_owned()),
             key_pictures: Keyframes::of(keyframes(frames), frames),
             pictures: None,
@@ -90,6 +98,7 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
         },
         reel,
         remarks: Vec::new(),
+        warnings: Since::default(),
         subtitles: Vec::new(),
     })
 }

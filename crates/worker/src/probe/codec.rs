@@ -42,8 +42,13 @@ impl Container {
 
     /// Whether the demuxer outputs one frame at a time, with its own timestamp.
     pub(crate) fn is_packetised(self) -> bool {
-        matches!(self.name, "mp4" | "mov" | "mkv" | "webm" | "flv")
+        is_packetised(self.name)
     }
+}
+
+/// Like [`Container::is_packetised`], for the name of a container.
+pub(crate) fn is_packetised(name: &str) -> bool {
+    matches!(name, "mp4" | "mov" | "mkv" | "webm" | "flv")
 }
 
 /// Common name of an unsupported codec.
@@ -102,10 +107,11 @@ pub(super) fn audio_name(caps: &gst::CapsRef) -> String {
 }
 
 /// The parser that finds the sample rate and channel count if the container does not specify them.
-/// If `is_no_container` is set, a parser is always needed, to timestamp the frames.
-pub(super) fn audio_parser(caps: &gst::CapsRef, is_no_container: bool) -> Option<&'static str> {
+/// If `distrust_caps` is set, a parser is always used: the frames need timestamps, or the
+/// container's values can be wrong.
+pub(super) fn audio_parser(caps: &gst::CapsRef, distrust_caps: bool) -> Option<&'static str> {
     let structure = caps.structure(0)?;
-    if !is_no_container && structure.has_field("rate") && structure.has_field("channels") {
+    if !distrust_caps && structure.has_field("rate") && structure.has_field("channels") {
         return None;
     }
     match structure.name().as_str() {

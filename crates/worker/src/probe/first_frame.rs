@@ -3,18 +3,25 @@
 //! This verifies that the file can be decoded, and reveals its actual frame format.
 
 use std::path::Path;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use gst::prelude::*;
 use gst_video::prelude::VideoBufferExt as _;
 use protocol::failure::Failure;
 use protocol::media::probe::Colour;
 
 use super::codec::Container;
 use super::video_format::colour_of_caps;
+use crate::audio::lock;
 use crate::codec::VideoCodec;
+use crate::container::image_metadata::ImageMetadata;
 use crate::elements::{entry, single_frame_decoder, source};
+use crate::input::check::Refusal;
 use crate::input::sample_reader::SampleFeed;
 use crate::pipeline::{Pipeline, Running, Selection, internal};
+use crate::video::conform::alpha::is_all_zero;
+use crate::video::ffv1;
 
 /// Format of the first frame, as reported by the decoder.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -29,10 +36,20 @@ pub(super) struct FirstFrame {
     pub(super) field_order: &'static str,
     /// The colour description in the stream, as reported by the decoder.
     pub(super) colour: Colour,
+    pub(super) format: gst_video::VideoFormat,
+    /// Whether it has an alpha channel that is zero everywhere.
+    pub(super) has_zero_alpha: bool,
+    /// Whether the container stores alpha as a second stream, as WebM does.
+    pub(super) has_alpha_stream: bool,
+    /// The metadata in the coded frame.
+    pub(super) metadata: ImageMetadata,
 }
 
+const UNSUPPORTED_FORMAT: &str = "GStreamer has no such pixel format";
 /// Time limit for the first frame.
 const TIMEOUT: Duration = Duration::from_secs(20);
+/// Maximum number of bytes of the first coded frame that are searched for metadata.
+const CODED_MAX_BYTES: usize = 4 << 20;
 
 /// Decodes the first frame, which comes from `feed` if there is one, or else from a demuxer. The
 /// inner error says why there is none.
@@ -42,40 +59,130 @@ pub(super) fn first_frame(
     codec: VideoCodec,
     feed: Option<SampleFeed>,
 ) -> Result<Result<FirstFrame, String>, Failure> {
-    let text = format!(
-        "{} ! {} ! appsink name={} sync=false async=false max-buffers=1 wait-on-eos=false",
-        entry(),
-        single_frame_decoder(codec.name)?,
-        Pipeline::sink(0),
-    );
-    let running = if let Some(feed) = feed {
-        Running::with_feed(&Pipeline { text }, feed)?
-    } else {
-        let text = format!("{} {text}", source(container.name)?);
-        let path = path
-            .to_str()
-            .ok_or_else(|| internal("the path is not valid UTF-8"))?;
-        let codec = codec.name.to_owned();
-        let selection = Selection::Video { codec };
-        Running::with_demuxer(&Pipeline { text }, path, selection, Vec::new())?
-    };
-    let sink = running.sink(0)?;
-    if let Err(failure) = running.play() {
-        return Ok(Err(failure.detail));
+    let decoding = Decoding::new(path, container, codec, feed)?;
+    let entry = decoding.running.element(Pipeline::ENTRY)?.static_pad("src");
+    let entry = entry.ok_or_else(|| internal("the entry has no source pad"))?;
+    let coded = Arc::new(Mutex::new(CodedStart::default()));
+    let in_probe = Arc::clone(&coded);
+    entry.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
+        let mut coded = lock(&in_probe);
+        if let Some(buffer) = info.buffer() {
+            coded.add(pad, buffer);
+        }
+        if codec.name == "ffv1" && ffv1::is_unsupported(coded.record.as_deref(), &coded.data) {
+            if let Some(element) = pad.parent_element() {
+                gst::element_error!(
+                    element,
+                    gst::StreamError::Format,
+                    ("{}", UNSUPPORTED_FORMAT),
+                    ["{}", UNSUPPORTED_FORMAT]
+                );
+            }
+            return gst::PadProbeReturn::Handled;
+        }
+        gst::PadProbeReturn::Ok
+    });
+    let sample = decoding.play().and_then(|()| decoding.next_frame());
+    Ok(sample.and_then(|sample| {
+        let frame = describe(&sample).ok_or("the first frame has no format")?;
+        let coded = lock(&coded);
+        Ok(FirstFrame {
+            has_alpha_stream: coded.has_alpha_stream,
+            metadata: ImageMetadata::of_bitstream(codec.name, coded.record.as_deref(), &coded.data),
+            ..frame
+        })
+    }))
+}
+
+/// The refusal for a video that has no first frame because of `why`.
+pub(super) fn refusal(codec: String, why: String) -> Failure {
+    // gst-libav has no error for a pixel format that GStreamer lacks, such as 8-bit YUVA 4:4:4. It
+    // fails when libav, which has accepted the header, asks for a frame in that format.
+    if why.contains(UNSUPPORTED_FORMAT) || why.contains("gst_ffmpegviddec_get_buffer2") {
+        return Refusal::UnsupportedPixelFormat { codec }.with_detail(why);
     }
-    let deadline = Instant::now() + TIMEOUT;
-    loop {
-        if let Some(sample) = sink.try_pull_sample(gst::ClockTime::from_mseconds(10)) {
-            return Ok(describe(&sample).ok_or_else(|| "the first frame has no format".to_owned()));
-        }
-        if let Err(failure) = running.poll_bus() {
-            return Ok(Err(failure.detail));
-        }
-        if sink.is_eos() {
-            return Ok(Err("the stream ended without a frame".to_owned()));
-        }
-        if Instant::now() > deadline {
-            return Ok(Err("no frame was decoded in time".to_owned()));
+    Refusal::Undecodable { codec }.with_detail(why)
+}
+
+/// The start of the decoder's input.
+#[derive(Debug, Default)]
+struct CodedStart {
+    data: Vec<u8>,
+    /// The codec's configuration record.
+    record: Option<Vec<u8>>,
+    has_alpha_stream: bool,
+}
+
+impl CodedStart {
+    /// Keeps only the first buffer, so that the result doesn't depend on how far the pipeline has
+    /// run ahead.
+    fn add(&mut self, pad: &gst::Pad, buffer: &gst::BufferRef) {
+        let Some(data) = buffer.map_readable().ok().filter(|_| self.data.is_empty()) else {
+            return;
+        };
+        self.data = data[..data.len().min(CODED_MAX_BYTES)].to_vec();
+        // The bindings have no type for this meta.
+        let mut metas = buffer.iter_meta::<gst::Meta>();
+        self.has_alpha_stream = metas.any(|it| it.api().name() == "GstVideoCodecAlphaMetaAPI");
+        self.record = pad.current_caps().and_then(|caps| {
+            let record = caps.structure(0)?.get::<gst::Buffer>("codec_data").ok()?;
+            Some(record.into_mapped_buffer_readable().ok()?.to_vec())
+        });
+    }
+}
+
+/// A pipeline that decodes frames one at a time. Its string errors say why there is no frame.
+pub(super) struct Decoding {
+    running: Running,
+    sink: gst_app::AppSink,
+}
+
+impl Decoding {
+    pub(super) fn new(
+        path: &Path,
+        container: Container,
+        codec: VideoCodec,
+        feed: Option<SampleFeed>,
+    ) -> Result<Self, Failure> {
+        let text = format!(
+            "{} ! {} ! appsink name={} sync=false async=false max-buffers=1 wait-on-eos=false",
+            entry(),
+            single_frame_decoder(codec),
+            Pipeline::sink(0),
+        );
+        let running = if let Some(feed) = feed {
+            Running::with_feed(&Pipeline { text }, feed)?
+        } else {
+            let text = format!("{} {text}", source(container.name)?);
+            let path = path
+                .to_str()
+                .ok_or_else(|| internal("the path is not valid UTF-8"))?;
+            let codec = codec.name.to_owned();
+            let selection = Selection::Video { codec };
+            Running::with_demuxer(&Pipeline { text }, path, selection, Vec::new())?
+                .with_stable_programme(path, crate::input::programme::Extent::Start)?
+        };
+        let sink = running.sink(0)?;
+        Ok(Self { running, sink })
+    }
+
+    pub(super) fn play(&self) -> Result<(), String> {
+        self.running.play().map_err(|failure| failure.detail)
+    }
+
+    pub(super) fn next_frame(&self) -> Result<gst::Sample, String> {
+        let deadline = Instant::now() + TIMEOUT;
+        loop {
+            if let Some(sample) = self.sink.try_pull_sample(gst::ClockTime::from_mseconds(10)) {
+                return Ok(sample);
+            }
+            self.running.poll_bus().map_err(|failure| failure.detail)?;
+            if self.sink.is_eos() {
+                return Err("the stream ended without a frame".to_owned());
+            }
+            if Instant::now() > deadline {
+                return Err("no frame was decoded in time".to_owned());
+            }
         }
     }
 }
@@ -124,5 +231,9 @@ pub(super) fn describe(sample: &gst::Sample) -> Option<FirstFrame> {
         // Read the colour from the caps, because `info` replaces an incomplete colorimetry with
         // defaults.
         colour: sample.caps().and_then(colour_of_caps).unwrap_or_default(),
+        format: info.format(),
+        has_zero_alpha: is_all_zero(sample),
+        has_alpha_stream: false,
+        metadata: ImageMetadata::default(),
     })
 }

@@ -9,11 +9,15 @@ use protocol::media::FrameRate;
 use protocol::media::probe::{Colour, Recording, SourceTimecode, Web};
 use protocol::media::timecode::{Counting, Timecode};
 
+use super::lead_in::Skipped;
+use super::remarks::Remarks;
 use crate::container::gps;
+use crate::container::image_metadata::ImageMetadata;
 use crate::container::mp4::demux_patch::{self, Patch};
+use crate::container::mp4::iso_pcm::IsoPcm;
 use crate::container::mp4::layout::Layout;
 use crate::container::mp4::moov::Moov;
-use crate::container::mp4::movie::{Error, Kind, Movie, Orientation, TimecodeEntry, Track};
+use crate::container::mp4::movie::{Error, Kind, Movie, TimecodeEntry, Track};
 use crate::container::mp4::random_access::FrameIndex;
 use crate::container::mp4::samples::Presentation;
 use crate::container::mp4::timed_text;
@@ -37,7 +41,7 @@ pub(super) struct Index {
     /// Locates the samples of the rendered track; `None` if they are in fragments or displayed in
     /// another order.
     pub(super) access: Option<FrameIndex>,
-    pub(super) orientation: Orientation,
+    pub(super) image: ImageMetadata,
     /// Displayed frames and their timing; `None` if the samples are in fragments after the index.
     pub(super) timing: Option<(u64, Timing)>,
     /// Longest keyframe interval in frames; `None` if parts of the track cannot be decoded
@@ -56,8 +60,8 @@ pub(super) struct Index {
     /// The colour description in the sample entry.
     pub(super) colour: Option<Colour>,
     pub(super) field_order: Option<&'static str>,
-    pub(super) pixel_aspect: Option<(u32, u32)>,
     pub(super) recording: Recording,
+    pub(super) skipped: Skipped,
     /// Set for an audio-only file, in which case the video fields are empty.
     pub(super) audio_only: Option<AudioOnly>,
 }
@@ -81,6 +85,7 @@ pub(super) struct Sound {
     pub(super) label: Option<String>,
     pub(super) layout: Option<String>,
     pub(super) sample_bits: u16,
+    pub(super) iso_pcm: Option<IsoPcm>,
 }
 
 impl Index {
@@ -88,7 +93,7 @@ impl Index {
     pub(super) fn read(
         file: &mut Original,
         size_bytes: u64,
-        remarks: &mut Vec<String>,
+        remarks: &mut Remarks,
     ) -> Result<Self, Failure> {
         let unreadable = |error: std::io::Error| Refusal::Unreadable.with_detail(error.to_string());
         let layout = Layout::scan(file, size_bytes).map_err(unreadable)?;
@@ -104,7 +109,9 @@ impl Index {
         let moov = moov.ok_or_else(|| Refusal::Damaged.with_detail("the moov box is too large"))?;
         let movie = Movie::parse(&moov.bytes).map_err(refuse)?;
         check_tracks(movie.tracks.len(), movie.of_kind(Kind::Video).count())?;
-        let Some(video) = movie.video().filter(|video| !is_cover(video, &movie)) else {
+        let (movie, skipped) = Skipped::of_movie(movie, file);
+        let video = movie.video();
+        let Some(video) = video.filter(|video| !is_cover(video, &movie, &layout)) else {
             if movie.of_kind(Kind::Sound).next().is_none() {
                 return Err(Refusal::NoVideoTrack.into());
             }
@@ -126,13 +133,12 @@ impl Index {
                 .with_detail("samples extend past the end of the file"));
         }
         if layout.missing_bytes > 0 && is_fragmented {
-            remarks
-                .push("The recording is truncated, so its last fragment was skipped.".to_owned());
+            remarks.warn("The recording is truncated, so its last fragment was skipped.");
         }
         let timing = if is_fragmented {
             None
         } else {
-            Some(timing(video, &movie, remarks)?)
+            Some(timing(video, &movie, skipped.frames, remarks)?)
         };
         let rate = timing.as_ref().map(|(_, timing)| timing.frame_rate);
         let access = if is_fragmented {
@@ -143,13 +149,14 @@ impl Index {
         Ok(Self {
             container: container(&layout),
             audio_only: None,
+            skipped,
             patches: match moov.offset {
                 Some(offset) if !is_fragmented => demux_patch::for_caps(&movie, offset, None),
                 _ => Vec::new(),
             },
             video: video.id,
             codec: fourcc(video),
-            orientation: video.orientation,
+            image: ImageMetadata::of_mp4(video),
             web: (!is_fragmented).then(|| web::inspect(video, access.as_ref(), file)),
             keys: (access.as_ref().zip(timing.as_ref()))
                 .map(|(access, (starts, timing))| keys(access, starts, timing, video.timescale))
@@ -175,7 +182,6 @@ impl Index {
                     full_range,
                 }),
             field_order: video.field_order(),
-            pixel_aspect: video.pixel_aspect(),
             recording: {
                 let recording = recording::of(&movie);
                 Recording {
@@ -219,7 +225,7 @@ impl Index {
             video: 0,
             codec: String::new(),
             access: None,
-            orientation: Orientation::default(),
+            image: ImageMetadata::default(),
             timing: None,
             longest_gop: None,
             web: None,
@@ -233,8 +239,8 @@ impl Index {
             keys: Vec::new(),
             colour: None,
             field_order: None,
-            pixel_aspect: None,
             recording: recording::of(movie),
+            skipped: Skipped::default(),
             audio_only: Some(AudioOnly {
                 rate,
                 is_fragmented,
@@ -260,30 +266,31 @@ fn container(layout: &Layout) -> &'static str {
     }
 }
 
-/// Whether `video` is cover art, such as an album cover.
-fn is_cover(video: &Track<'_>, movie: &Movie<'_>) -> bool {
+/// Whether `video` is cover art: a single image in an audio file, or in a disabled track. Any
+/// other single image is shown, such as a photo with a voice memo.
+fn is_cover(video: &Track<'_>, movie: &Movie<'_>, layout: &Layout) -> bool {
+    let is_audio_file = matches!(&layout.brand, Some([b'M', b'4', b'A' | b'B' | b'P', b' ']));
     let is_image = matches!(
         &video.codec,
         b"jpeg" | b"mjpa" | b"mjpb" | b"png " | b"mp4v"
     );
     is_image
+        && (is_audio_file || !video.enabled || video.samples.count() == 0)
         && !movie.fragmented
         && video.samples.count() <= 1
         && movie.of_kind(Kind::Sound).next().is_some()
 }
 
-fn remark_on_tracks(movie: &Movie<'_>, video: &Track<'_>, remarks: &mut Vec<String>) {
+fn remark_on_tracks(movie: &Movie<'_>, video: &Track<'_>, remarks: &mut Remarks) {
     if !video.enabled {
-        remarks.push(
-            "The video track is marked as disabled in the file, but is shown anyway.".to_owned(),
-        );
+        remarks.warn("The video track is marked as disabled in the file, but is shown anyway.");
     }
     let others = movie.of_kind(Kind::Video);
     let others: Vec<_> = others.filter(|track| track.id != video.id).collect();
     if others.iter().any(|track| track.samples.count() > 1) {
-        remarks.push("The file has multiple video tracks. Only one is shown.".to_owned());
+        remarks.warn("The file has multiple video tracks. Only one is shown.");
     } else if !others.is_empty() {
-        remarks.push("The file also contains a still image, which is not shown.".to_owned());
+        remarks.warn("The file also contains a still image, which is not shown.");
     }
 }
 
@@ -398,6 +405,7 @@ fn sound(track: &Track<'_>, movie: &Movie<'_>) -> Sound {
         label: track.label(),
         layout: entry.layout,
         sample_bits: entry.sample_bits,
+        iso_pcm: IsoPcm::of(track),
     }
 }
 
@@ -422,7 +430,8 @@ fn refuse(error: Error) -> Failure {
 fn timing(
     video: &Track<'_>,
     movie: &Movie<'_>,
-    remarks: &mut Vec<String>,
+    skipped_frames: u64,
+    remarks: &mut Remarks,
 ) -> Result<(Vec<i64>, Timing), Failure> {
     // Memory use is bounded here: each sample takes at least one byte, so the file's size limits
     // the number of samples.
@@ -434,10 +443,10 @@ fn timing(
     {
         return Err(Refusal::UnsupportedEdit.into());
     }
-    if shown.hidden > 0 {
-        remarks.push(format!(
+    if shown.hidden > skipped_frames {
+        remarks.warn(format!(
             "The file's edit list hides {} of its frames.",
-            shown.hidden
+            shown.hidden - skipped_frames
         ));
     }
     let timing = Timing::of(&shown.starts, shown.end, video.timescale, None)

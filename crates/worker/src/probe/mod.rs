@@ -4,18 +4,27 @@
 
 pub mod codec;
 
+mod appearance;
 mod audio;
+mod audio_check;
 mod audio_file;
 pub(crate) mod camera_raw;
 mod first_frame;
+mod headers;
+mod image_file;
 mod index;
+mod lead_in;
 mod lost_frames;
 pub(crate) mod raw;
 mod recording;
+mod remarks;
 mod scan;
 mod seeking;
+mod stream_start;
+mod timeline;
 mod timestamps;
 mod typefind;
+mod unexposed_audio;
 mod video_format;
 mod web;
 
@@ -26,27 +35,26 @@ use protocol::failure::Failure;
 use protocol::media::probe::{
     AudioTrack, Found, Keyframes, Probe, Seeking, SubtitleTrack, VideoTrack,
 };
+use protocol::media::programme::Programme;
 use protocol::media::{FrameRange, Resolution};
 use protocol::worker::Request;
 
 use self::codec::{Container, display_name};
 use self::first_frame::first_frame;
+use self::headers::Headers;
 use self::index::Index;
 use self::lost_frames::lost_frame;
+use self::remarks::Remarks;
 use self::scan::{Depth, Kind, Scan, Stream};
 use self::seeking::Located;
+use self::timeline::Timeline;
 use crate::codec::VideoCodec;
-use crate::container::matroska;
 use crate::container::mp4::demux_patch::Patch;
-use crate::container::mp4::movie::Orientation;
 use crate::container::mp4::random_access::FrameIndex;
 use crate::container::mxf;
-use crate::container::mxf_op_atom::Atom;
-use crate::container::pcm_file::{self, PcmFile};
 use crate::container::timing::Timing;
 use crate::input::camera_raw as raw_source;
-use crate::input::check::{Refusal, check_dimensions, check_time, check_tracks};
-use crate::input::original::Original;
+use crate::input::check::{Refusal, check_dimensions, check_tracks};
 use crate::input::sample_reader::SampleFeed;
 use crate::subtitles::text::TextFormat;
 use crate::subtitles::{TIMED_TEXT, text_format};
@@ -70,17 +78,26 @@ pub fn run(request: &Request) -> Result<Probe, Failure> {
     if let Some(format) = raw_source::format_of(&request.filename) {
         return camera_raw::run(&request.input, format);
     }
+    if let Some(probe) = image_file::run(request)? {
+        return Ok(probe);
+    }
     let path = Path::new(&request.input);
-    let mut remarks = Vec::new();
+    let mut remarks = Remarks::default();
     let mut headers = Headers::read(path, &mut remarks)?;
     if let Some(pcm) = headers.pcm.take_if(|pcm| pcm.is_read_directly()) {
         return audio_file::of_pcm(&pcm, remarks);
     }
     let scan = headers.scan(path)?;
+    if headers.container.name == "ts" {
+        unexposed_audio::warn(path, &scan, &mut remarks)?;
+    }
     if audio_file::is_audio_only(&scan, &headers) {
         return audio_file::of_streams(path, headers, &scan, remarks);
     }
-    probe_video(request, headers, &scan, remarks)
+    audio_check::run(
+        &request.input,
+        probe_video(request, headers, &scan, remarks)?,
+    )
 }
 
 /// Probes a file that has video.
@@ -88,84 +105,34 @@ fn probe_video(
     request: &Request,
     mut headers: Headers,
     scan: &Scan,
-    mut remarks: Vec<String>,
+    mut remarks: Remarks,
 ) -> Result<Probe, Failure> {
-    let path = Path::new(&request.input);
     let container = headers.container;
-    let has_index = headers.has_index();
-    let (indexed_timing, indexed_keys) = (headers.timing(), headers.keys());
-    let access = headers.access();
-    let longest_gop = headers.longest_gop();
-    let blocks = headers.blocks.take();
+    let (stream, _) = select_video(scan, headers.index.as_ref())?;
+    let caps = stream.parsed.as_ref().unwrap_or(&stream.caps);
+    check_sizes(stream, caps)?;
+    let timeline = Timeline::read(&mut headers, scan, stream, &mut remarks)?;
+    let video = video_track(request, &headers, scan, &timeline, &mut remarks)?;
+    let has_index = timeline.has_index;
     let Headers {
         index,
         mxf,
         located,
         ..
     } = headers;
-    let (stream, codec) = select_video(scan, index.as_ref())?;
-    let caps = stream.parsed.as_ref().unwrap_or(&stream.caps);
-    check_sizes(stream, caps)?;
-    let (frames, timing) = match indexed_timing {
-        Some(found) => found,
-        None => timestamps::timing(stream, scan, container)?,
-    };
-    check_time(timing.frame_rate, timing.duration_ns)?;
-    let pictures = timing.variable.then_some(frames);
-    let longest_gop =
-        longest_gop.or_else(|| longest_gop_of(blocks.as_ref()?, scan, stream, frames));
-    let (frames, duration_ns) = timestamps::displayed(frames, &timing);
-    // This is the first step that decodes, so files that were refused above never reach a decoder.
-    let feed = access.as_ref();
-    let feed = feed.map(|access| first_feed(&request.input, access, stream, &timing));
-    let first_frame = first_frame(path, container, codec, feed.transpose()?)?;
-    let first_frame = first_frame.map_err(|why| undecodable(codec.name, &mxf, why))?;
-    check_dimensions(first_frame.width, first_frame.height)?;
-    let lost = access.and_then(|access| lost_frame(path, &access, codec, &stream.caps));
-    check_lost(lost, &timing, &mut remarks)?;
-
-    let orientation = index.as_ref().map(|index| index.orientation);
-    let orientation = orientation.unwrap_or_else(|| video_format::tagged_rotation(stream, scan));
-    let colour = video_format::colour(index.as_ref(), [caps, &stream.caps], &first_frame);
-    let colorimetry = video_format::colorimetry_name(colour);
-    let field_order = video_format::field_order(index.as_ref(), codec, &first_frame);
-    let pixel_aspect = video_format::pixel_aspect(index.as_ref(), caps, &stream.caps, &first_frame);
-    let square = pixel_aspect.unwrap_or((1, 1));
-    let coded = Resolution {
-        width: first_frame.width,
-        height: first_frame.height,
-    };
-    let video = VideoTrack {
-        codec: codec.name.to_owned(),
-        coded,
-        display: video_format::display(coded, square, orientation.degrees),
-        pixel_aspect: square,
-        rotation: orientation.degrees,
-        frame_rate: timing.frame_rate,
-        variable_frame_rate: timing.variable,
+    let Timeline {
+        timing,
         frames,
-        duration_ns,
-        bit_depth: first_frame.bit_depth,
-        chroma: first_frame.chroma.to_owned(),
-        field_order: field_order.to_owned(),
-        hdr: video_format::is_hdr(colour),
-        colour,
-        colorimetry,
-        random_access: supports_random_access(
-            longest_gop,
-            codec,
-            &timing,
-            field_order,
-            has_index || blocks.is_some() || located.is_some(),
-        ),
-    };
-    add_remarks(&mut remarks, &video, pictures, scan, stream);
-    remarks.extend(corrections(orientation, pixel_aspect));
-    let keys = indexed_keys.unwrap_or_else(|| stream.keys(&timing));
+        pictures,
+        skipped,
+        keys,
+        ..
+    } = timeline;
     let seeking = seeking(&video, has_index, located.as_ref());
     let timecode = index.as_ref().and_then(|index| index.timecode.clone());
     let timecode = timecode
         .or_else(|| recording::mxf_timecode(&mxf, timing.frame_rate))
+        .map(|timecode| skipped.timecode(timecode, timing.frame_rate))
         .or_else(|| recording::stream_timecode(stream, scan, container, timing.frame_rate));
     Ok(Probe {
         container: container.name.to_owned(),
@@ -180,13 +147,91 @@ fn probe_video(
         found: Found {
             seeking: Since(seeking),
             reel_source: recording::reel_source(index.as_ref(), &mxf),
+            ends: Since(None),
+            parts: Since(0),
+            sequence: Since(None),
+            lead_in: Since(skipped.lead_in),
+            programme: Since(if scan.is_rewritten {
+                Programme::Rewritten
+            } else {
+                Programme::Stable
+            }),
             key_pictures: Keyframes::of(keys, frames),
             pictures,
             recording: Since(recording::recording(index.as_ref(), stream, scan)),
         },
         reel: index.and_then(|index| Some(index.reel?.0)).or(mxf.reel),
-        remarks,
+        remarks: remarks.all,
+        warnings: Since(remarks.warnings),
     })
+}
+
+/// Decodes the first frame and describes the video track.
+fn video_track(
+    request: &Request,
+    headers: &Headers,
+    scan: &Scan,
+    timeline: &Timeline,
+    remarks: &mut Remarks,
+) -> Result<VideoTrack, Failure> {
+    let path = Path::new(&request.input);
+    let (container, index, mxf) = (headers.container, &headers.index, &headers.mxf);
+    let (stream, codec) = select_video(scan, index.as_ref())?;
+    let caps = stream.parsed.as_ref().unwrap_or(&stream.caps);
+    let (timing, frames, duration_ns) = (timeline.timing, timeline.frames, timeline.duration_ns);
+    let access = timeline.access.as_ref();
+    // This is the first step that decodes, so files that were refused above never reach a decoder.
+    let feed = access.map(|access| first_feed(&request.input, access, stream, &timing));
+    let first_frame = first_frame(path, container, codec, feed.transpose()?)?;
+    let first_frame = first_frame.map_err(|why| undecodable(codec.name, mxf, why))?;
+    check_dimensions(first_frame.width, first_frame.height)?;
+    let lost = access.and_then(|access| lost_frame(path, access, codec, &stream.caps));
+    check_lost(lost, &timing, remarks)?;
+
+    let colour = video_format::colour(index.as_ref(), [caps, &stream.caps], &first_frame);
+    let colorimetry = video_format::colorimetry_name(colour);
+    let field_order = video_format::field_order(index.as_ref(), codec, &first_frame);
+    let coded = Resolution {
+        width: first_frame.width,
+        height: first_frame.height,
+    };
+    let video = VideoTrack {
+        codec: codec.name.to_owned(),
+        coded,
+        display: coded,
+        pixel_aspect: (1, 1),
+        rotation: 0,
+        frame_rate: timing.frame_rate,
+        variable_frame_rate: timing.variable,
+        frames,
+        duration_ns,
+        bit_depth: first_frame.bit_depth,
+        chroma: first_frame.chroma.to_owned(),
+        field_order: field_order.to_owned(),
+        hdr: video_format::is_hdr(colour),
+        colour,
+        colorimetry,
+        geometry: Since::default(),
+        alpha: Since::default(),
+        held_frames: Since::default(),
+        random_access: supports_random_access(
+            timeline.longest_gop,
+            codec,
+            &timing,
+            field_order,
+            timeline.has_times,
+        ),
+    };
+    add_remarks(remarks, &video, timeline.pictures, scan, stream);
+    let source = appearance::Source {
+        path,
+        container,
+        index: index.as_ref(),
+        scan,
+        stream,
+        first_frame: &first_frame,
+    };
+    source.apply(video, remarks)
 }
 
 fn check_sizes(stream: &Stream, parsed: &gst::Caps) -> Result<(), Failure> {
@@ -202,11 +247,7 @@ fn check_sizes(stream: &Stream, parsed: &gst::Caps) -> Result<(), Failure> {
 }
 
 /// Refuses a video whose frame `lost` is missing, unless its frame rate is variable.
-fn check_lost(
-    lost: Option<u64>,
-    timing: &Timing,
-    remarks: &mut Vec<String>,
-) -> Result<(), Failure> {
+fn check_lost(lost: Option<u64>, timing: &Timing, remarks: &mut Remarks) -> Result<(), Failure> {
     if let Some(frame) = lost {
         if !timing.variable {
             let at_ms = timing.frame_rate.frame_to_ns(frame) / 1_000_000;
@@ -214,7 +255,7 @@ fn check_lost(
         }
         // The conversion to a constant rate repeats the previous frame in place of each lost one.
         let warning = "Some frames are missing. The previous frame is repeated in their place.";
-        remarks.push(warning.to_owned());
+        remarks.warn(warning.to_owned());
     }
     Ok(())
 }
@@ -242,169 +283,6 @@ fn with_durations(mut tracks: Vec<AudioTrack>, located: Option<Located>) -> Vec<
     tracks
 }
 
-/// The metadata that our own parsers read before GStreamer opens the file.
-struct Headers {
-    container: Container,
-    /// The index of an MP4 or MOV file.
-    index: Option<Index>,
-    mxf: mxf::HeaderMetadata,
-    /// The video track of an OP-Atom MXF file.
-    atom: Option<Atom>,
-    /// The header of a WAV or AIFF file.
-    pcm: Option<PcmFile>,
-    /// The frames of a Matroska or WebM file.
-    blocks: Option<FrameIndex>,
-    /// The frames of a regular MXF file or transport stream, once it has been scanned.
-    located: Option<Located>,
-}
-
-impl Headers {
-    fn read(path: &Path, remarks: &mut Vec<String>) -> Result<Self, Failure> {
-        let unreadable = |error: std::io::Error| Refusal::Unreadable.with_detail(error.to_string());
-        let mut file = Original::open(path).map_err(unreadable)?;
-        let size_bytes = file.size_bytes();
-        if size_bytes == 0 {
-            return Err(Refusal::Empty.into());
-        }
-        let mut headers = Self {
-            container: typefind::container(path, &mut file)?,
-            index: None,
-            mxf: mxf::HeaderMetadata::default(),
-            atom: None,
-            pcm: None,
-            blocks: None,
-            located: None,
-        };
-        if matches!(headers.container.name, "wav" | "aiff") {
-            let pcm = PcmFile::read(&mut file, size_bytes);
-            let pcm = pcm.map_err(|error| match error {
-                pcm_file::Error::Io(error) => unreadable(error),
-                error @ pcm_file::Error::Malformed(_) => {
-                    Refusal::Damaged.with_detail(error.to_string())
-                }
-            })?;
-            headers.pcm = Some(pcm);
-        }
-        if headers.container.demuxer == "qtdemux" {
-            let index = Index::read(&mut file, size_bytes, remarks)?;
-            headers.container.name = index.container;
-            headers.index = Some(index);
-        }
-        if headers.container.demuxer == "matroskademux" {
-            headers.blocks = matroska::frames(&mut file, size_bytes).unwrap_or_default();
-        }
-        if headers.container.name == "mxf" {
-            headers.atom = Atom::read(&mut file, size_bytes).map_err(unreadable)?;
-            headers.mxf = recording::mxf_facts(&mut file);
-        }
-        Ok(headers)
-    }
-
-    fn scan(&mut self, path: &Path) -> Result<Scan, Failure> {
-        if let Some(atom) = &self.atom {
-            return Ok(Scan::of_video(atom.caps));
-        }
-        if self.container.name == "ts" || self.mxf.essence.is_some() {
-            return self.scan_and_locate(path);
-        }
-        // The index of an MP4 file contains all timestamps; other files must be read to the end.
-        let (depth, patches) = match &self.index {
-            Some(index) if index.locates_samples() => (Depth::Headers, index.patches.clone()),
-            _ => (Depth::Everything, Vec::new()),
-        };
-        scan::scan(path, self.container, depth, patches)
-    }
-
-    /// Scans the start of an MXF file or transport stream, and locates its frames with our own
-    /// parser. The demuxer reads the rest only if that leaves something unknown.
-    fn scan_and_locate(&mut self, path: &Path) -> Result<Scan, Failure> {
-        let mut scan = scan::scan(path, self.container, Depth::Start, Vec::new())?;
-        let located = Located::read(path, self.container, self.mxf.essence.as_ref(), &scan);
-        let located =
-            located.map_err(|error| Refusal::Unreadable.with_detail(error.to_string()))?;
-        let located = located.filter(|it| it.index.encode().is_some());
-        // Uneven timestamps can also mean that some packets hold several frames.
-        let is_certain = located.as_ref().is_some_and(|it| !it.timing.variable);
-        if !is_certain && !scan.is_at_end && scan.error.is_none() {
-            scan = scan::scan(path, self.container, Depth::Everything, Vec::new())?;
-        }
-        let video = scan.of_kind(Kind::Video).next();
-        self.located = located.filter(|located| {
-            let is_counted =
-                |video: &Stream| !scan.is_at_end || video.shown == located.frames.runs().frames();
-            scan.error.is_none()
-                && video.is_some_and(|video| located.agrees_with(video) && is_counted(video))
-        });
-        Ok(scan)
-    }
-
-    /// Whether the file has an index with the offset and time of each frame.
-    fn has_index(&self) -> bool {
-        let index = self.index.as_ref();
-        index.is_some_and(|index| index.access.is_some())
-    }
-
-    /// Locates the samples of the video.
-    fn access(&mut self) -> Option<FrameIndex> {
-        let access = self.index.as_mut().and_then(|index| index.access.take());
-        access.or_else(|| Some(self.atom.as_ref()?.frames.clone()))
-    }
-
-    /// The frames of an MXF file or transport stream, if they have a constant rate.
-    fn constant(&self) -> Option<(&FrameIndex, Timing)> {
-        let atom = self
-            .atom
-            .as_ref()
-            .map(|atom| (&atom.frames, atom.timing().1));
-        let located = self.located.as_ref().filter(|it| !it.timing.variable);
-        atom.or_else(|| located.map(|it| (&it.frames, it.timing)))
-    }
-
-    /// The number of frames and their timing, unless only the demuxer can determine them.
-    fn timing(&self) -> Option<(u64, Timing)> {
-        let indexed = self.index.as_ref().and_then(|index| index.timing);
-        indexed.or_else(|| {
-            self.constant()
-                .map(|(all, timing)| (all.runs().frames(), timing))
-        })
-    }
-
-    /// The keyframes, unless only the demuxer can determine them.
-    fn keys(&self) -> Option<Vec<u32>> {
-        let index = self.index.as_ref().filter(|index| index.timing.is_some());
-        let indexed = index.map(|index| index.keys.clone());
-        indexed.or_else(|| Some(self.constant()?.0.keys()))
-    }
-
-    fn longest_gop(&self) -> Option<u64> {
-        let indexed = self.index.as_ref().and_then(|index| index.longest_gop);
-        let atom = self.atom.as_ref().map(|atom| &atom.frames);
-        let frames = atom.or_else(|| Some(&self.located.as_ref()?.frames));
-        indexed.or_else(|| Some(frames?.longest_gop() as u64))
-    }
-}
-
-/// The longest keyframe interval according to the Matroska block headers. They are trusted only if
-/// the demuxer finds the same number of frames.
-fn longest_gop_of(blocks: &FrameIndex, scan: &Scan, stream: &Stream, frames: u64) -> Option<u64> {
-    let is_whole = scan.error.is_none() && stream.outside == 0;
-    (is_whole && blocks.runs().frames() == frames).then(|| blocks.longest_gop() as u64)
-}
-
-/// Messages for the user about file metadata that is ignored.
-fn corrections(
-    orientation: Orientation,
-    pixel_aspect: Option<(u32, u32)>,
-) -> impl Iterator<Item = String> {
-    let mirrored = "The video is flagged as mirrored, but is shown without mirroring.";
-    let implausible = "The pixel aspect ratio looks invalid, so square pixels are assumed.";
-    let remarks = [
-        orientation.mirrored.then_some(mirrored),
-        pixel_aspect.is_none().then_some(implausible),
-    ];
-    remarks.into_iter().flatten().map(str::to_owned)
-}
-
 /// Builds a feed with the samples needed to decode the first frame.
 fn first_feed(
     path: &str,
@@ -428,18 +306,18 @@ fn undecodable(codec: &str, mxf: &mxf::HeaderMetadata, why: String) -> Failure {
         return Refusal::UnsupportedContainer { name }.with_detail(why);
     }
     let codec = codec.to_owned();
-    Refusal::Undecodable { codec }.with_detail(why)
+    first_frame::refusal(codec, why)
 }
 
 /// Returns the text subtitle tracks. Bitmap subtitles are skipped with a warning, because browsers
 /// can't show them.
-fn subtitles(scan: &Scan, index: Option<&Index>, remarks: &mut Vec<String>) -> Vec<SubtitleTrack> {
+fn subtitles(scan: &Scan, index: Option<&Index>, remarks: &mut Remarks) -> Vec<SubtitleTrack> {
     let has_bitmaps = scan.streams.iter().any(|stream| {
         let name = stream.caps.structure(0).map(gst::StructureRef::name);
         name.is_some_and(|name| name.starts_with("subpicture/"))
     });
     if has_bitmaps {
-        remarks.push("The file has image-based subtitles, which are not shown.".to_owned());
+        remarks.warn("The file has image-based subtitles, which are not shown.");
     }
     if let Some(index) = index.filter(|index| !index.texts.is_empty()) {
         let tracks = index.texts.iter().map(|(language, label)| SubtitleTrack {
@@ -487,32 +365,32 @@ fn supports_random_access(
 
 /// Adds messages for the user about irregularities in the video and how they are handled.
 fn add_remarks(
-    remarks: &mut Vec<String>,
+    remarks: &mut Remarks,
     video: &VideoTrack,
     frames: Option<u64>,
     scan: &Scan,
     stream: &Stream,
 ) {
     if scan.error.is_some() {
-        remarks.push("The file is damaged. Only the readable part will play.".to_owned());
+        remarks.warn("The file is damaged. Only the readable part will play.");
     }
     if stream.outside > 0 {
-        remarks.push(format!(
+        remarks.warn(format!(
             "Frames beyond the file's stated duration were skipped ({} in total).",
             stream.outside
         ));
     }
     if let Some(frames) = frames {
-        remarks.push(format!(
+        remarks.note(format!(
             "The frame rate is variable. For playback, {frames} frames are converted to {} at a constant {} fps.",
             video.frames, video.frame_rate
         ));
     }
     if video.field_order != "progressive" {
-        remarks.push("Interlaced video is deinterlaced for playback.".to_owned());
+        remarks.note("Interlaced video is deinterlaced for playback.");
     }
     if video.hdr {
-        remarks.push("HDR video is tone-mapped to SDR for playback.".to_owned());
+        remarks.note("HDR video is tone-mapped to SDR for playback.");
     }
 }
 

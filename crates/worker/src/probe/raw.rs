@@ -35,6 +35,15 @@ pub(crate) fn of(path: &Path, facts: &Probe) -> Result<Value, Failure> {
     let size_bytes = file.size_bytes();
     let (major, minor, micro, _) = gst::version();
     let gstreamer = format!("GStreamer {major}.{minor}.{micro}");
+    if facts.is_image_file() || facts.sequence().is_some() {
+        return Ok(json!({
+            "format": FORMAT,
+            "size_bytes": size_bytes,
+            "container": facts.container,
+            "reader": "image",
+            "facts": facts,
+        }));
+    }
     if camera_raw::is_raw(&facts.container) {
         // Only the camera's own element can read the file, and its output is already in `facts`.
         return Ok(json!({

@@ -10,14 +10,21 @@ use gst::prelude::*;
 use protocol::failure::Failure;
 
 use super::codec::{Container, audio_parser};
+use super::stream_start::StreamStart;
 use crate::codec::VideoCodec;
 use crate::container::coded_frames::{self, Counter};
+use crate::container::first_gop::{FrameType, Role, has_slices};
 use crate::container::mp4::demux_patch::Patch;
 use crate::container::mp4::samples::MAX_FRAMES;
 use crate::container::timing::Timing;
+use crate::input::avi_clock::AviClock;
 use crate::input::check::{MAX_TRACKS, Refusal};
+use crate::input::demuxed_video::{complete_start_codes, mpeg4_counter};
+use crate::input::matroska_time;
 use crate::input::original::set_location;
-use crate::pipeline::{patch, track_id, track_number, wake};
+use crate::input::programme;
+use crate::input::sample_reader::nal_length_bytes;
+use crate::pipeline::{patch, stream_time, track_id, track_number, wake};
 use crate::subtitles::text_format;
 
 /// How far to read.
@@ -45,6 +52,8 @@ pub(super) struct Scan {
     pub(super) error: Option<String>,
     /// Whether the scan has reached the end of the file.
     pub(super) is_at_end: bool,
+    /// Whether the programme tables or the clock of a transport stream were rewritten.
+    pub(super) is_rewritten: bool,
     complete: bool,
 }
 
@@ -79,6 +88,13 @@ pub(super) struct Stream {
     pub(super) coded: Option<(u32, u32)>,
     /// Timecode attached to the first frame, and whether it is drop-frame.
     pub(super) timecode: Option<(String, bool)>,
+    pub(super) start: StreamStart,
+    /// The position of the last buffer in decoding order, if it has only headers.
+    pub(super) cut_off: Option<u32>,
+    /// Whether an MXF track has empty essence elements.
+    pub(super) has_empty_frames: bool,
+    /// Replaces the timestamps in an AVI file.
+    avi_clock: Option<AviClock>,
     /// Number of buffers that the parser has output.
     parsed_buffers: u64,
     segment: Option<gst::FormattedSegment<gst::ClockTime>>,
@@ -114,11 +130,29 @@ impl Scan {
             .filter(move |stream| stream.kind == kind)
     }
 
+    /// Extends the audio of a video by its last block, if that has no duration, as with FLAC in
+    /// Matroska. The block can be shorter than the others, so it ends at `end_ns` at the latest.
+    fn count_last_blocks(&mut self, end_ns: u64) {
+        let is_video = |stream: &Stream| stream.kind == Kind::Video && stream.shown > 1;
+        if !self.streams.iter().any(is_video) {
+            return;
+        }
+        for stream in self.streams.iter_mut().filter(|it| it.kind == Kind::Audio) {
+            let estimated_ns = std::mem::take(&mut stream.estimated_last_ns);
+            if let Some((_, last)) = &mut stream.span {
+                *last += estimated_ns.min(end_ns.saturating_sub(*last));
+            }
+        }
+    }
+
     fn has_reached(&self, depth: Depth) -> bool {
         let is_read = |stream: &Stream| match (depth, stream.kind) {
             (Depth::Headers, Kind::Video) => stream.codec.is_none() || stream.parsed_buffers > 0,
             (Depth::Start, Kind::Video) => stream.shown >= START_FRAMES,
             (Depth::Start, Kind::Audio) => stream.parsed_buffers > 0,
+            (Depth::Headers, Kind::Audio) => {
+                !has_format_in_frames(&stream.caps) || stream.parsed_buffers > 0
+            }
             _ => true,
         };
         depth != Depth::Everything && self.complete && self.streams.iter().all(is_read)
@@ -143,8 +177,11 @@ pub(super) fn scan(
 ) -> Result<Scan, Failure> {
     let pipeline = Running(gst::Pipeline::new());
     let shared = Shared::default();
-    let source = make("filesrc")?;
+    let source = make(crate::span::source::element_for(path))?;
     set_location(&source, path)?;
+    if container.name == "ts" && depth == Depth::Everything {
+        lock(&shared).is_rewritten = programme::stabilise(&source, path, programme::Extent::Whole)?;
+    }
     patch(&source, patches)?;
     let demuxer = make(container.demuxer)?;
     pipeline
@@ -218,8 +255,12 @@ pub(super) fn scan(
             break;
         }
     }
+    let stated = demuxer.query_duration::<gst::ClockTime>();
     drop(pipeline);
     let mut scan = std::mem::take(&mut *lock(&shared));
+    if let Some(end) = stated.filter(|_| container.demuxer == "matroskademux") {
+        scan.count_last_blocks(end.nseconds());
+    }
     if container.demuxer == "mxfdemux" {
         // `mxfdemux` exposes the tracks in reverse order.
         scan.streams.sort_by_key(|stream| stream.number);
@@ -269,10 +310,11 @@ pub(super) fn internal(error: impl std::fmt::Display) -> Failure {
 
 /// Chooses how to count the frames of a stream. If the demuxer outputs one frame per buffer, the
 /// stream needs parsing only for codecs with hidden frames.
-fn counter(codec: Option<VideoCodec>, container: Container) -> Counter {
+fn counter(codec: Option<VideoCodec>, caps: &gst::Caps, container: Container) -> Counter {
     let name = codec.map_or("", |codec| codec.name);
     match name {
         "h264" | "mpeg2" if container.is_packetised() => Counter::Buffers,
+        "mpeg4" => mpeg4_counter(name, caps),
         _ => Counter::new(name),
     }
 }
@@ -306,9 +348,10 @@ fn attach(
         .flatten();
     let index = {
         let mut scan = lock(shared);
-        let counter = counter(codec, container);
+        let counter = counter(codec, &caps, container);
         scan.streams.push(Stream {
             track: track_id(pad),
+            avi_clock: (container.name == "avi").then(|| AviClock::new(&caps)),
             number: if container.name == "ts" {
                 pid(pad)
             } else {
@@ -326,8 +369,9 @@ fn attach(
         (Kind::Video, _) => codec
             .map(|codec| codec.parser)
             .filter(|name| !name.is_empty()),
-        (Kind::Audio, Depth::Start | Depth::Everything) => {
-            audio_parser(&caps, container.demuxer == "parsebin")
+        (Kind::Audio, _) if depth != Depth::Headers || has_format_in_frames(&caps) => {
+            let is_unreliable = container.demuxer == "qtdemux" && has_format_in_frames(&caps);
+            audio_parser(&caps, is_unreliable || container.demuxer == "parsebin")
         }
         _ => None,
     };
@@ -335,6 +379,62 @@ fn attach(
     let Some(sink) = sink.and_then(|sink| sink.static_pad("sink")) else {
         return;
     };
+    if let Some(codec) = codec {
+        watch_start(pad, shared, index);
+        complete_start_codes(pad, container.name, codec.name);
+        if container.name == "mxf" {
+            skip_empty_frames(pad, shared, index);
+        }
+    }
+    watch_frames(pad, &sink, (shared, index), container, depth);
+}
+
+/// Records the times of the first buffers that the demuxer outputs at `pad` for stream `index`.
+fn watch_start(pad: &gst::Pad, shared: &Shared, index: usize) {
+    matroska_time::correct(pad);
+    let shared = shared.clone();
+    pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {
+        let time = info.buffer().and_then(|it| it.pts().or_else(|| it.dts()));
+        let time = segment_of(pad).and_then(|segment| stream_time(&segment, time));
+        let mut scan = lock(&shared);
+        let stream = scan.streams.get_mut(index);
+        if stream.is_some_and(|stream| stream.start.push_demuxed(time)) {
+            gst::PadProbeReturn::Ok
+        } else {
+            gst::PadProbeReturn::Remove
+        }
+    });
+}
+
+/// Discards the empty essence elements that leave `pad`. In MXF, they stand for dropped frames.
+fn skip_empty_frames(pad: &gst::Pad, shared: &Shared, index: usize) {
+    let shared = shared.clone();
+    pad.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
+        if info.buffer().is_none_or(|buffer| buffer.size() > 0) {
+            return gst::PadProbeReturn::Ok;
+        }
+        if let Some(stream) = lock(&shared).streams.get_mut(index) {
+            stream.has_empty_frames = true;
+        }
+        gst::PadProbeReturn::Handled
+    });
+}
+
+/// The segment that has left the demuxer's `pad`. The pad itself keeps the event as it was before
+/// [`matroska_time::correct`].
+fn segment_of(pad: &gst::Pad) -> Option<gst::FormattedSegment<gst::ClockTime>> {
+    let event = pad.peer()?.sticky_event::<gst::event::Segment>(0)?;
+    event.segment().downcast_ref::<gst::ClockTime>().cloned()
+}
+
+/// Counts the frames of stream `index` on their way from the demuxer's `pad` to `sink`.
+fn watch_frames(
+    pad: &gst::Pad,
+    sink: &gst::Pad,
+    (shared, index): (&Shared, usize),
+    container: Container,
+    depth: Depth,
+) {
     // A parser splits a stream into frames. Where the container has done so already, its own
     // buffers and timestamps are better, because parsers invent missing ones.
     let has_frames = container.is_packetised();
@@ -348,7 +448,7 @@ fn attach(
                 Some(gst::PadProbeData::Buffer(buffer)) => {
                     stream.parsed_buffers += 1;
                     if !has_frames {
-                        stream.buffer(buffer);
+                        stream.buffer(buffer, pad);
                     }
                 }
                 Some(gst::PadProbeData::Event(event)) => stream.event(event),
@@ -371,17 +471,22 @@ fn attach(
         if let Some(stream) = lock(&shared_scan).streams.get_mut(index)
             && let Some(buffer) = info.buffer()
         {
-            if stream.segment.is_none() {
-                let segment = pad.sticky_event::<gst::event::Segment>(0);
-                stream.segment = segment.and_then(|event| {
-                    let time = event.segment().downcast_ref::<gst::ClockTime>();
-                    time.cloned()
-                });
-            }
-            stream.buffer(buffer);
+            // A parser passes a new segment on only with its next frame.
+            stream.segment = segment_of(pad);
+            stream.buffer(buffer, pad);
         }
         gst::PadProbeReturn::Ok
     });
+}
+
+/// Whether only the frames of an audio stream give its channels. MP4 muxers declare two channels
+/// for these codecs, whatever the real number is.
+fn has_format_in_frames(caps: &gst::Caps) -> bool {
+    caps.structure(0)
+        .is_some_and(|caps| match caps.name().as_str() {
+            "audio/mpeg" => caps.get::<i32>("mpegversion") == Ok(1),
+            name => matches!(name, "audio/x-ac3" | "audio/x-eac3" | "audio/x-dts"),
+        })
 }
 
 /// The PID of a pad of tsdemux, whose name ends with it in hexadecimal.
@@ -405,6 +510,12 @@ fn link_sink(
     let mut elements = Vec::new();
     if let Some(parser) = parser.and_then(|name| make(name).ok()) {
         elements.push(parser);
+        if codec.is_some_and(|codec| codec.name == "vp9") {
+            // With alpha in the stream, vp9parse 1.22 loops forever if any caps are accepted.
+            let caps = gst::Caps::builder("video/x-vp9").field("alignment", "super-frame");
+            let filter = gst::ElementFactory::make("capsfilter").property("caps", caps.build());
+            elements.push(filter.build().ok()?);
+        }
         if codec.is_some_and(|codec| codec.name == "h264") {
             let caps = gst::Caps::builder("video/x-h264")
                 .field("stream-format", "byte-stream")
@@ -442,6 +553,10 @@ impl Stream {
             estimated_last_ns: 0,
             coded: None,
             timecode: None,
+            start: StreamStart::new(codec.map_or("", |codec| codec.name)),
+            cut_off: None,
+            has_empty_frames: false,
+            avi_clock: None,
             parsed_buffers: 0,
             segment: None,
             counter,
@@ -469,7 +584,7 @@ impl Stream {
         }
     }
 
-    fn buffer(&mut self, buffer: &gst::Buffer) {
+    fn buffer(&mut self, buffer: &gst::Buffer, pad: &gst::Pad) {
         let start = buffer
             .pts()
             .or_else(|| buffer.dts())
@@ -487,6 +602,39 @@ impl Stream {
         let Some(codec) = self.codec else {
             return;
         };
+        let bytes = buffer.map_readable();
+        if self.coded.is_none() {
+            let bytes = bytes.as_ref().ok();
+            self.coded = bytes.and_then(|bytes| coded_frames::size(codec.name, bytes));
+        }
+        let length_bytes = pad.current_caps().and_then(|caps| nal_length_bytes(&caps));
+        let has_image = |bytes: &gst::BufferMap<'_, _>| has_slices(codec.name, bytes, length_bytes);
+        let is_empty = !bytes.as_ref().ok().is_none_or(has_image);
+        self.cut_off = is_empty.then(|| self.start.first_gop.position());
+        let shown = match (&mut self.counter, &bytes) {
+            (counter, Ok(bytes)) if is_empty => {
+                // The buffer can have parameter sets.
+                counter.shown(bytes);
+                0
+            }
+            (Counter::Buffers, _) | (_, Err(_)) => 1,
+            (counter, Ok(bytes)) => counter.shown(bytes),
+        };
+        let is_key = !buffer.flags().contains(gst::BufferFlags::DELTA_UNIT);
+        let frame_type = || {
+            let bytes = bytes.as_ref().ok().filter(|_| shown > 0)?;
+            Some(FrameType::of(codec.name, bytes, length_bytes, is_key))
+        };
+        let role = self.start.push(self.stream_times(buffer), frame_type);
+        let pts = match &mut self.avi_clock {
+            Some(clock) => (shown > 0).then(|| clock.time(buffer)),
+            None => buffer.pts().map(gst::ClockTime::nseconds),
+        };
+        match role {
+            Role::FirstKeyframe => self.forget_frames(),
+            Role::Leading => return self.skip_leading_frame(pts),
+            Role::Other => {}
+        }
         if self.timecode.is_none() {
             self.timecode = buffer.meta::<gst_video::VideoTimeCodeMeta>().map(|meta| {
                 let timecode = meta.tc();
@@ -495,15 +643,6 @@ impl Stream {
                 (timecode.to_string(), drop_frame)
             });
         }
-        let bytes = buffer.map_readable();
-        if self.coded.is_none() {
-            let bytes = bytes.as_ref().ok();
-            self.coded = bytes.and_then(|bytes| coded_frames::size(codec.name, bytes));
-        }
-        let shown = match (&mut self.counter, &bytes) {
-            (Counter::Buffers, _) | (_, Err(_)) => 1,
-            (counter, Ok(bytes)) => counter.shown(bytes),
-        };
         if shown > 0 && !self.is_in_segment(start, duration) {
             self.outside += 1;
             return;
@@ -514,12 +653,37 @@ impl Stream {
         self.shown += u64::from(shown);
         self.frame_ns = duration.filter(|ns| *ns > 0).or(self.frame_ns);
         if self.starts.len() < MAX_FRAMES {
-            let start = buffer.pts().map(gst::ClockTime::nseconds);
-            self.starts.extend(start);
-            if !buffer.flags().contains(gst::BufferFlags::DELTA_UNIT) {
-                self.key_starts.extend(start);
-            }
+            self.starts.extend(pts);
+            self.key_starts.extend(pts.filter(|_| is_key));
         }
+    }
+
+    /// The presentation and decoding time of `buffer` in stream time. avidemux gives keyframes their
+    /// decoding time as their presentation time, which is ignored.
+    fn stream_times(&self, buffer: &gst::Buffer) -> (Option<i64>, Option<i64>) {
+        let convert = |time| stream_time(self.segment.as_ref()?, time);
+        let pts = buffer.pts().filter(|_| self.avi_clock.is_none());
+        (convert(pts), convert(buffer.dts_or_pts()))
+    }
+
+    /// Forgets the frames so far, because they can't be decoded.
+    fn forget_frames(&mut self) {
+        (self.shown, self.timecode) = (0, None);
+        self.starts.clear();
+        self.key_starts.clear();
+    }
+
+    /// In an AVI file, the first keyframe is shown at the time of its last leading frame.
+    fn skip_leading_frame(&mut self, time: Option<u64>) {
+        if let Some(time) = time.filter(|_| self.avi_clock.is_some()) {
+            self.starts.fill(time);
+            self.key_starts.fill(time);
+        }
+    }
+
+    /// Whether it is MPEG-4 with packed B-frames.
+    pub(super) const fn is_packed(&self) -> bool {
+        self.counter.is_packed()
     }
 
     /// Keyframes at which decoding can start; empty if frames have no timestamps.

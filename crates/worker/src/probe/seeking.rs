@@ -31,7 +31,7 @@ pub(super) struct Located {
     pub(super) frames: FrameIndex,
     pub(super) timing: Timing,
     /// The start of each frame of a transport stream in decoding order, in nanoseconds.
-    starts_ns: Vec<u64>,
+    pub(super) starts_ns: Vec<u64>,
     /// The duration of each audio track.
     pub(super) audio_ns: Vec<u64>,
 }
@@ -73,7 +73,15 @@ impl Located {
             |starts: &[u64], at: usize| starts[at].cast_signed() - starts[0].cast_signed();
         let (ours, theirs) = (&self.starts_ns, &video.starts);
         let is_near = |at| since_first(ours, at).abs_diff(since_first(theirs, at)) <= TOLERANCE_NS;
-        video.shown <= self.frames.runs().frames()
+        let first_gop = &video.start.first_gop;
+        let skips_frames = first_gop.before_keyframe > 0 || !first_gop.leading.is_empty();
+        // Only our parser of transport streams skips frames. Both must start at the same keyframe.
+        let starts_alike = match self.index.packet_bytes {
+            0 => !skips_frames,
+            _ => !video.key_starts.is_empty() && video.key_starts.first() == theirs.first(),
+        };
+        starts_alike
+            && video.shown <= self.frames.runs().frames()
             && (ours.is_empty()
                 || theirs.len() as u64 == video.shown && (0..theirs.len()).all(is_near))
     }

@@ -9,6 +9,7 @@ use protocol::failure::Failure;
 
 use super::codec::Container;
 use super::scan::{check_readable, make};
+use crate::container::programme::packets::after_id3;
 use crate::input::check::{Magic, Refusal};
 use crate::input::original::{Original, set_location};
 
@@ -26,6 +27,13 @@ pub(super) fn container(path: &Path, file: &mut Original) -> Result<Container, F
     let magic = Magic::of(&head);
     if magic == Some(Magic::Playlist) {
         return Err(Refusal::Playlist.into());
+    }
+    if head.starts_with(b"ID3") && Magic::of(after_id3(&head)) == Some(Magic::TransportStream) {
+        // typefind would report only the tag. tsdemux skips it.
+        return Ok(Container {
+            name: "ts",
+            demuxer: "tsdemux",
+        });
     }
     if magic == Some(Magic::Pcm) {
         // The worker has its own reader for these formats.
@@ -103,8 +111,9 @@ fn refusal(name: &str, magic: Option<Magic>) -> Refusal {
     if lists.contains(&name) {
         return Refusal::Playlist;
     }
-    if name.starts_with("image/") {
-        return Refusal::StillImage;
+    if let Some(name) = name.strip_prefix("image/") {
+        let name = name.strip_prefix("x-").unwrap_or(name).to_uppercase();
+        return Refusal::UnsupportedImage { name };
     }
     if let Some(name) = name.strip_prefix("audio/") {
         let name = name.strip_prefix("x-").unwrap_or(name).to_owned();
@@ -121,7 +130,7 @@ fn refusal(name: &str, magic: Option<Magic>) -> Refusal {
 /// Runs only GStreamer's type finders, without a demuxer.
 fn typefind(path: &Path) -> Result<Option<gst::Caps>, Failure> {
     let pipeline = gst::Pipeline::new();
-    let source = make("filesrc")?;
+    let source = make(crate::span::source::element_for(path))?;
     set_location(&source, path)?;
     let typefind = make("typefind")?;
     let sink = make("fakesink")?;

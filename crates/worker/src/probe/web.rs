@@ -122,6 +122,8 @@ pub(super) fn evaluate(web: Option<Web>, video: &VideoTrack) -> Web {
         Some("browsers only play 8-bit 4:2:0 video")
     } else if video.field_order != "progressive" {
         Some("it is interlaced")
+    } else if !video.geometry.is_identity() {
+        Some("it is cropped or mirrored")
     } else if video.rotation != 0 || video.coded != video.display {
         Some("it is rotated, or its pixels are not square")
     } else if video.coded != video.coded.even() {

@@ -1,7 +1,8 @@
-//! Creates an edit proxy, and verifies it by decoding every frame.
+//! Creates an edit proxy or a review file, and verifies it by decoding every frame.
 
 mod effects;
 mod encoder;
+mod file;
 pub mod pipeline;
 mod prores;
 mod verify;
@@ -11,22 +12,18 @@ use protocol::failure::{Failure, FailureClass};
 use protocol::gpu::Gpu;
 use protocol::media::FrameRange;
 use protocol::media::manifest::{Manifest, Object, Proxy};
-use protocol::media::probe::Probe;
+use protocol::media::probe::{Probe, VideoTrack};
 use protocol::subclip::Clock;
 use protocol::worker::{ProxyTask, Request, Task};
 
+use self::file::Audio;
 use self::pipeline::Plan;
-use self::video::EncodedVideo;
 use super::input::Input;
 use super::output::Output;
-use super::pipeline::internal;
 use super::probe;
-use crate::audio::file_tracks::{ExportAudio, Part};
-use crate::container::mp4::cut::{Chunk, Cut, Span, TrackCut};
-use crate::container::mp4::mov_tracks::{self, Coding};
-use crate::container::mp4::movie::Movie;
-use crate::container::mp4::write::{Brand, FileLayout, Start};
-use crate::subclip::copy;
+use crate::audio::file_tracks::{ExportAudio, Part, sample_at};
+use crate::audio::pipeline::SAMPLE_RATE;
+use crate::audio::stereo_file::StereoTrack;
 use crate::video::frame_map;
 
 /// Folder for temporary files.
@@ -48,11 +45,15 @@ pub(super) fn run(
         steps.report(done);
     })?;
     steps.end(Steps::pictures(task));
-    let map = task.probe.video.variable_frame_rate.then(|| {
-        let starts = encoded.frames.iter().map(|frame| frame.at_ns);
-        frame_map::map(starts, task.probe.video.frame_rate, task.probe.video.frames)
+    let source = &task.probe.video;
+    let slate = task.preset.slate_frames();
+    let after_slate = &encoded.frames[usize::from(slate > 0)..];
+    let map = repeats_frames(source).then(|| {
+        let delay_ns = source.frame_rate.frame_to_ns(slate);
+        let starts = (after_slate.iter()).map(|frame| frame.at_ns.saturating_sub(delay_ns));
+        frame_map::map(starts, source.frame_rate, source.frames)
     });
-    let shown = map.as_ref().map_or(encoded.frames.len(), Vec::len) as u64;
+    let shown = map.as_ref().map_or(after_slate.len(), Vec::len) as u64;
     let part = Part {
         frames: FrameRange {
             start: 0,
@@ -72,11 +73,18 @@ pub(super) fn run(
             steps.end(Steps::sound(task));
         }
     }
-    let object = write(
+    let stereo = (task.preset.codec.is_review() && sound.samples().next().is_some()).then(|| {
+        let silence = sample_at(slate, part.rate, SAMPLE_RATE);
+        let (_, length) = part.samples(SAMPLE_RATE);
+        StereoTrack::encode(&sound, silence, length, &scratch, &mut || steps.report(0))
+    });
+    let stereo = stereo.transpose()?;
+    let object = file::write(
         task,
         &encoded,
         map.as_deref(),
-        &sound,
+        stereo.as_ref().map_or(Audio::Tracks(&sound), Audio::Stereo),
+        &scratch,
         output,
         &mut |done, total| {
             steps.report(Steps::writing(task).saturating_mul(done) / total.max(1));
@@ -84,10 +92,11 @@ pub(super) fn run(
     )?;
     steps.end(Steps::writing(task));
     let comparison = encoded.comparison;
-    drop((encoded, sound));
+    let map = encoded.sources.clone().or(map);
+    drop((encoded, sound, stereo));
     scratch.remove()?;
     let facts = probe_proxy(output, &object, filename)?;
-    check_facts(task, &facts, comparison, shown)?;
+    check_facts(task, &facts, comparison, shown + slate)?;
     Ok(Manifest {
         frames: Some(FrameRange {
             start: 0,
@@ -102,6 +111,11 @@ pub(super) fn run(
         }),
         ..Manifest::default()
     })
+}
+
+/// Whether the proxy can show an encoded frame more than once.
+fn repeats_frames(video: &VideoTrack) -> bool {
+    video.variable_frame_rate || *video.held_frames > 0
 }
 
 /// Tracks overall progress in source frames. Each step is weighted roughly by the time it takes.
@@ -123,7 +137,7 @@ impl<'a> Steps<'a> {
     }
 
     fn pictures(task: &Plan) -> u64 {
-        task.probe.pictures()
+        task.preset.encoded_frames(&task.probe)
     }
 
     fn sound(task: &Plan) -> u64 {
@@ -144,130 +158,11 @@ impl<'a> Steps<'a> {
     }
 }
 
-/// Writes the file: the index, the timecode, then video and audio interleaved. Reports the
-/// bytes written and their total.
-fn write(
-    task: &Plan,
-    encoded: &EncodedVideo,
-    map: Option<&[u32]>,
-    sound: &ExportAudio,
-    output: &Output,
-    progress: &mut dyn FnMut(u64, u64),
-) -> Result<Object, Failure> {
-    let rate = task.probe.video.frame_rate;
-    let index = mov_tracks::index(
-        Some(&mov_tracks::VideoDescription {
-            coding: Coding::Edit(task.preset.codec),
-            size: task.size,
-            timescale: rate.num(),
-            source: &task.probe,
-            colour: encoded.colour,
-            record: encoded.avcc.as_deref(),
-            compression: encoded.compression,
-        }),
-        &sound.described(),
-    );
-    let to_failure = |error: &dyn std::fmt::Display| internal(&error.to_string());
-    let movie = Movie::parse(&index).map_err(|error| to_failure(&error))?;
-    let frames = map.map_or(encoded.frames.len(), <[u32]>::len) as u64;
-    let duration = frames * u64::from(rate.den());
-    let mut files = vec![
-        encoded
-            .file
-            .try_clone()
-            .map_err(|error| to_failure(&error))?,
-    ];
-    let mut cuts = Vec::new();
-    let samples = std::iter::once(None).chain(sound.samples().map(Some));
-    for (track, samples) in movie.tracks.iter().zip(samples) {
-        let chunks = match samples {
-            None => video_chunks(encoded, map, rate.den(), rate.num()),
-            Some(samples) => {
-                files.push(
-                    samples
-                        .file
-                        .try_clone()
-                        .map_err(|error| to_failure(&error))?,
-                );
-                samples.chunks(files.len() - 1)
-            }
-        };
-        cuts.push(TrackCut {
-            track,
-            chunks,
-            delay: 0,
-            media_time: 0,
-            shown: duration,
-            shift: 0,
-            parameter_sets: None,
-        });
-    }
-    let cut = Cut {
-        timescale: rate.num(),
-        duration,
-        tracks: cuts,
-        main_video: 0,
-        begins_with_key: true,
-    };
-    let start = Clock::of(&task.probe).map(|clock| clock.start());
-    // The timecode track stores the nominal frame rate in one byte.
-    let start = start.filter(|start| u8::try_from(start.counting().per_second()).is_ok());
-    let start = start.map(|timecode| Start {
-        timecode,
-        rate,
-        frames,
-        reel: task.probe.reel.as_deref(),
-    });
-    let layout = FileLayout::of(&cut, Brand::Mov, start).map_err(|error| to_failure(&error))?;
-    let mut writer = output.stream()?;
-    copy::write(&layout, &files, &mut writer, progress)?;
-    writer.finish("proxy", "mov")
-}
-
-/// Groups frames into half-second chunks. `map` gives the source frame for each output frame.
-fn video_chunks(
-    encoded: &EncodedVideo,
-    map: Option<&[u32]>,
-    ticks: u32,
-    timescale: u32,
-) -> Vec<Chunk> {
-    let frames = map.map_or(encoded.frames.len(), <[u32]>::len);
-    let per_chunk = usize::try_from(timescale / ticks.max(1) / 2)
-        .unwrap_or(1)
-        .max(1);
-    let mut chunks: Vec<Chunk> = Vec::new();
-    for frame in 0..frames {
-        let source_frame = map.map_or(frame, |map| usize::try_from(map[frame]).unwrap_or(0));
-        let Some(encoded_frame) = encoded.frames.get(source_frame) else {
-            continue;
-        };
-        if frame % per_chunk == 0 {
-            chunks.push(Chunk {
-                start: frame as u64 * u64::from(ticks),
-                duration: 0,
-                spans: Vec::new(),
-            });
-        }
-        if let Some(chunk) = chunks.last_mut() {
-            chunk.duration += u64::from(ticks);
-            chunk.spans.push(Span {
-                file: 0,
-                offset: encoded_frame.offset,
-                count: 1,
-                size: encoded_frame.size,
-                duration: ticks,
-                composition: 0,
-                sync: true,
-            });
-        }
-    }
-    chunks
-}
-
 /// Probes the proxy as if it were a source.
 fn probe_proxy(output: &Output, object: &Object, filename: &str) -> Result<Probe, Failure> {
     probe::run(&Request {
         input: output.path(object),
+        parts: Vec::new(),
         filename: filename.to_owned(),
         output: String::new(),
         task: Task::Probe,
@@ -298,7 +193,7 @@ fn check_facts(
             facts.video.frames
         ));
     }
-    let encoded = if source.video.variable_frame_rate {
+    let encoded = if repeats_frames(&source.video) {
         comparison.encoded
     } else {
         frames
@@ -331,14 +226,20 @@ fn check_facts(
     }
     let found: Vec<u16> = facts.audio.iter().map(|track| track.channels).collect();
     let tracks = task.sound.iter().chain(&task.recorded);
-    let wanted: Vec<u16> = tracks.map(|track| track.channels).collect();
+    let mut wanted: Vec<u16> = tracks.map(|track| track.channels).collect();
+    if task.preset.codec.is_review() && !wanted.is_empty() {
+        wanted = vec![crate::audio::pipeline::CHANNELS];
+    }
     if found != wanted {
         return mismatch(format!(
             "its audio tracks have {found:?} channels instead of {wanted:?}"
         ));
     }
-    let start = |clock: Option<Clock>| clock.map(|clock| clock.start().to_string());
-    let (wanted, found) = (start(Clock::of(&task.probe)), start(Clock::of(facts)));
+    let wanted = task
+        .preset
+        .start_timecode(source)
+        .map(|start| start.to_string());
+    let found = Clock::of(facts).map(|clock| clock.start().to_string());
     if wanted != found {
         return mismatch(format!(
             "its timecode starts at {found:?} instead of {wanted:?}"

@@ -1,7 +1,8 @@
 //! Pure: builds the pipelines that encode an edit proxy and decode it for verification.
 //!
 //! Edit codecs are intra-only, so frames from one decoder are distributed round-robin to several
-//! encoders. This uses all cores for any source, and no parts have to be joined afterwards.
+//! encoders. This uses all cores for any source, and no parts have to be joined afterwards. A review
+//! file has one encoder, and its frames are converted like those of a rendition.
 
 #![deny(
     clippy::disallowed_methods,
@@ -12,20 +13,22 @@
 use std::fmt::Write as _;
 
 use gst_video::VideoFormat;
+use protocol::cluster::format_level::Since;
 use protocol::gpu::Gpu;
-use protocol::media::Resolution;
-use protocol::media::probe::{AudioTrack, Probe, VideoTrack};
+use protocol::media::probe::{AudioTrack, Colour, Probe, VideoTrack};
+use protocol::media::{Rendition, Resolution};
+use protocol::preset::template::Values;
 use protocol::preset::{EditCodec, Lut, Preset};
 use protocol::worker::{ProxyTask, Recording};
 
 use crate::elements::{
-    Error, audio_decoder, audio_entry, entry, is_audio_decodable, reducing_decoder, source, turned,
-    video_decoder,
+    Error, audio_decoder, audio_entry, downscaled_decoder, entry, is_audio_decodable,
+    reducing_decoder, source, turned, video_decoder,
 };
 use crate::encode::encoder::hardware_intra;
 use crate::gpu::elements::{PROGRESSIVE, proxy_decoder};
 use crate::gpu::plan::ProxyPlan;
-use crate::ladder::pipeline::converts_while_scaling;
+use crate::ladder::pipeline::{QUEUE, converts_while_scaling, normalise, to_top};
 use crate::pipeline::Pipeline;
 use crate::video::colour;
 
@@ -40,6 +43,10 @@ pub(crate) struct Plan {
     pub(crate) probe: Probe,
     pub(crate) preset: Preset,
     pub(crate) lut: Option<Lut>,
+    pub(crate) values: Values,
+    pub(crate) logo: Option<Vec<u8>>,
+    /// The geometry and colour of the proxy's frames: the source's, except in a review file.
+    pub(crate) format: VideoTrack,
     /// Stored frame size of the proxy.
     pub(crate) size: Resolution,
     /// Number of encoders, used round-robin: frame `n` goes to encoder `n % lanes`.
@@ -64,7 +71,7 @@ pub struct PcmTrackPlan {
     pub pipeline: Pipeline,
     pub sample_rate: u32,
     pub channels: u16,
-    /// Bit depth of the samples: 16 or 24.
+    /// Bit depth of the samples: 16 or 24 for integers, or 32 for floating point.
     pub sample_bits: u16,
 }
 
@@ -89,6 +96,8 @@ pub fn task(
         probe: probe.clone(),
         preset: preset.clone(),
         lut: lut.cloned(),
+        values: Values::new(),
+        logo: None,
         recording: None,
         size,
         threads,
@@ -106,28 +115,45 @@ pub(crate) fn plan(task: &ProxyTask, gpu: Option<&Gpu>) -> Result<Plan, Error> {
         probe,
         preset,
         lut,
+        values,
+        logo,
         recording,
         size,
         threads,
     } = task;
     let lanes = match preset.codec {
         // One encoder is enough, because x264 uses several threads itself.
-        EditCodec::H264Intra => 1,
+        EditCodec::H264Intra | EditCodec::H264 => 1,
         _ => (*threads).clamp(1, LANES_MAX),
     };
-    let gpu = gpu.map(|gpu| ProxyPlan::new(task, gpu));
+    let recorded = recording.as_ref().map(|recording| &recording.probe);
+    let (format, video, audio, recorded) = if preset.codec.is_review() {
+        let format = review_format(&probe.video, *size);
+        let video = review_video(task, &format)?;
+        let recorded = recorded.map_or_else(|| Ok(Vec::new()), mixed_track_plans)?;
+        // Synced audio replaces the camera's, because a mix of both would echo.
+        let mut audio = mixed_track_plans(probe)?;
+        audio.retain(|_| recorded.is_empty());
+        (format, video, audio, recorded)
+    } else {
+        let gpu = gpu.map(|gpu| ProxyPlan::new(task, gpu));
+        let video = video(task, gpu.as_ref(), lanes)?;
+        let recorded = recorded.map_or_else(|| Ok(Vec::new()), pcm_track_plans)?;
+        let audio = pcm_track_plans(probe)?;
+        (probe.video.clone(), video, audio, recorded)
+    };
     Ok(Plan {
         probe: probe.clone(),
         preset: preset.clone(),
         lut: lut.clone(),
+        values: values.clone(),
+        logo: logo.clone(),
+        format,
         size: *size,
         lanes,
-        video: video(task, gpu.as_ref(), lanes)?,
-        sound: pcm_track_plans(probe)?,
-        recorded: match recording {
-            Some(recording) => pcm_track_plans(&recording.probe)?,
-            None => Vec::new(),
-        },
+        video,
+        sound: audio,
+        recorded,
         recording: recording.clone(),
         readback: readback(preset.codec, *threads),
     })
@@ -161,8 +187,18 @@ fn video(task: &ProxyTask, gpu: Option<&ProxyPlan<'_>>, lanes: u16) -> Result<Pi
             )
         }
         None => {
-            let decoder = video_decoder(&video.codec, decoder_threads)?;
-            (decoder, scaler(video).to_owned())
+            let decoder = video_decoder(video, decoder_threads)?;
+            let (scale, format) = (scaler(video), pixel_format(preset.codec));
+            // `videoconvert` would raise the levels of 8-bit frames: grey gets 514 instead of 512.
+            let is_direct = preset.lut.is_none() && !preset.burn_in.name;
+            if is_direct && scale == Pipeline::SCALE && format == VideoFormat::I42210le {
+                (
+                    decoder,
+                    format!("{scale} ! capsfilter caps=video/x-raw,format={format}"),
+                )
+            } else {
+                (decoder, scale.to_owned())
+            }
         }
     };
     let hardware = gpu.and_then(|gpu| gpu.encoder);
@@ -196,6 +232,62 @@ fn video(task: &ProxyTask, gpu: Option<&ProxyPlan<'_>>, lanes: u16) -> Result<Pi
     Ok(Pipeline { text })
 }
 
+/// The frames of a review file: upright, progressive Rec.709 with square pixels. Those of an image
+/// sequence keep the sRGB transfer function, so that the file matches the renditions.
+fn review_format(source: &VideoTrack, size: Resolution) -> VideoTrack {
+    let is_sequence = source.codec == crate::sequence::CODEC;
+    VideoTrack {
+        coded: size,
+        display: size,
+        pixel_aspect: (1, 1),
+        rotation: 0,
+        geometry: Since::default(),
+        field_order: "progressive".to_owned(),
+        bit_depth: 8,
+        chroma: "4:2:0".to_owned(),
+        colorimetry: String::new(),
+        hdr: false,
+        colour: Colour {
+            primaries: 1,
+            transfer: if is_sequence {
+                source.colour.transfer
+            } else {
+                1
+            },
+            matrix: 1,
+            full_range: false,
+        },
+        ..source.clone()
+    }
+}
+
+fn review_video(task: &ProxyTask, format: &VideoTrack) -> Result<Pipeline, Error> {
+    let video = &task.probe.video;
+    source(&task.probe.container)?;
+    let threads = task.threads.saturating_add(1).min(DECODER_THREADS_MAX);
+    let scaled = Rendition {
+        name: String::new(),
+        resolution: task.size,
+        video_kbps: 0,
+        skipped: Since(0),
+        codec: Since::default(),
+    };
+    let text = format!(
+        "{} ! {} ! {}identity name={} silent=true ! {QUEUE} ! {}identity silent=true ! {}identity name={} silent=true ! {QUEUE} ! identity name={} silent=true  {} ! appsink name={} sync=false async=false max-buffers=8",
+        entry(),
+        downscaled_decoder(video, task.size, threads)?,
+        normalise(video),
+        Pipeline::GATE,
+        to_top(video, &scaled),
+        conversion(format, &task.preset, task.size),
+        Pipeline::TIMECODE_OVERLAY,
+        Pipeline::encoder_input(0),
+        encoder(0, format, &task.preset, task.threads),
+        Pipeline::sink(0),
+    );
+    Ok(Pipeline { text })
+}
+
 /// Returns an element that labels interlaced frames as progressive for `DNxHR`, or an empty string.
 /// That encoder refuses interlaced caps, although it can code both fields as one frame.
 fn progressive_caps(video: &VideoTrack, codec: EditCodec) -> &'static str {
@@ -210,7 +302,7 @@ fn progressive_caps(video: &VideoTrack, codec: EditCodec) -> &'static str {
 /// Interlacing and pixel aspect ratio stay as they are; the file describes them as the source does.
 fn conversion(video: &VideoTrack, preset: &Preset, size: Resolution) -> String {
     let format = pixel_format(preset.codec);
-    let colours = colours(video, preset.codec);
+    let colours = colour::notation(colour_codes(video, preset.codec));
     // Convert to the proxy's pixel format last, because the LUT and the overlay need RGB.
     let mut text = format!(
         "video/x-raw,width={},height={} ! capssetter caps=\"video/x-raw,pixel-aspect-ratio={}/{}\" ! ",
@@ -232,7 +324,8 @@ fn conversion(video: &VideoTrack, preset: &Preset, size: Resolution) -> String {
     }
     let _ = write!(
         text,
-        "videoconvert ! capsfilter caps=\"video/x-raw,format={format}{colours}\" ! ",
+        "{} ! capsfilter caps=\"video/x-raw,format={format},colorimetry=(string){colours}\" ! ",
+        crate::video::rgb_to_yuv::converter(video),
     );
     text
 }
@@ -241,7 +334,7 @@ const fn pixel_format(codec: EditCodec) -> VideoFormat {
     match codec {
         EditCodec::ProresProxy | EditCodec::ProresLt => VideoFormat::I42210le,
         EditCodec::DnxhrLb => VideoFormat::Y42b,
-        EditCodec::H264Intra => VideoFormat::I420,
+        EditCodec::H264Intra | EditCodec::H264 => VideoFormat::I420,
     }
 }
 
@@ -255,14 +348,14 @@ fn scaler(video: &VideoTrack) -> &'static str {
     }
 }
 
-/// Caps field with the source's colorimetry, in limited range.
-fn colours(video: &VideoTrack, codec: EditCodec) -> String {
+/// The source's colorimetry, in limited range.
+pub(super) fn colour_codes(video: &VideoTrack, codec: EditCodec) -> Colour {
     let mut codes = colour::limited(video);
     // DNxHR cannot signal the SD matrix, so decoders assume BT.709.
     if codec == EditCodec::DnxhrLb && codes.matrix != 9 {
         codes.matrix = 1;
     }
-    format!(",colorimetry=(string){}", colour::notation(codes))
+    codes
 }
 
 /// Returns the encoder element for `lane`, which is one of the parallel encoders.
@@ -277,6 +370,13 @@ fn encoder(lane: usize, video: &VideoTrack, preset: &Preset, threads: u16) -> St
             "x264enc name={name} pass=qual quantizer=20 bitrate=200000 speed-preset=ultrafast threads={} key-int-max=1 bframes=0 cabac=false aud=false interlaced={} option-string=\"open-gop=0:scenecut=0\" ! video/x-h264,profile=high,stream-format=avc,alignment=au",
             threads.max(1),
             video.field_order != "progressive",
+        ),
+        // A keyframe every second keeps scrubbing fast. Without a buffer size, the bit rate is not
+        // limited.
+        EditCodec::H264 => format!(
+            "x264enc name={name} pass=qual quantizer=18 vbv-buf-capacity=0 speed-preset=veryfast threads={} key-int-max={} bframes=2 aud=false option-string=\"open-gop=0\" ! video/x-h264,profile=high,stream-format=avc,alignment=au",
+            threads.clamp(1, LANES_MAX),
+            video.frame_rate.frames_in_ms(1000),
         ),
     }
 }
@@ -293,6 +393,23 @@ pub(crate) fn pcm_track_plans(probe: &Probe) -> Result<Vec<PcmTrackPlan>, Error>
     decodable
         .map(|(position, track)| sound(probe, position, track))
         .collect()
+}
+
+/// The tracks of the default audio rendition, as floating-point samples at its sample rate.
+fn mixed_track_plans(probe: &Probe) -> Result<Vec<PcmTrackPlan>, Error> {
+    // This fails only if no track can be decoded, and the file is then silent.
+    let outputs = crate::audio::pipeline::outputs(probe).unwrap_or_default();
+    let mixed = outputs.first().map_or(&[][..], |output| &output.tracks);
+    let plan = |(position, track): (u16, &AudioTrack)| {
+        let resampled = AudioTrack {
+            sample_rate: crate::audio::pipeline::SAMPLE_RATE,
+            ..track.clone()
+        };
+        Ok(sound(probe, position, &resampled)?.as_float())
+    };
+    let tracks = (0..).zip(&probe.audio);
+    let tracks = tracks.filter(|(position, _)| mixed.contains(position));
+    tracks.map(plan).collect()
 }
 
 /// Decodes an audio track, preserving its channels, sample rate and bit depth.
@@ -326,7 +443,7 @@ pub(super) fn readback(codec: EditCodec, threads: u16) -> Pipeline {
     let decoder = match codec {
         EditCodec::ProresProxy | EditCodec::ProresLt => "avdec_prores",
         EditCodec::DnxhrLb => "avdec_dnxhd",
-        EditCodec::H264Intra => "avdec_h264",
+        EditCodec::H264Intra | EditCodec::H264 => "avdec_h264",
     };
     let threads = (threads / 2).clamp(1, DECODER_THREADS_MAX);
     let text = format!(

@@ -22,7 +22,7 @@ impl Prores {
         let profile = match codec {
             EditCodec::ProresProxy => prores::Profile::Proxy,
             EditCodec::ProresLt => prores::Profile::Lt,
-            EditCodec::DnxhrLb | EditCodec::H264Intra => return None,
+            EditCodec::DnxhrLb | EditCodec::H264Intra | EditCodec::H264 => return None,
         };
         let scan = match video.field_order.as_str() {
             "progressive" => prores::Scan::Progressive,

@@ -93,7 +93,8 @@ impl Feed {
         self.source.set_caps(Some(caps));
     }
 
-    /// Queues an encoded frame, and blocks while the queue is full. `number` counts the calls.
+    /// Queues an encoded frame, and blocks while the queue is full. `number` is unique, and
+    /// gives the display order if the codec reorders frames.
     pub(super) fn push(&self, number: u64, data: Vec<u8>) -> Result<(), Failure> {
         let mut buffer = gst::Buffer::from_mut_slice(data);
         let (start, end) = (

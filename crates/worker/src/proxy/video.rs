@@ -11,11 +11,11 @@ use crate::proxy::pipeline::Plan;
 use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass};
 use protocol::media::probe::Colour;
-use protocol::media::{FrameRange, VideoCodec};
+use protocol::media::{FrameRange, FrameRate, VideoCodec};
 use protocol::preset::EditCodec;
 use protocol::subclip::Clock;
 
-use super::effects;
+use super::effects::{self, Painter};
 use super::encoder;
 use super::prores::Prores;
 use super::verify::{self, Comparison, Feed, Readback};
@@ -26,6 +26,7 @@ use crate::output::{Output, Stream};
 use crate::pipeline::{Running, internal, sample_time};
 use crate::verify::fingerprint::Fingerprint;
 use crate::verify::frame_check::FrameCheck;
+use crate::video::constant_rate;
 use crate::video::frame_range::{self, FrameNumbering, Timing};
 
 /// The output of the encoders.
@@ -33,7 +34,7 @@ use crate::video::frame_range::{self, FrameNumbering, Timing};
 pub(super) struct EncodedVideo {
     /// All encoded frames, in the order in which they were finished.
     pub(super) file: File,
-    /// The encoded frames, sorted by time.
+    /// The encoded frames, sorted by time. The first one is the slate, if there is one.
     pub(super) frames: Vec<EncodedFrame>,
     /// The `avcC` record, for H.264.
     pub(super) avcc: Option<Vec<u8>>,
@@ -41,6 +42,8 @@ pub(super) struct EncodedVideo {
     pub(super) compression: u32,
     pub(super) colour: Colour,
     pub(super) comparison: Comparison,
+    /// The source frame of each encoded frame, if repeated frames were encoded separately.
+    pub(super) sources: Option<Vec<u32>>,
 }
 
 /// An encoded frame.
@@ -48,16 +51,18 @@ pub(super) struct EncodedVideo {
 pub(super) struct EncodedFrame {
     /// Presentation time, counted from the first frame.
     pub(super) at_ns: u64,
-    /// Position in the file, in frames.
+    /// The number by which the frame is identified when it is read back.
     number: u64,
     pub(super) offset: u64,
     pub(super) size: u32,
+    pub(super) is_keyframe: bool,
 }
 
 /// Output collected from the encoders' sinks.
 struct Received {
     stream: Option<Stream>,
     readback: Feed,
+    rate: FrameRate,
     bytes: u64,
     frames: Vec<EncodedFrame>,
     caps: Option<gst::Caps>,
@@ -88,6 +93,12 @@ pub(super) fn run(
             numbering: FrameNumbering::Arrival,
         },
     );
+    let all = FrameRange {
+        start: 0,
+        end: video.frames,
+    };
+    let schedule = (task.preset.encodes_repeats(video))
+        .then(|| constant_rate::install(&gate, video.frame_rate, all));
     // Fingerprints of the decoded frames, before anything changes them.
     let after_gate = gate.peer();
     let after_gate = after_gate.ok_or_else(|| internal("the gate is not linked"))?;
@@ -95,13 +106,14 @@ pub(super) fn run(
     install_lut_and_name(task, filename, &running)?;
     let fingerprints = Arc::new(Mutex::new(Vec::new()));
     let colour = Arc::new(Mutex::new(None));
-    install_timecode(task, &running, &fingerprints, &colour)?;
+    install_overlays(task, &running, &fingerprints, &colour)?;
     // Declared after `running`, so that an error drops it first. This releases encoders that are
     // blocked on its queue.
     let readback = Readback::start(&task.readback, video.frame_rate)?;
     let received = Arc::new(Mutex::new(Received {
         stream: Some(scratch.stream()?),
         readback: readback.feed(),
+        rate: video.frame_rate,
         bytes: 0,
         frames: Vec::new(),
         caps: None,
@@ -147,12 +159,17 @@ pub(super) fn run(
     drop(running);
     let mut received = lock(&received);
     let fingerprints = std::mem::take(&mut *lock(&fingerprints));
-    // Skip the check for black frames if there is a LUT, which can legitimately turn frames black.
-    if task.preset.lut.is_none() {
-        check_not_black(&frame_check.fingerprints(), &fingerprints)?;
+    // Skip the check for black frames if there is a LUT or a mask, which can legitimately turn
+    // frames black.
+    let has_mask = (task.preset.overlays.as_ref()).is_some_and(|it| it.mask.is_some());
+    if task.preset.lut.is_none() && !has_mask {
+        let after_slate = fingerprints.get(usize::from(task.preset.slate_frames() > 0)..);
+        check_not_black(&frame_check.fingerprints(), after_slate.unwrap_or_default())?;
     }
     let colour = lock(&colour).unwrap_or_default();
-    received.finish(task, scratch, &fingerprints, readback, colour)
+    let mut encoded = received.finish(task, scratch, &fingerprints, readback, colour)?;
+    encoded.sources = schedule.map(|schedule| schedule.map());
+    Ok(encoded)
 }
 
 /// Checks that no frame turned black on its way to the encoder.
@@ -174,7 +191,8 @@ fn check_not_black(source: &[Fingerprint], encoded: &[Fingerprint]) -> Result<()
 fn install_lut_and_name(task: &Plan, filename: &str, running: &Running) -> Result<(), Failure> {
     if task.preset.burn_in.name {
         let caption = running.element(Pipeline::NAME_OVERLAY)?;
-        caption.set_property("data", effects::text_overlay(filename));
+        let area = effects::TextArea::of(&task.format);
+        caption.set_property("data", effects::text_overlay(area, task.size, filename));
     }
     if task.preset.lut.is_none() {
         return Ok(());
@@ -198,8 +216,8 @@ fn install_lut_and_name(task: &Plan, filename: &str, running: &Running) -> Resul
     Ok(())
 }
 
-/// Burns in the timecode if requested, and fingerprints each frame as it enters the encoder.
-fn install_timecode(
+/// Draws the burn-ins, inserts the slate, and fingerprints each frame as it enters the encoder.
+fn install_overlays(
     task: &Plan,
     running: &Running,
     fingerprints: &Arc<Mutex<Vec<Fingerprint>>>,
@@ -211,7 +229,11 @@ fn install_timecode(
     let pad = pad.ok_or_else(|| internal("the timecode element has no source pad"))?;
     let with_timecode = task.preset.burn_in.timecode;
     let clock = Clock::of(&task.probe);
+    let area = effects::TextArea::of(&task.format);
     let rate = task.probe.video.frame_rate;
+    let painter = task.preset.overlays.as_deref();
+    let painter = painter.map(|it| Painter::new(task, it)).transpose()?;
+    let has_slate = task.preset.slate_frames() > 0;
     let (fingerprints, colour, failure_slot) = (
         Arc::clone(fingerprints),
         Arc::clone(colour),
@@ -225,25 +247,55 @@ fn install_timecode(
             return gst::PadProbeReturn::Ok;
         };
         lock(&colour).get_or_insert_with(|| colour_of(&of));
+        let record = |buffer: &gst::BufferRef| {
+            let frame = gst_video::VideoFrameRef::from_buffer_ref_readable(buffer, &of);
+            match frame.ok().and_then(|frame| Fingerprint::of(&frame)) {
+                Some(fingerprint) => lock(&fingerprints).push(fingerprint),
+                None => {
+                    let _ = failure_slot.set(internal("a frame cannot be fingerprinted"));
+                }
+            }
+        };
+        let at_ns = buffer.pts().map_or(0, gst::ClockTime::nseconds);
+        if has_slate && let (Some(painter), Some(peer)) = (&painter, pad.peer()) {
+            let slate_length = gst::ClockTime::from_nseconds(rate.frame_to_ns(1));
+            if lock(&fingerprints).is_empty() {
+                let mut slate = buffer.copy();
+                draw(&mut slate, &of, |frame| painter.draw_slate(frame));
+                slate.make_mut().set_pts(gst::ClockTime::ZERO);
+                slate.make_mut().set_duration(slate_length);
+                record(&slate);
+                // Bypasses this probe. A failure downstream recurs with the frame itself.
+                let _sent = peer.chain(slate);
+            }
+            let delayed = gst::ClockTime::from_nseconds(at_ns) + slate_length;
+            buffer.make_mut().set_pts(delayed);
+        }
+        let index = rate.ns_to_frame(at_ns);
+        if let Some(painter) = &painter {
+            draw(buffer, &of, |frame| painter.draw(frame, index));
+        }
         if with_timecode {
-            let frame_number = buffer
-                .pts()
-                .map_or(0, |pts| rate.ns_to_frame(pts.nseconds()));
-            let buffer = buffer.make_mut();
-            if let Ok(mut frame) = gst_video::VideoFrameRef::from_buffer_ref_writable(buffer, &of) {
-                effects::burn_timecode(clock.as_ref(), frame_number, &mut frame);
-            }
+            draw(buffer, &of, |frame| {
+                effects::burn_timecode(area, clock.as_ref(), index, frame);
+            });
         }
-        let fingerprint = gst_video::VideoFrameRef::from_buffer_ref_readable(buffer, &of);
-        match fingerprint.ok().and_then(|frame| Fingerprint::of(&frame)) {
-            Some(fingerprint) => lock(&fingerprints).push(fingerprint),
-            None => {
-                let _ = failure_slot.set(internal("a frame cannot be fingerprinted"));
-            }
-        }
+        record(buffer);
         gst::PadProbeReturn::Ok
     });
     Ok(())
+}
+
+/// Calls `paint` with the frame in `buffer`. Memory that other buffers share is copied first.
+fn draw(
+    buffer: &mut gst::Buffer,
+    info: &gst_video::VideoInfo,
+    paint: impl FnOnce(&mut gst_video::VideoFrameRef<&mut gst::BufferRef>),
+) {
+    let frame = gst_video::VideoFrameRef::from_buffer_ref_writable(buffer.make_mut(), info);
+    if let Ok(mut frame) = frame {
+        paint(&mut frame);
+    }
 }
 
 /// Converts the colorimetry to ITU-T H.273 code points. Unspecified values get a default based on
@@ -287,7 +339,8 @@ impl Received {
         let at_ns = at_ns.ok_or_else(|| internal("an encoded frame has no timestamp"))?;
         let size = u32::try_from(data.len())
             .map_err(|_| internal("an encoded frame is larger than 4 GiB"))?;
-        if codec == EditCodec::H264Intra && !is_sync_sample(sample, VideoCodec::H264) {
+        let is_keyframe = codec.family() != "h264" || is_sync_sample(sample, VideoCodec::H264);
+        if !is_keyframe && !codec.is_review() {
             return Err(internal(
                 "the encoder output a frame that is not an IDR frame",
             ));
@@ -302,12 +355,17 @@ impl Received {
         let stream = self.stream.as_mut();
         let stream = stream.ok_or_else(|| internal("a frame arrived after the end"))?;
         stream.write(&data)?;
-        let number = self.frames.len() as u64;
+        let number = if codec.is_review() {
+            self.rate.ns_to_frame(at_ns)
+        } else {
+            self.frames.len() as u64
+        };
         self.frames.push(EncodedFrame {
             at_ns,
             number,
             offset: self.bytes,
             size,
+            is_keyframe,
         });
         self.bytes += u64::from(size);
         self.readback.push(number, data)
@@ -333,7 +391,7 @@ impl Received {
                 .zip(&frames)
                 .all(|(number, frame)| rate.ns_to_frame(frame.at_ns) == number);
         let count = frames.len() as u64;
-        let wanted = task.probe.pictures();
+        let wanted = task.preset.encoded_frames(&task.probe);
         if count != wanted || fingerprints.len() as u64 != count || !in_place {
             return Err(Failure::new(
                 FailureClass::Verification,
@@ -359,6 +417,7 @@ impl Received {
             compression: self.compression,
             colour,
             comparison: verify::compare(fingerprints, &numbers, &readback.finish()?),
+            sources: None,
         })
     }
 }

@@ -8,6 +8,7 @@ use std::os::unix::fs::FileExt as _;
 
 use protocol::failure::Failure;
 use protocol::media::manifest::{Manifest, Object};
+use protocol::media::probe::Probe;
 use protocol::subclip::Clock;
 use protocol::worker::ClipTask;
 
@@ -118,27 +119,45 @@ fn decode(
     output: &Output,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<(Object, u64), Failure> {
-    let all = pcm_track_plans(&task.probe)?;
-    let first = all.first().ok_or_else(|| internal("no track to decode"))?;
-    let (rate, bits) = (first.sample_rate, first.sample_bits);
-    let is_like = |track: &&PcmTrackPlan| (track.sample_rate, track.sample_bits) == (rate, bits);
-    let tracks: Vec<&PcmTrackPlan> = all.iter().filter(is_like).collect();
+    let mut tracks = common_plans(&task.probe)?;
+    let first = tracks.first();
+    let rate = first
+        .ok_or_else(|| internal("no track to decode"))?
+        .sample_rate;
     let (start, end) = range(task, rate);
     let samples = end - start;
     let begins_ns = task.probe.video.frame_rate.frame_to_ns(task.frames.start);
     let begins_ns = i64::try_from(begins_ns).unwrap_or(i64::MAX);
     let scratch = output.subfolder("decoded")?;
-    let mut files = Vec::new();
-    for track in &tracks {
-        let folder = scratch.subfolder(&track.position.to_string())?;
-        let decoded = pcm::decode(track, samples, begins_ns, source, &folder)?;
-        files.push((decoded.file, usize::from(track.channels)));
+    let decode_all = |tracks: &[PcmTrackPlan]| {
+        let decoded = tracks.iter().map(|track| {
+            let folder = scratch.subfolder(&format!("{}-{}", track.position, track.sample_bits))?;
+            pcm::decode(track, samples, begins_ns, source, &folder)
+        });
+        decoded.collect::<Result<Vec<_>, Failure>>()
+    };
+    let mut decoded = decode_all(&tracks)?;
+    let depths = || decoded.iter().map(|track| track.plan.sample_bits);
+    let bits = depths().max().unwrap_or(0);
+    if depths().any(|depth| depth != bits) {
+        // One track needs floating-point samples, and a WAV file has only one format.
+        tracks = tracks.iter().map(PcmTrackPlan::as_float).collect();
+        decoded = decode_all(&tracks)?;
     }
+    let files = decoded
+        .into_iter()
+        .map(|it| (it.file, usize::from(it.plan.channels)));
+    let files: Vec<(File, usize)> = files.collect();
     let channels: u16 = tracks.iter().map(|track| track.channels).sum();
     let sample_bytes = usize::from(bits / 8);
     let frame_bytes = u64::from(channels) * u64::from(bits / 8);
     let total = samples * frame_bytes;
-    let format = wave_write::format(channels, rate, bits);
+    let format = match bits {
+        pcm::FLOAT_BITS => {
+            wave_write::format_for(Coding::Float { big_endian: false }, channels, rate, bits)
+        }
+        _ => wave_write::format(channels, rate, bits),
+    };
     let mut writer = output.stream()?;
     let head = WaveHeader {
         format: &format,
@@ -153,8 +172,8 @@ fn decode(
     while at < samples {
         let count = block.min(samples - at);
         let mut bytes = interleave(&files, sample_bytes, at, count)?;
-        if bits == 24 {
-            // 24-bit samples are decoded as big-endian for NLEs, but WAV is little-endian.
+        if bits > 16 {
+            // These samples are decoded as big-endian for NLEs, but WAV is little-endian.
             for sample in bytes.chunks_exact_mut(sample_bytes) {
                 sample.reverse();
             }
@@ -166,6 +185,18 @@ fn decode(
     drop(files);
     scratch.remove()?;
     Ok((finish(writer, total)?, samples))
+}
+
+/// Plans all tracks with the highest sample rate and bit depth among them.
+fn common_plans(probe: &Probe) -> Result<Vec<PcmTrackPlan>, Failure> {
+    let own = pcm_track_plans(probe)?;
+    let rate = own.iter().map(|plan| plan.sample_rate).max().unwrap_or(0);
+    let bits = own.iter().map(|plan| plan.sample_bits).max().unwrap_or(0);
+    let mut common = probe.clone();
+    for track in &mut common.audio {
+        (track.sample_rate, track.sample_bits) = (rate, bits);
+    }
+    Ok(pcm_track_plans(&common)?)
 }
 
 /// Reads `count` samples starting at sample `at` from each of `files`, and interleaves their

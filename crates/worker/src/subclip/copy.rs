@@ -1,7 +1,6 @@
 //! Subclips by stream copy: an edit list hides the copied frames outside the range.
 
-use std::fs::File;
-use std::os::unix::fs::FileExt as _;
+use std::os::unix::fs::FileExt;
 
 use protocol::failure::Failure;
 use protocol::worker::ClipTask;
@@ -49,7 +48,7 @@ pub(super) const fn extension(brand: Brand) -> &'static str {
 /// Writes the file that `layout` describes from the samples in `files`, and reports bytes done.
 pub(crate) fn write(
     layout: &FileLayout,
-    files: &[File],
+    files: &[impl FileExt],
     writer: &mut Stream,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<(), Failure> {

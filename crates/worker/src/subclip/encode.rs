@@ -11,8 +11,10 @@ use protocol::worker::ClipTask;
 
 use super::{Finish, copy, non_reference, read_moov};
 use crate::container::mp4::cut::{Chunk, Cut, Span, TrackCut};
+use crate::container::mp4::display_boxes::with_projection;
 use crate::container::mp4::movie::Movie;
 use crate::container::mp4::write::FileLayout;
+use crate::input::original::Original;
 use crate::ladder;
 use crate::ladder::fragments::fragments;
 use crate::output::Output;
@@ -31,7 +33,7 @@ pub(super) fn run(
     task: &ClipTask,
     ladder: &Encode,
     cut: Cut<'_>,
-    source: File,
+    source: Original,
     output: &Output,
     progress: &mut dyn FnMut(u64, u64),
     finish: Finish<'_>,
@@ -48,17 +50,20 @@ pub(super) fn run(
 pub(super) fn replace_video(
     encoded: &Encoded,
     cut: Option<Cut<'_>>,
-    mut files: Vec<File>,
+    mut files: Vec<Original>,
     scratch: &Output,
     finish: Finish<'_>,
 ) -> Result<(), Failure> {
     let mut init = scratch.open(&encoded.init)?;
     let moov = read_moov(&mut init).map_err(|error| internal(&error))?;
+    let source = cut.as_ref().and_then(|cut| cut.tracks.get(cut.main_video));
+    let projected = source.and_then(|source| with_projection(&moov, source.track));
+    let moov = projected.unwrap_or(moov);
     let movie = Movie::parse(&moov).map_err(|error| internal(&error.to_string()))?;
     let track = movie.video();
     let track = track.ok_or_else(|| internal("an init segment has no track"))?;
     let (chunks, media_time, joined) = chunks(scratch, encoded)?;
-    files.push(joined);
+    files.push(joined.into());
     let mut new_cut = cut.unwrap_or(Cut {
         timescale: track.timescale,
         duration: 0,
@@ -93,7 +98,7 @@ pub(super) fn encode_video(
     task: &ClipTask,
     ladder: &Encode,
     cut: &Cut<'_>,
-    files: &[File],
+    files: &[Original],
     scratch: &Output,
     progress: &mut dyn FnMut(u64, u64),
     all_fingerprints: bool,

@@ -3,6 +3,7 @@
 mod audio_file;
 pub(crate) mod copy;
 mod encode;
+mod held;
 mod non_reference;
 pub mod pipeline;
 mod remux;
@@ -10,8 +11,7 @@ mod seam_check;
 mod sequential;
 mod smart;
 
-use std::fs::File;
-use std::io::{Read as _, Seek as _, SeekFrom};
+use std::io::{Read, Seek, SeekFrom};
 
 use protocol::failure::{Failure, FailureClass};
 use protocol::gpu::Gpu;
@@ -28,11 +28,13 @@ use super::proxy::pipeline::pcm_track_plans;
 use crate::audio::file_tracks::{ExportAudio, Part};
 use crate::container::mp4::cut::{self, Cut};
 use crate::container::mp4::layout::Layout;
+use crate::container::mp4::lead_in;
 use crate::container::mp4::moov::Moov;
 use crate::container::mp4::movie::{Kind, Movie};
 use crate::container::mp4::samples::Presentation;
 use crate::container::mp4::write::Brand;
 use crate::input::check::Refusal;
+use crate::input::original::Original;
 
 use self::seam_check::SeamCheck;
 use self::smart::Joined;
@@ -48,44 +50,48 @@ pub(super) fn run(
     if task.probe.is_audio() {
         return audio_file::run(task, input, output, progress);
     }
+    let task = &*held::adapt(task)?;
     let unreadable = |error: std::io::Error| Refusal::Unreadable.with_detail(error.to_string());
-    let mut source = File::open(input).map_err(unreadable)?;
+    let mut source = Original::open(input).map_err(unreadable)?;
     let plan = pipeline::plan(task, gpu)?;
     let moov = match task.probe.container.as_str() {
-        "mp4" | "mov" => {
+        "mp4" | "mov" if *task.probe.video.held_frames == 0 => {
             Some(read_moov(&mut source).map_err(|error| Refusal::Damaged.with_detail(error))?)
         }
         _ => None,
     };
     let movie = moov.as_deref().map(Movie::parse).transpose();
     let movie = movie.map_err(|error| Refusal::Damaged.with_detail(error.to_string()))?;
+    let movie = movie.map(|movie| lead_in::hidden(movie, task.probe.found.lead_in.media_time));
     let mut writer = output.stream()?;
-    let (brand, audio_tracks, seam) =
-        match (movie.filter(|movie| !movie.fragmented), &plan.sequential) {
-            (Some(movie), _) => {
-                let audio = synced_audio(task, output)?;
-                let audio_index = audio.index();
-                let audio_movie = Movie::parse(&audio_index);
-                let audio_movie = audio_movie.map_err(|error| internal(&error.to_string()))?;
-                let mut finish = |cut: Cut<'_>, files: Vec<File>| {
-                    let (cut, files) = audio.behind(cut, files, &audio_movie)?;
-                    let layout = copy::layout(task, &cut).map_err(cannot_cut)?;
-                    copy::write(&layout, &files, &mut writer, &mut |_, _| ())
-                };
-                let seam = cut_video(task, &plan, &movie, source, output, progress, &mut finish)?;
-                let tracks = task.probe.audio.len() + audio_movie.tracks.len();
-                (copy::brand(task), tracks, seam)
-            }
-            (None, Some(pipelines)) => {
-                let seam =
-                    sequential::run(task, &plan, pipelines, input, output, &mut writer, progress)?;
-                let recorded = task.recording.as_deref();
-                let recorded = recorded.map(|recording| pcm_track_plans(&recording.probe));
-                let recorded = recorded.transpose()?.map_or(0, |tracks| tracks.len());
-                (Brand::Mov, pipelines.sound.len() + recorded, seam)
-            }
-            (None, None) => return Err(cannot_cut(cut::Error::Fragmented)),
-        };
+    let (brand, audio_tracks, seam) = match (
+        movie.filter(|movie| is_cut_by_index(task, movie)),
+        &plan.sequential,
+    ) {
+        (Some(movie), _) => {
+            let audio = synced_audio(task, output)?;
+            let audio_index = audio.index();
+            let audio_movie = Movie::parse(&audio_index);
+            let audio_movie = audio_movie.map_err(|error| internal(&error.to_string()))?;
+            let mut finish = |cut: Cut<'_>, files: Vec<Original>| {
+                let (cut, files) = audio.behind(cut, files, &audio_movie)?;
+                let layout = copy::layout(task, &cut).map_err(cannot_cut)?;
+                copy::write(&layout, &files, &mut writer, &mut |_, _| ())
+            };
+            let seam = cut_video(task, &plan, &movie, source, output, progress, &mut finish)?;
+            let tracks = movie.of_kind(Kind::Sound).count() + audio_movie.tracks.len();
+            (copy::brand(task), tracks, seam)
+        }
+        (None, Some(pipelines)) => {
+            let seam =
+                sequential::run(task, &plan, pipelines, input, output, &mut writer, progress)?;
+            let recorded = task.recording.as_deref();
+            let recorded = recorded.map(|recording| pcm_track_plans(&recording.probe));
+            let recorded = recorded.transpose()?.map_or(0, |tracks| tracks.len());
+            (Brand::Mov, pipelines.sound.len() + recorded, seam)
+        }
+        (None, None) => return Err(cannot_cut(cut::Error::Fragmented)),
+    };
     let clip = writer.finish("clip", copy::extension(brand))?;
     verify(task, output, &clip, audio_tracks, seam.as_ref())?;
     Ok(Manifest {
@@ -108,6 +114,13 @@ fn synced_audio(task: &ClipTask, output: &Output) -> Result<ExportAudio, Failure
     Ok(audio)
 }
 
+/// Whether the subclip is cut by the sample tables of `movie`. A video track that changes its codec
+/// parameters is decoded instead, unless the mode requires a copy.
+fn is_cut_by_index(task: &ClipTask, movie: &Movie<'_>) -> bool {
+    let is_mixed = movie.video().is_some_and(|video| video.entries() > 1);
+    !movie.fragmented && (!is_mixed || task.mode == Mode::Instant)
+}
+
 fn part(task: &ClipTask) -> Part {
     Part {
         frames: task.frames,
@@ -116,7 +129,7 @@ fn part(task: &ClipTask) -> Part {
 }
 
 /// Callback that writes the file for a cut. The first of the given files is the source.
-type Finish<'a> = &'a mut dyn FnMut(Cut<'_>, Vec<File>) -> Result<(), Failure>;
+type Finish<'a> = &'a mut dyn FnMut(Cut<'_>, Vec<Original>) -> Result<(), Failure>;
 
 /// Cuts the video track out of `movie` in the mode of `task`, together with its other tracks.
 /// Returns a check of the seam if encoded frames meet copied ones.
@@ -124,7 +137,7 @@ fn cut_video(
     task: &ClipTask,
     plan: &Plan,
     movie: &Movie<'_>,
-    source: File,
+    source: Original,
     output: &Output,
     progress: &mut dyn FnMut(u64, u64),
     finish: Finish<'_>,
@@ -183,15 +196,13 @@ fn start_timecode(task: &ClipTask) -> Option<Timecode> {
     fits.then(|| clock.at(task.frames.start))
 }
 
-/// Reads the `moov` box of a file, which must be complete.
-fn read_moov(file: &mut File) -> Result<Vec<u8>, String> {
+/// Reads the `moov` box of a file. What follows it can be truncated, as in an interrupted
+/// recording.
+fn read_moov(file: &mut (impl Read + Seek)) -> Result<Vec<u8>, String> {
     let to_text = |error: std::io::Error| error.to_string();
-    let size_bytes = file.metadata().map_err(to_text)?.len();
+    let size_bytes = file.seek(SeekFrom::End(0)).map_err(to_text)?;
     let layout = Layout::scan(file, size_bytes).map_err(to_text)?;
     let range = layout.moov.ok_or("there is no moov box")?;
-    if layout.missing_bytes > 0 {
-        return Err(format!("{} bytes are missing", layout.missing_bytes));
-    }
     let moov = Moov::read(file, &range).map_err(to_text)?;
     Ok(moov.ok_or("the moov box is too large")?.bytes)
 }

@@ -3,8 +3,7 @@
 //! The frames from the keyframe to the in point are decoded but not displayed. In most files, half
 //! of them are non-reference frames, which need not even be decoded.
 
-use std::fs::File;
-use std::os::unix::fs::FileExt as _;
+use std::os::unix::fs::FileExt;
 
 use crate::container::mp4::cut::{Chunk, Span, TrackCut};
 
@@ -16,7 +15,7 @@ const NAL_UNITS_MAX: usize = 16;
 /// samples.
 ///
 /// Only H.264 is supported; other codecs are left as they are.
-pub(super) fn drop_frames(video: &mut TrackCut<'_>, source: &File) {
+pub(super) fn drop_frames(video: &mut TrackCut<'_>, source: &impl FileExt) {
     let Some(record) = video.track.box_of_entry(*b"avcC") else {
         return;
     };
@@ -65,7 +64,7 @@ fn drop_from_chunk(
 
 /// Whether the frame at `offset` is a non-reference frame: `nal_ref_idc` of its first slice is zero
 /// (H.264, 7.4.1). If that cannot be read, the frame is kept.
-fn is_non_reference(source: &File, mut offset: u64, length_bytes: usize) -> bool {
+fn is_non_reference(source: &impl FileExt, mut offset: u64, length_bytes: usize) -> bool {
     for _ in 0..NAL_UNITS_MAX {
         let mut head = [0; 5];
         let head = &mut head[..=length_bytes];

@@ -23,10 +23,12 @@ use crate::proxy::pipeline::{PcmTrackPlan, pcm_track_plans};
 /// # Errors
 /// The mode is not supported. The error gives the reason.
 pub fn offered(mode: Mode, probe: &Probe) -> Result<(), Error> {
-    if probe.is_audio() {
+    // The node makes every subclip of an image sequence in `encode` mode.
+    if probe.is_audio() || probe.sequence().is_some() {
         return Ok(());
     }
     let reason = match mode {
+        _ if probe.is_still() => "a still image has no subclips; download the original instead",
         Mode::Smart | Mode::Encode if probe.video.hdr => {
             "re-encoding would lose HDR; use `instant` mode"
         }
@@ -147,6 +149,7 @@ fn sequential_read(task: &ClipTask, gpu: Option<&Gpu>) -> Result<SequentialRead,
 fn encode(task: &ClipTask, gpu: Option<&Gpu>) -> Result<Encode, Error> {
     let probe = &task.probe;
     let mut cut = probe.clone();
+    cut.found.lead_in = Since::default();
     if !has_sample_tables(probe) {
         // The video is remuxed to MOV first.
         "mov".clone_into(&mut cut.container);
@@ -160,7 +163,7 @@ fn ladder(probe: &Probe, task: &ClipTask, gpu: Option<&Gpu>) -> Result<Encode, E
     let text = pipeline
         .text
         .replacen(ONE_THREAD, &all_threads(task.threads), 1);
-    let text = at_fixed_rate(&limit_lookahead(&text));
+    let text = at_fixed_rate(&limit_quantiser(&limit_lookahead(&text)));
     Ok(Encode {
         task,
         pipeline: Pipeline { text },
@@ -234,6 +237,16 @@ fn limit_lookahead(text: &str) -> String {
         // Other encoders do not look ahead.
         None => text.to_owned(),
     }
+}
+
+/// The coarsest quantiser of x264 in a subclip.
+const QP_MAX: u8 = 30;
+
+/// Limits the quantiser. At an average bit rate, x264 starts with a guess that can be far coarser
+/// than the rate allows, and a short subclip ends before it is corrected.
+fn limit_quantiser(text: &str) -> String {
+    let options = format!("qpmax={QP_MAX}:{LOOKAHEAD_OPTION}");
+    text.replacen(LOOKAHEAD_OPTION, &options, 1)
 }
 
 /// Returns the setting that gives the encoder all threads, up to [`THREADS_MAX`]. A subclip has

@@ -18,6 +18,8 @@ use crate::container::mp4::movie::Movie;
 use crate::container::mp4::samples::MAX_FRAMES;
 use crate::container::mp4::write::{Brand, FileLayout};
 use crate::input::Input;
+use crate::input::demuxed_video::keeps_leading_frames;
+use crate::input::window::Seekable;
 use crate::output::{Output, Stream};
 use crate::pipeline::{Pipeline, internal, sample_time};
 use crate::subclip::copy;
@@ -48,7 +50,10 @@ pub(super) fn video(
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<Option<Remuxed>, Failure> {
     let running = Input::new(input, &task.probe).open_video(pipeline, None)?;
+    let task = &with_leading_frames(task);
+    let read_end = task.frames.end.saturating_add(REORDER_FRAMES);
     let remuxer = Arc::new(Mutex::new(Remuxer {
+        times_ns: Seekable::mxf_times_ns(Input::new(input, &task.probe), read_end)?,
         frames: task.frames,
         scratch: scratch.clone(),
         groups: Vec::new(),
@@ -84,6 +89,18 @@ pub(super) fn video(
     remuxer.finish(task, reached_end)
 }
 
+/// Renumbers the frames of `task` if the stream still has the leading frames of its first GOP.
+fn with_leading_frames(task: &ClipTask) -> ClipTask {
+    let mut task = task.clone();
+    if keeps_leading_frames(&task.probe) {
+        let count = task.probe.found.lead_in.leading.len() as u64;
+        task.frames.start += count;
+        task.frames.end += count;
+        task.probe.video.frames += count;
+    }
+    task
+}
+
 /// A coded frame.
 #[derive(Debug, Clone, Copy)]
 struct CodedFrame {
@@ -113,6 +130,8 @@ struct Discarded {
 }
 
 struct Remuxer {
+    /// Replaces the demuxer's timestamps, in decoding order.
+    times_ns: Option<Vec<u64>>,
     frames: FrameRange,
     scratch: Output,
     groups: Vec<Group>,
@@ -156,6 +175,10 @@ impl Remuxer {
             .and_then(|caps| caps.structure(0)?.get::<gst::Buffer>("codec_data").ok())
             .and_then(|record| Some(record.map_readable().ok()?.to_vec()));
         let at_ns = sample_time(sample).filter(|at| *at >= 0);
+        let at_ns = self.times_ns.as_ref().map_or(at_ns, |times| {
+            let time = times.get(usize::try_from(number).ok()?)?;
+            i64::try_from(*time).ok()
+        });
         // A stream cannot be copied, and must be decoded instead, if it has no timestamps or its
         // parameter sets change.
         let known = self

@@ -2,8 +2,7 @@
 //!
 //! Once the file is written, the frames around the seam are decoded and compared with the source.
 
-use std::fs::File;
-use std::os::unix::fs::FileExt as _;
+use std::os::unix::fs::FileExt;
 
 use protocol::failure::Failure;
 
@@ -33,7 +32,7 @@ pub(super) struct SeamCheck {
 pub(super) fn frames_after(
     video: &Track<'_>,
     seam: &Seam,
-    source: &File,
+    source: &impl FileExt,
 ) -> Result<Vec<Fingerprint>, Failure> {
     let avcc = avcc(video)?;
     let (first, last) = seam.samples;
@@ -57,7 +56,7 @@ impl SeamCheck {
 
     /// Decodes the frames around the seam from the written `file`: its first frame, the last GOP
     /// that was encoded, and the first frames that were copied.
-    pub(super) fn check(&self, video: &Track<'_>, file: &File) -> Result<(), Failure> {
+    pub(super) fn check(&self, video: &Track<'_>, file: &impl FileExt) -> Result<(), Failure> {
         let samples: Vec<Sample> = video.samples.iter().collect();
         let seam = self.head.len();
         let Some((head, body)) = samples.split_at_checked(seam) else {
@@ -118,7 +117,7 @@ fn avcc(video: &Track<'_>) -> Result<Vec<u8>, Failure> {
 }
 
 /// Reads the data of a sample, and returns it with a timestamp for sorting.
-fn read(sample: &Sample, file: &File) -> Result<(Vec<u8>, u64), Failure> {
+fn read(sample: &Sample, file: &impl FileExt) -> Result<(Vec<u8>, u64), Failure> {
     if sample.size > FRAME_MAX_BYTES {
         return Err(internal(&format!(
             "a coded frame is too large ({} bytes)",

@@ -3,8 +3,6 @@
 //! The video is remuxed to a temporary MOV file, or encoded directly from the source. Audio is
 //! always decoded, because packets in such files have no sample-accurate position.
 
-use std::fs::File;
-
 use protocol::failure::Failure;
 use protocol::subclip::Mode;
 use protocol::worker::ClipTask;
@@ -18,6 +16,7 @@ use crate::container::mp4::movie::Movie;
 use crate::container::mp4::write::{Brand, FileLayout};
 use crate::input::Input;
 use crate::input::check::Refusal;
+use crate::input::original::Original;
 use crate::output::{Output, Stream};
 use crate::pipeline::internal;
 use crate::subclip::pipeline::{Encode, Plan, SequentialRead};
@@ -47,7 +46,7 @@ pub(super) fn run(
     let audio = decode_audio(task, pipelines, input, &scratch)?;
     let audio_index = audio.index();
     let audio_movie = Movie::parse(&audio_index).map_err(|error| internal(&error.to_string()))?;
-    let mut finish = |cut: Cut<'_>, files: Vec<File>| {
+    let mut finish = |cut: Cut<'_>, files: Vec<Original>| {
         let (cut, files) = audio.behind(without_audio(cut), files, &audio_movie)?;
         let start = copy::timecode_start(task);
         let layout = FileLayout::of(&cut, Brand::Mov, start).map_err(cannot_cut)?;
@@ -56,7 +55,15 @@ pub(super) fn run(
     let seam_check = if let Some(imported) = imported {
         let Remuxed { file, moov, task } = imported;
         let movie = Movie::parse(&moov).map_err(|error| internal(&error.to_string()))?;
-        cut_video(&task, plan, &movie, file, output, progress, &mut finish)?
+        cut_video(
+            &task,
+            plan,
+            &movie,
+            file.into(),
+            output,
+            progress,
+            &mut finish,
+        )?
     } else {
         let ladder = pipelines
             .encode
@@ -70,7 +77,7 @@ pub(super) fn run(
         let encoded = manifest.tracks.into_iter().next();
         let encoded = encoded.ok_or_else(|| internal("no rendition was encoded"))?;
         let unreadable = |error: std::io::Error| Refusal::Unreadable.with_detail(error.to_string());
-        let source = File::open(input).map_err(unreadable)?;
+        let source = Original::open(input).map_err(unreadable)?;
         encode::replace_video(&encoded, None, vec![source], &folder, &mut finish)?;
         folder.remove()?;
         None
@@ -84,6 +91,9 @@ pub(super) fn run(
 fn ladder_for_range(ladder: &Encode, task: &ClipTask) -> Encode {
     let mut ladder = ladder.clone();
     ladder.task.frames = task.frames;
+    // Held frames follow the end of the file, so seek to it if possible.
+    ladder.task.by_index |= *task.probe.video.held_frames > 0 && task.probe.video.random_access;
+    ladder.task.by_index |= task.probe.sequence().is_some();
     // Count keyframes from the in point, because the encoder ignores a keyframe request that
     // closely follows another.
     let step = usize::try_from(ladder.task.gop_frames.max(1)).unwrap_or(usize::MAX);

@@ -3,9 +3,6 @@
 //! Both parts are in one track with one sample entry. Their parameter sets have different ids, so
 //! that a decoder uses the right ones for each frame.
 
-use std::fs::File;
-use std::os::unix::fs::FileExt as _;
-
 use protocol::failure::Failure;
 use protocol::subclip::check_smart_render;
 use protocol::worker::ClipTask;
@@ -16,6 +13,7 @@ use crate::container::mp4::avcc::Avcc;
 use crate::container::mp4::cut::{Chunk, Cut, Seam, TrackCut};
 use crate::container::mp4::movie::{Movie, Track};
 use crate::input::check::Refusal;
+use crate::input::original::Original;
 use crate::input::sample_reader::has_idr;
 use crate::output::Output;
 use crate::pipeline::internal;
@@ -38,7 +36,7 @@ pub(super) struct Plan<'a> {
 
 /// Whether the first frame of `cut` is an IDR frame. Frames that follow other H.264 keyframes can
 /// still reference earlier frames.
-pub(super) fn starts_with_idr(cut: &Cut<'_>, source: &File) -> Result<bool, Failure> {
+pub(super) fn starts_with_idr(cut: &Cut<'_>, source: &Original) -> Result<bool, Failure> {
     let main_video = &cut.tracks[cut.main_video];
     match main_video.spans().next() {
         Some(span) => is_idr(main_video.track, (span.offset, span.size), source),
@@ -48,7 +46,11 @@ pub(super) fn starts_with_idr(cut: &Cut<'_>, source: &File) -> Result<bool, Fail
 
 /// Whether the sample of `size` bytes at `offset` is an IDR frame. Always true for codecs other
 /// than H.264.
-fn is_idr(track: &Track<'_>, (offset, size): (u64, u32), source: &File) -> Result<bool, Failure> {
+fn is_idr(
+    track: &Track<'_>,
+    (offset, size): (u64, u32),
+    source: &Original,
+) -> Result<bool, Failure> {
     let Some(record) = track.box_of_entry(*b"avcC") else {
         return Ok(true);
     };
@@ -69,7 +71,7 @@ pub(super) fn plan<'a>(
     task: &'a ClipTask,
     ladder: &Encode,
     movie: &'a Movie<'a>,
-    source: &File,
+    source: &Original,
 ) -> Result<Option<Plan<'a>>, Failure> {
     let Some(plan) = plan_by_index(task, ladder, movie) else {
         return Ok(None);
@@ -119,14 +121,14 @@ pub(super) enum Joined {
     Done(SeamCheck),
     /// The encoded and the copied frames are incompatible, and nothing was written. Returns the
     /// source file.
-    Incompatible(File),
+    Incompatible(Original),
 }
 
 /// Encodes the first part, copies the rest, and hands both to `finish`.
 pub(super) fn run<'a>(
     plan: &Plan<'a>,
     mut full_cut: Cut<'a>,
-    source: File,
+    source: Original,
     output: &Output,
     progress: &mut dyn FnMut(u64, u64),
     finish: Finish<'_>,
@@ -167,7 +169,7 @@ pub(super) fn run<'a>(
             .ok_or_else(|| internal("the source was lost"));
     };
     let seam_check = SeamCheck::of(fingerprints, after_seam??);
-    files.push(joined);
+    files.push(joined.into());
     let body = TrackCut::behind(video, &plan.seam).map_err(|error| to_failure(&error))?;
     full_cut.tracks[full_cut.main_video] =
         join_tracks(chunks, body, &plan.seam, full_cut.duration, sets);

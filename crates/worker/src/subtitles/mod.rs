@@ -6,8 +6,6 @@ pub(crate) mod captions;
 pub mod pipeline;
 pub mod text;
 
-use std::fs::File;
-use std::os::unix::fs::FileExt;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -25,6 +23,7 @@ use super::pipeline::{Pipeline, Running, internal, read_index, sample_time};
 use super::{audio, log};
 use crate::container::mp4::movie::Movie;
 use crate::container::mp4::timed_text;
+use crate::input::original::Original;
 
 /// Maximum number of cues in a track; a feature-length movie has about two thousand.
 const CUES_MAX: usize = 100_000;
@@ -89,7 +88,7 @@ pub(super) fn run(
 /// The cues of all tracks of an MP4 or MOV file, in the order of the tracks.
 fn read_timed_text(input: &str, origin_ns: i64) -> Result<Vec<TrackCues>, Failure> {
     let to_failure = |error: &dyn std::fmt::Display| internal(&error.to_string());
-    let file = File::open(input).map_err(|error| to_failure(&error))?;
+    let file = Original::open(input).map_err(|error| to_failure(&error))?;
     let index = read_index(input).map_err(|error| to_failure(&error))?;
     let index = index.unwrap_or_default();
     let movie = Movie::parse(&index).map_err(|error| to_failure(&error))?;

@@ -111,7 +111,7 @@ pub(crate) fn notation(codes: Codes) -> String {
 
 /// Elements that tag decoded frames with their colorimetry and the probed frame rate.
 ///
-/// In GStreamer 1.22, `videoconvert` does not convert 8-bit frames if only the range differs, so
+/// In GStreamer 1.22, `videoconvert` does not convert planar frames if only the range differs, so
 /// our own code in `video::full_range` converts the range.
 pub(crate) fn normalised(video: &VideoTrack) -> String {
     let (num, den) = (video.frame_rate.num(), video.frame_rate.den());
@@ -121,7 +121,7 @@ pub(crate) fn normalised(video: &VideoTrack) -> String {
         return format!("{rate}\"");
     }
     let codes = complete(video);
-    if codes.full_range && video.bit_depth == 8 {
+    if converts_range(video) {
         return format!(
             "identity name={} silent=true ! {rate},colorimetry=(string){}\"",
             Pipeline::FULL_RANGE,
@@ -129,6 +129,13 @@ pub(crate) fn normalised(video: &VideoTrack) -> String {
         );
     }
     format!("{rate},colorimetry=(string){}\"", notation(codes))
+}
+
+/// Whether [`normalised`] converts the frames of `video` to limited range. Uncompressed frames with
+/// more than 8 bits are packed, and `videoconvert` converts their range correctly.
+pub(crate) fn converts_range(video: &VideoTrack) -> bool {
+    let is_planar = video.codec != "raw" && video.chroma.starts_with("4:");
+    complete(video).full_range && (video.bit_depth == 8 || is_planar)
 }
 
 /// The colour description of `video` in limited (TV) range, which players and NLEs expect.
@@ -146,11 +153,15 @@ pub(crate) fn is_wide_gamut(video: &VideoTrack) -> bool {
 
 impl Colour {
     /// Converts a GStreamer colorimetry to the code points of ISO/IEC 23091-2. Missing values get
-    /// the defaults that players assume for the frame height.
-    pub(crate) fn from_colorimetry(name: &str, height: u32) -> Self {
+    /// the defaults that players assume for the frame size.
+    pub(crate) fn from_colorimetry(name: &str, size: Resolution) -> Self {
         let parsed = name.parse::<gst_video::VideoColorimetry>().ok();
-        let iso = |value: u32| u16::try_from(value).ok().filter(|value| *value != 0);
-        let default = if height > SD_HEIGHT_MAX { 1 } else { 6 };
+        let iso = |value: u32| {
+            u16::try_from(value)
+                .ok()
+                .filter(|value| !matches!(value, 0 | 2))
+        };
+        let default = if is_hd(size) { 1 } else { 6 };
         Self {
             primaries: parsed
                 .as_ref()
@@ -195,6 +206,23 @@ mod tests {
             ..codes(12, 1, 6)
         };
         check(1080, full, "1:4:5:11");
+    }
+
+    #[test]
+    fn untagged_renditions_get_the_tags_that_players_assume() {
+        gst::init().expect("GStreamer is installed");
+        for (name, (width, height), wanted) in [
+            ("", (1280, 544), [1, 1, 1]),
+            ("", (1920, 64), [1, 1, 1]),
+            ("", (720, 1280), [1, 1, 1]),
+            ("", (1024, 576), [6, 6, 6]),
+            ("2:3:0:0", (1280, 544), [1, 1, 1]),
+            ("bt601", (1280, 544), [6, 6, 6]),
+        ] {
+            let found = Colour::from_colorimetry(name, Resolution { width, height });
+            let found = [found.primaries, found.transfer, found.matrix];
+            assert_eq!(found, wanted, "{name} {width}x{height}");
+        }
     }
 
     #[test]

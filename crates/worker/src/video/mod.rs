@@ -1,8 +1,10 @@
 //! Processing of decoded video frames.
 
 pub(crate) mod colour;
+pub(crate) mod conform;
 pub(crate) mod constant_rate;
 pub(crate) mod decoder_pool;
+pub(crate) mod ffv1;
 pub(crate) mod frame_map;
 pub(crate) mod frame_range;
 pub(crate) mod full_range;
@@ -10,6 +12,8 @@ pub(crate) mod half_prores;
 pub mod hdr_to_sdr;
 pub(crate) mod placeholder;
 pub(crate) mod raw_rows;
+pub(crate) mod rgb_to_yuv;
 pub(crate) mod scale;
 pub(crate) mod signatures;
 pub(crate) mod skip_deblocking;
+pub(crate) mod source_times;

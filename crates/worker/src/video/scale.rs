@@ -23,8 +23,9 @@ const OUTPUTS: [VideoFormat; 4] = [
     VideoFormat::Y42b,
     VideoFormat::I42210le,
 ];
-/// Formats that are accepted in addition to [`OUTPUTS`]. Alpha is ignored, as by `videoconvert`.
-const OTHER_INPUTS: [VideoFormat; 6] = [
+/// Formats that are accepted in addition to [`OUTPUTS`]. Alpha has been applied by then.
+const OTHER_INPUTS: [VideoFormat; 7] = [
+    VideoFormat::A420,
     VideoFormat::Y444,
     VideoFormat::Y44410le,
     VideoFormat::A44410le,

@@ -85,6 +85,7 @@ pub(crate) fn proxy_with_lut(
     let text = |path: &Path| path.to_str().expect("a plain path").to_owned();
     let request = Request {
         input: text(source),
+        parts: Vec::new(),
         filename: "A001_C002.mov".to_owned(),
         output: text(folder.path()),
         task: task.clone(),
@@ -344,6 +345,7 @@ fn check_rendition(
     let text = |path: &Path| path.to_str().expect("a plain path").to_owned();
     let request = Request {
         input: text(path),
+        parts: Vec::new(),
         filename: "A001_C002.mov".to_owned(),
         output: text(folder.path()),
         task: task.clone(),

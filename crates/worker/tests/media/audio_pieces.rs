@@ -35,7 +35,11 @@ fn whole_task(input: &Path) -> AudioTask {
 }
 
 /// Renders independent pieces that start at `seams`, in seconds.
-fn render_pieces(input: &Path, folder: &Path, seams: &[u64]) -> BTreeMap<Unit, Manifest> {
+pub(super) fn render_pieces(
+    input: &Path,
+    folder: &Path,
+    seams: &[u64],
+) -> BTreeMap<Unit, Manifest> {
     let whole = whole_task(input);
     let mut bounds = vec![0];
     bounds.extend(seams.iter().map(|s| first_frame(s * 1_000_000_000)));
@@ -59,7 +63,7 @@ fn render_pieces(input: &Path, folder: &Path, seams: &[u64]) -> BTreeMap<Unit, M
 }
 
 /// The left channel of the first rendition, as a player decodes it.
-fn played(folder: &Path, pieces: &BTreeMap<Unit, Manifest>) -> Vec<f32> {
+pub(super) fn played(folder: &Path, pieces: &BTreeMap<Unit, Manifest>) -> Vec<f32> {
     let mut tracks = pieces.values().map(|piece| piece.tracks[0].clone());
     let mut track = tracks.next().expect("a piece");
     track.segments.extend(tracks.flat_map(|it| it.segments));
@@ -210,15 +214,6 @@ fn pieces_of_a_transport_stream_are_in_sync_to_the_sample() {
     // A shift by one sample is an error of 0.057.
     let largest = largest(&errors[2..errors.len() - 2]);
     assert!(largest < 0.04, "{largest}");
-}
-
-#[test]
-fn lpcm_with_24_bits_in_avchd_is_skipped_instead_of_played_as_noise() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let audio = "-c:a pcm_bluray -ac 2 -sample_fmt s32 -pes_payload_size 0";
-    let arguments = format!("{VIDEO} {} {audio} -t 1", signal(TONES, 48_000, 1));
-    let found = probe(&made(folder.path(), "in.m2ts", &arguments)).expect("readable");
-    assert!(!worker::elements::is_audio_decodable(&found.audio[0].codec));
 }
 
 #[test]

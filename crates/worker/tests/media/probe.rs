@@ -16,6 +16,7 @@ use super::cases::{Case, Expect, Facts, for_each};
 pub(crate) fn probe(path: &Path) -> Result<Probe, Failure> {
     worker::probe::run(&Request {
         input: path.to_str().expect("a plain path").to_owned(),
+        parts: Vec::new(),
         filename: "holiday.mp4".to_owned(),
         output: String::new(),
         task: Task::Probe,

@@ -21,6 +21,7 @@ pub(super) fn render(input: &Path, output: &Path, task: Task) -> Result<Output, 
     let path = |path: &Path| path.to_str().expect("a plain path").to_owned();
     let request = Request {
         input: path(input),
+        parts: Vec::new(),
         filename: "holiday.mp4".to_owned(),
         output: path(output),
         task,
@@ -404,6 +405,7 @@ fn a_video_can_be_watched_before_all_renditions_are_done() {
         let mut early = None;
         let request = Request {
             input: input.to_str().expect("a plain path").to_owned(),
+            parts: Vec::new(),
             filename: "film.mp4".to_owned(),
             output: folder.path().to_str().expect("a plain path").to_owned(),
             task: Task::Ladder(task.clone()),

@@ -41,6 +41,7 @@ pub(crate) fn cut(
     });
     let request = Request {
         input: text(source),
+        parts: Vec::new(),
         filename: "holiday.mp4".to_owned(),
         output: text(folder.path()),
         task: task.clone(),

@@ -27,12 +27,14 @@ const CONSTRUCTORS: [(&str, &str, usize, Option<u16>); 9] = [
 const TYPES: [&str; 4] = ["Failure", "Invalid", "Problem", "VideoError"];
 
 /// Functions that choose a code or pass one on. Every string in them that looks like a code is one.
-const INDIRECT: [(&str, &[&str]); 14] = [
+const INDIRECT: [(&str, &[&str]); 16] = [
     ("crates/catalog/src/limits.rs", &["bounded_failure"]),
     (
         "crates/catalog/src/placement/repair.rs",
         &["fail_without_original"],
     ),
+    ("crates/catalog/src/sequence/unavailable.rs", &["failure"]),
+    ("crates/worker/src/elements.rs", &["from"]),
     ("crates/worker/src/input/check.rs", &["code", "with_detail"]),
     ("crates/worker/src/pipeline.rs", &["build"]),
     ("node/api/src/editing/error.rs", &["invalid"]),
@@ -54,7 +56,7 @@ const INDIRECT: [(&str, &[&str]); 14] = [
     (TUS, &["parts", "into_response"]),
     ("node/api/src/view/video.rs", &["error"]),
     ("node/render/src/process/exit.rs", &["failure", "reported"]),
-    ("node/render/src/process/mod.rs", &["end", "run_with_parts"]),
+    ("node/render/src/process/mod.rs", &["end", "run_with"]),
     ("node/render/src/runner/attempt.rs", &["resource"]),
 ];
 

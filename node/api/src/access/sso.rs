@@ -103,7 +103,7 @@ pub(crate) async fn join(
     // there.
     let page = headers.get(header::ORIGIN).map(HeaderValue::as_bytes);
     if let Some(public) = api.pages.public()
-        && page.is_some_and(|page| page != public.as_str().as_bytes())
+        && page.is_some_and(|page| page != public.origin().as_bytes())
     {
         let form = match &invitation {
             Some(code) => format!("/api/v1/invitation?code={}", form_encoded(code)),
@@ -185,7 +185,7 @@ fn evicted_flows(headers: &HeaderMap, size: usize) -> Vec<&str> {
     evicted_flows.map(|(name, _)| name).collect()
 }
 
-/// The scheme and host under which the browser reaches this cluster.
+/// The URL at which the browser reaches this cluster.
 fn here(api: &Api, uri: &Uri, headers: &HeaderMap) -> String {
     if let Some(public) = api.pages.public() {
         return public.as_str().to_owned();

@@ -194,7 +194,10 @@ pub(crate) async fn apply_file(
         ));
     }
     let mut sentences = match &file.settings {
-        Some(wanted) => settings::apply(&api.catalog, caller, wanted).await?,
+        Some(wanted) => {
+            let wanted = settings::with_removed_rules(&api.data_dir, wanted).await;
+            settings::apply(&api.catalog, caller, &wanted).await?
+        }
         None => Vec::new(),
     };
     let wanted = file

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::http::{HeaderMap, HeaderValue, header};
-use node_base::config::WebOrigin;
+use node_base::config::PublicUrl;
 
 use crate::server::allowed_hosts::is_loopback;
 use crate::server::extract::text;
@@ -26,7 +26,7 @@ pub(crate) fn url_for_links(api: &Api, headers: &HeaderMap) -> Option<String> {
 #[derive(Debug, Clone)]
 pub struct Pages {
     by_node: Arc<BTreeMap<String, String>>,
-    public: Option<WebOrigin>,
+    public: Option<PublicUrl>,
     /// This node's address under a name in its certificate, if its configured address isn't in it.
     certified: Option<String>,
     policy: HeaderValue,
@@ -59,7 +59,7 @@ impl Pages {
 
     /// Sets the public address of a reverse proxy in front of the web UI.
     #[must_use]
-    pub fn behind(self, public: Option<WebOrigin>) -> Self {
+    pub fn behind(self, public: Option<PublicUrl>) -> Self {
         Self { public, ..self }
     }
 
@@ -70,7 +70,7 @@ impl Pages {
     }
 
     /// The public address of the web UI, if it is behind a proxy.
-    pub(crate) const fn public(&self) -> Option<&WebOrigin> {
+    pub(crate) const fn public(&self) -> Option<&PublicUrl> {
         self.public.as_ref()
     }
 
@@ -227,7 +227,7 @@ mod tests {
         assert_eq!(hosts("10.0.0.1:8080"), ["10.0.0.2", "[fd00::5]"]);
         assert_eq!(hosts("10.0.0.3:8081"), [""; 0]);
         assert_eq!(hosts("reels.example"), [""; 0], "a proxy");
-        let public = WebOrigin::try_from("https://reels.example".to_owned()).expect("an origin");
+        let public = PublicUrl::try_from("https://reels.example".to_owned()).expect("an origin");
         let behind = pages.clone().behind(Some(public));
         assert!(behind.beside("10.0.0.1:8080").is_empty() && behind.origins().is_empty());
     }
@@ -241,7 +241,7 @@ mod tests {
         assert_eq!(pages.instead_of("localhost:9000", local), None);
         assert_eq!(pages.instead_of("localhost:9000", "unknown"), None);
         let public = "https://reels.example";
-        let origin = WebOrigin::try_from(public.to_owned()).expect("an origin");
+        let origin = PublicUrl::try_from(public.to_owned()).expect("an origin");
         let behind = pages.behind(Some(origin));
         assert_eq!(behind.instead_of("[::1]:8080", tls), Some(public));
         assert_eq!(behind.instead_of("10.0.0.1:8080", tls), None);

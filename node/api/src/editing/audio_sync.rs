@@ -158,6 +158,9 @@ fn shown_pair(catalog: &Catalog, pair: &pairs::SyncedSound) -> Option<SyncedSoun
         let filename = catalog.video(id)?.filename.clone();
         Some(NamedVideo { id, filename })
     };
+    let take = pair.is_used.then(|| catalog.take_files(pair));
+    let others = take.into_iter().flatten().map(|file| file.id);
+    let others = others.filter(|id| *id != pair.recording);
     Some(SyncedSound {
         video: named(pair.video)?,
         recording: named(pair.recording)?,
@@ -169,5 +172,7 @@ fn shown_pair(catalog: &Catalog, pair: &pairs::SyncedSound) -> Option<SyncedSoun
         },
         is_doubtful: pair.state == SyncState::Doubtful,
         is_used: pair.is_used,
+        conflict: (*pair.conflict).map(|conflict| conflict.message().to_owned()),
+        other_tracks: others.filter_map(named).collect(),
     })
 }

@@ -2,18 +2,21 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use catalog::Command;
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
 use catalog::access::caller::Caller;
 use catalog::editing::proxy::ProxyCommand;
+use catalog::{Catalog, Command};
 use media::interchange::cube;
 use node_base::runtime::blocking;
-use protocol::cluster::format_level::Since;
+use protocol::cluster::format_level::{Only, Since};
 use protocol::http::editing::proxy::{Lut, Preset, PresetChange, Presets};
 use protocol::http::problem::Problem;
 use protocol::id::BlobHash;
-use protocol::preset;
+use protocol::preset::{self, Overlays};
 use serde::Deserialize;
 
+use crate::cluster::format_level::require_third;
 use crate::error::Error;
 use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
@@ -30,20 +33,23 @@ pub(crate) async fn list(State(api): State<Api>) -> axum::Json<Presets> {
 }
 
 pub(crate) fn all(api: &Api) -> Presets {
-    let all = api.catalog.read(catalog::Catalog::presets);
-    let items: Vec<Preset> = all.iter().map(shown).collect();
+    let items: Vec<Preset> = api.catalog.read(|catalog| {
+        let all = catalog.presets();
+        all.iter().map(|preset| shown(catalog, preset)).collect()
+    });
     let total = items.len() as u64;
     Presets { items, total }
 }
 
 /// Save a preset
 ///
-/// Every change increments its version.
+/// Every change increments its version. Saving a preset called `h264` or `review` replaces the
+/// built-in one until it is deleted again.
 #[utoipa::path(put, path = "/api/v1/presets/{name}", tag = "presets",
     params(("name" = String, Path)), request_body = PresetChange,
     responses(
         (status = 200, body = Preset),
-        (status = 409, body = Problem, description = "The preset is built in"),
+        (status = 409, body = Problem, description = "The preset is built in, or needs a higher format level"),
         (status = 422, body = Problem)))]
 pub(crate) async fn save(
     State(api): State<Api>,
@@ -55,6 +61,21 @@ pub(crate) async fn save(
         Some(text) => Some(look(text)?),
         None => None,
     };
+    let png = change.logo_png.as_deref().map(logo_file).transpose()?;
+    let mut overlays = change.overlays.unwrap_or_else(|| {
+        let known = api.catalog.read(|catalog| catalog.preset(&name));
+        let known = known.and_then(|known| known.overlays.0);
+        known.map(|overlays| *overlays).unwrap_or_default()
+    });
+    if let Some(png) = &png {
+        let logo = overlays.logo.as_mut();
+        let logo = logo.ok_or_else(|| unusable("`logo_png` requires `overlays.logo`"))?;
+        logo.image = Some(BlobHash::of(png));
+    }
+    let overlays = (overlays != Overlays::default()).then(|| Box::new(overlays));
+    if overlays.is_some() || change.codec.is_review() {
+        require_third(&api, "A preset with the h264 codec or with overlays")?;
+    }
     let preset = preset::Preset {
         name: name.clone(),
         version: 0,
@@ -64,19 +85,32 @@ pub(crate) async fn save(
         burn_in: change.burn_in,
         look: Since(change.look),
         synced_sound: Since(change.synced_sound),
+        overlays: Since(overlays),
     };
-    preset.check().map_err(|error| {
-        Error::bad_request(
-            "bad_preset",
-            format!("This preset cannot be saved: {error}."),
-        )
-    })?;
-    api.catalog
-        .propose(caller, Command::Proxy(ProxyCommand::SavePreset { preset }))
-        .await?;
-    let saved = api.catalog.read(|catalog| catalog.preset(&name));
+    preset.check().map_err(unusable)?;
+    let command = match png {
+        Some(png) => ProxyCommand::SavePresetWithLogo(Only((preset, png))),
+        None => ProxyCommand::SavePreset { preset },
+    };
+    api.catalog.propose(caller, Command::Proxy(command)).await?;
+    let saved = api.catalog.read(|catalog| {
+        let saved = catalog.preset(&name);
+        saved.map(|saved| shown(catalog, &saved))
+    });
     let saved = saved.ok_or_else(|| Error::preset_not_found(&name))?;
-    Ok(axum::Json(shown(&saved)))
+    Ok(axum::Json(saved))
+}
+
+fn logo_file(base64: &str) -> Result<Vec<u8>, Error> {
+    let png = BASE64.decode(base64);
+    let png = png.map_err(|_| unusable("`logo_png` is not valid Base64"))?;
+    preset::overlays::check_logo(&png).map_err(unusable)?;
+    Ok(png)
+}
+
+fn unusable(reason: impl std::fmt::Display) -> Error {
+    let detail = format!("This preset cannot be saved: {reason}.");
+    Error::bad_request("bad_preset", detail)
 }
 
 /// Delete a preset
@@ -180,17 +214,19 @@ fn known(hash: BlobHash, lut: &preset::Lut) -> Lut {
     }
 }
 
-fn shown(preset: &preset::Preset) -> Preset {
-    let built_in = preset::Preset::built_in();
+fn shown(catalog: &Catalog, preset: &preset::Preset) -> Preset {
+    let logo = preset.logo_image().and_then(|hash| catalog.logo(hash));
     Preset {
         name: preset.name.clone(),
         version: preset.version,
-        built_in: built_in.iter().any(|known| known.name == preset.name),
+        built_in: !catalog.is_preset_saved(&preset.name),
         codec: preset.codec,
         lines: preset.lines,
         lut: preset.lut.map(|lut| lut.to_string()),
         burn_in: preset.burn_in,
         look: *preset.look,
         synced_sound: *preset.synced_sound,
+        overlays: preset.overlays.as_deref().cloned().unwrap_or_default(),
+        logo_png: logo.map(|png| BASE64.encode(png)),
     }
 }

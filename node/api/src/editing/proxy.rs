@@ -2,6 +2,8 @@
 //!
 //! Serves `/api/v1/proxies` and `/api/v1/videos/{id}/proxies`.
 
+use std::sync::Arc;
+
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
@@ -32,7 +34,7 @@ const PRESET: &str = "prores-proxy";
 /// Create an edit proxy
 ///
 /// If a proxy with the same preset version already exists or is being rendered, that proxy is
-/// returned instead.
+/// returned instead, unless it is `outdated`.
 #[utoipa::path(post, path = "/api/v1/videos/{id}/proxies", tag = "proxies",
     params(("id" = VideoId, Path)), request_body = NewProxy,
     responses(
@@ -66,7 +68,7 @@ pub(crate) async fn make(
             },
         )?;
         let mut proxies = catalog.proxies_of_video(video);
-        let same = proxies.find(|proxy| proxy.preset == preset && proxy.failure.is_none());
+        let same = proxies.find(|proxy| catalog.is_proxy_current(proxy, &preset));
         Ok::<_, Error>((same.map(|proxy| proxy.id), preset.name))
     })?;
     let (known, preset) = known;
@@ -153,8 +155,8 @@ pub(crate) async fn remove(
 #[utoipa::path(get, path = "/api/v1/proxies/{id}/download", tag = "proxies",
     params(("id" = ProxyId, Path), ("range" = Option<String>, Header, description = "A single byte range")),
     responses(
-        (status = 200, content_type = "video/quicktime"),
-        (status = 206, content_type = "video/quicktime"),
+        (status = 200, content(("video/quicktime"), ("video/mp4"))),
+        (status = 206, content(("video/quicktime"), ("video/mp4"))),
         (status = 404, body = Problem),
         (status = 409, body = Problem),
         (status = 416, body = Problem)))]
@@ -165,8 +167,7 @@ pub(crate) async fn download(
 ) -> Result<Response, Error> {
     let made = RenderedProxy::of(&api, id).await?;
     let key = names::key(made.video, made.generation, &made.proxy.object.name);
-    let name = view::proxy_name(&made.filename);
-    immutable::file(&api, &headers, &key, &made.proxy.object, &name).await
+    immutable::file(&api, &headers, &key, &made.proxy.object, &made.name).await
 }
 
 /// Check whether NLEs will relink an edit proxy to its original
@@ -181,19 +182,23 @@ pub(crate) async fn report(
     Id(id): Id<ProxyId>,
 ) -> Result<axum::Json<Report>, Error> {
     let made = RenderedProxy::of(&api, id).await?;
-    let name = view::proxy_name(&made.filename);
-    let rules = relink::rules(&relink::Pair {
+    let pair = relink::Pair {
         original: &made.original,
         original_name: &made.filename,
         proxy: &made.proxy,
-        proxy_name: &name,
-    });
+        proxy_name: &made.name,
+    };
+    let rules = if made.has_slate {
+        relink::rules_with_slate(&pair)
+    } else {
+        relink::rules(&pair)
+    };
     Ok(axum::Json(Report {
         proxy_id: id,
         editors: relink::editors(&rules),
         rules,
         original: made.filename,
-        proxy: name,
+        proxy: made.name,
     }))
 }
 
@@ -211,14 +216,18 @@ fn shown(api: &Api, id: ProxyId) -> Result<Proxy, Error> {
 pub(crate) struct RenderedProxy {
     pub(crate) video: VideoId,
     pub(crate) generation: GenerationId,
+    /// The file name of the original.
     filename: String,
+    /// The file name of the proxy.
+    name: String,
+    has_slate: bool,
     original: Box<Probe>,
     pub(crate) proxy: manifest::Proxy,
 }
 
 impl RenderedProxy {
     pub(crate) async fn of(api: &Api, id: ProxyId) -> Result<Self, Error> {
-        let (video, generation, filename, original) = api.catalog.read(|catalog| {
+        let (record, generation, filename, name, original) = api.catalog.read(|catalog| {
             let proxy = catalog
                 .proxy(id)
                 .ok_or_else(|| Error::proxy_not_found(id))?;
@@ -227,8 +236,10 @@ impl RenderedProxy {
             let video = video.ok_or_else(|| Error::video_not_found(proxy.video))?;
             let probe = video.probe.clone();
             let probe = probe.ok_or_else(|| Error::video_not_probed(proxy.video))?;
-            Ok::<_, Error>((proxy.video, generation, video.filename.clone(), probe))
+            let (filename, name) = (video.filename.clone(), view::proxy_file_name(video, proxy));
+            Ok::<_, Error>((Arc::clone(proxy), generation, filename, name, probe))
         })?;
+        let video = record.video;
         let key = names::key(video, generation, &names::unit_manifest(Unit::Proxy));
         let bytes = api.edge.get(&key).await?;
         let manifest = parsed::parse(Unit::Proxy, &bytes)
@@ -238,6 +249,8 @@ impl RenderedProxy {
             video,
             generation,
             filename,
+            name,
+            has_slate: record.preset.slate_frames() > 0,
             original,
             proxy,
         })

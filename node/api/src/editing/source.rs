@@ -10,14 +10,18 @@ use catalog::{Catalog, limits};
 use protocol::id::VideoId;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
+use protocol::sequence::{FrameNumber, NumberRange};
 use protocol::subclip::{Clock, Mode};
 use worker::subclip::pipeline::offered;
 
 use super::error::EditError;
+use crate::view::{frame_number, frame_numbers};
 
 /// The facts about a video that are needed to validate frame ranges and modes.
 pub(crate) struct Source {
     filename: String,
+    /// The file name without its extension and frame number.
+    stem: String,
     frames: u64,
     clock: Option<Clock>,
     probe: Box<Probe>,
@@ -48,6 +52,7 @@ impl Source {
         Ok(Self {
             probe: Box::new(probe.clone()),
             filename: record.filename.clone(),
+            stem: record.stem(),
             frames: probe.video.frames,
             clock: Clock::of(probe),
         })
@@ -80,14 +85,25 @@ impl Source {
         })
     }
 
-    /// Resolves an in or out point that was given as a frame number, as a timecode, or not at all.
+    /// Resolves an in or out point that was given as a frame index, a frame number or a timecode, or
+    /// not at all.
     pub(crate) fn point(
         &self,
         point: Point,
         frame: Option<u64>,
+        number: Option<FrameNumber>,
         timecode: Option<&str>,
     ) -> Result<Option<u64>, EditError> {
         let name = point.as_str();
+        if let Some(number) = number {
+            if frame.is_some() || timecode.is_some() {
+                let detail = format!(
+                    "Specify only one of `{name}`, `{name}_frame` and `{name}_frame_number`."
+                );
+                return Err(EditError::invalid("clip_point_twice", detail));
+            }
+            return self.index_of(point, number).map(Some);
+        }
         let text = match (frame, timecode) {
             (Some(_), Some(_)) => {
                 let detail = format!("Specify either `{name}` or `{name}_frame`, not both.");
@@ -112,6 +128,29 @@ impl Source {
         })
     }
 
+    /// Converts a frame number of an image sequence to an index.
+    fn index_of(&self, point: Point, number: FrameNumber) -> Result<u64, EditError> {
+        let Some(NumberRange { first, last }) = frame_numbers(&self.probe) else {
+            let detail = format!(
+                "Only image sequences have frame numbers. Use `{}_frame` instead, counting from 0.",
+                point.as_str()
+            );
+            return Err(EditError::invalid("no_frame_numbers", detail));
+        };
+        let highest = match point {
+            Point::In => last,
+            Point::Out => last.saturating_add(1),
+        };
+        if !(first..=highest).contains(&number) {
+            let detail = format!(
+                "The {} point {number} is outside the shot, which has frames {first} to {last}.",
+                point.as_str()
+            );
+            return Err(EditError::invalid("clip_out_of_range", detail));
+        }
+        Ok(number.abs_diff(first))
+    }
+
     pub(crate) fn checked(&self, frames: FrameRange) -> Result<FrameRange, EditError> {
         if frames.is_empty() {
             let detail = format!(
@@ -134,9 +173,12 @@ impl Source {
         Ok(frames)
     }
 
-    /// Formats a frame for error messages: as timecode, or as a frame number if the frame rate has
-    /// no timecode.
+    /// Formats a frame for error messages: as timecode, or as a frame number if the video is an
+    /// image sequence or its frame rate has no timecode.
     fn format_frame(&self, frame: u64) -> String {
+        if let Some(number) = frame_number(Some(&self.probe), frame) {
+            return format!("frame {number}");
+        }
         match &self.clock {
             Some(clock) => format!("{} (frame {frame})", clock.at(frame)),
             None => format!("frame {frame}"),
@@ -145,14 +187,13 @@ impl Source {
 
     /// Default name of a subclip that starts at `frame`.
     pub(crate) fn name_at(&self, frame: u64) -> String {
-        let stem = self.filename.rsplit_once('.');
-        let stem = stem.map_or(self.filename.as_str(), |(stem, _)| stem);
-        let at = match &self.clock {
-            Some(clock) => clock.at(frame).to_string(),
-            None => frame.to_string(),
+        let at = match (frame_number(Some(&self.probe), frame), &self.clock) {
+            (Some(number), _) => number.to_string(),
+            (None, Some(clock)) => clock.at(frame).to_string(),
+            (None, None) => frame.to_string(),
         };
         let room = limits::CLIP_NAME_MAX_CHARS - at.len() - 1;
-        let stem: String = stem.chars().take(room).collect();
+        let stem: String = self.stem.chars().take(room).collect();
         format!("{stem} {at}").trim().to_owned()
     }
 }

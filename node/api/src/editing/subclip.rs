@@ -38,8 +38,18 @@ pub(crate) async fn mark(
     Json(new): Json<NewClip>,
 ) -> Result<(StatusCode, axum::Json<Clip>), Error> {
     let source = Source::of(&api, video)?;
-    let start = source.point(Point::In, new.in_frame, new.in_timecode.as_deref())?;
-    let end = source.point(Point::Out, new.out_frame, new.out_timecode.as_deref())?;
+    let start = source.point(
+        Point::In,
+        new.in_frame,
+        new.in_frame_number,
+        new.in_timecode.as_deref(),
+    )?;
+    let end = source.point(
+        Point::Out,
+        new.out_frame,
+        new.out_frame_number,
+        new.out_timecode.as_deref(),
+    )?;
     let missing = |name| {
         let detail = format!("A subclip needs {name}, as a frame number or a timecode.");
         Error::bad_clip("clip_point_missing", detail)
@@ -101,8 +111,18 @@ pub(crate) async fn change(
         Ok::<_, Error>((clip.video, clip.frames))
     })?;
     let source = Source::of(&api, video)?;
-    let start = source.point(Point::In, change.in_frame, change.in_timecode.as_deref())?;
-    let end = source.point(Point::Out, change.out_frame, change.out_timecode.as_deref())?;
+    let start = source.point(
+        Point::In,
+        change.in_frame,
+        change.in_frame_number,
+        change.in_timecode.as_deref(),
+    )?;
+    let end = source.point(
+        Point::Out,
+        change.out_frame,
+        change.out_frame_number,
+        change.out_timecode.as_deref(),
+    )?;
     let frames = match (start, end) {
         (None, None) => None,
         (start, end) => Some(source.checked(FrameRange {

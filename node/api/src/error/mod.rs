@@ -266,6 +266,11 @@ impl Error {
         }
     }
 
+    pub(super) fn frame_not_found(filename: &str) -> Self {
+        let detail = format!("The image sequence has no file {filename:?}.");
+        Self::new(StatusCode::NOT_FOUND, "frame_not_found", detail)
+    }
+
     pub(super) fn thumbnail_not_found(id: VideoId) -> Self {
         let detail = format!("Video {id} has no thumbnail of this size yet.");
         Self::new(StatusCode::NOT_FOUND, "thumbnail_not_found", detail)

@@ -172,7 +172,8 @@ fn library(catalog: &Catalog, figures: &LiveStats, changed: &Changed) -> Vec<(Ev
         let shown = Event::Marker(Box::new(view::marker(catalog, marker)));
         events.push((shown, of(marker.video)));
     }
-    for video in changed.videos.iter().filter_map(|id| catalog.video(*id)) {
+    let videos = changed.videos.iter().filter_map(|id| catalog.video(*id));
+    for video in videos.filter(|video| video.pack().is_none()) {
         let shown = Event::Video(Box::new(view::video(catalog, figures, video)));
         events.push((shown, of(video.id)));
     }

@@ -4,13 +4,16 @@ use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use media::checksum::mhl::{self, NewChecksumFile, NewMhlEntry};
-use node_base::runtime::now;
+use media::checksum::{Algorithm, Hasher};
+use node_base::runtime::{blocking, now};
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
 use protocol::name::fitted;
 use serde::Deserialize;
 
 use super::original;
+use super::sequence::frames::Frames;
+use super::sequence::is_sequence;
 use crate::error::Error;
 use crate::server::extract::{Id, Query};
 use crate::state::Api;
@@ -24,7 +27,8 @@ pub(crate) struct ChecksumQuery {
 
 /// Get a checksum file for the original (ASC MHL 2.0)
 ///
-/// The response can take a while, because the whole original is read to compute the hash.
+/// The response can take a while, because the whole original is read to compute the hash. For an
+/// image sequence, the file lists every frame.
 #[utoipa::path(get, path = "/api/v1/videos/{id}/original.mhl", tag = "videos",
     params(("id" = VideoId, Path), ("hash" = Option<String>, Query, description = "xxh128 (the default), xxh3, xxh64, md5, sha1 or c4")),
     responses((status = 200, content_type = "application/xml"), (status = 400, body = Problem), (status = 404, body = Problem)))]
@@ -40,19 +44,24 @@ pub(crate) async fn hash_list(
             name.chars().take(40).collect::<String>()
         ))
     })?;
-    let found = original::find(&api, id).await?;
-    let hash = found.digest(algorithm).await?;
+    let (name, files) = if is_sequence(&api, id) {
+        of_frames(&api, id, algorithm).await?
+    } else {
+        let found = original::find(&api, id).await?;
+        let file = NewMhlEntry {
+            path: found.filename.clone(),
+            size_bytes: found.size_bytes,
+            hashes: vec![(algorithm, found.digest(algorithm).await?)],
+        };
+        (found.filename, vec![file])
+    };
     let node = api.catalog.node();
     let host = api.catalog.read(|catalog| {
         let node = catalog.node(node);
         node.map_or_else(String::new, |node| node.name.clone())
     });
     let text = mhl::write(&NewChecksumFile {
-        files: &[NewMhlEntry {
-            path: found.filename.clone(),
-            size_bytes: found.size_bytes,
-            hashes: vec![(algorithm, hash)],
-        }],
+        files: &files,
         known: &[],
         hashed_at: &now().to_string(),
         host: &host,
@@ -60,11 +69,42 @@ pub(crate) async fn hash_list(
     });
     let kind = HeaderValue::from_static("application/xml");
     let mut response = ([(header::CONTENT_TYPE, kind)], text).into_response();
-    let name = fitted(&found.filename, ".mhl");
+    let name = fitted(&name, ".mhl");
     if let Ok(name) = HeaderValue::try_from(original::attachment(&name)) {
         response
             .headers_mut()
             .insert(header::CONTENT_DISPOSITION, name);
     }
     Ok(response)
+}
+
+/// Returns the name of an image sequence, and an entry for each of its files.
+async fn of_frames(
+    api: &Api,
+    id: VideoId,
+    algorithm: Algorithm,
+) -> Result<(String, Vec<NewMhlEntry>), Error> {
+    let frames = Frames::of(api, id).await?;
+    let mut files = Vec::new();
+    for frame in &frames.list.frames {
+        if !frame.has_file() {
+            continue;
+        }
+        let bytes = frames.read(frame).await?;
+        let hash = blocking(move || {
+            let mut hasher = Hasher::new(algorithm);
+            hasher.update(&bytes);
+            hasher.text()
+        });
+        files.push(NewMhlEntry {
+            path: frames.list.pattern.filename(frame.number),
+            size_bytes: frame.size_bytes,
+            hashes: vec![(algorithm, hash.await)],
+        });
+    }
+    if files.is_empty() {
+        return Err(Error::original_not_found(id));
+    }
+    let name = api.catalog.read(|it| Some(it.video(id)?.plain_filename()));
+    Ok((name.ok_or_else(|| Error::video_not_found(id))?, files))
 }

@@ -11,6 +11,7 @@ use axum::response::Response;
 use bytes::Bytes;
 use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::{Caller, Principal};
+use catalog::library::in_place::Loss;
 use futures::stream::BoxStream;
 use media::checksum::Algorithm;
 use node_core::blob;
@@ -18,6 +19,8 @@ use protocol::http::library::original::SafetyState;
 use protocol::http::problem::Problem;
 use protocol::id::{BlobHash, VideoId};
 
+use super::sequence::is_sequence;
+use super::zip_download;
 use crate::access::audit_log;
 use crate::error::Error;
 use crate::server::extract::{Id, text};
@@ -25,6 +28,10 @@ use crate::server::immutable::{self, Answer, Meta};
 use crate::state::Api;
 
 /// Download the original
+///
+/// For a spanned recording, this is the first file. Download the others by the ids in the video's
+/// `parts`, or all of them with `POST /archive`. For an image sequence, it is a ZIP archive of the
+/// frames, without support for ranges.
 #[utoipa::path(get, path = "/api/v1/videos/{id}/original", tag = "videos",
     params(("id" = VideoId, Path), ("range" = Option<String>, Header, description = "A single byte range")),
     responses(
@@ -43,7 +50,9 @@ pub(crate) async fn original(
         .by()
         .is_some_and(|by| needs_entry(&api, by.who, id, &headers))
     {
-        find(&api, id).await?;
+        if !is_sequence(&api, id) {
+            find(&api, id).await?;
+        }
         audit_log::record(&api, caller, AuditCommand::Original { video: id }).await?;
     }
     send(&api, id, &headers).await
@@ -59,6 +68,9 @@ pub(crate) fn needs_entry(api: &Api, who: Principal, video: VideoId, headers: &H
 
 /// Responds with the original, or with the range that `headers` request.
 pub(crate) async fn send(api: &Api, id: VideoId, headers: &HeaderMap) -> Result<Response, Error> {
+    if is_sequence(api, id) {
+        return Box::pin(zip_download::of_sequence(api, id)).await;
+    }
     let found = find(api, id).await?;
     let etag = format!("\"{}\"", found.hash);
     let meta = Meta {
@@ -94,7 +106,7 @@ pub(crate) struct OpenOriginal {
     original: blob::Original,
 }
 
-/// Finds the original of a video, and checks that a node can supply it.
+/// Finds the original of a video other than an image sequence, and checks that a node can supply it.
 pub(crate) async fn find(api: &Api, id: VideoId) -> Result<OpenOriginal, Error> {
     let (filename, hash, size_bytes) = api.catalog.read(|catalog| {
         let video = catalog
@@ -117,11 +129,21 @@ pub(crate) async fn find(api: &Api, id: VideoId) -> Result<OpenOriginal, Error> 
     })
 }
 
-/// The error for an uploaded original that is lost, or whose nodes are all offline.
+/// The error for an original that is lost or was replaced, or whose nodes are all offline.
 fn unavailable(api: &Api, id: VideoId) -> Option<Error> {
     let online = api.live.reachable();
     api.catalog.read(|catalog| {
-        let video = catalog.video(id).filter(|video| video.in_place.is_none())?;
+        let video = catalog.video(id)?;
+        if let Some(place) = video.in_place.as_deref() {
+            let reason = match place.missing?.why {
+                Loss::Gone => "is missing from",
+                Loss::Replaced => "was replaced by another file on",
+            };
+            return Some(Error::original_away(format!(
+                "{:?} can't be downloaded. It {reason} its external storage.",
+                video.filename
+            )));
+        }
         let safety = catalog.safety(video, &|node| online.contains(&node))?;
         let detail = format!(
             "{:?} can't be downloaded. {}",
@@ -156,6 +178,7 @@ impl OpenOriginal {
 /// `Content-Disposition` (RFC 6266) with an ASCII name for old clients and the full name as in RFC
 /// 8187.
 pub(crate) fn attachment(filename: &str) -> String {
+    let filename = protocol::name::shortened(filename);
     let plain: String = filename
         .chars()
         .map(|c| {
@@ -181,6 +204,12 @@ pub(crate) fn attachment(filename: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_long_name_is_shortened_so_that_it_can_be_saved() {
+        let header = attachment(&format!("{}.fcpxml", "a".repeat(251)));
+        assert!(header.ends_with(&format!("''{}.fcpxml", "a".repeat(248))));
+    }
 
     #[test]
     fn names_are_quoted_for_old_and_new_clients() {

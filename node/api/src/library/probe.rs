@@ -65,7 +65,7 @@ pub(crate) async fn raw(
     let manifest = listed(&api, id, generation, Unit::Stills).await?;
     let file = manifest.raw_probe.ok_or_else(Error::object_not_found)?;
     let key = names::key(id, generation, &file.name);
-    let name = fitted(&video.filename, ".probe.json");
+    let name = fitted(&video.plain_filename(), ".probe.json");
     immutable::file(&api, &headers, &key, &file, &name).await
 }
 

@@ -50,7 +50,8 @@ pub(crate) async fn summary(State(api): State<Api>, access: Access) -> axum::Jso
 /// List originals with their safety
 ///
 /// Unlike the list of videos, this includes the sidecar files of cards and videos in the trash.
-/// Videos in the trash that you can't see there count towards `total`, but are not listed.
+/// Videos in the trash that you can't see there count towards `total`, but are not listed. An
+/// image sequence counts once for each of its stored files, and is listed once on a page.
 #[utoipa::path(get, path = "/api/v1/originals/files", tag = "videos", operation_id = "originals_files",
     params(FileQuery),
     responses((status = 200, body = Page<OriginalFile>), (status = 400, body = Problem), (status = 404, body = Problem)))]
@@ -79,7 +80,13 @@ pub(crate) async fn files(
         };
         let (videos, total) = catalog.page_of_originals(matches, after, limit + 1);
         let last = videos.get(limit - 1).filter(|_| videos.len() > limit);
-        let items = videos.iter().take(limit).filter_map(|video| {
+        let mut listed = BTreeSet::new();
+        let items = videos.iter().take(limit).filter_map(|file| {
+            // An image sequence stands in for the packs with its frames.
+            let video = catalog.original(file.pack().map_or(file.id, |pack| pack.sequence))?;
+            if !listed.insert(video.id) {
+                return None;
+            }
             let trashed = catalog.trashed(video.id);
             if trashed.is_some_and(|trashed| !super::trash::can_list(catalog, &access, trashed)) {
                 return None;
@@ -88,7 +95,7 @@ pub(crate) async fn files(
             Some(OriginalFile {
                 id: video.id,
                 filename: video.filename.clone(),
-                size_bytes: video.size_bytes,
+                size_bytes: video.media_bytes(),
                 project: *video.project,
                 project_name: project.map(|project| project.name.clone()),
                 is_sidecar: video.is_kept,

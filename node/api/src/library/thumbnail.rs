@@ -20,7 +20,7 @@ use media::hls::{manifest, names};
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ThumbnailQuery {
-    /// `320w`, `640w` (default) or `1280w`.
+    /// `320w`, `640w` (default) or `1280w`. A still image also has `4096w`.
     size: Option<String>,
     /// `jpeg` or `webp`. By default a versioned URL returns JPEG, and any other redirects to the
     /// format that the `Accept` header prefers.
@@ -94,8 +94,9 @@ fn class(size: Option<&str>) -> Result<u32, Error> {
     let size = size.unwrap_or("640w");
     let known = view::WIDTH_CLASSES
         .into_iter()
+        .chain([protocol::media::poster::LARGE])
         .find(|class| size == format!("{class}w"));
-    known.ok_or_else(|| Error::bad_query("`size` must be 320w, 640w or 1280w."))
+    known.ok_or_else(|| Error::bad_query("`size` must be 320w, 640w, 1280w or 4096w."))
 }
 
 fn format(format: Option<&str>) -> Result<Option<Format>, Error> {

@@ -35,7 +35,7 @@ fn shown(catalog: &Catalog, trashed: &Trashed) -> TrashedVideo {
     TrashedVideo {
         id: trashed.video.id,
         filename: trashed.video.filename.clone(),
-        size_bytes: trashed.video.size_bytes,
+        size_bytes: trashed.video.media_bytes(),
         deleted_at: trashed.deleted_at,
         deleted_by: trashed
             .deleted_by

@@ -35,10 +35,11 @@ use protocol::time::Timestamp;
 use protocol::upload;
 use serde::Deserialize;
 
+use super::fields::FieldQuery;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::render::stalled;
-use crate::server::extract::{Id, Json, Query};
+use crate::server::extract::{Id, Json};
 use crate::state::Api;
 use crate::view;
 
@@ -58,8 +59,8 @@ pub(crate) struct List {
     /// Only videos with this status.
     status: Option<VideoStatus>,
     /// Search terms in any order, ignoring case and accents. Each term must match the video's file
-    /// name, one of its tags, bins, cards, subclips, markers or comments, its camera or reel, or
-    /// its recording date, such as `2026-12-20`.
+    /// name, one of its tags, bins, cards, subclips, markers or comments, its camera or reel,
+    /// the value of one of its fields, or its recording date, such as `2026-12-20`.
     q: Option<String>,
     /// Only videos that have all of these comma-separated tags.
     tags: Option<String>,
@@ -127,13 +128,15 @@ enum Versions {
 }
 
 /// List videos
-#[utoipa::path(get, path = "/api/v1/videos", tag = "videos", params(List),
+#[utoipa::path(get, path = "/api/v1/videos", tag = "videos", params(List,
+        ("field" = Option<Vec<String>>, Query, description = "Only videos whose field has this value, ignoring case, such as `shot=sh010`. Can be repeated; all must match.")),
     responses((status = 200, body = Page<Video>), (status = 400, body = Problem)))]
 pub(crate) async fn list(
     State(api): State<Api>,
     access: Access,
-    Query(list): Query<List>,
+    query: FieldQuery<List>,
 ) -> Result<axum::Json<Page<Video>>, Error> {
+    let FieldQuery { rest: list, fields } = query;
     if let Some(hash) = &list.blake3 {
         return duplicates(&api, &access, hash).map(axum::Json);
     }
@@ -153,6 +156,7 @@ pub(crate) async fn list(
         status: list.status.map(status),
         text,
         tags: tags(list.tags.as_deref())?,
+        fields,
         bin: list.bin,
         card: list.card,
         folder: list.folder,
@@ -293,7 +297,9 @@ pub(crate) async fn one(
     });
     let id = merged.unwrap_or(id);
     probe_in_place(&api, id);
-    shown(&api, id).map(axum::Json)
+    let mut video = shown(&api, id)?;
+    super::sequence::status::name_bad_frames(&api, &mut video).await;
+    Ok(axum::Json(video))
 }
 
 /// Queues the probe of an in-place video that a user has opened, ahead of the rest of its folder.

@@ -2,13 +2,16 @@
 //!
 //! Serves `/api/v1/archive` and `/api/v1/cards/{id}/archive`.
 
+use std::collections::BTreeSet;
 use std::io;
+use std::sync::Arc;
 
 use axum::body::Body;
 use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
+use catalog::Catalog;
 use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
@@ -16,13 +19,16 @@ use futures::stream::{self, BoxStream, Stream, StreamExt as _, TryStreamExt as _
 use media::archive::paths::{RequestedPath, paths, portable_name};
 use media::archive::zip::{self, Entry};
 use media::hls::names;
+use node_base::runtime::blocking;
 use protocol::http::library::video::{ArchiveSummary, MISSING_FILES_HEADER};
 use protocol::http::problem::Problem;
 use protocol::id::{CardId, VideoId};
+use protocol::sequence::list::Frame;
 use protocol::time::Timestamp;
 use serde::Deserialize;
 
 use super::original;
+use super::sequence::frames::Frames;
 use crate::access::audit_log;
 use crate::access::permissions::Access;
 use crate::editing::export::model::{MediaFiles, newest_proxy};
@@ -37,6 +43,9 @@ pub(crate) const LIST_MAX_BYTES: usize = 8 << 20;
 
 /// Number of files that are looked up, or recorded in the audit log, concurrently.
 const PARALLEL: usize = 32;
+
+/// The central directory is sent in chunks of this size.
+const DIRECTORY_CHUNK_BYTES: usize = 64 << 10;
 
 /// Top-level folder of edit proxies. A proxy can have the same name as its original, which it would
 /// replace when the archive is extracted beside the card. `Proxy` folders beside the originals are no
@@ -69,7 +78,9 @@ pub(crate) struct WantedArchive {
 /// Download the files of several videos as a ZIP archive
 ///
 /// Files from a camera card are placed in a folder named after the card, under their original
-/// paths. Videos that don't have the requested file, such as those still being uploaded, are
+/// paths. The original of a spanned recording includes all of its `parts`, and an image sequence is
+/// a folder of frames.
+/// Videos that don't have the requested file, such as those still being uploaded, are
 /// skipped. Originals that can't be read are listed in `MISSING FILES.txt`, and the header
 /// `Reelmesh-Missing-Files` has their number.
 #[utoipa::path(post, path = "/api/v1/archive", tag = "videos",
@@ -101,6 +112,11 @@ pub(crate) async fn of_videos(
         let mut ids = ids.iter();
         ids.try_for_each(|id| access.check(catalog, act, *id))
     })?;
+    let parts = match wanted.media {
+        MediaFiles::Originals => api.catalog.read(|catalog| parts_of(catalog, &access, &ids)),
+        MediaFiles::Proxies => BTreeSet::new(),
+    };
+    let ids: Vec<VideoId> = ids.into_iter().chain(parts.iter().copied()).collect();
     let files = stream::iter(ids).map(|id| File::of_video(&api, id, wanted.media));
     let files: Vec<Option<File>> = files.buffered(PARALLEL).try_collect().await?;
     let (files, missing) = available(&api, files.into_iter().flatten().collect()).await?;
@@ -111,8 +127,12 @@ pub(crate) async fn of_videos(
         }));
     }
     if wanted.summary {
+        let is_part =
+            |file: &&File| matches!(file.content, Content::Original(id) if parts.contains(&id));
+        let parts = files.iter().filter(is_part).count();
         return Ok(axum::Json(ArchiveSummary {
-            files: files.len() as u64,
+            files: (files.len() - parts) as u64,
+            parts: parts as u64,
             size_bytes: files.iter().map(|file| file.size_bytes).sum(),
             unavailable: missing.into_iter().map(|(path, _)| path).collect(),
         })
@@ -120,6 +140,19 @@ pub(crate) async fn of_videos(
     }
     let name = wanted.name.as_deref().unwrap_or("videos");
     answer(&api, caller, name, files, &missing).await
+}
+
+/// The further files of the videos `ids` that the caller can download and hasn't listed.
+fn parts_of(catalog: &Catalog, access: &Access, ids: &[VideoId]) -> BTreeSet<VideoId> {
+    let videos = ids.iter().filter_map(|id| catalog.video(*id));
+    let mut parts: BTreeSet<VideoId> = videos
+        .flat_map(|video| video.span().parts.iter().copied())
+        .filter(|id| (access.check(catalog, Permission::DownloadOriginal, *id)).is_ok())
+        .collect();
+    for id in ids {
+        parts.remove(id);
+    }
+    parts
 }
 
 /// Download all files of a card as a ZIP archive
@@ -156,6 +189,15 @@ pub(crate) async fn of_card(
     answer(&api, caller, &name, files, &missing).await
 }
 
+/// Responds with the frames of an image sequence. The caller records the download.
+pub(super) async fn of_sequence(api: &Api, id: VideoId) -> Result<Response, Error> {
+    let file = File::of_video(api, id, MediaFiles::Originals).await?;
+    let file = file.ok_or_else(|| Error::original_not_found(id))?;
+    let name = file.path.clone();
+    let (files, _) = available(api, vec![file]).await?;
+    Ok(archive(api, &name, files).await)
+}
+
 /// Separates the files that can be read from the originals that can't, which are
 /// returned with their paths. Fails if that leaves no file.
 async fn available(api: &Api, all: Vec<File>) -> Result<(Vec<File>, Vec<(String, Error)>), Error> {
@@ -187,13 +229,34 @@ async fn available(api: &Api, all: Vec<File>) -> Result<(Vec<File>, Vec<(String,
 }
 
 /// Returns the file with the reason why it can't be read, if it is such an original.
-async fn check(api: &Api, file: File) -> (File, Option<Error>) {
+async fn check(api: &Api, mut file: File) -> (File, Option<Error>) {
     let error = match file.content {
+        Content::Sequence(id, _) => match readable_frames(api, id).await {
+            Ok(frames) => {
+                file.size_bytes = frames.list.size_bytes();
+                file.content = Content::Sequence(id, Some(frames));
+                None
+            }
+            Err(error) => Some(error),
+        },
         // This finds known damage too. The stream reads nothing until it is polled.
-        Content::Original(_) => file.content.open(api, file.size_bytes).await.err(),
+        Content::Original(_) => file.content.open(api, file.size_bytes, None).await.err(),
         Content::Text(_) | Content::Proxy(_) => None,
     };
     (file, error)
+}
+
+/// Loads the frame list of a sequence, and checks that its first file can be read.
+async fn readable_frames(api: &Api, id: VideoId) -> Result<Frames, Error> {
+    let frames = Frames::of(api, id).await?;
+    let first = frames.files().next().copied().ok_or_else(|| {
+        let name = &frames.list.pattern;
+        Error::original_away(format!(
+            "The files of \"{name}\" are missing from their external storage."
+        ))
+    })?;
+    frames.read(&first).await?;
+    Ok(frames)
 }
 
 fn missing_list(missing: &[(String, Error)], now: Timestamp) -> Option<File> {
@@ -226,11 +289,31 @@ struct File {
 enum Content {
     Text(Bytes),
     Original(VideoId),
+    /// A folder of frames, which [`check`] loads.
+    Sequence(VideoId, Option<Frames>),
     /// Key of an edit proxy in the origin.
     Proxy(String),
 }
 
 impl File {
+    /// The entries of a file whose path is final. A sequence has one for each frame.
+    fn entries(&self) -> Box<dyn Iterator<Item = (Entry, Option<Frame>)> + Send + '_> {
+        let entry = move |path: String, size_bytes: u64| Entry {
+            path,
+            size_bytes,
+            modified_at: self.modified_at,
+        };
+        let Content::Sequence(_, Some(frames)) = &self.content else {
+            let only = entry(self.path.clone(), self.size_bytes);
+            return Box::new(std::iter::once((only, None)));
+        };
+        Box::new(frames.files().map(move |frame| {
+            let name = portable_name(&frames.list.pattern.filename(frame.number));
+            let path = format!("{}/{name}", self.path);
+            (entry(path, frame.size_bytes), Some(*frame))
+        }))
+    }
+
     /// Finds the file of a video, if there is one.
     async fn of_video(api: &Api, id: VideoId, media: MediaFiles) -> Result<Option<Self>, Error> {
         let (mut file, is_whole, proxy) = api.catalog.read(|catalog| {
@@ -239,16 +322,22 @@ impl File {
                 .ok_or_else(|| Error::video_not_found(id))?;
             let place = video.slots.first();
             let card = place.and_then(|place| catalog.card(place.card));
+            let is_folder = video.sequence().is_some() && media == MediaFiles::Originals;
             let path = match place {
-                Some(place) if card.is_some() => place.path.as_str(),
-                _ => &video.filename,
+                Some(place) if card.is_some() => place.path.clone(),
+                _ if is_folder => portable_name(&video.stem()),
+                _ => video.plain_filename(),
             };
             let file = Self {
                 card: card.map(|card| (card.id, card.name.clone())),
-                path: path.to_owned(),
-                size_bytes: video.size_bytes,
+                path,
+                size_bytes: video.media_bytes(),
                 modified_at: video.created_at,
-                content: Content::Original(id),
+                content: if is_folder {
+                    Content::Sequence(id, None)
+                } else {
+                    Content::Original(id)
+                },
             };
             let proxy = newest_proxy(catalog, id).map(|proxy| proxy.id);
             Ok::<_, Error>((file, video.blob.is_some(), proxy))
@@ -274,8 +363,14 @@ impl Content {
         &self,
         api: &Api,
         size_bytes: u64,
+        frame: Option<Frame>,
     ) -> Result<BoxStream<'static, io::Result<Bytes>>, Error> {
         match self {
+            Self::Sequence(id, frames) => {
+                let found = frames.as_ref().zip(frame);
+                let (frames, frame) = found.ok_or_else(|| Error::original_not_found(*id))?;
+                Ok(stream::iter([Ok(frames.read(&frame).await?)]).boxed())
+            }
             Self::Text(text) => Ok(stream::iter([Ok(text.clone())]).boxed()),
             Self::Original(id) => original::find(api, *id).await?.bytes(0..size_bytes).await,
             Self::Proxy(key) => {
@@ -296,7 +391,9 @@ async fn answer(
     files.extend(missing_list(missing, api.catalog.time_of_day()));
     if caller.by().is_some() {
         let originals = files.iter().filter_map(|file| match file.content {
-            Content::Original(video) => Some(AuditCommand::Original { video }),
+            Content::Original(video) | Content::Sequence(video, _) => {
+                Some(AuditCommand::Original { video })
+            }
             Content::Text(_) | Content::Proxy(_) => None,
         });
         let originals: Vec<AuditCommand> = originals.collect();
@@ -304,24 +401,32 @@ async fn answer(
         let noted = noted.buffer_unordered(PARALLEL);
         noted.try_collect::<()>().await?;
     }
+    let mut response = archive(api, name, files).await;
+    if !missing.is_empty() {
+        let count = HeaderValue::from(missing.len());
+        response.headers_mut().insert(MISSING_FILES_HEADER, count);
+    }
+    Ok(response)
+}
+
+async fn archive(api: &Api, name: &str, mut files: Vec<File>) -> Response {
     let paths = paths(files.iter().map(|file| RequestedPath {
         card: (file.card.as_ref()).map(|(id, name)| (*id, name.as_str())),
         path: &file.path,
     }));
-    let (entries, contents): (Vec<Entry>, Vec<Content>) = (files.into_iter().zip(paths))
-        .map(|(file, path)| {
-            let path = match file.content {
-                Content::Proxy(_) => format!("{PROXIES}/{path}"),
-                Content::Text(_) | Content::Original(_) => path,
-            };
-            let entry = Entry {
-                path,
-                size_bytes: file.size_bytes,
-                modified_at: file.modified_at,
-            };
-            (entry, file.content)
-        })
-        .unzip();
+    for (file, path) in files.iter_mut().zip(paths) {
+        file.path = match file.content {
+            Content::Proxy(_) => format!("{PROXIES}/{path}"),
+            Content::Text(_) | Content::Original(_) | Content::Sequence(..) => path,
+        };
+    }
+    let files: Arc<[File]> = files.into();
+    let measured = Arc::clone(&files);
+    let size_bytes = blocking(move || {
+        let entries = measured.iter().flat_map(File::entries);
+        zip::size_bytes(entries.map(|(entry, _)| entry))
+    });
+    let size_bytes = size_bytes.await;
     let disposition = original::attachment(&format!("{}.zip", portable_name(name)));
     let disposition = HeaderValue::from_str(&disposition).expect("both names are visible ASCII");
     let headers = [
@@ -330,45 +435,46 @@ async fn answer(
             HeaderValue::from_static("application/zip"),
         ),
         (header::CONTENT_DISPOSITION, disposition),
-        (
-            header::CONTENT_LENGTH,
-            HeaderValue::from(zip::size_bytes(&entries)),
-        ),
+        (header::CONTENT_LENGTH, HeaderValue::from(size_bytes)),
         (
             header::CACHE_CONTROL,
             HeaderValue::from_static("private, no-store"),
         ),
     ];
-    let body = Body::from_stream(written(api.clone(), entries, contents));
-    let mut response = (headers, body).into_response();
-    if !missing.is_empty() {
-        let count = HeaderValue::from(missing.len());
-        response.headers_mut().insert(MISSING_FILES_HEADER, count);
-    }
-    Ok(response)
+    (headers, Body::from_stream(written(api.clone(), files))).into_response()
 }
 
 /// Writes the archive, reading only as fast as the client takes it.
-fn written(
-    api: Api,
-    entries: Vec<Entry>,
-    contents: Vec<Content>,
-) -> impl Stream<Item = io::Result<Bytes>> {
+fn written(api: Api, files: Arc<[File]>) -> impl Stream<Item = io::Result<Bytes>> {
     async_stream::try_stream! {
-        let mut checksums = Vec::with_capacity(entries.len());
-        for (entry, content) in entries.iter().zip(contents) {
-            yield Bytes::from(entry.header());
-            let mut bytes = content.open(&api, entry.size_bytes).await.map_err(|error| io::Error::other(format!("{error:?}")))?;
-            let mut checksum = crc32fast::Hasher::new();
-            while let Some(part) = bytes.next().await {
-                let part = part?;
-                checksum.update(&part);
-                yield part;
+        let mut checksums = Vec::new();
+        for file in &*files {
+            for (entry, frame) in file.entries() {
+                yield Bytes::from(entry.header());
+                let opened = file.content.open(&api, entry.size_bytes, frame).await;
+                let mut bytes = opened.map_err(|error| io::Error::other(format!("{error:?}")))?;
+                let mut checksum = crc32fast::Hasher::new();
+                while let Some(part) = bytes.next().await {
+                    let part = part?;
+                    checksum.update(&part);
+                    yield part;
+                }
+                let checksum = checksum.finalize();
+                yield Bytes::from(entry.trailer(checksum));
+                checksums.push(checksum);
             }
-            let checksum = checksum.finalize();
-            yield Bytes::from(entry.trailer(checksum));
-            checksums.push(checksum);
         }
-        yield Bytes::from(zip::directory(&entries, &checksums));
+        let (mut directory, mut checksums) = (zip::Directory::default(), checksums.into_iter());
+        let mut records = Vec::new();
+        for file in &*files {
+            for (entry, _) in file.entries() {
+                records.extend(directory.record(&entry, checksums.next().unwrap_or_default()));
+                if records.len() >= DIRECTORY_CHUNK_BYTES {
+                    yield Bytes::from(std::mem::take(&mut records));
+                }
+            }
+        }
+        records.extend(directory.end());
+        yield Bytes::from(records);
     }
 }

@@ -1,6 +1,8 @@
 // Lists what openapi.json describes, with a form to try each call.
 
 const METHODS = ["get", "post", "put", "patch", "delete"];
+// The path under which a reverse proxy serves the node.
+const BASE_PATH = document.querySelector('meta[name="base-path"]')?.content ?? "";
 const main = document.getElementById("operations");
 
 function element(tag, attributes = {}, ...children) {
@@ -28,7 +30,7 @@ function operation(path, method, described) {
   form.append(element("button", {}, "Send"), answer);
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
-    let url = path;
+    let url = BASE_PATH + path;
     const query = new URLSearchParams();
     for (const [parameter, input] of inputs) {
       if (parameter.in === "path") url = url.replace(`{${parameter.name}}`, encodeURIComponent(input.value));
@@ -70,7 +72,7 @@ function operation(path, method, described) {
   return element("details", {}, summary, element("div", { class: "inside" }, form));
 }
 
-const description = await_json("/api/v1/openapi.json");
+const description = await_json(`${BASE_PATH}/api/v1/openapi.json`);
 description.then(
   (api) => {
     main.replaceChildren();

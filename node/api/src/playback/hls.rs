@@ -147,6 +147,38 @@ async fn find(
     let (video_id, generation_id) = ids
         .filter(|(v, g)| v.to_string() == video && g.to_string() == generation)
         .ok_or_else(Error::object_not_found)?;
+    let found = file(api, video_id, generation_id, name, client, headers).await;
+    let is_missing = |error: &Error| error.status() == StatusCode::NOT_FOUND;
+    if found.as_ref().is_err_and(is_missing)
+        && names::is_valid(name)
+        && let Some(newest) = (api.catalog).read(|it| successor(it, video_id, generation_id))
+    {
+        return Ok(preview_uploading::moved(newest, name));
+    }
+    found
+}
+
+/// The generation that an image sequence plays instead of `old`. It has the same names for the
+/// playlists, and for the segments that haven't changed.
+fn successor(catalog: &Catalog, video: VideoId, old: GenerationId) -> Option<GenerationId> {
+    let video = catalog.video(video).filter(|it| it.sequence().is_some())?;
+    let newest = catalog.generation(video.published?)?;
+    let is_old = match catalog.generation(old) {
+        Some(old) => playlists::is_replaced(catalog, old),
+        // A node that lags behind doesn't know the next generation either.
+        None => old < newest.id,
+    };
+    is_old.then_some(newest.id)
+}
+
+async fn file(
+    api: &Api,
+    video_id: VideoId,
+    generation_id: GenerationId,
+    name: &str,
+    client: Client,
+    headers: &HeaderMap,
+) -> Result<Response, Error> {
     let synced = audio_sync::FileRequest::parse(name);
     let kind = Kind::of(name)
         .filter(|kind| names::is_valid(name) && (synced.is_some() || *kind != Kind::Manifest))
@@ -186,7 +218,7 @@ async fn find(
         (Kind::Playlist | Kind::Index, _) => {
             // Don't serve the playlists of a retired generation, even if they are cached: retiring
             // is the first step of a deletion.
-            if generation.stage == Stage::Retired {
+            if generation.stage == Stage::Retired && !is_finished(api, &generation) {
                 return Err(Error::object_not_found());
             }
             let bytes = whole(api, &key, PLAYLIST_MAX_BYTES).await?;
@@ -228,6 +260,11 @@ async fn find(
     };
     tag(response.headers_mut(), video_id, generation_id);
     Ok(response)
+}
+
+/// Whether the final playlists of `generation` are served.
+pub(super) fn is_finished(api: &Api, generation: &Generation) -> bool {
+    (api.catalog).read(|catalog| playlists::is_finished(catalog, generation))
 }
 
 /// Builds the playlist of a generation that is still being rendered, from the manifests of its
@@ -302,7 +339,7 @@ async fn clip_playlist(
     asked: &FileRequest<'_>,
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
-    let is_published = generation.stage == Stage::Published && !generation.is_file();
+    let is_published = is_finished(api, generation);
     let plays = is_published || offline::is_whole(generation);
     let frames = generation.pieces.last().map_or(0, |piece| piece.end);
     // Reject invalid requests before reading any manifests, so that guessed URLs cost little.

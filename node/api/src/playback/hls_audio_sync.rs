@@ -15,7 +15,7 @@ use media::hls::manifest::OBJECT_MAX_BYTES;
 use media::hls::names::{self, Kind};
 use media::hls::playlist::{self as playlists, Rendition};
 use media::hls::{full, shifted_waveform, waveform};
-use node_core::playlists::has_waveform;
+use node_core::playlists::{has_waveform, is_finished};
 use node_core::renditions::with_adopted_units;
 use protocol::http::playback::scrub::{Outline, Outlines};
 use protocol::id::{BlobHash, GenerationId, VideoId};
@@ -24,7 +24,7 @@ use protocol::media::manifest::{Manifest, Track};
 use worker::audio::shift::{self, Part};
 
 use super::hls::{PLAYLIST_CACHE, PLAYLIST_MAX_BYTES, immutable, manifests, playlist, whole};
-use super::{on_demand, steering};
+use super::{hls, on_demand, steering};
 use crate::error::Error;
 use crate::server::immutable::{self, Meta};
 use crate::state::Api;
@@ -66,11 +66,7 @@ fn used(catalog: &Catalog, video: VideoId, generation: GenerationId) -> Option<R
 
 /// Whether the playlists of `generation` list all of the video.
 fn has_whole_duration(catalog: &Catalog, generation: &Generation) -> bool {
-    is_finished(generation) || on_demand::is_active(catalog, generation)
-}
-
-fn is_finished(generation: &Generation) -> bool {
-    generation.stage == Stage::Published && generation.has_playlists()
+    is_finished(catalog, generation) || on_demand::is_active(catalog, generation)
 }
 
 /// Serves the requested synced-audio file of the generation `video`.
@@ -123,7 +119,7 @@ pub(crate) async fn file(
             let segment = segment(api, &recording, &track, asked.placed, frames).await?;
             Ok(answer(&segment, AUDIO, headers))
         }
-        File::Outlines if is_finished(video) => {
+        File::Outlines if hls::is_finished(api, video) => {
             let recorded = waveform::list(&manifests).into_iter();
             let length = length(api, video);
             let recorded =
@@ -172,7 +168,7 @@ fn recording(
     let recording = catalog.generation(placed.recording)?;
     let pair = catalog.synced_sound(video.video, recording.video)?;
     let is_offered = pair.state != SyncState::Wrong && placed.is_at(pair.start_ns);
-    (is_offered && has_whole_duration(catalog, video) && is_finished(recording))
+    (is_offered && has_whole_duration(catalog, video) && is_finished(catalog, recording))
         .then(|| Arc::clone(recording))
 }
 
@@ -213,7 +209,7 @@ async fn planned(api: &Api, video: &Generation, name: &str) -> Result<String, Er
 /// Reads one of the video's own finished playlists or indexes.
 async fn of_video(api: &Api, video: &Generation, name: &str) -> Result<String, Error> {
     // Until then, the origin may have a playlist that is still growing.
-    if !is_finished(video) {
+    if !hls::is_finished(api, video) {
         return Err(Error::object_not_found());
     }
     let key = names::key(video.video, video.id, name);
@@ -229,7 +225,7 @@ fn track<'a>(manifests: &'a BTreeMap<Unit, Manifest>, name: &str) -> Option<Vec<
 /// Duration of a video in audio samples.
 fn length(api: &Api, video: &Generation) -> u64 {
     let duration_ns = api.catalog.read(|catalog| {
-        let probe = catalog.video(video.video)?.probe.as_deref()?;
+        let probe = catalog.probe_of(video)?;
         Some(probe.video.frame_rate.frame_to_ns(probe.video.frames))
     });
     worker::audio::pipeline::samples(duration_ns.unwrap_or(0))

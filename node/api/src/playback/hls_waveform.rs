@@ -9,7 +9,7 @@ use media::hls::names::{self, Kind};
 use media::hls::waveform;
 use node_core::playlists;
 
-use super::hls::{manifests, whole};
+use super::hls::{is_finished, manifests, whole};
 use super::hls_audio_sync::answer;
 use crate::error::Error;
 use crate::state::Api;
@@ -25,6 +25,9 @@ pub(super) async fn joined(
     let key = |name: &str| names::key(generation.video, generation.id, name);
     let bytes = match generation.stage {
         Stage::Published => whole(api, &key(name), OBJECT_MAX_BYTES).await?,
+        Stage::Retired if is_finished(api, generation) => {
+            whole(api, &key(name), OBJECT_MAX_BYTES).await?
+        }
         Stage::Building if playlists::has_waveform(generation) => {
             let (units, _) = playlists::published_audio(generation);
             let listed = waveform::list(&manifests(api, generation, &units).await?);

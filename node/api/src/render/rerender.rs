@@ -25,6 +25,9 @@ use crate::server::extract::{Id, Json};
 use crate::state::Api;
 
 /// Re-render a published video
+///
+/// If joining the files of its recording was cancelled or failed for a transient reason, that is
+/// retried instead. The joined video is then rendered.
 #[utoipa::path(post, path = "/api/v1/videos/{id}/render", tag = "videos",
     params(("id" = VideoId, Path)), request_body = RenderAgain,
     responses((status = 200, body = RenderedAgain), (status = 400, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
@@ -41,6 +44,15 @@ pub(crate) async fn again(
             return Err(Error::bad_body(StatusCode::BAD_REQUEST, detail));
         }
         return all_renditions(&api, caller, id).await.map(axum::Json);
+    }
+    let can_rejoin = |catalog: &catalog::Catalog| !catalog.files_to_rejoin(id).is_empty();
+    if !wanted.missing && api.catalog.read(can_rejoin) {
+        let command = Command::Delivery(DeliveryCommand::RetryJoin(Only(id)));
+        api.catalog.propose(caller, command).await?;
+        return Ok(axum::Json(RenderedAgain {
+            renditions: true,
+            ..RenderedAgain::default()
+        }));
     }
     let origin = api.edge.origin();
     let chosen = if wanted.missing {
@@ -104,7 +116,13 @@ fn check_original(api: &Api, id: VideoId) -> Result<(), Error> {
         let video = catalog
             .video(id)
             .ok_or_else(|| Error::video_not_found(id))?;
-        let footage = catalog.footage(video);
+        let is_away = |file: &&catalog::library::video::Video| {
+            let holders = catalog.holders(file).into_iter();
+            let mut intact = holders.filter(|node| !file.damaged_copies.contains(node));
+            !intact.any(|node| online.contains(&node))
+        };
+        let away = catalog.sources(video).find(is_away);
+        let footage = away.unwrap_or_else(|| catalog.footage(video));
         let name = &video.filename;
         let mut holders = catalog.holders(footage);
         holders.retain(|node| !footage.damaged_copies.contains(node));

@@ -71,12 +71,22 @@ pub(crate) async fn pin(
     Json(new): Json<NewMarker>,
 ) -> Result<(StatusCode, axum::Json<Marker>), Error> {
     let source = Source::of(&api, video)?;
-    let start = source.point(Point::In, new.in_frame, new.in_timecode.as_deref())?;
+    let start = source.point(
+        Point::In,
+        new.in_frame,
+        new.in_frame_number,
+        new.in_timecode.as_deref(),
+    )?;
     let start = start.ok_or_else(|| {
         let detail = "A comment needs an in point, as a frame number or a timecode.";
         Error::bad_request("marker_point_missing", detail)
     })?;
-    let end = source.point(Point::Out, new.out_frame, new.out_timecode.as_deref())?;
+    let end = source.point(
+        Point::Out,
+        new.out_frame,
+        new.out_frame_number,
+        new.out_timecode.as_deref(),
+    )?;
     let frames = source.checked(FrameRange {
         start,
         end: end.unwrap_or_else(|| start.saturating_add(1)),
@@ -121,8 +131,18 @@ pub(crate) async fn change(
 ) -> Result<axum::Json<Marker>, Error> {
     let old = shown(&api, id)?;
     let source = Source::of(&api, old.video_id)?;
-    let start = source.point(Point::In, change.in_frame, change.in_timecode.as_deref())?;
-    let end = source.point(Point::Out, change.out_frame, change.out_timecode.as_deref())?;
+    let start = source.point(
+        Point::In,
+        change.in_frame,
+        change.in_frame_number,
+        change.in_timecode.as_deref(),
+    )?;
+    let end = source.point(
+        Point::Out,
+        change.out_frame,
+        change.out_frame_number,
+        change.out_timecode.as_deref(),
+    )?;
     let frames = match (start, end) {
         (None, None) => None,
         // Moving only the in point keeps the length of the range.

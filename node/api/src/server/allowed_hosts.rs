@@ -7,7 +7,7 @@
 )]
 
 use axum::http::{HeaderMap, HeaderValue, header};
-use node_base::config::WebOrigin;
+use node_base::config::PublicUrl;
 
 /// Host names that a node on loopback accepts. Any other name indicates DNS rebinding: a foreign
 /// site whose name was made to resolve to this machine.
@@ -20,7 +20,7 @@ pub(crate) struct Names {
     pub(crate) is_loopback: bool,
     /// The public address of a reverse proxy. The proxy may send this name as `Host`, or its own
     /// name for the node.
-    pub(crate) public: Option<WebOrigin>,
+    pub(crate) public: Option<PublicUrl>,
     /// Web origins of all nodes, whose web UIs can fail over to this node.
     pub(crate) nodes: Vec<String>,
 }
@@ -30,7 +30,7 @@ impl Names {
     pub(crate) fn is_ours(&self, host: &str) -> bool {
         let name = without_port(host);
         let is_public =
-            |public: &WebOrigin| without_port(public.authority()).eq_ignore_ascii_case(name);
+            |public: &PublicUrl| without_port(public.authority()).eq_ignore_ascii_case(name);
         !self.is_loopback || is_loopback(host) || self.public.as_ref().is_some_and(is_public)
     }
 
@@ -44,7 +44,7 @@ impl Names {
             return true;
         };
         if let Some(public) = &self.public {
-            if origin == public.as_str().as_bytes() {
+            if origin == public.origin().as_bytes() {
                 return true;
             }
             // Only the public origin can make changes through the public host name. The same name
@@ -112,7 +112,7 @@ mod tests {
     use super::*;
 
     fn names(is_loopback: bool, public: &str) -> Names {
-        let public = (!public.is_empty()).then(|| WebOrigin::try_from(public.to_owned()).unwrap());
+        let public = (!public.is_empty()).then(|| PublicUrl::try_from(public.to_owned()).unwrap());
         Names {
             is_loopback,
             public,

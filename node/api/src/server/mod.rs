@@ -2,6 +2,7 @@
 
 pub(crate) mod acceptor;
 pub(crate) mod allowed_hosts;
+mod base_path;
 pub(crate) mod connection_limit;
 pub(crate) mod cookie;
 pub(crate) mod cors;
@@ -269,17 +270,21 @@ pub fn router(api: Api, uploads: Router, quic: Router, loopback: bool) -> Router
         stale_for: api.stale_for,
         out_of_contact: api.out_of_contact.clone(),
     };
-    routes::router(&api)
+    let base = pages.public().map(|url| url.path().to_owned());
+    let base = base.unwrap_or_default();
+    let routes = routes::router(&api)
         .with_state(api.clone())
         .merge(uploads)
         .merge(quic)
         .layer(from_fn_with_state(api, outage::explain))
         .layer(from_fn(error::plain::to_problem))
-        .layer(from_fn_with_state(gate, authenticate::authenticate_request))
+        .layer(from_fn_with_state(gate, authenticate::authenticate_request));
+    let routes = base_path::link_pages(routes, &base)
         .layer(middleware::compression())
         .layer(from_fn(middleware::strip_range_unless_get))
         .layer(from_fn_with_state(pages, middleware::secure))
         .layer(from_fn_with_state(names.clone(), cors::allow))
         .layer(from_fn_with_state(names, middleware::guard))
-        .layer(from_fn(middleware::observe))
+        .layer(from_fn(middleware::observe));
+    base_path::mount(routes, &base)
 }

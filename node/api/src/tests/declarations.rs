@@ -127,6 +127,10 @@ async fn every_retried_creation_returns_the_first_result() {
             "/api/v1/rules",
             json!({"name": "Dailies", "project": film()}),
         ),
+        (
+            "/api/v1/sequences",
+            json!({"pattern": "sh010.####.exr", "folder": "/renders", "project": film()}),
+        ),
         ("/api/v1/luts", Value::String(cube)),
         (
             "/api/v1/videos/{id}/clips",

@@ -156,9 +156,14 @@ impl Node {
 
     /// Publishes the files in the outbox until `done`.
     async fn publish_until(&self, done: impl Fn(&Catalog) -> bool) {
+        self.publish_with(Duration::ZERO, done).await;
+    }
+
+    /// Like [`Self::publish_until`], with a grace period for retired generations.
+    async fn publish_with(&self, retired_grace: Duration, done: impl Fn(&Catalog) -> bool) {
         let options = node_publish::Options {
             outbox: self.outbox(),
-            retired_grace: Duration::ZERO,
+            retired_grace,
             growing: true,
             keep: node_publish::OnWritten::default(),
             statuses: self.api.live.vitals.clone(),

@@ -9,10 +9,11 @@ use catalog::library::video::Video;
 use catalog::placement::Holding;
 use catalog::upload::card::Card;
 use node_ingest::upload::card_identity::successor;
+use protocol::cluster::format_level::FormatLevel;
 use protocol::http as body;
 use protocol::http::library::original::SafetyState;
 use protocol::id::NodeId;
-use protocol::upload::card::File;
+use protocol::upload::card::{File, Rules};
 
 use super::video::status;
 
@@ -61,7 +62,7 @@ pub(crate) fn contents(
     files.sort_by_key(|(path, _)| *path);
     let shapes: Vec<File<'_>> = (files.iter())
         .map(|&(path, video)| File {
-            path,
+            path: path_for_grouping(path, video.is_none_or(|video| video.is_kept)),
             size_bytes: video.map_or(0, |video| video.size_bytes),
         })
         .collect();
@@ -81,9 +82,11 @@ pub(crate) fn contents(
         shown.collect()
     };
     let sorted = protocol::upload::card::sort(&shapes);
+    let recordings =
+        super::span::regroup(sorted.recordings, |index| files[index].1.map(Arc::as_ref));
     body::upload::card::CardContents {
         card: self::card(catalog, rights, card, is_online),
-        recordings: (sorted.recordings.into_iter())
+        recordings: (recordings.into_iter())
             .map(|recording| body::upload::card::Recording {
                 parts: shown(recording.parts),
                 sidecars: shown(recording.sidecars),
@@ -91,6 +94,15 @@ pub(crate) fn contents(
             .collect(),
         others: shown(sorted.others),
     }
+}
+
+/// Removes the extension of a file that was stored before format level 3 began to import its kind,
+/// so that it is still listed as a sidecar or other file, and not as a recording.
+fn path_for_grouping(path: &str, is_kept: bool) -> &str {
+    let imports = |rules: Rules| rules.is_video(path) || rules.is_audio(path);
+    let is_new_kind = imports(Rules::Level3) && !imports(Rules::at(FormatLevel::SECOND));
+    let dot = path.rfind('.').filter(|_| is_kept && is_new_kind);
+    dot.map_or(path, |dot| &path[..=dot])
 }
 
 /// The files of a card by their safety, including those in projects that the client can't see.

@@ -7,6 +7,7 @@ use protocol::http as body;
 use protocol::subclip::Clock;
 
 use super::job::job_permille;
+use super::sequence::frame_number;
 use super::video::{cdn_prefix, error, is_seekable, plays};
 use crate::state::LiveStats;
 use media::hls::names;
@@ -40,6 +41,8 @@ pub(crate) fn clip(
         },
         in_frame: clip.frames.start,
         out_frame: clip.frames.end,
+        in_frame_number: frame_number(probe, clip.frames.start),
+        out_frame_number: frame_number(probe, clip.frames.end),
         in_timecode: timecode(clip.frames.start),
         out_timecode: timecode(clip.frames.end),
         duration_frames: clip.frames.len(),

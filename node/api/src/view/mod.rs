@@ -13,6 +13,8 @@ mod node;
 mod pool;
 pub(crate) mod proxy;
 mod review;
+mod sequence;
+mod span;
 mod stills;
 mod video;
 
@@ -21,8 +23,9 @@ pub(super) use clip::{clip, size_bytes};
 pub(super) use job::{WaitReasons, job};
 pub(super) use node::{DOWN_AFTER, Observer, node};
 pub(super) use pool::{pools, visible_pool};
-pub(super) use proxy::{proxy, proxy_name};
+pub(super) use proxy::{proxy, proxy_file_name, proxy_name};
 pub(super) use review::{awaited, bin, marker, search, searches, strokes, verdicts};
+pub(super) use sequence::{frame_number, frame_numbers, sequence, shown_generation};
 pub(super) use stills::{Format, WIDTH_CLASSES, stills, thumbnail_url, thumbnails};
 pub(super) use video::{
     cdn_prefix, is_seekable, on_demand_generation, plays, status, stored, video,

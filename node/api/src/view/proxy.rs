@@ -41,16 +41,24 @@ pub(crate) fn proxy(
             // Cap the progress at 999 until the file can be downloaded.
             _ => job.map_or(0, |job| job_permille(figures, job).min(999)),
         },
-        filename: proxy_name(video.map_or("", |video| &video.filename)),
+        filename: video.map_or_else(String::new, |video| proxy_file_name(video, proxy)),
+        slate: preset.slate_frames() > 0,
+        outdated: catalog.is_proxy_outdated(proxy),
         size_bytes: file.map(|file| size_bytes(file)),
         created_at: proxy.created_at,
         error: proxy.failure.as_ref().map(error),
     }
 }
 
+/// The name under which an edit proxy or a review file is downloaded.
+pub(crate) fn proxy_file_name(video: &catalog::library::video::Video, proxy: &Proxy) -> String {
+    let extension = format!(".{}", proxy.preset.codec.extension());
+    protocol::name::fitted(&video.stem(), &extension)
+}
+
 /// The file name by which NLEs match a proxy: the original's name with the proxy's extension.
 pub(crate) fn proxy_name(filename: &str) -> String {
     let stem = filename.rsplit_once('.');
     let stem = stem.map_or(filename, |(stem, _)| stem);
-    format!("{stem}.mov")
+    protocol::name::fitted(stem, ".mov")
 }

@@ -12,6 +12,8 @@ use protocol::id::{MarkerId, PersonId, VideoId};
 use protocol::name::folded;
 use protocol::subclip::Clock;
 
+use super::sequence::frame_number;
+
 /// Converts a comment with its replies.
 pub(crate) fn marker(catalog: &Catalog, marker: &Marker) -> body::review::Marker {
     let video = catalog.video(marker.video);
@@ -24,6 +26,8 @@ pub(crate) fn marker(catalog: &Catalog, marker: &Marker) -> body::review::Marker
         video_id: marker.video,
         in_frame: marker.frames.start,
         out_frame: marker.frames.end,
+        in_frame_number: frame_number(probe, marker.frames.start),
+        out_frame_number: frame_number(probe, marker.frames.end),
         in_timecode: timecode(marker.frames.start),
         out_timecode: timecode(marker.frames.end),
         colour: marker.colour,

@@ -7,7 +7,7 @@ use node_core::renditions::is_adopted;
 use protocol::http as body;
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
-use protocol::media::Resolution;
+use protocol::media::{Resolution, poster};
 
 /// Width classes of posters in pixels.
 pub(crate) const WIDTH_CLASSES: [u32; 3] = [320, 640, 1280];
@@ -21,16 +21,18 @@ pub(crate) enum Format {
 
 /// Versioned URLs of all posters. The generation is part of the URL, so its content never changes.
 pub(crate) fn thumbnails(catalog: &Catalog, video: &Video) -> Vec<body::library::video::Thumbnail> {
-    let Some(display) = video.probe.as_deref().map(|probe| probe.video.display) else {
+    let Some(probe) = video.probe.as_deref() else {
         return Vec::new();
     };
     let Some(generation) = stills(catalog, video) else {
         return Vec::new();
     };
+    let display = probe.video.display;
     WIDTH_CLASSES
         .into_iter()
+        .chain(poster::extra_class(probe))
         .map(|class| {
-            let Resolution { width, height } = fitted(display, class);
+            let Resolution { width, height } = fitted(display, poster::width_limit(display, class));
             body::library::video::Thumbnail {
                 size: format!("{class}w"),
                 url: thumbnail_url(video.id, class, Format::Jpeg, generation),

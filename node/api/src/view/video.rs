@@ -17,12 +17,14 @@ use protocol::http as body;
 use protocol::id::{GenerationId, NodeId, UploadId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
+use protocol::media::probe::Probe;
 
 use super::clip::clip;
 use super::job::job_permille;
 use super::node::node_name;
 use super::review::{awaited, verdicts};
 use super::stills::thumbnails;
+use super::{sequence, span};
 use crate::editing::colour_transform;
 use crate::playback::hls_audio_sync::{master_url, peaks_url};
 use crate::playback::offline::{self, Location};
@@ -93,16 +95,18 @@ pub(crate) fn video(
         .or(video.building)
         .and_then(|id| catalog.generation(id))
         .or_else(|| early.map(|early| &early.generation));
+    // Released clients poll an uploaded file until it is ready or has failed.
+    let whole = span::owner(catalog, video).unwrap_or(video);
     body::library::video::Video {
         id: video.id,
         filename: video.filename.clone(),
-        size_bytes: video.size_bytes,
+        size_bytes: video.media_bytes(),
         blake3: video
             .blob
-            .filter(|_| !video.is_unread())
+            .filter(|_| !video.is_unread() && video.sequence().is_none())
             .map(|blob| blob.to_string()),
-        status: status(video.status),
-        progress_permille: progress_permille(catalog, figures, video),
+        status: status(whole.status),
+        progress_permille: progress_permille(catalog, figures, whole),
         created_at: video.created_at,
         duration_frames: probe.map(|probe| probe.video.frames),
         frame_rate: probe.map(|probe| probe.video.frame_rate),
@@ -147,15 +151,22 @@ pub(crate) fn video(
             .map(|clip| self::clip(catalog, figures, clip))
             .collect(),
         tags: video.labels.tags.iter().cloned().collect(),
+        fields: (*video.fields).clone(),
         bins: video.labels.bins.iter().copied().collect(),
         open_markers: catalog.count_of_open_markers(video.id),
         copies: copies(catalog, figures, video),
-        original: catalog.safety(video, &|node| figures.reachable.contains(&node)),
+        original: span::safety(catalog, video, &|node| figures.reachable.contains(&node)),
         waiting_to_sync: catalog.is_waiting_to_sync(video.id),
         at_work: at_work(catalog, video),
         waiting_because: Vec::new(),
-        remarks: remarks(video),
-        error: video.failure.as_deref().map(error),
+        remarks: with_omissions(catalog, video, remarks(video)),
+        warnings: with_omissions(catalog, video, warnings(video)),
+        is_still: probe.is_some_and(Probe::is_still),
+        sequence: sequence(catalog, video),
+        parts: span::parts(catalog, video),
+        part_of: (whole.id != video.id).then_some(whole.id),
+        joining: video.is_joining(),
+        error: whole.failure.as_deref().map(error),
         upload: video
             .upload
             .and_then(|upload| self::upload(catalog, upload)),
@@ -244,11 +255,48 @@ fn remarks(video: &Video) -> Vec<String> {
         let text = "This file can't be decoded, so the camera's own proxy is shown instead.";
         remarks.insert(0, text.to_owned());
     }
+    remarks.extend(span::remark(video));
+    remarks.extend(video.span().warning.clone());
+    remarks.extend(archived(video));
     remarks
+}
+
+fn warnings(video: &Video) -> Vec<String> {
+    let of_probe = video.probe.iter().flat_map(|probe| probe.warnings.iter());
+    let stored = of_probe.chain(&video.span().warning).cloned();
+    stored.chain(archived(video)).collect()
+}
+
+fn archived(video: &Video) -> Option<String> {
+    let text = "The original is archived in its bucket. Restore it to render the video; it is checked every 6 hours.";
+    video.is_archived().then(|| text.to_owned())
+}
+
+/// Appends a warning for each optional output that the video lacks, and for missing frames.
+fn with_omissions(catalog: &Catalog, video: &Video, mut texts: Vec<String>) -> Vec<String> {
+    let shown = video.published.or(video.building);
+    if let Some(generation) = shown.and_then(|id| catalog.generation(id)) {
+        texts.extend(generation.omission_warnings().map(str::to_owned));
+    }
+    texts.extend(sequence::warnings(catalog, video));
+    texts
 }
 
 fn place(catalog: &Catalog, video: &Video) -> Option<body::library::video::VideoPlace> {
     use body::library::video::PlaceState;
+    if let Some(sequence) = video.sequence() {
+        let state = match catalog.frame_readers(video).as_slice() {
+            _ if sequence.is_missing => PlaceState::Missing,
+            [] => PlaceState::Away,
+            _ => PlaceState::There,
+        };
+        return Some(body::library::video::VideoPlace {
+            folder: sequence.storage()?.to_owned(),
+            path: sequence.path(),
+            state,
+            missing_since: None,
+        });
+    }
     let place = video.in_place.as_deref()?;
     let folder = catalog.folder(&place.folder);
     let state = match place.missing.map(|missing| missing.why) {
@@ -316,7 +364,8 @@ fn copies(
             is_offline: !figures.reachable.contains(&id),
         }
     };
-    video.intact_copies().map(copy).collect()
+    let holders = sequence::holders(catalog, video);
+    holders.into_iter().map(copy).collect()
 }
 
 pub(super) fn error(failure: &Failure) -> body::library::video::VideoError {
@@ -340,7 +389,7 @@ pub(crate) const fn status(status: Status) -> body::library::video::VideoStatus 
     }
 }
 
-fn audio_tracks(probe: &protocol::media::probe::Probe) -> Vec<body::library::video::AudioTrack> {
+fn audio_tracks(probe: &Probe) -> Vec<body::library::video::AudioTrack> {
     let track = |track: &protocol::media::probe::AudioTrack| body::library::video::AudioTrack {
         codec: track.codec.clone(),
         channels: track.channels,

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Error;
-use super::web_origin::WebOrigin;
+use super::address::PublicUrl;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -13,7 +13,7 @@ pub struct Http {
     /// URL of the web UI behind a reverse proxy. Not serialised if unset, because older versions
     /// reject a file with an unknown key.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub public_url: Option<WebOrigin>,
+    pub public_url: Option<PublicUrl>,
 }
 
 impl Http {

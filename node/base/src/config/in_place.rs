@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::units::ByteSize;
 use super::{Bucket, Error, Node};
+use crate::listing::filter::Filter;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -32,6 +33,15 @@ pub struct InPlace {
     /// Maximum number of bytes per second that each machine reads to hash files.
     #[serde(default = "speed")]
     pub speed: ByteSize,
+    /// Glob patterns for files and folders to skip; not case-sensitive.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub exclude: Vec<String>,
+    /// Whether still images and GIFs are imported too.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub stills: bool,
+    /// Whether numbered frames are imported as image sequences.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub sequences: bool,
 }
 
 const fn speed() -> ByteSize {
@@ -53,6 +63,20 @@ impl InPlace {
             let last = self.place().file_name().unwrap_or_default();
             last.to_string_lossy().into_owned()
         })
+    }
+
+    /// Parses `exclude`, `stills` and `sequences`.
+    ///
+    /// # Errors
+    /// A pattern is invalid.
+    pub fn filter(&self) -> Result<Filter, Error> {
+        let filter = Filter::new(&self.exclude, self.stills);
+        filter
+            .map(|it| it.with_sequences(self.sequences))
+            .map_err(|error| {
+                let text = format!("{error}; use patterns such as \"Renders\" or \"*_temp.mov\"");
+                Error::invalid("in_place.exclude", text)
+            })
     }
 
     /// The path of the folder, or the URL of the bucket.
@@ -112,7 +136,7 @@ impl InPlace {
                 format!("{} is too slow; use at least 1MiB", self.speed),
             ));
         }
-        Ok(())
+        self.filter().map(drop)
     }
 }
 
@@ -169,7 +193,12 @@ mod tests {
         assert_eq!(config.places[0].name(), "san");
         let named = "[[in_place]]\nnode = \"a\"\npath = \"/mnt/san\"\nname = \"Archive\"";
         assert_eq!(checked(named).unwrap().places[0].name(), "Archive");
-        for (url, name) in [("s3://footage", "footage"), ("az://a/2026/", "2026")] {
+        for (url, name) in [
+            ("s3://footage", "footage"),
+            ("az://a/2026/", "2026"),
+            ("s3://footage/Küste", "Küste"),
+            ("gs://footage/Day 4 [B]", "Day 4 [B]"),
+        ] {
             let section = format!("[[in_place]]\nnode = \"a\"\nbucket = {{ url = {url:?} }}");
             assert_eq!(checked(&section).unwrap().places[0].name(), name);
         }
@@ -183,6 +212,10 @@ mod tests {
             ("node = \"a\"\npath = \"san\"", "in_place.path"),
             ("node = \"a\"\npath = \"/\"", "in_place.path"),
             ("node = \"a\"", "in_place.path"),
+            (
+                "node = \"a\"\npath = \"/san\"\nexclude = [\"[a\"]",
+                "in_place.exclude",
+            ),
             (
                 "node = \"a\"\nbucket = { url = \"/mnt/san\" }",
                 "in_place.bucket.url",

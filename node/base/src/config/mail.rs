@@ -3,7 +3,7 @@
 use lettre::message::Mailbox;
 use serde::{Deserialize, Serialize};
 
-use super::Error;
+use super::{Error, address};
 
 /// Not serialised if it has only defaults, because older versions reject a file with an unknown
 /// section.
@@ -20,6 +20,80 @@ pub struct Mail {
     pub tls: MailTls,
     /// Hour at which daily digests are sent, in UTC.
     pub digest_hour: u8,
+    /// Replaces the password. Not serialised if unset, because older versions reject the key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub oauth: Option<MailOauth>,
+}
+
+/// `[mail.oauth]`: authentication with XOAUTH2 and OAuth client credentials.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct MailOauth {
+    /// ID or domain of the Microsoft 365 tenant.
+    pub tenant: String,
+    /// Token endpoint of another provider, instead of `tenant`.
+    pub token_url: String,
+    pub client_id: String,
+    pub client_secret_file: String,
+    pub scope: String,
+}
+
+impl Default for MailOauth {
+    fn default() -> Self {
+        Self {
+            tenant: String::new(),
+            token_url: String::new(),
+            client_id: String::new(),
+            client_secret_file: String::new(),
+            scope: "https://outlook.office365.com/.default".to_owned(),
+        }
+    }
+}
+
+impl MailOauth {
+    /// URL of the token endpoint.
+    pub fn endpoint(&self) -> String {
+        if self.tenant.is_empty() {
+            return self.token_url.clone();
+        }
+        let tenant = &self.tenant;
+        format!("https://login.microsoftonline.com/{tenant}/oauth2/v2.0/token")
+    }
+
+    fn check(&self, mail: &Mail) -> Result<(), Error> {
+        let is_name = |byte: u8| byte.is_ascii_alphanumeric() || b".-".contains(&byte);
+        let (key, problem) = if self.tenant.is_empty() == self.token_url.is_empty() {
+            (
+                "mail.oauth",
+                "set either `tenant` for Microsoft 365, or `token_url` for another provider",
+            )
+        } else if !self.tenant.bytes().all(is_name) {
+            (
+                "mail.oauth.tenant",
+                "use the tenant's ID or domain, such as \"studio.onmicrosoft.com\"",
+            )
+        } else if !address::is_secure(&self.endpoint()) {
+            ("mail.oauth.token_url", "must be an https:// URL")
+        } else if self.client_id.is_empty() {
+            (
+                "mail.oauth.client_id",
+                "is required; copy the client ID from the application that you registered",
+            )
+        } else if mail.user.is_empty() {
+            (
+                "mail.user",
+                "is required with [mail.oauth]; set it to the address of the mailbox that sends the emails",
+            )
+        } else if !mail.password_file.is_empty() {
+            (
+                "mail.password_file",
+                "is not used with [mail.oauth]; remove one of them",
+            )
+        } else {
+            return Ok(());
+        };
+        Err(Error::invalid(key, problem))
+    }
 }
 
 /// How the connection to the mail server is encrypted.
@@ -43,6 +117,7 @@ impl Default for Mail {
             password_file: String::new(),
             tls: MailTls::default(),
             digest_hour: 6,
+            oauth: None,
         }
     }
 }
@@ -54,8 +129,7 @@ impl Mail {
 
     /// Host and port of the server; `None` if there is none.
     pub fn address(&self) -> Option<(&str, u16)> {
-        let (host, port) = self.server.rsplit_once(':')?;
-        Some((host, port.parse().ok()?)).filter(|_| !host.is_empty())
+        address::host_and_port(&self.server)
     }
 
     pub(super) fn check(&self) -> Result<(), Error> {
@@ -69,10 +143,7 @@ impl Mail {
             return Ok(());
         }
         if self.address().is_none() {
-            let problem = format!(
-                "{:?} is not a valid address; use HOST:PORT, such as \"smtp.studio.example:587\"",
-                self.server
-            );
+            let problem = address::problem(&self.server, "\"smtp.studio.example:587\"");
             return Err(Error::invalid("mail.server", problem));
         }
         if self.from.parse::<Mailbox>().is_err() {
@@ -82,6 +153,49 @@ impl Mail {
             );
             return Err(Error::invalid("mail.from", problem));
         }
-        Ok(())
+        self.oauth
+            .as_ref()
+            .map_or(Ok(()), |oauth| oauth.check(self))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::Config;
+    use super::super::tests::error;
+
+    fn file(user: &str, oauth: &str) -> String {
+        format!(
+            "[mail]\nserver = \"a.example:587\"\nfrom = \"a@a.example\"\nuser = {user:?}\n[mail.oauth]\n{oauth}"
+        )
+    }
+
+    #[test]
+    fn a_tenant_selects_the_token_endpoint_of_microsoft() {
+        let text = file("a@a.example", "tenant = \"a.example\"\nclient_id = \"7\"");
+        let config: Config = toml::from_str(&text).unwrap();
+        config.check().unwrap();
+        assert_eq!(
+            config.mail.oauth.unwrap().endpoint(),
+            "https://login.microsoftonline.com/a.example/oauth2/v2.0/token"
+        );
+    }
+
+    #[test]
+    fn incomplete_oauth_settings_name_the_key() {
+        for (user, oauth, key) in [
+            ("a", "client_id = \"7\"", "mail.oauth:"),
+            ("a", "tenant = \"a/b\"", "mail.oauth.tenant:"),
+            (
+                "a",
+                "token_url = \"http://a.example\"",
+                "mail.oauth.token_url:",
+            ),
+            ("a", "tenant = \"a\"", "mail.oauth.client_id:"),
+            ("", "tenant = \"a\"\nclient_id = \"7\"", "mail.user:"),
+        ] {
+            let error = error(&file(user, oauth));
+            assert!(error.starts_with(key), "{error}");
+        }
     }
 }

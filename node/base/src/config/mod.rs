@@ -3,6 +3,7 @@
 //! Each section is a struct with its own defaults, and each module receives only its section.
 //! `cluster.toml` at the top of the repository lists all keys with their defaults.
 
+mod address;
 mod auth;
 mod backup;
 mod bucket;
@@ -27,7 +28,6 @@ mod site;
 mod store;
 mod units;
 mod watch;
-mod web_origin;
 
 use std::path::{Path, PathBuf};
 
@@ -35,6 +35,7 @@ use catalog::Rejection;
 use protocol::name::folded;
 use serde::{Deserialize, Serialize};
 
+pub use address::PublicUrl;
 pub use auth::Auth;
 pub use backup::Backup;
 pub use bucket::Bucket;
@@ -45,7 +46,7 @@ pub use http::Http;
 pub use in_place::InPlace;
 pub use ingest::Ingest;
 pub use limits::Limits;
-pub use mail::{Mail, MailTls};
+pub use mail::{Mail, MailOauth, MailTls};
 pub use node::{Catalogue, Node, Peer, Role, Slots, Work, YieldPolicy, Zone};
 pub use notify::Notify;
 pub use oidc::Oidc;
@@ -57,7 +58,13 @@ pub use site::{Bandwidth, Days, Hours, Period, Site};
 pub use store::{S3, Store};
 pub use units::{BitRate, ByteSize, Span};
 pub use watch::{After, Watch};
-pub use web_origin::WebOrigin;
+
+/// A setting that works, but is probably a mistake.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Warning {
+    pub problem: String,
+    pub remedy: String,
+}
 
 /// The contents of `cluster.toml`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -232,6 +239,8 @@ impl Config {
                 ));
             }
         }
+        address::check_urls(self)?;
+        site::spelling::check(self)?;
         for watch in &self.watches {
             watch.check()?;
             if !self.nodes.iter().any(|node| node.name == watch.node) {
@@ -275,6 +284,7 @@ impl Config {
         self.oidc.check()?;
         self.limits.check()?;
         self.backup.check()?;
+        self.notify.check()?;
         self.mail.check()?;
         // Also run the catalogue's own check. If the cluster rejected these settings, this node
         // could not register.
@@ -284,6 +294,12 @@ impl Config {
 }
 
 impl Config {
+    /// The settings that [`Self::check`] accepts, but that are probably mistakes.
+    pub fn warnings(&self) -> Vec<Warning> {
+        let sites = site::spelling::warnings(self);
+        address::warnings(self).chain(sites).collect()
+    }
+
     /// Runs the checks that apply only if the cluster has more than one node.
     fn check_cluster(&self) -> Result<(), Error> {
         let mut addresses = std::collections::BTreeMap::new();
@@ -328,7 +344,7 @@ impl Config {
 mod tests {
     use super::*;
 
-    fn error(text: &str) -> String {
+    pub(super) fn error(text: &str) -> String {
         toml::from_str::<Config>(text)
             .map_err(|error| error.to_string())
             .and_then(|config| config.check().map_err(|error| error.to_string()))

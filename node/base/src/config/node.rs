@@ -1,11 +1,11 @@
 //! `[[node]]`: one machine of the cluster.
 
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::Error;
+use super::{Error, address};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -15,8 +15,10 @@ pub struct Node {
     /// Machines of the same site are close to each other on the network.
     pub site: String,
     /// Address of the web UI and the API.
+    #[serde(deserialize_with = "address::socket")]
     pub http: SocketAddr,
     /// Address for uploads and for other nodes.
+    #[serde(deserialize_with = "address::socket")]
     pub quic: SocketAddr,
     /// Address at which other nodes reach `quic`.
     pub peer: Peer,
@@ -78,15 +80,11 @@ impl Node {
                 "set both node.certificate and node.private_key for TLS, or neither",
             ));
         }
-        if let Peer::Address(address) = &self.peer
-            && !is_host_and_port(address)
+        if let Peer::Address(peer) = &self.peer
+            && address::host_and_port(peer).is_none()
         {
-            return Err(Error::invalid(
-                "node.peer",
-                format!(
-                    "{address:?} is not a valid address; use HOST:PORT, such as \"10.0.0.2:7443\" or \"[fd00::2]:7443\""
-                ),
-            ));
+            let problem = address::problem(peer, "\"10.0.0.2:7443\" or \"[fd00::2]:7443\"");
+            return Err(Error::invalid("node.peer", problem));
         }
         if self.catalogue == Catalogue::OwnWork && self.role != Role::Worker {
             return Err(Error::invalid(
@@ -149,20 +147,6 @@ impl Node {
                     .is_ok_and(|address| address.ip().is_loopback())
         })
     }
-}
-
-fn is_host_and_port(address: &str) -> bool {
-    address.rsplit_once(':').is_some_and(|(host, port)| {
-        // `::1` is an address without a port, not the host `:` with port 1.
-        let bare = host
-            .strip_prefix('[')
-            .and_then(|host| host.strip_suffix(']'));
-        let is_whole = !host.contains(':') || bare.unwrap_or(host).parse::<Ipv6Addr>().is_ok();
-        !host.is_empty()
-            && is_whole
-            && address.len() <= 255
-            && port.parse::<u16>().is_ok_and(|port| port > 0)
-    })
 }
 
 /// Role of a machine in the cluster.
@@ -372,31 +356,6 @@ fn minute_of_day(text: &str) -> Option<u16> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_peer_has_a_host_and_a_port() {
-        for address in [
-            "a.example:7443",
-            "10.0.0.2:1",
-            "[::1]:7443",
-            "[fd00::2]:7443",
-            "::1:7443",
-        ] {
-            assert!(is_host_and_port(address), "{address}");
-        }
-        for address in [
-            "",
-            "::1",
-            "fe80::2",
-            "[::1]",
-            "a.example",
-            ":7443",
-            "a:0",
-            "a:70000",
-        ] {
-            assert!(!is_host_and_port(address), "{address}");
-        }
-    }
 
     #[test]
     fn valid_hours_round_trip_and_invalid_ones_are_refused() {

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::Error;
+use super::{Error, address};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -53,15 +53,9 @@ impl Oidc {
         if !self.is_on() {
             return Ok(());
         }
-        let url = reqwest::Url::parse(&self.issuer);
-        let is_secure = url.is_ok_and(|url| {
-            let host = url.host_str().unwrap_or_default();
-            // The provider's responses authenticate users, so they must be protected from tampering
-            // in transit.
-            url.scheme() == "https"
-                || url.scheme() == "http" && ["localhost", "127.0.0.1", "[::1]"].contains(&host)
-        });
-        if !is_secure {
+        // The provider's responses authenticate users, so they must be protected from tampering in
+        // transit.
+        if !address::is_secure(&self.issuer) {
             return Err(Error::invalid(
                 "oidc.issuer",
                 format!("{:?} must be an https:// URL", self.issuer),

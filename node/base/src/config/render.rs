@@ -160,6 +160,7 @@ impl Render {
             burn_in: preset.burn_in,
             look: Since(preset.look),
             synced_sound: Since(preset.synced_sound),
+            overlays: Since(None),
         };
         self.presets.iter().map(preset).collect()
     }

@@ -20,7 +20,7 @@ pub struct ParseError {
 }
 
 macro_rules! quantity {
-    ($(#[$doc:meta])* $name:ident, $kind:literal, $example:literal, $units:expr) => {
+    ($(#[$doc:meta])* $name:ident, $kind:literal, $example:literal, $units:expr, $aliases:expr) => {
         $(#[$doc])*
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
         #[serde(try_from = "String", into = "String")]
@@ -29,6 +29,8 @@ macro_rules! quantity {
         impl $name {
             /// Largest unit first.
             const UNITS: &'static [(&'static str, u64)] = $units;
+            /// Units that are parsed but never written, because older versions can't read them.
+            const ALIASES: &'static [(&'static str, u64)] = $aliases;
         }
 
         impl FromStr for $name {
@@ -48,6 +50,7 @@ macro_rules! quantity {
                 let number: u64 = digits.parse().map_err(|_| error())?;
                 let (_, factor) = Self::UNITS
                     .iter()
+                    .chain(Self::ALIASES)
                     .find(|(name, _)| *name == unit.trim())
                     .ok_or_else(error)?;
                 number.checked_mul(*factor).map(Self).ok_or_else(error)
@@ -83,16 +86,23 @@ macro_rules! quantity {
 }
 
 quantity!(
-    /// A number of bytes, in powers of 1024.
+    /// A number of bytes, in binary or decimal units.
     ByteSize,
     "size",
-    "\"4MiB\"",
+    "\"4MiB\" or \"500GB\"",
     &[
         ("TiB", 1 << 40),
         ("GiB", 1 << 30),
         ("MiB", 1 << 20),
         ("KiB", 1 << 10),
         ("B", 1),
+    ],
+    &[
+        ("TB", 1_000_000_000_000),
+        ("GB", 1_000_000_000),
+        ("MB", 1_000_000),
+        ("kB", 1_000),
+        ("KB", 1_000),
     ]
 );
 quantity!(
@@ -106,14 +116,16 @@ quantity!(
         ("min", 60_000),
         ("s", 1000),
         ("ms", 1),
-    ]
+    ],
+    &[]
 );
 quantity!(
     /// A bit rate, in powers of 1000.
     BitRate,
     "bit rate",
     "\"100Mbit/s\"",
-    &[("Gbit/s", 125_000_000), ("Mbit/s", 125_000), ("kbit/s", 125)]
+    &[("Gbit/s", 125_000_000), ("Mbit/s", 125_000), ("kbit/s", 125)],
+    &[]
 );
 
 impl BitRate {
@@ -211,6 +223,20 @@ mod tests {
         ] {
             assert!(text.parse::<Span>().is_err(), "{text}");
         }
-        assert!("4MB".parse::<ByteSize>().is_err());
+        assert!("4Mb".parse::<ByteSize>().is_err());
+    }
+
+    #[test]
+    fn sizes_can_have_decimal_units() {
+        for (text, bytes) in [
+            ("500GB", 500_000_000_000),
+            ("2 TB", 2_000_000_000_000),
+            ("4MB", 4_000_000),
+            ("3kB", 3_000),
+        ] {
+            let size: ByteSize = text.parse().unwrap();
+            assert_eq!(size.as_bytes(), bytes, "{text}");
+            assert_eq!(size.to_string().parse(), Ok(size), "{text}");
+        }
     }
 }

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Error;
 use super::units::Span;
+use crate::listing::filter::Filter;
 
 /// Camera and edit formats; sidecar files do not match.
 const PATTERN: &str = "**/*.{mov,mp4,m4v,mxf,mkv,avi,mts,m2ts,webm}";
@@ -39,6 +40,15 @@ pub struct Watch {
     /// Tags added to the videos, for example so that a rule's filter matches them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
+    /// Glob patterns for files and folders to skip; not case-sensitive.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub exclude: Vec<String>,
+    /// Whether still images and GIFs are imported too.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub stills: bool,
+    /// Whether numbered frames are imported as image sequences.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub sequences: bool,
 }
 
 /// What happens to a file after its upload.
@@ -102,7 +112,22 @@ impl Watch {
                 return Err(Error::invalid("watch.tags", text));
             }
         }
+        self.filter()?;
         self.glob().map(drop)
+    }
+
+    /// Parses `exclude`, `stills` and `sequences`.
+    ///
+    /// # Errors
+    /// A pattern is invalid.
+    pub fn filter(&self) -> Result<Filter, Error> {
+        let filter = Filter::new(&self.exclude, self.stills);
+        filter
+            .map(|it| it.with_sequences(self.sequences))
+            .map_err(|error| {
+                let text = format!("{error}; use patterns such as \"Renders\" or \"*_temp.mov\"");
+                Error::invalid("watch.exclude", text)
+            })
     }
 
     /// Parses the pattern.

@@ -189,14 +189,16 @@ impl Dir {
         }
     }
 
-    /// Free space for this process.
-    ///
-    /// # Errors
-    /// The disk fails.
-    pub fn free_bytes(&self) -> io::Result<u64> {
-        let found = fs::fstatvfs(&self.0)?;
-        Ok(found.f_bavail.saturating_mul(found.f_frsize))
+    /// Free space for this process; `None` if the file system doesn't report it.
+    pub fn free_bytes(&self) -> Option<u64> {
+        let found = fs::fstatvfs(&self.0).ok()?;
+        free_bytes(found.f_blocks, found.f_bavail, found.f_frsize)
     }
+}
+
+/// Some FUSE and network file systems report a size of zero instead of an error.
+fn free_bytes(blocks: u64, free_blocks: u64, block_bytes: u64) -> Option<u64> {
+    (blocks > 0 && block_bytes > 0).then(|| free_blocks.saturating_mul(block_bytes))
 }
 
 /// Rejects anything but a single path component. Names can come from journals, which other users
@@ -221,6 +223,14 @@ mod tests {
     use std::os::unix::fs::{PermissionsExt as _, symlink};
 
     use super::*;
+
+    #[test]
+    fn unreported_free_space_is_unknown() {
+        assert_eq!(free_bytes(0, 0, 512), None);
+        assert_eq!(free_bytes(100, 10, 0), None);
+        assert_eq!(free_bytes(100, 0, 512), Some(0));
+        assert_eq!(free_bytes(100, 10, 512), Some(5120));
+    }
 
     #[test]
     fn links_are_not_followed_and_files_not_replaced() {

@@ -177,11 +177,13 @@ impl Delivered {
         let start = format!("{place}.");
         let near = self.entries.range(start.clone()..);
         let mut near = near.take_while(|(path, _)| path.starts_with(&start));
-        near.any(|(_, (_, entry))| {
+        near.any(|(path, (_, entry))| {
             let Some(Entry::File(file)) = entry else {
                 return false;
             };
-            file.subject == *subject && file.source == *source
+            !path[start.len()..].contains(['.', '/'])
+                && file.subject == *subject
+                && file.source == *source
         })
     }
 }

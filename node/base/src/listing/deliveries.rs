@@ -3,7 +3,7 @@
 //! Otherwise its proxies would be imported as videos, and its checksum files as parts of camera
 //! cards.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -11,7 +11,7 @@ use super::Listing;
 use super::skipped::Reason;
 use super::stable_files::FileStamp;
 use crate::delivery_journal::dir::Dir;
-use crate::delivery_journal::record::File;
+use crate::delivery_journal::record::{File, Subject};
 use crate::delivery_journal::{FOLDER, Journals, claims};
 use crate::platform::slash_path;
 
@@ -47,6 +47,12 @@ impl Deliveries {
             let claims = claims(&own)?;
             let journals = self.journals.entry(folder.clone()).or_default();
             journals.refresh(&own)?;
+            // The journal has the old paths of the files in a renamed folder until the next delivery.
+            let files = journals.delivered().files();
+            let movable: BTreeSet<(&str, u64)> = files
+                .filter(|(_, file)| !matches!(file.subject, Subject::HashList { .. }))
+                .map(|(path, file)| (tail(path), file.size_bytes))
+                .collect();
             let is_delivered = |path: &Path, look: &FileStamp| {
                 let path = root.join(path);
                 let path = path.strip_prefix(&folder).ok().and_then(slash_path);
@@ -54,6 +60,7 @@ impl Deliveries {
                 path.is_some_and(|path| {
                     let mut claims = claims.values().filter(|claim| claim.path == path);
                     journals.delivered().file(&path).is_some_and(is_same)
+                        || movable.contains(&(tail(&path), look.size_bytes))
                         || claims.any(|claim| is_same(&claim.file))
                 })
             };
@@ -69,6 +76,12 @@ impl Deliveries {
     }
 }
 
+/// The last two components of `path`, such as `Proxy/C1.mov`.
+fn tail(path: &str) -> &str {
+    let start = path.rmatch_indices('/').nth(1);
+    start.map_or(path, |(start, _)| &path[start + 1..])
+}
+
 #[cfg(test)]
 mod tests {
     use std::fs;
@@ -78,6 +91,13 @@ mod tests {
     use super::*;
     use crate::delivery_journal::record::{Entry, Source, Subject};
     use crate::listing;
+
+    #[test]
+    fn a_renamed_folder_does_not_change_the_tail() {
+        for path in ["Proxy/a.mov", "Day 1/Proxy/a.mov", "x/Day 2/Proxy/a.mov"] {
+            assert_eq!(tail(path), "Proxy/a.mov");
+        }
+    }
 
     #[test]
     fn delivered_files_are_not_imported() {

@@ -1,6 +1,8 @@
 //! Lists the files of a folder, and detects which have stopped changing.
 
 pub mod deliveries;
+pub mod filter;
+pub mod frames;
 pub mod skipped;
 pub mod stable_files;
 
@@ -15,6 +17,7 @@ use tracing::debug;
 use crate::delivery_journal::FOLDER;
 use crate::platform;
 use deliveries::Deliveries;
+use filter::Filter;
 use skipped::{Mode, Reason};
 use stable_files::FileStamp;
 
@@ -31,7 +34,7 @@ pub const TAKEN: &str = "taken";
 #[derive(Debug, Default)]
 pub struct Listing {
     pub files: BTreeMap<PathBuf, FileStamp>,
-    /// Subfolders that could not be read, so the state of their files is unknown.
+    /// Files and subfolders that could not be read, so their state is unknown.
     pub unreadable: Vec<PathBuf>,
     /// Files and folders that are not listed, except for those that operating systems create.
     pub skipped: BTreeMap<PathBuf, Reason>,
@@ -44,15 +47,20 @@ pub struct Listing {
 /// # Errors
 /// The folder cannot be read, or has more than 100,000 files.
 pub fn files(root: &Path, deliveries: &mut Deliveries) -> io::Result<BTreeMap<PathBuf, FileStamp>> {
-    list(root, FILES_MAX, deliveries).map(|listing| listing.files)
+    list(root, FILES_MAX, deliveries, &Filter::default()).map(|listing| listing.files)
 }
 
-/// Like [`files`], with a limit of `files_max` files.
+/// Like [`files`], with a limit of `files_max` files, and without those that `filter` skips.
 ///
 /// # Errors
 /// The folder cannot be read, or has more files than the limit.
-pub fn list(root: &Path, files_max: usize, deliveries: &mut Deliveries) -> io::Result<Listing> {
-    walk(root, files_max, deliveries, Mode::Watched)
+pub fn list(
+    root: &Path,
+    files_max: usize,
+    deliveries: &mut Deliveries,
+    filter: &Filter,
+) -> io::Result<Listing> {
+    walk(root, files_max, deliveries, Some(filter))
 }
 
 /// Lists a folder that a user uploads. No program is writing into it, so files with temporary names
@@ -62,15 +70,17 @@ pub fn list(root: &Path, files_max: usize, deliveries: &mut Deliveries) -> io::R
 ///
 /// The folder cannot be read, or has more than [`FILES_MAX`] files.
 pub fn finished(root: &Path) -> io::Result<Listing> {
-    walk(root, FILES_MAX, &mut Deliveries::default(), Mode::Finished)
+    walk(root, FILES_MAX, &mut Deliveries::default(), None)
 }
 
+/// Lists a folder. `filter` is `None` for a folder that a user uploads.
 fn walk(
     root: &Path,
     files_max: usize,
     deliveries: &mut Deliveries,
-    mode: Mode,
+    filter: Option<&Filter>,
 ) -> io::Result<Listing> {
+    let mode = filter.map_or(Mode::Finished, |_| Mode::Watched);
     let (mut found, mut delivered) = (Listing::default(), Vec::new());
     let relative = |path: &Path| path.strip_prefix(root).unwrap_or(path).to_owned();
     let mut skipped = BTreeMap::new();
@@ -87,14 +97,21 @@ fn walk(
             // One unreadable subfolder must not hide the others.
             Err(error) if depth > 0 => {
                 debug!(folder = %folder.display(), %error, "skipped an unreadable folder");
-                found.unreadable.push(relative(&folder));
                 skip(&folder, Reason::Unreadable);
                 continue;
             }
             Err(error) => return Err(error),
         };
+        let mut files = Vec::new();
         for entry in entries {
-            let entry = entry?;
+            let entry = match entry {
+                Ok(entry) => entry,
+                Err(_) if depth > 0 => {
+                    skip(&folder, Reason::Unreadable);
+                    break;
+                }
+                Err(error) => return Err(error),
+            };
             let name = entry.file_name();
             let name = name.to_string_lossy();
             let path = entry.path();
@@ -106,6 +123,10 @@ fn walk(
                 delivered.push(relative(&folder));
             } else if let Some(reason) = skipped::by_name(&name, kind.is_dir(), mode) {
                 skip(&path, reason);
+            } else if let Some(reason) =
+                filter.and_then(|it| it.reason(&relative(&path), kind.is_dir()))
+            {
+                skip(&path, reason);
             } else if kind.is_dir() && depth < DEPTH_MAX {
                 folders.push((path, depth + 1));
             } else if kind.is_dir() {
@@ -114,7 +135,16 @@ fn walk(
                 skip(&path, Reason::Symlink);
             } else if !kind.is_file() {
                 skip(&path, Reason::Special);
-            } else if let Ok(metadata) = entry.metadata() {
+            } else {
+                files.push(entry);
+            }
+        }
+        if let Some(frames) = filter.and_then(|it| it.frames.as_ref()) {
+            frames.leave_out(&relative(&folder), &mut files, &mut found);
+        }
+        for entry in files {
+            let path = entry.path();
+            if let Ok(metadata) = entry.metadata() {
                 if found.files.len() >= files_max {
                     return Err(io::Error::other(format!(
                         "it contains more than {files_max} files"
@@ -126,7 +156,11 @@ fn walk(
             }
         }
     }
-    found.skipped = skipped;
+    let unreadable = skipped
+        .iter()
+        .filter(|(_, why)| **why == Reason::Unreadable);
+    found.unreadable = unreadable.map(|(path, _)| path.clone()).collect();
+    found.skipped.extend(skipped);
     deliveries.leave_out(root, delivered, &mut found)?;
     Ok(found)
 }
@@ -157,6 +191,26 @@ mod tests {
             let stamp = look(&file.metadata().unwrap());
             assert_eq!(stamp.modified_ns, sign * 1_500_000_000);
         }
+    }
+
+    #[test]
+    fn recycle_bins_and_caches_are_skipped_unless_a_user_uploads_the_folder() {
+        let dir = tempfile::tempdir().unwrap();
+        for folder in ["Day 1", "#recycle", "@eaDir", "Day 1/Proxies", "renders"] {
+            fs::create_dir_all(dir.path().join(folder)).unwrap();
+            fs::write(dir.path().join(folder).join("a.mov"), "x").unwrap();
+        }
+        let filter = Filter::new(&["renders".to_owned()], false).unwrap();
+        let found = list(dir.path(), 10, &mut Deliveries::default(), &filter).unwrap();
+        let names: Vec<_> = found
+            .files
+            .keys()
+            .filter_map(|path| path.to_str())
+            .collect();
+        assert_eq!(names, ["Day 1/a.mov"]);
+        assert_eq!(found.skipped[Path::new("#recycle")], Reason::Ignored);
+        assert_eq!(found.skipped[Path::new("renders")], Reason::Excluded);
+        assert_eq!(finished(dir.path()).unwrap().files.len(), 5);
     }
 
     #[test]

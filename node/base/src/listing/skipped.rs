@@ -37,13 +37,22 @@ pub enum Reason {
     TooDeep,
     Unreadable,
     Delivered,
+    Ignored,
+    Excluded,
+    Sequence,
 }
 
 impl Reason {
     /// Whether erasing the folder could lose data that was not uploaded.
     pub const fn may_hold_data(self) -> bool {
         match self {
-            Self::Hidden | Self::Temporary | Self::TooDeep | Self::Unreadable => true,
+            Self::Hidden
+            | Self::Temporary
+            | Self::TooDeep
+            | Self::Unreadable
+            | Self::Ignored
+            | Self::Excluded
+            | Self::Sequence => true,
             Self::Taken | Self::Symlink | Self::Special | Self::Delivered => false,
         }
     }
@@ -59,6 +68,9 @@ impl Reason {
             Self::TooDeep => "it is nested too deeply",
             Self::Unreadable => "it cannot be read",
             Self::Delivered => "it was delivered by Reelmesh",
+            Self::Ignored => "it is a recycle bin, a snapshot, or an NLE's proxy or cache folder",
+            Self::Excluded => "it matches a pattern in `exclude`",
+            Self::Sequence => "it is imported as an image sequence",
         }
     }
 }

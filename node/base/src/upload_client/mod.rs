@@ -3,6 +3,7 @@
 //! The node reports which chunks are missing; the client stores no state. Reconnecting after a lost
 //! connection is up to the caller.
 
+pub mod pack;
 mod source;
 
 use std::io;
@@ -159,9 +160,9 @@ pub async fn known(
     source: &Arc<Source>,
     on_event: impl Fn(Event) + Send + Sync + 'static,
 ) -> Result<Option<Finished>, Error> {
-    // Skip the lookup if there is a token or a project. Only an `Open` request can carry them, and
-    // quotas depend on them.
-    if source.secret.is_some() || source.project.is_some() {
+    // Skip the lookup if there is a token, a project or a sequence. Only an `Open` request can
+    // carry them, and quotas depend on them.
+    if source.secret.is_some() || source.project.is_some() || source.sequence.is_some() {
         return Ok(None);
     }
     let mut secret = [0; 32];
@@ -282,6 +283,7 @@ pub async fn open(connection: &Connection, source: &Source, begin: Begin) -> Res
         first: source.first(),
         place: source.place().cloned(),
         project: Since(source.project),
+        sequence: Since(source.sequence),
     });
     match ask(connection, &request).await? {
         Answer::Opened(opened)

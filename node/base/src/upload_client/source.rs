@@ -10,12 +10,13 @@ use std::time::UNIX_EPOCH;
 
 use bytes::Bytes;
 use protocol::api_token::Secret;
-use protocol::id::{BlobHash, ProjectId};
+use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::media::isobmff::{IndexLocation, find_index};
 use protocol::time::Timestamp;
 use protocol::upload::card::Place;
 use protocol::upload::{CHUNK_SIZE, ChunkHash, ChunkHasher, FileKey, Layout, Proof};
 
+use super::pack::Pack;
 use super::{Error, STREAMS};
 use crate::platform::FileExt as _;
 
@@ -29,7 +30,7 @@ const READ_BYTES: usize = 256 << 10;
 #[derive(Debug)]
 pub struct Source {
     path: PathBuf,
-    file: File,
+    contents: Contents,
     layout: Layout,
     key: FileKey,
     filename: String,
@@ -40,11 +41,19 @@ pub struct Source {
     pub secret: Option<Secret>,
     /// Project of the video, if the user named one.
     pub project: Option<ProjectId>,
+    /// The image sequence that a pack of frames belongs to.
+    pub(super) sequence: Option<VideoId>,
     /// Hashes of the chunks that have been read so far.
     hashes: Mutex<Vec<Option<ChunkHash>>>,
     buffers: Arc<Buffers>,
     /// Total size of the chunks that have started sending, including resends.
     pub(super) sent_bytes: AtomicU64,
+}
+
+#[derive(Debug)]
+enum Contents {
+    File(File),
+    Pack(Pack),
 }
 
 /// Pool of chunk buffers: getting fresh memory from the system takes nearly as long as hashing it.
@@ -116,39 +125,88 @@ impl Source {
             .file_name()
             .map(|name| name.to_string_lossy().into_owned())
             .unwrap_or_default();
-        let mut source = Self {
+        let contents = Contents::File(file);
+        let mut source = Self::new(path, contents, layout, filename, modified);
+        // Cards contain small files with the same name and content in several folders. They are
+        // distinct files, so the path is part of the key.
+        source.key = source.key_for(place.as_ref().map_or(&source.filename, |it| &it.path))?;
+        source.place = place;
+        Ok(Some(source))
+    }
+
+    /// Opens frames of an image sequence as one pack. Blocks on the disk.
+    ///
+    /// # Errors
+    /// A file cannot be read, or is too large.
+    pub fn open_pack(sequence: VideoId, files: &[PathBuf]) -> Result<Self, Error> {
+        let pack = Pack::new(files)?;
+        let (filename, fingerprint) = (pack.filename(), pack.fingerprint(sequence));
+        let path = PathBuf::from(&filename);
+        let too_large = || io::Error::other("the frames are too large for one upload");
+        let layout = Layout::new(pack.size_bytes()).ok_or_else(too_large);
+        let layout = layout.map_err(Error::reading(&path))?;
+        let (contents, modified) = (Contents::Pack(pack), Timestamp::default());
+        let mut source = Self::new(&path, contents, layout, filename, modified);
+        source.key = source.key_for(&fingerprint)?;
+        source.sequence = Some(sequence);
+        Ok(source)
+    }
+
+    /// Creates a source whose key has yet to be set.
+    fn new(
+        path: &Path,
+        contents: Contents,
+        layout: Layout,
+        filename: String,
+        modified: Timestamp,
+    ) -> Self {
+        let unknown = ChunkHash::from_bytes([0; 32]);
+        Self {
             path: path.to_owned(),
-            file,
+            contents,
             layout,
-            key: FileKey::new(
-                "",
-                0,
-                modified,
-                &ChunkHash::from_bytes([0; 32]),
-                &ChunkHash::from_bytes([0; 32]),
-            ),
+            key: FileKey::new("", 0, modified, &unknown, &unknown),
             filename,
-            place,
+            place: None,
             modified,
             secret: None,
             project: None,
+            sequence: None,
             hashes: Mutex::new(vec![None; layout.chunks() as usize]),
             buffers: Arc::default(),
             sent_bytes: AtomicU64::new(0),
+        }
+    }
+
+    /// Reads the first and last chunk, and derives the key of the file called `name`.
+    fn key_for(&self, name: &str) -> Result<FileKey, Error> {
+        let (first, _) = self.chunk(0)?;
+        let (last, _) = self.chunk(self.layout.chunks() - 1)?;
+        let size_bytes = self.size_bytes();
+        Ok(FileKey::new(name, size_bytes, self.modified, &first, &last))
+    }
+
+    fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> Result<(), Error> {
+        let file = match &self.contents {
+            Contents::File(file) => file,
+            Contents::Pack(pack) => return pack.read_exact_at(buffer, offset),
         };
-        let (first, _) = source.chunk(0)?;
-        let (last, _) = source.chunk(layout.chunks() - 1)?;
-        // Cards contain small files with the same name and content in several folders. They are
-        // distinct files, so the path is part of the key.
-        let place = source.place.as_ref();
-        source.key = FileKey::new(
-            place.map_or(&source.filename, |place| &place.path),
-            layout.size_bytes(),
-            modified,
-            &first,
-            &last,
-        );
-        Ok(Some(source))
+        let read = file.read_exact_at(buffer, offset);
+        read.map_err(|source| match source.kind() {
+            io::ErrorKind::UnexpectedEof => Error::Changed(self.path.clone()),
+            _ => Error::reading(&self.path)(source),
+        })
+    }
+
+    fn check_unchanged(&self) -> Result<(), Error> {
+        let metadata = match &self.contents {
+            Contents::File(file) => file.metadata().map_err(Error::reading(&self.path))?,
+            Contents::Pack(pack) => return pack.check_unchanged(),
+        };
+        if metadata.len() != self.layout.size_bytes() || modified(&metadata) != self.modified {
+            return Err(Error::Changed(self.path.clone()));
+        }
+        Ok(())
     }
 
     /// Sorts chunks into sending order. The first chunk and those with the index of an MP4 or MOV
@@ -157,7 +215,7 @@ impl Source {
     pub(super) fn in_order(&self, mut chunks: Vec<u32>) -> Vec<u32> {
         let read = |range: Range<u64>| {
             let mut bytes = vec![0; usize::try_from(range.end - range.start).ok()?];
-            self.file.read_exact_at(&mut bytes, range.start).ok()?;
+            self.read_exact_at(&mut bytes, range.start).ok()?;
             Some(bytes)
         };
         if let IndexLocation::At(index) = find_index(self.size_bytes(), read) {
@@ -188,15 +246,13 @@ impl Source {
         let mut buffer = self.buffers.take(self.layout.length(index) as usize);
         let mut hasher = ChunkHasher::new(self.layout, index);
         let mut offset = self.layout.offset(index);
-        for piece in buffer.bytes.chunks_mut(READ_BYTES) {
-            let read = self.file.read_exact_at(piece, offset);
-            read.map_err(|source| match source.kind() {
-                io::ErrorKind::UnexpectedEof => Error::Changed(self.path.clone()),
-                _ => Error::Read {
-                    path: self.path.clone(),
-                    source,
-                },
-            })?;
+        let piece_bytes = match self.contents {
+            Contents::File(_) => READ_BYTES,
+            // Each read opens the files again, which is slow on network storage.
+            Contents::Pack(_) => CHUNK_SIZE as usize,
+        };
+        for piece in buffer.bytes.chunks_mut(piece_bytes) {
+            self.read_exact_at(piece, offset)?;
             hasher.update(piece);
             offset += piece.len() as u64;
         }
@@ -266,12 +322,7 @@ impl Source {
         for (offset, length) in Proof::parts(secret, self.layout.size_bytes()) {
             let at = bytes.len();
             bytes.resize(at + length as usize, 0);
-            self.file
-                .read_exact_at(&mut bytes[at..], offset)
-                .map_err(|source| Error::Read {
-                    path: self.path.clone(),
-                    source,
-                })?;
+            self.read_exact_at(&mut bytes[at..], offset)?;
         }
         Ok(Proof::new(secret, hash, &bytes))
     }
@@ -279,13 +330,7 @@ impl Source {
     /// Hash of the whole file; reads chunks that have not been read yet. Blocks.
     pub(super) fn root(&self) -> Result<BlobHash, Error> {
         self.hash_all(&|_| ())?;
-        let metadata = self.file.metadata().map_err(|source| Error::Read {
-            path: self.path.clone(),
-            source,
-        })?;
-        if metadata.len() != self.layout.size_bytes() || modified(&metadata) != self.modified {
-            return Err(Error::Changed(self.path.clone()));
-        }
+        self.check_unchanged()?;
         let hashes = self.hashes.lock().expect("no holder panics");
         let hashes: Vec<ChunkHash> = hashes.iter().copied().flatten().collect();
         self.layout

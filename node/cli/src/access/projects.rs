@@ -435,8 +435,11 @@ async fn move_videos(
 ) -> Result<(), Error> {
     let project = find_project(client, project).await?;
     let mut moved = Moved { videos: Vec::new() };
+    let mut has_sequence = false;
     for name in names {
-        moved.videos.push(client.video_named(name).await?.id);
+        let video = client.video_named(name).await?;
+        has_sequence |= video.sequence.is_some() && video.project != project.id;
+        moved.videos.push(video.id);
     }
     let path = format!("/projects/{}/videos", project.id);
     let preview = match client
@@ -448,6 +451,9 @@ async fn move_videos(
         preview => Some(preview?),
     };
     if let Some(preview) = preview.as_ref().filter(|_| !shared.json) {
+        if has_sequence {
+            crate::library::sequence::warn_of_move();
+        }
         for bin in &preview.bins {
             eprintln!("Moving removes videos from the bin {:?}.", bin.name);
         }

@@ -168,29 +168,12 @@ impl AccessArgs {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Quota(pub(crate) Option<u64>);
 
-/// Decimal units, in which disks are sold and quotas are usually agreed.
-const DECIMAL: [(&str, u64); 5] = [
-    ("TB", 1_000_000_000_000),
-    ("GB", 1_000_000_000),
-    ("MB", 1_000_000),
-    ("kB", 1_000),
-    ("KB", 1_000),
-];
-
 impl std::str::FromStr for Quota {
     type Err = <ByteSize as std::str::FromStr>::Err;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         if text == "none" {
             return Ok(Self(None));
-        }
-        for (unit, factor) in DECIMAL {
-            let number = text.strip_suffix(unit).map(str::trim);
-            if let Some(Ok(number)) = number.map(str::parse::<u64>)
-                && let Some(bytes) = number.checked_mul(factor)
-            {
-                return Ok(Self(Some(bytes)));
-            }
         }
         text.parse()
             .map(|size: ByteSize| Self(Some(size.as_bytes())))

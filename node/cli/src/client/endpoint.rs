@@ -280,11 +280,7 @@ impl Endpoint {
         let place = place.and_then(|place| Url::parse(place.to_str().ok()?).ok());
         let error = Error::new(Kind::Usage, message);
         match place {
-            // Suggest the origin only: the rest is the path of this request.
-            Some(place) => error.hint(format!(
-                "try --server {}",
-                place.origin().ascii_serialization()
-            )),
+            Some(place) => error.hint(format!("try --server {}", server_of(&place))),
             None => error,
         }
     }
@@ -340,6 +336,15 @@ impl Endpoint {
     }
 }
 
+/// The origin and the base path of the URL of an API request.
+fn server_of(url: &Url) -> String {
+    let base = url
+        .path()
+        .split_once("/api/v1")
+        .map_or("", |(base, _)| base);
+    format!("{}{base}", url.origin().ascii_serialization())
+}
+
 /// The URL without user name and password, for messages.
 fn shown(mut url: Url) -> String {
     // These calls fail only for URLs without a host.
@@ -375,5 +380,39 @@ fn tls_error<'a>(error: &'a (dyn StdError + 'static)) -> Option<&'a rustls::Erro
     match wrapped.and_then(std::io::Error::get_ref) {
         Some(inner) => tls_error(inner),
         None => tls_error(error.source()?),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn requests_and_redirect_hints_keep_the_base_path() {
+        drop(rustls::crypto::ring::default_provider().install_default());
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let base = format!("http://{}/reels/", listener.local_addr().unwrap());
+        let endpoint = Endpoint::new(&base, Duration::from_secs(5)).unwrap();
+        let server = async {
+            let mut stream = BufReader::new(listener.accept().await.unwrap().0);
+            let mut head = String::new();
+            while !head.ends_with("\r\n\r\n") {
+                assert!(stream.read_line(&mut head).await.unwrap() > 0);
+            }
+            let response = "HTTP/1.1 308 Permanent Redirect\r\ncontent-length: 0\r\n\
+                            location: https://studio.example/reels/api/v1/videos\r\n\r\n";
+            stream.write_all(response.as_bytes()).await.unwrap();
+            head
+        };
+        let request = Request::get("/videos", &[]);
+        let (head, sent) = tokio::join!(server, endpoint.send(&request, None));
+        assert!(head.starts_with("GET /reels/api/v1/videos "), "{head}");
+        let error = format!("{:?}", sent.unwrap_err());
+        assert!(
+            error.contains("--server https://studio.example/reels\""),
+            "{error}"
+        );
     }
 }

@@ -215,6 +215,26 @@ fn print(shared: &Shared, pairs: &[SyncedSound]) {
         ["VIDEO", "SOUND", "BEGINS AT", "FOUND BY", "RECORDING"],
         &rows,
     );
+    print_warnings(pairs);
+}
+
+/// Explains unconfirmed matches, and names the tracks that aren't played.
+#[expect(clippy::print_stderr, reason = "this is the command line")]
+fn print_warnings(pairs: &[SyncedSound]) {
+    for pair in pairs {
+        let others = pair.other_tracks.iter().map(|file| file.filename.as_str());
+        let others = others.collect::<Vec<_>>().join(", ");
+        let left_out = (!others.is_empty()).then(|| {
+            format!("The take's other files are included in exported timelines, but not in playback, edit proxies or subclip files: {others}.")
+        });
+        for warning in pair.conflict.iter().chain(&left_out) {
+            let (video, recording) = (&pair.video.filename, &pair.recording.filename);
+            eprintln!(
+                "{}",
+                table::printable(&format!("{video}, {recording}: {warning}"))
+            );
+        }
+    }
 }
 
 /// Formats nanoseconds as seconds with three decimals.

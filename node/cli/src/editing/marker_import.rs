@@ -29,17 +29,19 @@ pub(crate) struct Args {
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let list = read_file(&args.list)?;
     let client = Client::new(shared)?;
-    let video = client.video(&args.video).await?.id;
+    let video = client.video(&args.video).await?;
+    let frames = video.sequence.as_ref().and_then(|it| it.frames);
     let mut query = vec![("dry_run", args.dry_run.to_string())];
     query.extend(args.start.clone().map(|start| ("start", start)));
-    let path = format!("/videos/{video}/markers/import");
+    let path = format!("/videos/{}/markers/import", video.id);
     let result: MarkerList = client.post_file(&path, &query, list).await?;
-    show(shared, &args, &result);
+    show(shared, &args, &result, frames.map_or(0, |it| it.first));
     Ok(())
 }
 
+/// `first` is the number of the video's first frame.
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-fn show(shared: &Shared, args: &Args, result: &MarkerList) {
+fn show(shared: &Shared, args: &Args, result: &MarkerList, first: i64) {
     if shared.json {
         println!("{}", serde_json::json!(result));
         return;
@@ -50,7 +52,9 @@ fn show(shared: &Shared, args: &Args, result: &MarkerList) {
             MarkerOutcome::Known => table::term("exists", "there already"),
             MarkerOutcome::Missed => table::term("skipped", "missed"),
         };
-        let frame = marker.in_frame.map(|frame| frame.to_string());
+        let frame = marker
+            .in_frame
+            .map(|frame| first.saturating_add_unsigned(frame).to_string());
         let text = marker.text.lines().next().unwrap_or_default().to_owned();
         [
             outcome.to_owned(),

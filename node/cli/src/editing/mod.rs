@@ -5,6 +5,7 @@ pub(crate) mod colour_transform;
 mod download;
 pub(crate) mod export;
 pub(crate) mod marker_import;
+pub(crate) mod preset;
 pub(crate) mod proxy;
 pub(crate) mod proxy_rules;
 pub(crate) mod subclip;

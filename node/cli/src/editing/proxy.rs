@@ -3,10 +3,11 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use protocol::http::editing::proxy::{NewProxy, Presets, Proxies, Proxy, ProxyStatus, Report};
+use protocol::http::editing::proxy::{NewProxy, Proxies, Proxy, ProxyStatus, Report};
 use protocol::id::{ProxyId, VideoId};
 
 use super::download::Target;
+use super::preset;
 use crate::client::Client;
 use crate::output::{self, Folder, Interrupt, Part, interruptible};
 use crate::progress::confirm;
@@ -45,8 +46,8 @@ pub(crate) enum Action {
         /// Proxy ID.
         proxy: ProxyId,
     },
-    /// Create a proxy, and optionally download it.
-    #[command(after_help = examples!("proxies create interview.mov", "proxies create interview.mov --preset dnxhr-lb -o Proxies/"))]
+    /// Create a proxy or a review file, and optionally download it.
+    #[command(after_help = examples!("proxies create interview.mov", "proxies create interview.mov --preset dnxhr-lb -o Proxies/", "proxies create interview.mov --preset review -o Dailies/"))]
     Create(CreateArgs),
     /// Download a proxy, waiting for it to finish rendering if necessary.
     #[command(after_help = examples!("proxies download 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07 -o Proxies/"))]
@@ -62,9 +63,12 @@ pub(crate) enum Action {
         /// Proxy ID.
         proxy: ProxyId,
     },
-    /// List the proxy presets.
+    /// List, save and delete the presets for proxies and review files.
     #[command(after_help = examples!("proxies presets"))]
-    Presets,
+    Presets {
+        #[command(subcommand)]
+        action: Option<preset::Action>,
+    },
     /// Replaced by `reelmesh proxies show`.
     #[command(hide = true)]
     Report { proxy: ProxyId },
@@ -101,7 +105,7 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
             confirm(shared, &format!("Deleted proxy {proxy}."));
             Ok(())
         }
-        Action::Presets => presets(shared, &client).await,
+        Action::Presets { action } => Box::pin(preset::run(shared, &client, action)).await,
         Action::Report { proxy } => report(shared, &client, proxy).await,
     }
 }
@@ -120,43 +124,6 @@ async fn list(shared: &Shared, client: &Client, video: &str) -> Result<(), Error
     } else {
         let rows: Vec<_> = proxies.items.iter().map(row).collect();
         table::print(HEAD, &rows);
-    }
-    Ok(())
-}
-
-#[expect(clippy::print_stdout, reason = "this is the command line")]
-async fn presets(shared: &Shared, client: &Client) -> Result<(), Error> {
-    let presets: Presets = client.fetch("/presets", &[]).await?;
-    let mut rows = Vec::new();
-    for preset in &presets.items {
-        if shared.json {
-            println!("{}", serde_json::json!(preset));
-        } else if table::is_terminal() {
-            let source = if preset.built_in {
-                "built-in"
-            } else {
-                "custom"
-            };
-            rows.push([
-                preset.name.clone(),
-                preset.codec.to_string(),
-                preset.lines.to_string(),
-                preset.version.to_string(),
-                source.to_owned(),
-            ]);
-        } else {
-            println!(
-                "{} {} at most {} lines, version {}{}",
-                preset.name,
-                preset.codec,
-                preset.lines,
-                preset.version,
-                if preset.built_in { ", built in" } else { "" }
-            );
-        }
-    }
-    if !rows.is_empty() {
-        table::print(["NAME", "CODEC", "MAX HEIGHT", "VERSION", "TYPE"], &rows);
     }
     Ok(())
 }
@@ -182,7 +149,11 @@ async fn show(shared: &Shared, client: &Client, id: ProxyId) -> Result<(), Error
 
 async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<(), Error> {
     let name = args.video.unwrap_or_default();
-    let video = client.video(&name).await?.id;
+    let video = {
+        let video = client.video(&name).await?;
+        crate::library::sequence::print_warnings(&video);
+        video.id
+    };
     let new = NewProxy {
         preset: args.preset,
     };
@@ -332,7 +303,8 @@ fn status(proxy: &Proxy) -> String {
         ProxyStatus::Rendering => format!("rendering {}", table::percent(proxy.progress_permille)),
         ProxyStatus::Ready => {
             let size = proxy.size_bytes.map_or_else(String::new, table::bytes);
-            format!("ready, {size}")
+            let outdated = if proxy.outdated { ", outdated" } else { "" };
+            format!("ready, {size}{outdated}")
         }
         ProxyStatus::Failed => {
             let error = proxy.error.as_ref();

@@ -76,11 +76,11 @@ pub(crate) struct CreateArgs {
     /// Name or ID of the video.
     video: String,
     /// In point: a source timecode (01:00:10:00), seconds from the start (1.5s), or a frame number
-    /// counted from 0.
-    #[arg(long = "in", value_name = "POSITION")]
+    /// counted from 0. For an image sequence, use the number in the file name, such as 1001.
+    #[arg(long = "in", value_name = "POSITION", allow_negative_numbers = true)]
     start: String,
     /// Out point, in the same formats. It is exclusive: the first frame after the subclip.
-    #[arg(long = "out", value_name = "POSITION")]
+    #[arg(long = "out", value_name = "POSITION", allow_negative_numbers = true)]
     end: String,
     /// How to render the subclip.
     #[arg(long, value_enum, default_value_t = ModeArg::Smart)]
@@ -294,6 +294,8 @@ fn new(args: &CreateArgs, video: &Video) -> Result<NewClip, Error> {
         name: args.name.clone(),
         in_frame,
         out_frame,
+        in_frame_number: None,
+        out_frame_number: None,
         in_timecode,
         out_timecode,
         mode: args.mode.into(),
@@ -313,6 +315,9 @@ fn point(
 }
 
 fn points(clip: &Clip) -> String {
+    if let Some((start, end)) = clip.in_frame_number.zip(clip.out_frame_number) {
+        return format!("{start} to {end}");
+    }
     match (&clip.in_timecode, &clip.out_timecode) {
         (Some(start), Some(end)) => format!("{start} to {end}"),
         _ => format!("{} to {}", clip.in_frame, clip.out_frame),
@@ -405,6 +410,8 @@ mod tests {
             progress_permille: 0,
             in_frame: 10,
             out_frame: 40,
+            in_frame_number: None,
+            out_frame_number: None,
             in_timecode: Some("01:00:00;10".to_owned()),
             out_timecode: Some("01:00:01;10".to_owned()),
             duration_frames: 30,
@@ -425,5 +432,7 @@ mod tests {
             line(&clip),
             format!("{id} 10 to 40 (30 frames, instant, ready, 2.05 kB) take 3")
         );
+        (clip.in_frame_number, clip.out_frame_number) = (Some(1011), Some(1041));
+        assert_eq!(points(&clip), "1011 to 1041");
     }
 }

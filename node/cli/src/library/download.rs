@@ -5,10 +5,12 @@ use std::path::{Path, PathBuf};
 use protocol::http::editing::proxy::{Proxies, ProxyStatus};
 use protocol::http::library::video::{ArchiveSummary, MISSING_FILES_HEADER, Video};
 use protocol::id::{ProjectId, VideoId};
+use protocol::sequence::NumberRange;
 use reqwest::header::HeaderMap;
 
 use super::filter::Filter;
-use super::{download_all, ls};
+use super::sequence::frames::parse_range;
+use super::{download_all, ls, sequence};
 use crate::client::Client;
 use crate::client::matching::{self, Accept};
 use crate::output::{self, Part};
@@ -30,9 +32,13 @@ pub(crate) struct Args {
     proxies: bool,
     /// Output file. To save a single video directly instead of as a ZIP archive, give this file the
     /// same extension as the video (`.mov` with `--proxies`). The default is `videos.zip`. With
-    /// `--all`, this is a folder.
+    /// `--all`, this is a folder. For one image sequence, it is a folder unless it ends in `.zip`,
+    /// and the default is the name of the shot.
     #[arg(short, long, value_name = "PATH")]
     output: Option<PathBuf>,
+    /// Download only these frames of an image sequence, such as 1001-1010.
+    #[arg(long, value_name = "RANGE", value_parser = parse_range, allow_hyphen_values = true, conflicts_with_all = ["proxies", "all"])]
+    frames: Option<NumberRange>,
     /// Replace an existing file without asking.
     #[arg(long)]
     force: bool,
@@ -50,7 +56,7 @@ pub(crate) struct Args {
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let filter = args.filter.parameters(&client).await?;
-    let target = args.output.unwrap_or_else(|| "videos.zip".into());
+    let target = args.output.clone().unwrap_or_else(|| "videos.zip".into());
     if args.all {
         let project = only_project(&filter)?;
         return Box::pin(download_all::run(
@@ -72,6 +78,47 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             error
         });
     }
+    if let Some(folder) = frames_folder(&args, &videos)? {
+        let (video, range) = (&videos[0], args.frames);
+        let frames = sequence::download::run(shared, &client, video, range, &folder, args.force);
+        return Box::pin(frames).await;
+    }
+    Box::pin(save(shared, &client, &args, &videos, target)).await
+}
+
+/// The folder to write frames to; `None` unless one image sequence is downloaded without an archive.
+fn frames_folder(args: &Args, videos: &[Video]) -> Result<Option<PathBuf>, Error> {
+    let only = match videos {
+        [video] if !args.proxies => video.sequence.as_ref(),
+        _ => None,
+    };
+    let folder = only.and_then(|found| match &args.output {
+        Some(path) => {
+            let is_zip = path
+                .extension()
+                .is_some_and(|it| it.eq_ignore_ascii_case("zip"));
+            (!is_zip && !output::is_stdout(path)).then(|| path.clone())
+        }
+        // A filter gives `videos.zip`, however many videos match.
+        None => (args.query.is_some() || args.frames.is_some())
+            .then(|| output::plain_name(&sequence::shot_name(found)).into()),
+    });
+    if folder.is_none() && args.frames.is_some() {
+        let message = "--frames works only for one image sequence that is downloaded to a folder";
+        return Err(Error::new(Kind::Usage, message)
+            .hint("use an ID from `reelmesh ls`, and name a folder with -o"));
+    }
+    Ok(folder)
+}
+
+/// Downloads `videos` to one file.
+async fn save(
+    shared: &Shared,
+    client: &Client,
+    args: &Args,
+    videos: &[Video],
+    target: PathBuf,
+) -> Result<(), Error> {
     let is_plain = videos.iter().any(|video| {
         let name = if args.proxies {
             "proxy.mov"
@@ -110,13 +157,20 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     if !is_plain && !args.proxies && videos.iter().any(|video| !video.cards.is_empty()) {
         bars.say("Other files on camera cards, such as sidecars and camera raw files, are not included. To get them, use `reelmesh cards download` or `reelmesh download --all -o FOLDER`.");
     }
+    if is_plain && summary.parts > 0 {
+        bars.say("This recording consists of several files, and only the first is saved. To get all of them, download it to a .zip file.");
+    }
+    let (files, size_bytes) = match videos {
+        [video] if is_plain && summary.parts > 0 => (1, video.size_bytes),
+        _ => (summary.files + summary.parts, summary.size_bytes),
+    };
     let name = target.display().to_string();
-    let progress = Progress::new(&bars, &target, &name, summary.size_bytes);
+    let progress = Progress::new(&bars, &target, &name, size_bytes);
     let mut see = |bytes: &[u8]| {
         progress.advance(bytes.len() as u64);
     };
     let headers = if is_plain {
-        let source = source(&client, &videos[0], args.proxies).await?;
+        let source = source(client, &videos[0], args.proxies).await?;
         client.download_observed(&source, &mut part, &mut see).await
     } else {
         client
@@ -127,11 +181,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     part.commit()?;
     if shared.json {
         let line = serde_json::json!({
-            "file": target, "files": summary.files, "size_bytes": summary.size_bytes, "left_out": left_out
+            "file": target, "files": files, "size_bytes": size_bytes, "left_out": left_out
         });
         output::report(Some(&target), line);
     } else {
-        let files = table::count(summary.files, "file");
+        let files = table::count(files, "file");
         output::report(Some(&target), format!("Downloaded {files} to {name}."));
     }
     check_complete(&headers)

@@ -37,6 +37,9 @@ pub(crate) struct Filter {
     /// Only videos with this tag. Repeat the option for several tags.
     #[arg(long, value_name = "TAG")]
     tag: Vec<String>,
+    /// Only videos with this field value, such as `shot=sh010`. Repeat the option for several fields.
+    #[arg(long, value_name = "NAME=VALUE", value_parser = protocol::fields::parse)]
+    field: Vec<(String, String)>,
     /// Only videos in this bin or its sub-bins.
     #[arg(long, value_name = "NAME")]
     bin: Option<String>,
@@ -135,6 +138,8 @@ impl Filter {
         set("from", self.from.map(|day| start_of(day, 0)).transpose()?);
         set("to", self.until.map(|day| start_of(day, 1)).transpose()?);
         set("tags", Some(tags.join(",")).filter(|tags| !tags.is_empty()));
+        let fields = self.field.iter();
+        found.extend(fields.map(|(name, value)| ("field", format!("{name}={value}"))));
         Ok(found)
     }
 }
@@ -166,7 +171,8 @@ fn start_of(day: Date, later: i64) -> Result<String, Error> {
 }
 
 /// Query parameters that mean the same in the web UI's library URL and in the API.
-const SAME: [&str; 18] = [
+const SAME: [&str; 19] = [
+    "field",
     "original",
     "q",
     "status",

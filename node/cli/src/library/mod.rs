@@ -3,12 +3,14 @@
 pub(crate) mod bins;
 pub(crate) mod download;
 mod download_all;
+pub(crate) mod fields;
 pub(crate) mod filter;
 pub(crate) mod ls;
 pub(crate) mod mv;
 pub(crate) mod originals;
 pub(crate) mod rename;
 pub(crate) mod rm;
+pub(crate) mod sequence;
 pub(crate) mod show;
 pub(crate) mod tags;
 pub(crate) mod trash;

@@ -29,11 +29,12 @@ pub(crate) struct Args {
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let project = find_project(&client, &args.project).await?;
-    let mut ids = Vec::new();
+    let (mut ids, mut has_sequence) = (Vec::new(), false);
     for name in &args.videos {
         let video = client.video_named(name).await?;
         if video.project != project.id {
             ids.push(video.id);
+            has_sequence |= video.sequence.is_some();
         }
     }
     let batches = ids.chunks(BATCH_MAX).map(|ids| Moved {
@@ -63,6 +64,9 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     print(shared, &plan, || {
         printable_lines(&describe(&plan, &project.name, args.dry_run))
     });
+    if has_sequence && !shared.json {
+        super::sequence::warn_of_move();
+    }
     Ok(())
 }
 

@@ -8,11 +8,11 @@ use protocol::http::review::{Facets, Marker};
 use protocol::media::VideoCodec;
 use protocol::media::probe::VideoTrack;
 
-use super::{ls, originals};
+use super::{ls, originals, sequence};
 use crate::client::Client;
 use crate::editing::{proxy, subclip};
 use crate::render::jobs;
-use crate::{Error, Shared, table};
+use crate::{Error, Shared, position, table};
 
 /// Number of queued jobs that a terminal lists.
 const QUEUED_SHOWN: usize = 3;
@@ -62,6 +62,13 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     for tag in &video.tags {
         println!("{:<12} {tag}", "tag");
     }
+    for (name, value) in &video.fields {
+        println!(
+            "{:<12} {}",
+            "field",
+            table::printable(&format!("{name}={value}"))
+        );
+    }
     for clip in &video.clips {
         println!("{:<12} {}", "subclip", subclip::line(clip));
     }
@@ -80,7 +87,9 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         );
     }
     for remark in &video.remarks {
-        println!("{:<12} {remark}", table::term("notice", "remark"));
+        let is_warning = video.warnings.contains(remark);
+        let label = if is_warning { "WARNING" } else { "notice" };
+        println!("{:<12} {remark}", table::term(label, "remark"));
     }
     let mut shown = video.waiting_because.clone();
     let open = page.items.iter().filter(|job| job.state != JobState::Done);
@@ -165,6 +174,7 @@ fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
         video
             .duration_frames
             .zip(video.frame_rate)
+            .filter(|_| !video.is_still)
             .map(|(frames, rate)| {
                 format!(
                     "{} ({frames} frames at {rate}{})",
@@ -225,8 +235,23 @@ fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
             .as_ref()
             .map(|error| format!("{} ({})", error.message, error.code)),
     );
+    facts.extend(sequence::facts(video));
+    facts.extend(parts(video));
     facts.extend(safety(video));
     facts
+}
+
+/// The other files of a spanned recording, or the video that this file is a part of.
+fn parts(video: &Video) -> Vec<(&'static str, String)> {
+    let parts = video.parts.iter().map(|part| {
+        let (name, size) = (
+            table::printable(&part.filename),
+            table::bytes(part.size_bytes),
+        );
+        ("part", format!("{name}, {size} ({})", part.id))
+    });
+    let owner = video.part_of.map(|id| ("part of", id.to_string()));
+    parts.chain(owner).collect()
 }
 
 /// The state of the original, and the nodes that have a copy.
@@ -271,8 +296,8 @@ fn rendition_line(rendition: &Rendition) -> String {
 
 /// Formats a comment on one line: its position, author, whether it is resolved, and its text.
 fn comment(marker: &Marker) -> String {
-    let frame = || format!("frame {}", marker.in_frame);
-    let place = marker.in_timecode.clone().unwrap_or_else(frame);
+    let timecode = marker.in_timecode.as_deref();
+    let place = position::label(marker.in_frame_number, timecode, marker.in_frame);
     let resolved = marker.resolved_at.map_or("", |_| ", resolved");
     let author = match marker.author.as_str() {
         "" => "anonymous",

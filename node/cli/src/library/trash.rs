@@ -71,6 +71,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                     println!("{}", serde_json::json!(video));
                 } else {
                     println!("Restored {}.", video.filename);
+                    super::sequence::print_warnings(&video);
                 }
             }
         }

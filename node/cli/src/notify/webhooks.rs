@@ -48,6 +48,9 @@ enum Webhooks {
         /// Format payloads for Slack and compatible services.
         #[arg(long)]
         slack: bool,
+        /// Format payloads as Adaptive Cards, for a Microsoft Teams workflow.
+        #[arg(long, conflicts_with = "slack")]
+        teams: bool,
     },
     /// Change a webhook's URL or events.
     #[command(after_help = examples!("webhooks set hooks.example --events comment.created"))]
@@ -161,6 +164,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             project,
             kinds,
             slack,
+            teams,
         } => {
             let project = match project {
                 Some(name) => Some(find_project(&client, &name).await?.id),
@@ -172,6 +176,8 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                 project,
                 format: if slack {
                     Format::Slack
+                } else if teams {
+                    Format::Teams
                 } else {
                     Format::Standard
                 },

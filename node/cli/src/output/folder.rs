@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use media::archive::paths::portable_name;
-use protocol::name::{composed, folded};
+use protocol::name::{composed, folded, shortened};
 use protocol::upload::card::check_path;
 
 use super::super::{Error, Kind};
@@ -237,6 +237,6 @@ pub(crate) fn plain_name(name: &str) -> String {
     match name {
         _ if cfg!(windows) => portable_name(name),
         "" | "." | ".." => "_".to_owned(),
-        _ => name.replace(|c: char| c.is_control() || c == '/' || c == '\\', "_"),
+        _ => shortened(&name.replace(|c: char| c.is_control() || c == '/' || c == '\\', "_")),
     }
 }

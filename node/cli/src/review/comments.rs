@@ -149,11 +149,16 @@ struct Ids {
 #[derive(Debug, clap::Args)]
 struct Details {
     /// Frame to comment on, or start of the range: a timecode, a frame number, or seconds such as
-    /// 12.5s.
-    #[arg(long, alias = "in", value_name = "POSITION")]
+    /// 12.5s. For an image sequence, use the number in the file name, such as 1001.
+    #[arg(
+        long,
+        alias = "in",
+        value_name = "POSITION",
+        allow_negative_numbers = true
+    )]
     at: Option<String>,
     /// End of the range (exclusive), in any of the same formats.
-    #[arg(long, value_name = "POSITION")]
+    #[arg(long, value_name = "POSITION", allow_negative_numbers = true)]
     out: Option<String>,
     /// Colour of the comment's marker.
     #[arg(long, alias = "color", value_parser = colours())]
@@ -481,16 +486,15 @@ fn frames(details: &Details, video: &Video) -> Result<(Option<u64>, Option<u64>)
 
 /// The frame or range that a comment refers to.
 fn location(comment: &Marker, video: &Video) -> String {
-    let point = |timecode: Option<&str>, frame: u64| {
-        timecode.map_or_else(|| format!("frame {frame}"), str::to_owned)
-    };
-    let start = point(comment.in_timecode.as_deref(), comment.in_frame);
+    let timecode = comment.in_timecode.as_deref();
+    let start = position::label(comment.in_frame_number, timecode, comment.in_frame);
     if comment.out_frame <= comment.in_frame.saturating_add(1) {
         start
     } else if comment.in_frame == 0 && Some(comment.out_frame) == video.duration_frames {
         "whole video".to_owned()
     } else {
-        let end = point(comment.out_timecode.as_deref(), comment.out_frame);
+        let timecode = comment.out_timecode.as_deref();
+        let end = position::label(comment.out_frame_number, timecode, comment.out_frame);
         format!("{start} to {end}")
     }
 }

@@ -6,13 +6,16 @@ use std::path::{Path, PathBuf};
 use node_base::card_manifest::{CardManifest, ManifestFile, file_count};
 use node_base::checksum_files::{ChecksumEntry, ChecksumFiles};
 use node_base::listing::skipped::Reason;
+use node_base::listing::stable_files::FileStamp;
 use node_base::listing::{self, Listing};
 use node_base::platform::slash_path;
 use protocol::cluster::format_level::Since;
 use protocol::id::{BlobHash, CardId, VideoId};
+use protocol::sequence::name::Arrival;
 use protocol::upload::card::{self, Clips, Place, check_path};
 
 use super::super::{Error, Kind};
+use super::sequence::find::{self, Shot};
 
 /// A file to upload.
 #[derive(Debug, Clone)]
@@ -30,6 +33,20 @@ pub(super) struct Item {
     pub(super) stored: Option<(VideoId, BlobHash)>,
 }
 
+impl Item {
+    /// A file that belongs to no card.
+    pub(super) const fn single(path: PathBuf) -> Self {
+        Self {
+            path,
+            place: None,
+            card: None,
+            wanted: None,
+            is_kept: false,
+            stored: None,
+        }
+    }
+}
+
 /// A folder to upload as one card.
 #[derive(Debug)]
 pub(super) struct Folder {
@@ -43,9 +60,32 @@ pub(super) struct Folder {
     pub(super) manifest: CardManifest,
     /// Files and folders that are not uploaded.
     pub(super) skipped: BTreeMap<PathBuf, Reason>,
+    /// Its image sequences, whose files are not part of the card.
+    pub(super) shots: Vec<Shot>,
 }
 
 impl Folder {
+    /// Whether it has other files than those of image sequences.
+    pub(super) const fn is_card(&self) -> bool {
+        !self.items.is_empty()
+    }
+
+    /// Adds a warning if the card has frames that `--sequences` would upload as a video.
+    pub(super) fn suggest_sequences(&mut self) {
+        let places = self.items.iter().filter_map(|item| item.place.as_ref());
+        let on_card: Vec<PathBuf> = places.map(|place| PathBuf::from(&place.path)).collect();
+        if find::is_camera_card(on_card.iter()) {
+            return;
+        }
+        let paths: Vec<PathBuf> = self.items.iter().map(|item| item.path.clone()).collect();
+        if let Some(shot) = find::among(&paths, Arrival::Finished).first() {
+            self.remarks.push(format!(
+                "The frames of {} are stored as separate files of the card. To upload image sequences as videos, add --sequences.",
+                shot.path().display()
+            ));
+        }
+    }
+
     /// The locations of its files, including the empty ones.
     pub(super) fn places(&mut self) -> impl Iterator<Item = &mut Place> {
         let items = self.items.iter_mut();
@@ -57,6 +97,8 @@ impl Folder {
     pub(super) fn count_files(&mut self, stored: &[&str]) -> u32 {
         let skipped = self.skipped.values();
         let skipped = skipped.filter(|reason| reason.may_hold_data()).count();
+        // The card lacks the frames, so it must never be reported as safe to erase.
+        let skipped = skipped + self.shots.len();
         let paths = self.places().map(|place| place.path.as_str());
         let files = file_count(paths.chain(stored.iter().copied()), skipped);
         for place in self.places() {
@@ -66,8 +108,21 @@ impl Folder {
     }
 }
 
+/// Removes the files of image sequences from `files`, unless they are on a camera card.
+fn take_shots(root: &Path, files: &mut BTreeMap<PathBuf, FileStamp>) -> Vec<Shot> {
+    if find::is_camera_card(files.keys()) {
+        return Vec::new();
+    }
+    let paths: Vec<PathBuf> = files.keys().map(|path| root.join(path)).collect();
+    let shots = find::among(&paths, Arrival::Finished);
+    for path in shots.iter().flat_map(Shot::files) {
+        files.remove(path.strip_prefix(root).unwrap_or(&path));
+    }
+    shots
+}
+
 /// Lists the files of a folder. Blocks on the disk.
-pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
+pub(super) fn gather(root: &Path, finds_sequences: bool) -> Result<Folder, Error> {
     let cannot = |error: std::io::Error| {
         let message = format!("cannot read folder {}: {error}", root.display());
         Error::new(Kind::Failed, message)
@@ -76,7 +131,14 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
     let whole = root.canonicalize().map_err(cannot)?;
     let name = whole.file_name().unwrap_or_default().to_string_lossy();
     let name = if name.is_empty() { "card" } else { &*name }.to_owned();
-    let Listing { files, skipped, .. } = listing::finished(root).map_err(cannot)?;
+    let Listing {
+        mut files, skipped, ..
+    } = listing::finished(root).map_err(cannot)?;
+    let shots = if finds_sequences {
+        take_shots(root, &mut files)
+    } else {
+        Vec::new()
+    };
     let mut named = Vec::with_capacity(files.len());
     for (path, look) in &files {
         let text = slash_path(path).ok_or_else(|| {
@@ -96,7 +158,9 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
             named.len(),
             card::FILES_MAX
         );
-        return Err(Error::new(Kind::Usage, message).hint("upload its subfolders separately"));
+        return Err(Error::new(Kind::Usage, message).hint(
+            "upload its subfolders separately, or add --sequences if it has image sequences",
+        ));
     }
     let known = named.iter().map(|(_, text, look)| {
         let modified_ms = i64::try_from(look.modified_ns / 1_000_000).unwrap_or_default();
@@ -121,6 +185,7 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
         skipped: (skipped.into_iter())
             .map(|(path, reason)| (root.join(path), reason))
             .collect(),
+        shots,
     };
     for (path, text, look) in named {
         let place = Place {
@@ -142,16 +207,30 @@ pub(super) fn gather(root: &Path) -> Result<Folder, Error> {
                 path: root.join(path),
                 place: Some(place),
                 wanted: lists.wanted(path),
-                is_kept: !card::is_video(&text) && !clips.is_standalone_audio(&text),
+                is_kept: !(card::is_video(&text)
+                    || card::is_image(&text)
+                    || clips.is_standalone_audio(&text)),
             });
         }
     }
-    if folder.items.is_empty() {
+    checked(root, folder)
+}
+
+/// Refuses a folder without files to upload. Empty files alone don't make a card.
+fn checked(root: &Path, mut folder: Folder) -> Result<Folder, Error> {
+    if folder.is_card() {
+        return Ok(folder);
+    }
+    if folder.shots.is_empty() {
         let skipped = (folder.skipped.iter())
             .map(|(path, reason)| format!("; {} was skipped: {}", path.display(), reason.text()));
         let skipped = skipped.collect::<Vec<_>>().concat();
         let message = format!("{} has no files to upload{skipped}", root.display());
         return Err(Error::new(Kind::Refused, message));
+    }
+    for place in std::mem::take(&mut folder.empty) {
+        let remark = format!("The empty file {} was not uploaded.", place.path);
+        folder.remarks.push(remark);
     }
     Ok(folder)
 }
@@ -173,7 +252,7 @@ mod tests {
             fs::write(root.join(path), "x").unwrap();
         }
         std::os::unix::fs::symlink("taken/b.mov", root.join("link.mov")).unwrap();
-        let mut folder = gather(root).unwrap();
+        let mut folder = gather(root, true).unwrap();
         // The hidden folder counts as a missing file, but the symbolic link holds no data.
         assert_eq!(folder.count_files(&[]), 4);
         assert_eq!(folder.count_files(&["a.mov.tmp", "erased.mov"]), 5);
@@ -183,6 +262,20 @@ mod tests {
         let skipped = [(".private", Reason::Hidden), ("link.mov", Reason::Symlink)];
         let skipped = skipped.map(|(path, reason)| (root.join(path), reason));
         assert_eq!(folder.skipped, BTreeMap::from(skipped));
+    }
+
+    #[test]
+    fn a_card_without_its_frames_is_never_complete() {
+        let dir = tempfile::tempdir().unwrap();
+        for name in ["a.1001.exr", "a.1002.exr", "a.wav", "notes.txt"] {
+            fs::write(dir.path().join(name), "x").unwrap();
+        }
+        let mut folder = gather(dir.path(), true).unwrap();
+        assert_eq!((folder.shots.len(), folder.items.len()), (1, 1));
+        assert_eq!(folder.count_files(&[]), 2);
+        let mut card = gather(dir.path(), false).unwrap();
+        card.suggest_sequences();
+        assert_eq!((card.items.len(), card.remarks.len()), (4, 1));
     }
 
     #[test]
@@ -198,7 +291,7 @@ mod tests {
         ] {
             fs::write(root.join(path), bytes).unwrap();
         }
-        let folder = gather(&root.join("CLIP/..")).unwrap();
+        let folder = gather(&root.join("CLIP/.."), true).unwrap();
         assert_eq!(folder.name, "A001");
         let places: Vec<_> = (folder.items.iter())
             .map(|item| item.place.as_ref().unwrap().path.as_str())
@@ -207,7 +300,7 @@ mod tests {
         assert_eq!(folder.empty[0].path, "CLIP/EMPTY.TXT");
         // Files that are recorded later do not change the card's id.
         fs::write(root.join("CLIP/C0002.MP4"), "two").unwrap();
-        assert_eq!(gather(&root).unwrap().card, folder.card);
-        assert!(gather(&dir.path().join("nowhere")).is_err());
+        assert_eq!(gather(&root, true).unwrap().card, folder.card);
+        assert!(gather(&dir.path().join("nowhere"), true).is_err());
     }
 }

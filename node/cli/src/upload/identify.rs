@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
+use std::path::Path;
 
 use node_base::card_manifest::CardMatch;
 use node_base::card_manifest::{id_of_key, is_recording};
@@ -103,7 +104,9 @@ async fn compare(folder: &Folder, known: &[&CardFile]) -> Vec<(String, VideoId, 
             continue;
         };
         // An unreadable file may have changed. No stored file is empty, so this hash matches none.
-        let hash = hash_of(item).await.unwrap_or_else(|| BlobHash::of(b""));
+        let hash = hash_of(&item.path)
+            .await
+            .unwrap_or_else(|| BlobHash::of(b""));
         if file.is_outdated || hash.to_string() != *stored {
             reports.push((file.path.clone(), video, Some(hash)));
         }
@@ -112,8 +115,8 @@ async fn compare(folder: &Folder, known: &[&CardFile]) -> Vec<(String, VideoId, 
 }
 
 /// `None` if the file can't be read.
-async fn hash_of(item: &Item) -> Option<BlobHash> {
-    let path = item.path.clone();
+pub(super) async fn hash_of(path: &Path) -> Option<BlobHash> {
+    let path = path.to_owned();
     blocking(move || {
         let mut hasher = blake3::Hasher::new();
         std::io::copy(&mut File::open(path).ok()?, &mut hasher).ok()?;
@@ -125,7 +128,7 @@ async fn hash_of(item: &Item) -> Option<BlobHash> {
 /// The video that the card already has for this file, if the hashes of the whole files are equal.
 pub(super) async fn find_stored(item: &Item) -> Option<Finished> {
     let (video, hash) = item.stored?;
-    (hash_of(item).await? == hash).then_some(Finished {
+    (hash_of(&item.path).await? == hash).then_some(Finished {
         video,
         hash,
         was_there: true,

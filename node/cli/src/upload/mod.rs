@@ -8,6 +8,7 @@ mod identify;
 mod known_nodes;
 mod safety;
 mod send;
+mod sequence;
 
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
@@ -16,16 +17,19 @@ use std::time::{Duration, Instant};
 
 use folder::{Folder, Item};
 use futures::{FutureExt, StreamExt};
-use known_nodes::KnownNodes;
+use known_nodes::{ConnectedNode, KnownNodes};
 use node_base::checksum_files::{self, ChecksumEntry};
 use node_base::listing::skipped::Reason;
 use node_base::runtime::blocking;
 use node_base::upload_client::{self, Finished, Source};
 use protocol::api_token::Secret;
 use protocol::error_code::ErrorCode;
+use protocol::fields::Fields;
 use protocol::http::library::video::{Video, VideoStatus};
 use protocol::http::upload::card::Card;
 use protocol::id::{ProjectId, VideoId};
+use reqwest::Method;
+use sequence::{SequenceOptions, Sequences};
 use serde_json::json;
 
 use super::client::{Client, SIGN_IN_HINT, addresses};
@@ -50,8 +54,10 @@ const POLL_EVERY: (Duration, Duration) = (Duration::from_millis(20), Duration::f
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Files and folders to upload. Each folder is treated as a camera card, and its folder
-    /// structure is kept.
+    /// Files, folders and image sequences to upload. Name a sequence by a pattern, such as
+    /// `sh010.####.exr` or `sh010.%04d.exr`. A folder is treated as a camera card, and its folder
+    /// structure is kept. Add `--sequences` to upload the image sequences in it as videos; on a
+    /// terminal, the command asks.
     #[arg(required = true, value_name = "PATH")]
     paths: Vec<PathBuf>,
     /// Cluster configuration file to read the node list from. By default, nodes are discovered
@@ -70,11 +76,16 @@ pub(crate) struct Args {
     /// upload to it, otherwise the first project that you can upload to.
     #[arg(long, value_name = "PROJECT")]
     project: Option<String>,
+    /// Set a field on each video, such as `shot=sh010`. Repeat the option for several fields.
+    #[arg(long = "field", value_name = "NAME=VALUE", value_parser = protocol::fields::parse)]
+    fields: Vec<(String, String)>,
+    #[command(flatten)]
+    sequence: SequenceOptions,
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let statuses = KnownNodes::find(shared, args.config.as_deref()).await?;
-    let result = all(shared, &statuses, &args).await;
+    let result = Box::pin(all(shared, &statuses, &args)).await;
     statuses.close().await;
     result
 }
@@ -85,14 +96,21 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         Some(name) => Some(find_project(&Client::new(shared)?, name).await?.id),
         None => None,
     };
-    let (items, folders) = items(shared, statuses, args, project).await?;
+    // With `--config`, the addresses in `shared` may belong to another cluster.
+    let api = match &args.config {
+        Some(_) => Client::of(statuses.http(), shared)?,
+        None => Client::new(shared)?,
+    };
+    let mut sequences = Sequences::new(shared, statuses, &api, args, project).await?;
+    let found = items(shared, statuses, args, project, &mut sequences, &bars);
+    let (items, folders) = Box::pin(found).await?;
     for remark in folders.iter().flat_map(|folder| &folder.remarks) {
-        bars.say(remark);
-        bars.event("warning", json!({ "message": remark }));
+        bars.warn(remark);
     }
     let has_skipped = folders.iter().any(|folder| !folder.skipped.is_empty());
-    let is_one = items.len() == 1;
-    if !is_one {
+    let count = items.len() + sequences.count();
+    let is_one = count == 1;
+    if items.len() > 1 {
         bars.count(items.len());
     }
     let mut ends = FailedKinds::default();
@@ -100,7 +118,7 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
     // and no file waits for a large one.
     let mut running = futures::stream::iter(&items)
         .map(|item| {
-            let end = one(shared, statuses, &bars, item, project, args.wait);
+            let end = one(shared, statuses, &bars, item, project, args);
             end.map(move |end| (item, end))
         })
         .buffer_unordered(FILES_AT_ONCE);
@@ -129,6 +147,18 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         }
     }
     bars.finish();
+    let mut shots = Vec::new();
+    for (path, end) in Box::pin(sequences.upload(&bars)).await {
+        match end {
+            Ok(video) => shots.push((path, video)),
+            Err(error) if is_one && !has_skipped => return Err(error),
+            Err(error) => {
+                ends.failed.push(error.kind());
+                let _code_of_one = bars.suspend(|| error.report(shared));
+            }
+        }
+    }
+    uploaded.extend(shots.iter().map(|(path, video)| (path.as_path(), *video)));
     // Report skipped files last, so that the upload output doesn't scroll them out of view.
     for (path, reason) in folders.iter().flat_map(|folder| &folder.skipped) {
         report_skipped(&bars, path, *reason);
@@ -136,57 +166,91 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
             ends.failed.push(Kind::Failed);
         }
     }
-    ends.result(items.len())?;
+    ends.result(count)?;
     let client = Client::of(statuses.http(), shared)?;
     if args.wait_safe {
+        // The node that has listed the new frames also knows their packs.
+        let first = if shots.is_empty() { &client } else { &api };
         // Any of the configured nodes can answer while the first one restarts.
-        safety::wait(&[&client, &Client::new(shared)?], &bars, &uploaded).await?;
+        safety::wait(&[first, &Client::new(shared)?], &bars, &uploaded).await?;
     }
     for folder in &folders {
-        // The upload has succeeded even if the card can't be fetched.
-        let path = format!("/cards/{}", folder.card);
-        let card = client.fetch::<Card>(&path, &[]).await.ok();
-        let card = card.filter(|card| !card.safety_detail.is_empty());
-        report_card(&bars, folder, card.as_ref());
-        if let Some(card) = card
-            && (args.wait_safe || std::io::stderr().is_terminal())
-        {
-            bars.say(&cards::erase_advice(&card));
-        }
+        report_folder(&client, &bars, folder, args.wait_safe).await;
     }
     Ok(())
 }
 
-/// Returns the files to send, and the folders that some of them belong to.
+async fn report_folder(client: &Client, bars: &Bars, folder: &Folder, has_waited: bool) {
+    if !folder.is_card() {
+        let fields = json!({
+            "card": null, "name": folder.name, "videos": folder.shots.len(), "other_files": 0,
+            "skipped": folder.skipped.len(), "safe_to_erase": false, "safety_detail": null,
+        });
+        bars.event("card", fields);
+        return;
+    }
+    // The upload has succeeded even if the card can't be fetched.
+    let path = format!("/cards/{}", folder.card);
+    let card = client.fetch::<Card>(&path, &[]).await.ok();
+    let card = card.filter(|card| !card.safety_detail.is_empty());
+    report_card(bars, folder, card.as_ref());
+    if !folder.shots.is_empty() {
+        bars.say("The image sequences are not part of the card, so it is listed as incomplete.");
+    } else if let Some(card) = card
+        && (has_waited || std::io::stderr().is_terminal())
+    {
+        bars.say(&cards::erase_advice(&card));
+    }
+}
+
+/// Returns the files to send, and the folders that some of them belong to. Opens the sequences.
 async fn items(
     shared: &Shared,
     statuses: &KnownNodes,
     args: &Args,
     project: Option<ProjectId>,
+    sequences: &mut Sequences<'_>,
+    bars: &Bars,
 ) -> Result<(Vec<Item>, Vec<Folder>), Error> {
-    let (mut items, mut folders) = (Vec::new(), Vec::new());
+    let (mut files, mut folders) = (Vec::new(), Vec::new());
+    let finds_sequences = !args.sequence.no_sequences;
     for path in &args.paths {
+        let owned = path.clone();
         if !path.is_dir() {
-            items.push(Item {
-                path: path.clone(),
-                place: None,
-                wanted: None,
-                is_kept: false,
-                stored: None,
-                card: None,
-            });
+            let shot = if finds_sequences {
+                blocking(move || sequence::find::of_pattern(&owned)).await?
+            } else {
+                None
+            };
+            match shot {
+                Some(shot) => sequences.open(shot).await?,
+                None => files.push(path.clone()),
+            }
             continue;
         }
-        let owned = path.clone();
-        let mut folder = blocking(move || folder::gather(&owned)).await?;
-        // A node that requires a token does not look up files by hash, so it would store each file
-        // of a known card as a duplicate video.
-        let finds_stored = login::token(shared).is_some();
-        let client = Client::of(statuses.http(), shared)?;
-        identify::identify(&client, &mut folder, project, finds_stored).await?;
-        items.extend(folder.items.iter().cloned());
+        let mut folder = Box::pin(sequences.open_folder(path, bars)).await?;
+        if folder.is_card() {
+            // A node that requires a token does not look up files by hash, so it would store each
+            // file of a known card as a duplicate video.
+            let finds_stored = login::token(shared).is_some();
+            let client = Client::of(statuses.http(), shared)?;
+            identify::identify(&client, &mut folder, project, finds_stored).await?;
+        }
         folders.push(folder);
     }
+    let mut files = sequences.open_named(files, bars).await?;
+    sequences.check_found()?;
+    for path in sequences.new_audio().await {
+        if !files.contains(&path) {
+            files.push(path);
+        }
+    }
+    let on_cards = folders.iter().flat_map(|it| it.items.iter().cloned());
+    let items = files
+        .into_iter()
+        .map(Item::single)
+        .chain(on_cards)
+        .collect();
     Ok((items, folders))
 }
 
@@ -248,7 +312,7 @@ async fn one(
     bars: &Bars,
     item: &Item,
     project: Option<ProjectId>,
-    wait: bool,
+    args: &Args,
 ) -> Result<VideoId, Error> {
     let path = item.path.as_path();
     if let Some(wanted) = item.wanted.clone() {
@@ -282,7 +346,12 @@ async fn one(
             "card": item.card, "is_video": !is_kept, "storage": finished.storage,
         }),
     );
-    if !wait || is_kept {
+    if !args.fields.is_empty() && !is_kept {
+        let set =
+            async { set_fields(&client_near(shared, &node).await?, video, &args.fields).await };
+        Box::pin(set).await.inspect_err(|_| progress.clear())?;
+    }
+    if !args.wait || is_kept {
         progress.clear();
         let how = match (finished.was_there, finished.was_sent) {
             (true, _) => "was already uploaded",
@@ -297,6 +366,27 @@ async fn one(
         return Ok(video);
     }
     report_storage(&progress, &finished);
+    let client = client_near(shared, &node).await?;
+    let result = watch(&client, &finished, &progress).await;
+    progress.clear();
+    let video = result?;
+    match video.error {
+        // A photo stays a card file if it was stored below format level 3.
+        None if video.status == VideoStatus::Kept => Ok(video.id),
+        None => {
+            report_ready(&progress, path, &video, video.id != finished.video);
+            Ok(finished.video)
+        }
+        Some(error) => Err(Error::new(
+            Kind::Failed,
+            format!("{} cannot be rendered: {}", path.display(), error.message),
+        )
+        .hint(format!("run `reelmesh show {}` for details", video.id))),
+    }
+}
+
+/// A client of the node that received a file, if that is possible.
+async fn client_near(shared: &Shared, node: &ConnectedNode) -> Result<Client, Error> {
     let client = match node.http() {
         // Poll the node that received the file, unless `--server` or TLS is used. With `--server`, that
         // node's HTTP port may be unreachable. With TLS, the token must not go to another node in
@@ -313,23 +403,42 @@ async fn one(
         }
         _ => Client::new(shared)?,
     };
-    let result = watch(&client, &finished, &progress).await;
-    progress.clear();
-    let video = result?;
-    match video.error {
-        None => {
-            progress.note(&format!(
-                "{} is ready as video {}",
-                path.display(),
-                video.id
-            ));
-            Ok(video.id)
+    Ok(client)
+}
+
+/// Sets the fields of an uploaded file.
+async fn set_fields(
+    client: &Client,
+    video: VideoId,
+    fields: &[(String, String)],
+) -> Result<(), Error> {
+    let fields: Fields = fields.iter().cloned().collect();
+    let (path, began) = (format!("/videos/{video}/fields"), Instant::now());
+    loop {
+        match client.change(Method::PATCH, &path, &fields).await {
+            // The node may not know the video yet, if another node received it.
+            Err(error) if error.kind() == Kind::NotFound && began.elapsed() < PAUSE_MAX => {
+                tokio::time::sleep(PAUSE_MIN).await;
+            }
+            Err(error) => {
+                let hint = format!("the file was uploaded as video {video}, without the fields");
+                return Err(error.hint(hint));
+            }
+            Ok(()) => return Ok(()),
         }
-        Some(error) => Err(Error::new(
-            Kind::Failed,
-            format!("{} cannot be rendered: {}", path.display(), error.message),
-        )
-        .hint(format!("run `reelmesh show {}` for details", video.id))),
+    }
+}
+
+/// Says that a file is ready, by itself or as a part of `video`, and prints the video's warnings.
+fn report_ready(progress: &Progress, path: &Path, video: &Video, is_part: bool) {
+    let (path, id) = (path.display(), video.id);
+    if is_part {
+        progress.note(&format!("{path} is ready as part of video {id}"));
+        return;
+    }
+    progress.note(&format!("{path} is ready as video {id}"));
+    for warning in &video.warnings {
+        progress.note(&format!("Warning: {path}: {}", table::printable(warning)));
     }
 }
 
@@ -420,17 +529,27 @@ fn told(error: &upload_client::Error) -> Error {
 async fn watch(client: &Client, finished: &Finished, progress: &Progress) -> Result<Video, Error> {
     let began = Instant::now();
     let mut backoff = RetryTimer::new();
+    let mut id = finished.video;
     loop {
-        let path = format!("/videos/{}", finished.video);
+        let path = format!("/videos/{id}");
         match client.fetch::<Video>(&path, &[]).await {
+            Ok(Video {
+                part_of: Some(whole),
+                ..
+            }) => id = whole,
             Ok(video) => {
                 backoff = RetryTimer::new();
                 let status = json!(video.status);
                 let fields = json!({
                     "video": video.id, "status": status,
                     "progress_permille": video.progress_permille, "error": video.error,
+                    "warnings": video.warnings,
                 });
-                if matches!(video.status, VideoStatus::Ready | VideoStatus::Failed) {
+                let has_ended = matches!(
+                    video.status,
+                    VideoStatus::Ready | VideoStatus::Failed | VideoStatus::Kept
+                );
+                if has_ended && !video.joining {
                     progress.event("status", fields);
                     return Ok(video);
                 }

@@ -208,14 +208,18 @@ fn load(certificate: &Path, key: &Path) -> Result<CertifiedKey, Error> {
         let path = path.to_owned();
         move |source| Error::Pem { path, source }
     };
-    let chain: Vec<CertificateDer<'static>> = CertificateDer::pem_file_iter(certificate)
-        .map_err(unreadable(certificate))?
+    let read = |path: &Path| {
+        let text = node_base::text_file::read_pem(path).map_err(pem::Error::Io);
+        text.map_err(unreadable(path))
+    };
+    let text = read(certificate)?;
+    let chain: Vec<CertificateDer<'static>> = CertificateDer::pem_slice_iter(&text)
         .collect::<Result<_, _>>()
         .map_err(unreadable(certificate))?;
     if chain.is_empty() {
         return Err(Error::Empty(certificate.to_owned()));
     }
-    let key = PrivateKeyDer::from_pem_file(key).map_err(unreadable(key))?;
+    let key = PrivateKeyDer::from_pem_slice(&read(key)?).map_err(unreadable(key))?;
     Ok(CertifiedKey::from_der(chain, key, &provider())?)
 }
 

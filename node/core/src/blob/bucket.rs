@@ -58,8 +58,13 @@ impl Object {
         is_same.then_some(reading).ok_or(Error::Changed)
     }
 
+    /// Whether the object is in an archive storage class, and must be restored before it is read.
+    pub async fn is_archived(&self) -> bool {
+        matches!(self.open(0..1).await, Err(Error::Store(error)) if error.is_archived())
+    }
+
     /// Reads a part of the object.
-    pub(super) async fn read(&self, range: Range<u64>) -> Result<Bytes, Error> {
+    pub(crate) async fn read(&self, range: Range<u64>) -> Result<Bytes, Error> {
         let length = range.end - range.start;
         let mut stream = self.open(range).await?.stream;
         let mut bytes = BytesMut::new();
@@ -81,6 +86,7 @@ impl Object {
                 Ok(()) | Err(Error::Store(_) | Error::Broken(_)) if offset > before => {
                     (tries, pause) = (0, PAUSE);
                 }
+                Err(Error::Store(error)) if error.is_archived() => return Err(error.into()),
                 Err(error @ (Error::Store(_) | Error::Broken(_))) => {
                     tries += 1;
                     if tries == TRIES {

@@ -9,6 +9,7 @@ use std::time::{Duration, SystemTime};
 use protocol::id::BlobHash;
 use tracing::{info, warn};
 
+use super::frame_lists::is_frame_list;
 use super::{Error, Store};
 
 /// Status of a local original in the catalogue.
@@ -41,14 +42,38 @@ pub fn sweep(
     unknown_originals: &UnknownOriginals,
     fate: impl Fn(&BlobHash) -> LocalStatus,
 ) -> Result<Vec<BlobHash>, Error> {
+    sweep_among(store, store.list()?, now, grace, unknown_originals, fate)
+}
+
+/// Like [`sweep`], for the given blobs only.
+pub(super) fn sweep_among(
+    store: &Store,
+    candidates: Vec<BlobHash>,
+    now: SystemTime,
+    grace: Duration,
+    unknown_originals: &UnknownOriginals,
+    fate: impl Fn(&BlobHash) -> LocalStatus,
+) -> Result<Vec<BlobHash>, Error> {
     let mut gone = Vec::new();
-    for hash in store.list()? {
+    for hash in candidates {
         {
             // Hold the store's lock, so that the same content cannot be added and registered while
             // it is being removed.
             let _closed = store.entrance();
             let fate = fate(&hash);
             if fate == LocalStatus::Keep || !is_older(store, &hash, now, grace) {
+                continue;
+            }
+            if store.frame_lists().is_in_use(&hash) {
+                continue;
+            }
+            // A frame list is derived from other files, so it is never worth moving aside.
+            if store
+                .open_blob(&hash)
+                .is_ok_and(|file| is_frame_list(&file))
+            {
+                store.remove(&hash)?;
+                gone.push(hash);
                 continue;
             }
             let was_here = is_older(store, &hash, unknown_originals.before, Duration::ZERO);
@@ -124,6 +149,33 @@ mod tests {
         assert!(store.list().unwrap().is_empty());
         let kept = std::fs::read(unknown_originals.folder.join(unknown.to_string())).unwrap();
         assert_eq!(kept, b"unknown");
+    }
+
+    #[test]
+    fn an_old_frame_list_is_deleted_once_no_job_holds_it() {
+        use protocol::sequence::list::FrameList;
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(dir.path().join("blobs")).unwrap();
+        let list = FrameList::new("a.####.exr".parse().unwrap());
+        let (from, hash) = (dir.path().join("from"), BlobHash::of(&list.to_bytes()));
+        std::fs::write(&from, list.to_bytes()).unwrap();
+        store.adopt(&from, &hash).unwrap();
+        let later = SystemTime::now() + Duration::from_hours(1);
+        let unknown = UnknownOriginals {
+            folder: dir.path().join("found"),
+            before: later,
+        };
+        let run = || {
+            let (lists, fate) = (store.frame_lists().recent(), |_: &BlobHash| {
+                LocalStatus::Unknown
+            });
+            sweep_among(&store, lists, later, Duration::ZERO, &unknown, fate).unwrap()
+        };
+        let held = store.frame_lists().insert(hash, list.into());
+        assert!(run().is_empty());
+        drop(held);
+        assert_eq!(run(), [hash]);
+        assert!(!store.stores(&hash) && !unknown.folder.exists());
     }
 
     #[test]

@@ -40,7 +40,7 @@ impl InPlace {
         let mut places = places.into_iter();
         places.find_map(|(path, expected)| {
             let found = path.metadata().ok()?;
-            (found.is_file() && state(&found) == expected).then_some(path)
+            (found.is_file() && state(&found).matches(expected)).then_some(path)
         })
     }
 

@@ -4,10 +4,13 @@
 //! refers to it. Disks corrupt data silently, so every chunk is verified before it is sent.
 
 pub mod bucket;
+mod create;
 mod damage;
 mod digest;
 pub mod evict;
+pub(crate) mod extent;
 pub mod file_hash;
+pub(crate) mod frame_lists;
 pub mod gc;
 mod hash_lists;
 pub mod in_place;

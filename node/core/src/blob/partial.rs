@@ -28,7 +28,7 @@ const SPARE_CHUNKS: usize = 256;
 /// How long the parts stay after the last render.
 const KEPT_FOR: Duration = Duration::from_mins(2);
 /// Extension of the sparse files.
-const EXTENSION: &str = "parts";
+pub(super) const EXTENSION: &str = "parts";
 
 /// This node's partial copies, by hash.
 pub(super) type Partials = tokio::sync::Mutex<BTreeMap<BlobHash, Arc<Partial>>>;

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 use std::fs::{self, File, Permissions};
+use std::ops::Range;
 use std::os::unix::fs::{FileExt as _, PermissionsExt as _};
 use std::path::Path;
 use std::sync::Arc;
@@ -15,7 +16,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::stream::{FuturesUnordered, StreamExt};
 use node_base::runtime::blocking;
-use protocol::blob::{Credit, MESSAGE_MAX, PART_BYTES, Pacing, RangeResponse, ReadRange};
+use protocol::blob::{
+    Credit, InPlaceFrame, MESSAGE_MAX, PART_BYTES, Pacing, RangeResponse, ReadRange,
+};
 use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::id::{BlobHash, NodeId};
 use quinn::{Connection, RecvStream, SendStream};
@@ -69,8 +72,19 @@ impl Peer {
         end: u64,
     ) -> Result<Bytes, PeerError> {
         let length = PART_BYTES.min(end - offset);
-        let counter = AtomicU64::new(0);
-        self.read(blob, offset, length, Class::Proxy, &counter)
+        self.read_frame_part(blob, None, offset..offset + length)
+            .await
+    }
+
+    /// Reads at most one part of an original, or of an in-place frame.
+    pub(super) async fn read_frame_part(
+        &self,
+        blob: BlobHash,
+        frame: Option<InPlaceFrame>,
+        range: Range<u64>,
+    ) -> Result<Bytes, PeerError> {
+        let (length, counter) = (range.end - range.start, AtomicU64::new(0));
+        self.read(blob, frame, range.start, length, Class::Proxy, &counter)
             .await
     }
 
@@ -78,6 +92,7 @@ impl Peer {
     async fn read(
         &self,
         blob: BlobHash,
+        frame: Option<InPlaceFrame>,
         offset: u64,
         length: u64,
         class: Class,
@@ -96,6 +111,7 @@ impl Peer {
                 class,
                 needs_credit,
             }),
+            frame: Since(frame),
         };
         frames::write_frame_at(level, &mut send, &request, FRAME_TIMEOUT).await?;
         if !needs_credit {
@@ -103,6 +119,7 @@ impl Peer {
         }
         match frames::read_frame(&mut receive, MESSAGE_MAX, FRAME_TIMEOUT).await? {
             RangeResponse::Missing => return Err(PeerError::Missing),
+            RangeResponse::Changed(_) => return Err(PeerError::Changed),
             RangeResponse::Found { length: found, .. } if found != length => {
                 return Err(PeerError::Wrong);
             }
@@ -201,7 +218,7 @@ impl Peer {
         let counter = AtomicU64::new(0);
         let read = |offset: u64, class: Class| {
             let length = PART_BYTES.min(size_bytes - offset);
-            let read = self.read(blob, offset, length, class, &counter);
+            let read = self.read(blob, None, offset, length, class, &counter);
             async move { Ok::<_, PeerError>((offset, read.await?)) }
         };
         let mut parts = FuturesUnordered::new();

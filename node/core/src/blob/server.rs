@@ -3,10 +3,14 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use catalog::Catalog;
 use coordinator::raft::Handle;
 use futures::future::BoxFuture;
 use node_base::runtime::blocking;
-use protocol::blob::{Credit, MESSAGE_MAX, PART_BYTES, Pacing, RangeResponse, ReadRange};
+use protocol::blob::{
+    Credit, InPlaceFrame, MESSAGE_MAX, PART_BYTES, Pacing, RangeResponse, ReadRange,
+};
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{BlobHash, NodeId};
 use quinn::{Connection, RecvStream, SendStream, VarInt};
 use tokio_util::sync::CancellationToken;
@@ -17,6 +21,7 @@ use transport::{Admit, Handler, stream as frames};
 use super::ranges::{FRAME_TIMEOUT, STALL_TIMEOUT};
 use super::{Store, reading};
 use crate::link::{Direction, Link, Meter};
+use crate::sequence;
 
 /// Bytes written to a stream at once.
 const WRITE_BYTES: u64 = 256 << 10;
@@ -80,15 +85,64 @@ async fn of_bucket(store: &Store, want: &ReadRange, length: u64) -> Option<(u64,
 
 /// Whether `node` can read an original. A pool worker can read only those of its running jobs.
 async fn can_read(catalog: &Handle, node: NodeId, blob: &BlobHash) -> bool {
+    is_permitted(catalog, node, |all| all.can_read_original(node, blob)).await
+}
+
+/// Whether `node` is a permanent member, or a pool worker that `rule` allows.
+async fn is_permitted(
+    catalog: &Handle,
+    node: NodeId,
+    rule: impl Fn(&Catalog) -> bool + Send + Sync,
+) -> bool {
     if !node.is_pool_worker() {
         return true;
     }
     if catalog.has_no_replica() {
         return false;
     }
-    let is_allowed = || catalog.read(|catalog| catalog.can_read_original(node, blob));
+    let is_allowed = || catalog.read(&rule);
     // The worker may have heard of its job before this replica did.
     is_allowed() || (catalog.linearize().await.is_ok() && is_allowed())
+}
+
+/// Returns the size of the original and the requested range of it.
+async fn read_original(
+    store: &Store,
+    catalog: &Handle,
+    node: NodeId,
+    want: ReadRange,
+) -> Option<(u64, Bytes)> {
+    if !can_read(catalog, node, &want.blob).await {
+        debug!(%node, blob = %want.blob, "refused an original that the worker's jobs don't read");
+        return None;
+    }
+    let (own, length) = (store.clone(), want.length.min(PART_BYTES));
+    match blocking(move || reading::part(&own, &want.blob, want.offset, length)).await {
+        None => of_bucket(store, &want, length).await,
+        found => found,
+    }
+}
+
+/// Returns the size of an in-place frame and the requested range of it.
+async fn read_frame(
+    store: &Store,
+    catalog: &Handle,
+    node: NodeId,
+    frame: InPlaceFrame,
+    want: &ReadRange,
+) -> Result<(u64, Bytes), RangeResponse> {
+    if !is_permitted(catalog, node, |all| all.can_read_frames(node, frame.video)).await {
+        debug!(%node, video = %frame.video, "refused a frame that the worker's jobs don't read");
+        return Err(RangeResponse::Missing);
+    }
+    let begin = want.offset.min(frame.size_bytes);
+    let end = begin.saturating_add(want.length.min(PART_BYTES));
+    let range = begin..end.min(frame.size_bytes);
+    match sequence::in_place::read(store, catalog, frame, range).await {
+        Some(Ok(bytes)) => Ok((frame.size_bytes, bytes)),
+        Some(Err(sequence::Error::Changed(_))) => Err(RangeResponse::Changed(Only(()))),
+        Some(Err(sequence::Error::Unavailable(_))) | None => Err(RangeResponse::Missing),
+    }
 }
 
 /// Answers one request for a range of an original.
@@ -101,22 +155,19 @@ async fn send_range(
     mut receive: RecvStream,
 ) -> Result<(), frames::Error> {
     let want: ReadRange = frames::read_frame(&mut receive, MESSAGE_MAX, FRAME_TIMEOUT).await?;
-    let length = want.length.min(PART_BYTES);
-    let own = store.clone();
-    let read = move || reading::part(&own, &want.blob, want.offset, length);
-    let found = if can_read(catalog, node, &want.blob).await {
-        match blocking(read).await {
-            None => of_bucket(&store, &want, length).await,
-            found => found,
-        }
-    } else {
-        debug!(%node, blob = %want.blob, "refused an original that the worker's jobs don't read");
-        None
+    let found = match *want.frame {
+        Some(frame) => read_frame(&store, catalog, node, frame, &want).await,
+        None => (read_original(&store, catalog, node, want).await).ok_or(RangeResponse::Missing),
     };
-    let Some((size_bytes, bytes)) = found else {
-        frames::write_frame(&mut send, &RangeResponse::Missing, FRAME_TIMEOUT).await?;
-        drop(send.finish());
-        return Ok(());
+    let (size_bytes, bytes) = match found {
+        Ok(found) => found,
+        Err(response) => {
+            // Only a node at format level 3 requests frames.
+            let level = (want.frame).map_or(FormatLevel::FIRST, |_| FormatLevel::THIRD);
+            frames::write_frame_at(level, &mut send, &response, FRAME_TIMEOUT).await?;
+            drop(send.finish());
+            return Ok(());
+        }
     };
     let length = bytes.len() as u64;
     let have = RangeResponse::Found { size_bytes, length };

@@ -9,6 +9,7 @@ use coordinator::raft::Handle;
 use node_base::runtime::now;
 use protocol::id::{BlobHash, NodeId};
 use tokio::sync::watch;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
@@ -22,6 +23,11 @@ const EVERY: Duration = Duration::from_mins(10);
 /// Minimum age of an unreferenced original. A video refers to its original moments after the
 /// upload, so this is far longer than needed.
 const GRACE: Duration = Duration::from_mins(10);
+
+/// Time between two sweeps of recent frame lists, and their minimum age. A list is proposed within
+/// seconds of being stored, and is rebuilt if it is lost.
+const LISTS_EVERY: Duration = Duration::from_secs(15);
+const LISTS_GRACE: Duration = Duration::from_secs(45);
 
 /// Decides whether to keep an original. It is kept if this node is a designated holder, is using
 /// it, or may have the only copy that is intact and reachable.
@@ -73,11 +79,18 @@ pub async fn run(
     statuses: watch::Receiver<Table>,
     shutdown: CancellationToken,
 ) {
+    let mut swept_at = Instant::now();
     while shutdown
-        .run_until_cancelled(tokio::time::sleep(EVERY))
+        .run_until_cancelled(tokio::time::sleep(LISTS_EVERY))
         .await
         .is_some()
     {
+        let (is_full, lists) = (swept_at.elapsed() >= EVERY, blobs.frame_lists().recent());
+        if is_full {
+            swept_at = Instant::now();
+        } else if lists.is_empty() {
+            continue;
+        }
         // A stale replica may miss a video that refers to the blob, and with a clock that is ahead,
         // a new original would seem old.
         if catalog.linearize().await.is_err() || !catalog.is_clock_confirmed() {
@@ -89,21 +102,31 @@ pub async fn run(
         let (catalog, blobs, unknown_originals) =
             (catalog.clone(), blobs.clone(), unknown_originals.clone());
         let sweep = tokio::task::spawn_blocking(move || {
-            gc::sweep(
+            let fate = |hash: &BlobHash| {
+                // A holder can fail during a long sweep, so get the reports for each file.
+                let (reports, at) = (statuses.borrow().clone(), now());
+                let counts = |node: NodeId| {
+                    is_cache
+                        || node == catalog.node()
+                        || reports.get(&node).is_some_and(|it| is_online(it, at))
+                };
+                status_with_pending(&catalog, hash, &counts)
+            };
+            let at = SystemTime::now();
+            if is_full {
+                return gc::sweep(&blobs, at, GRACE, &unknown_originals, fate);
+            }
+            let unreferenced = |hash: &BlobHash| match fate(hash) {
+                LocalStatus::Unknown => LocalStatus::Unknown,
+                LocalStatus::Keep | LocalStatus::Remove => LocalStatus::Keep,
+            };
+            gc::sweep_among(
                 &blobs,
-                SystemTime::now(),
-                GRACE,
+                lists,
+                at,
+                LISTS_GRACE,
                 &unknown_originals,
-                |hash| {
-                    // A holder can fail during a long sweep, so get the reports for each file.
-                    let (reports, at) = (statuses.borrow().clone(), now());
-                    let counts = |node: NodeId| {
-                        is_cache
-                            || node == catalog.node()
-                            || reports.get(&node).is_some_and(|it| is_online(it, at))
-                    };
-                    status_with_pending(&catalog, hash, &counts)
-                },
+                unreferenced,
             )
         });
         match sweep.await {

@@ -156,6 +156,29 @@ async fn an_original_is_fetched_whole_and_read_in_parts() {
 }
 
 #[tokio::test]
+async fn an_extent_across_chunks_is_read_without_the_rest_and_verified() {
+    let bytes = original();
+    let world = world(&bytes, &bytes).await;
+    let wanted = &bytes[4_000_000..8_500_000];
+    let read = |hash| {
+        let extent = super::extent::Extent {
+            blob: world.hash,
+            in_place: None,
+            offset: 4_000_000,
+            length: wanted.len() as u64,
+            hash: Some(hash),
+        };
+        let (_, holders) = world.fetcher.holders(world.hash).unwrap();
+        world.fetcher.read_extent(extent, holders)
+    };
+    assert!(read(BlobHash::of(wanted)).await.unwrap() == wanted);
+    assert!(!world.fetcher.store().contains(&world.hash));
+    let wrong = read(BlobHash::of(b"other")).await.unwrap_err();
+    assert_eq!(wrong.reasons, ["node 1: sent corrupt data"]);
+    world.end().await;
+}
+
+#[tokio::test]
 async fn an_interrupted_transfer_resumes_and_wrong_earlier_data_is_detected() {
     let bytes = original();
     let world = world(&bytes, &bytes).await;

@@ -31,6 +31,7 @@ use super::ranges::Peer;
 use super::reading::{self, lost_chunks};
 use super::{Store, store};
 use crate::link::{Class, Link};
+use crate::offline::ListPeers;
 
 /// Time for which a node that could not be reached is asked after the others.
 const UNREACHABLE_FOR: Duration = Duration::from_secs(30);
@@ -77,6 +78,8 @@ pub(super) enum PeerError {
     Missing,
     #[error("sent corrupt data")]
     Wrong,
+    #[error("found that the file has changed or is gone")]
+    Changed,
     #[error("did not respond in time")]
     Timeout,
     /// This node itself failed, so asking another one does not help.
@@ -100,6 +103,7 @@ struct Inner {
     reserve_bytes: u64,
     speeds: LinkSpeeds,
     link: OnceLock<Link>,
+    list_peers: OnceLock<ListPeers>,
     connections: Mutex<BTreeMap<NodeId, Arc<Peer>>>,
     /// When the last attempt to connect to a node failed.
     failed_at: Mutex<BTreeMap<NodeId, Instant>>,
@@ -180,6 +184,7 @@ impl Fetcher {
                 reserve_bytes,
                 speeds: LinkSpeeds::default(),
                 link: OnceLock::new(),
+                list_peers: OnceLock::new(),
                 connections: Mutex::default(),
                 failed_at: Mutex::default(),
                 in_progress: Mutex::default(),
@@ -210,6 +215,19 @@ impl Fetcher {
 
     pub fn store(&self) -> &Store {
         &self.inner.store
+    }
+
+    pub fn catalog(&self) -> &raft::Handle {
+        &self.inner.catalog
+    }
+
+    /// Lets this fetcher and its clones ask other nodes to copy a new frame list. Call it once.
+    pub fn copy_lists_with(&self, peers: ListPeers) {
+        self.inner.list_peers.get_or_init(|| peers);
+    }
+
+    pub(crate) fn list_peers(&self) -> Option<&ListPeers> {
+        self.inner.list_peers.get()
     }
 
     pub(super) fn partials(&self) -> &Partials {
@@ -446,7 +464,8 @@ impl Fetcher {
         self.inner.folder.join(format!("{hash}.part"))
     }
 
-    pub(super) fn check_space(&self, size_bytes: u64) -> Result<(), Error> {
+    /// Checks that the disk can take `size_bytes` more and keep its reserve.
+    pub fn check_space(&self, size_bytes: u64) -> Result<(), Error> {
         let free_bytes = self.inner.store.space()?.free_bytes;
         if size_bytes.saturating_add(self.inner.reserve_bytes) > free_bytes {
             return Err(Error::NoSpace {
@@ -460,7 +479,7 @@ impl Fetcher {
     /// Returns the size of the original and the nodes that have it: reachable ones first, and among
     /// them those at this site. If this node can read the original from a bucket itself, only nodes
     /// with their own copy are listed.
-    pub(super) fn holders(&self, hash: BlobHash) -> Result<(u64, Vec<(NodeId, String)>), Error> {
+    pub(crate) fn holders(&self, hash: BlobHash) -> Result<(u64, Vec<(NodeId, String)>), Error> {
         let me = self.inner.catalog.node();
         let is_in_bucket = self.inner.store.object(&hash).is_some();
         let mut unreachable = self.inner.catalog.offline_nodes();
@@ -633,7 +652,7 @@ impl Fetcher {
         Err(Error::NoHolder(failed.join("; ")))
     }
 
-    fn distrust(&self, node: NodeId, hash: BlobHash) {
+    pub(super) fn distrust(&self, node: NodeId, hash: BlobHash) {
         let mut distrusted = self.inner.distrusted.lock().expect("never poisoned");
         distrusted.insert((node, hash));
     }

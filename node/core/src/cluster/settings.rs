@@ -1,5 +1,7 @@
 //! Compares the cluster-wide settings of a file with the cluster's, and applies them.
 
+use std::path::Path;
+
 use catalog::access::caller::Caller;
 use catalog::editing::proxy::ProxyCommand;
 use catalog::{Catalog, Command};
@@ -10,6 +12,10 @@ use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::media::Lazy;
 use protocol::name::folded;
 use serde_json::Value;
+
+/// The file in the data folder that records the values on which the node's configuration file and
+/// the cluster last agreed.
+pub const RECORD: &str = "settings.json";
 
 /// Largest number of differences that a warning lists.
 const NAMED_MAX: usize = 3;
@@ -57,6 +63,31 @@ fn is_same(one: &Value, other: &Value) -> bool {
     one == other || plain(one) == plain(other)
 }
 
+/// Returns entries that delete the rules which are in `agreed` but no longer in `file`.
+pub fn removed_rules(agreed: &Shared, file: &Shared) -> Shared {
+    // Names are case-insensitive, so a rule whose name changed only in case was not removed.
+    let is_in_file = |key: &str| file.keys().any(|other| folded(other) == folded(key));
+    let keys = agreed.keys();
+    let removed = keys.filter(|key| key.starts_with(RULES) && !is_in_file(key));
+    removed.map(|key| (key.clone(), Value::Null)).collect()
+}
+
+/// Returns `file` with entries that delete the rules which were removed from the configuration file
+/// of the node in `data_dir`. Rules that were never in that file, such as those from the web UI,
+/// are kept.
+pub async fn with_removed_rules(data_dir: &Path, file: &Shared) -> Shared {
+    // An API client can also send individual settings, which says nothing about the rules.
+    if !shared::KEYS.iter().all(|key| file.contains_key(*key)) {
+        return file.clone();
+    }
+    let bytes = tokio::fs::read(data_dir.join(RECORD)).await;
+    let record: Value = serde_json::from_slice(&bytes.unwrap_or_default()).unwrap_or_default();
+    let agreed: Shared = serde_json::from_value(record["agreed"].clone()).unwrap_or_default();
+    let mut all = removed_rules(&agreed, file);
+    all.extend(file.clone());
+    all
+}
+
 /// Applies the settings of `file` to the cluster; settings missing in the file are kept. Returns a
 /// sentence for each change.
 ///
@@ -85,7 +116,13 @@ pub async fn apply(catalog: &Handle, caller: Caller, file: &Shared) -> Result<Ve
         }
         proposed?;
     }
-    for preset in presets {
+    for mut preset in presets {
+        // The file has no keys for overlays, so keep those that were saved through the API.
+        let known = catalog.read(|catalog| {
+            let known = catalog.preset(&preset.name);
+            known.filter(|known| catalog.is_preset_saved(&known.name))
+        });
+        preset.overlays = known.map(|known| known.overlays).unwrap_or_default();
         let command = Command::Proxy(ProxyCommand::SavePreset { preset });
         catalog.propose(caller, command).await?;
     }

@@ -7,6 +7,7 @@
 mod copy;
 mod feed;
 mod inbox;
+mod list_copy;
 mod server;
 mod wire;
 
@@ -26,6 +27,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
 pub use copy::copy_targets;
+pub use list_copy::ListPeers;
 
 use self::feed::Feed;
 use self::inbox::Inbox;

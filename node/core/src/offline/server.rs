@@ -27,6 +27,10 @@ impl Responder for Exchange {
                     Response::NoItems { applied }
                 }
                 Request::Probe => Response::Done,
+                Request::CopyList { blob, size_bytes } => {
+                    let copied = self.originals.keep_from(blob, size_bytes, from).await;
+                    copied.map_or(Response::Failed, |()| Response::Done)
+                }
                 Request::Copy(file) => match self.keep_copy(from, &file).await {
                     Ok(()) => Response::Done,
                     Err(error) => {

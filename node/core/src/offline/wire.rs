@@ -8,6 +8,7 @@
 
 use bincode::{Decode, Encode};
 use catalog::upload::offline::{File, Item, ItemId};
+use protocol::id::BlobHash;
 
 /// Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -17,6 +18,11 @@ pub enum Request {
     Probe,
     /// Asks the node to copy and verify the original, and to store the record.
     Copy(Box<File>),
+    /// Asks the node to copy the new frame list of an image sequence from the sender.
+    CopyList {
+        blob: BlobHash,
+        size_bytes: u64,
+    },
 }
 
 /// One page of changes to the sender's own items.
@@ -68,7 +74,11 @@ mod tests {
             applied: 70_000,
         };
         let copy = Request::Copy(Box::new(offline_file(3)));
-        vec![Request::Update(update), Request::Probe, copy]
+        let copy_list = Request::CopyList {
+            blob: BlobHash::of(b"list"),
+            size_bytes: 70_000,
+        };
+        vec![Request::Update(update), Request::Probe, copy, copy_list]
     }
 
     fn responses() -> Vec<Response> {

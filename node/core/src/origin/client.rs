@@ -116,7 +116,7 @@ fn certificates(path: &str) -> Result<Vec<reqwest::Certificate>, Error> {
     if path.is_empty() {
         return Ok(Vec::new());
     }
-    let pem = std::fs::read(path).map_err(|source| Error::File {
+    let pem = node_base::text_file::read_pem(path).map_err(|source| Error::File {
         path: path.into(),
         source,
     })?;

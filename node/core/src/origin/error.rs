@@ -73,6 +73,17 @@ impl Error {
         }
     }
 
+    /// Whether the object must be restored from an archive before it can be read.
+    pub fn is_archived(&self) -> bool {
+        matches!(
+            self,
+            Self::Store {
+                mend: Some(explain::ARCHIVED),
+                ..
+            }
+        )
+    }
+
     pub(super) fn is_full(&self) -> bool {
         matches!(
             self,
@@ -127,6 +138,27 @@ impl Error {
                 mend: explained.mend,
                 class: explained.class,
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_archived_object_is_not_a_problem_with_the_credentials() {
+        for (code, is_archived) in [
+            ("InvalidObjectState", true),
+            ("BlobArchived", true),
+            ("AccessDenied", false),
+        ] {
+            let error = Error::of("read", "a.mov")(object_store::Error::Generic {
+                store: "S3",
+                source: format!("403 Forbidden: <Error><Code>{code}</Code></Error>").into(),
+            });
+            assert_eq!(error.is_archived(), is_archived, "{code}");
+            assert_eq!(error.is_outage(), !is_archived, "{code}");
         }
     }
 }

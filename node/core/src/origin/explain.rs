@@ -40,8 +40,11 @@ pub(super) const NO_CREDENTIALS: &str = "no credentials were found: set AWS_ACCE
 /// Remedy if the store is full.
 pub(super) const FULL: &str = "the store is full: add space, or delete videos permanently and run `reelmesh origin sweep --retired`";
 
+/// Remedy if an object is in an archive storage class.
+pub(super) const ARCHIVED: &str = "the object is archived: restore it first";
+
 /// Known error codes and texts with their remedies. The first match wins.
-const KNOWN: [(&[&str], Class, &str); 18] = [
+const KNOWN: [(&[&str], Class, &str); 19] = [
     (
         &[
             "NoSuchBucket",
@@ -146,6 +149,11 @@ const KNOWN: [(&[&str], Class, &str); 18] = [
         &[" is not responding"],
         Class::Away,
         "check the mount and its file server",
+    ),
+    (
+        &["InvalidObjectState", "BlobArchived", "BlobBeingRehydrated"],
+        Class::Other,
+        ARCHIVED,
     ),
     (
         &[

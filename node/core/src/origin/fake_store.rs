@@ -34,6 +34,8 @@ pub struct Behaviour {
     pub keeps_versions: bool,
     /// Keys of unfinished multipart uploads.
     pub unfinished: Vec<String>,
+    /// Keys of objects in an archive storage class, which are listed but can't be read.
+    pub archived: Vec<String>,
 }
 
 #[derive(Debug, Default)]
@@ -57,10 +59,15 @@ impl FakeStore {
         let listener = std::net::TcpListener::bind(("127.0.0.1", 0)).unwrap();
         listener.set_nonblocking(true).unwrap();
         let listener = tokio::net::TcpListener::from_std(listener).unwrap();
+        let archived = behaviour.archived.iter();
+        let contents = Contents {
+            objects: archived.map(|key| (key.clone(), vec![0; 8])).collect(),
+            ..Contents::default()
+        };
         let store = Self {
             address: listener.local_addr().unwrap(),
             behaviour: Arc::new(behaviour),
-            contents: Arc::default(),
+            contents: Arc::new(Mutex::new(contents)),
         };
         let routes = Router::new().fallback(answer).with_state(store.clone());
         tokio::spawn(async move { axum::serve(listener, routes).await });
@@ -219,6 +226,10 @@ impl FakeStore {
             "GET" if asks("uploads") => self.uploads(query).into_response(),
             "GET" if asks("versions") => versions(&contents).into_response(),
             "GET" if asks("list-type") => list(&contents, query).into_response(),
+            "GET" if self.is_archived(&key) => {
+                let text = "<Error><Code>InvalidObjectState</Code></Error>";
+                (StatusCode::FORBIDDEN, text).into_response()
+            }
             _ => {
                 let Some(bytes) = contents.objects.get(&key) else {
                     let text = "<Error><Code>NoSuchKey</Code></Error>";
@@ -231,6 +242,11 @@ impl FakeStore {
                 (headers, bytes.clone()).into_response()
             }
         }
+    }
+
+    fn is_archived(&self, encoded_key: &str) -> bool {
+        let key = percent_encoding::percent_decode_str(encoded_key).decode_utf8_lossy();
+        self.behaviour.archived.contains(&key.into_owned())
     }
 
     /// A page of `ListMultipartUploads`: sorted by key, starting after the marker.

@@ -20,6 +20,7 @@ use super::client::{CONNECT_TIMEOUT, Connector};
 use super::credentials;
 use super::credentials::Profile;
 use super::folder::FolderStore;
+use super::listing::exact_path;
 use super::pacing::SharedLink;
 use crate::mount::Mount;
 
@@ -208,7 +209,7 @@ fn bucket(
     Ok(Opened {
         single_deletes: Some(Arc::new(built(single_deletes)?)),
         store: Arc::clone(&store) as _,
-        prefix: Path::from(s3.prefix.as_str()),
+        prefix: exact_path(&s3.prefix).unwrap_or_else(|| s3.prefix.as_str().into()),
         signer: Some(Arc::clone(&store) as _),
         client: Some(connector.plain()?),
         multiparts: Some(store),
@@ -251,7 +252,7 @@ fn google(
     let store = Arc::new(store);
     Ok(Opened {
         store: Arc::clone(&store) as _,
-        prefix: Path::from(prefix),
+        prefix: exact_path(prefix).unwrap_or_else(|| prefix.into()),
         signer: Some(Arc::clone(&store) as _),
         client: Some(connector.plain()?),
         multiparts: Some(store),
@@ -297,7 +298,7 @@ fn azure(
     let store = Arc::new(store);
     Ok(Opened {
         store: Arc::clone(&store) as _,
-        prefix: Path::from(prefix),
+        prefix: exact_path(prefix).unwrap_or_else(|| prefix.into()),
         signer: Some(store),
         client: Some(connector.plain()?),
         // No cleanup of multipart uploads is needed: Azure deletes uncommitted blocks after a week.

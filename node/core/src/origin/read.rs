@@ -7,7 +7,7 @@ use bytes::Bytes;
 use futures::stream::{BoxStream, StreamExt as _, TryStreamExt as _};
 use object_store::{GetOptions, GetRange, ObjectStore as _, ObjectStoreExt as _, UpdateVersion};
 
-use super::{Error, Origin, PutReceipt};
+use super::{Entry, Error, Origin, PutReceipt};
 
 /// An object that is being read.
 pub struct ObjectStream {
@@ -149,32 +149,33 @@ impl Origin {
     /// The store fails.
     pub async fn list(&self, prefix: &str) -> Result<BTreeMap<String, u64>, Error> {
         let path = self.path(prefix)?;
-        let listed = self.read_request("list", prefix, || {
-            self.inner
-                .store
-                .list(Some(&path))
-                .map_ok(|meta| (self.key(&meta.location), meta.size))
-                .try_collect()
+        let listed = self.read_request("list", prefix, || async {
+            let objects = self.inner.store.list(Some(&path));
+            let objects = objects.map_ok(|meta| (self.key(&meta.location), meta.size));
+            match objects.try_collect::<BTreeMap<String, u64>>().await {
+                Err(object_store::Error::InvalidPath { .. }) => Ok(None),
+                listed => listed.map(Some),
+            }
         });
-        listed.await
+        if let Some(objects) = listed.await? {
+            return Ok(objects);
+        }
+        let objects = self.walk(prefix)?;
+        let objects = objects.map_ok(|found| (found.key, found.size_bytes));
+        objects.try_collect().await
     }
 
     /// Streams all objects below `prefix`, in no particular order. `prefix` must be a complete
-    /// folder name.
+    /// folder name. Objects with unsupported keys are left out.
     ///
     /// # Errors
     /// The prefix is invalid. Failures of the store are items of the stream.
     pub fn walk(&self, prefix: &str) -> Result<BoxStream<'static, Result<Found, Error>>, Error> {
-        let path = self.path(prefix)?;
-        let origin = self.clone();
-        let prefix = prefix.to_owned();
-        let found = self.inner.store.list(Some(&path)).map(move |meta| {
-            let meta = meta.map_err(Error::of("list", &prefix))?;
-            Ok(Found {
-                key: origin.key(&meta.location),
-                size_bytes: meta.size,
-                modified_ms: meta.last_modified.timestamp_millis(),
-            })
+        let found = self.entries(prefix)?.try_filter_map(|entry| {
+            std::future::ready(Ok(match entry {
+                Entry::Object(found) => Some(found),
+                Entry::Unsupported(_) => None,
+            }))
         });
         Ok(found.boxed())
     }

@@ -8,6 +8,7 @@ use object_store::path::Path;
 use object_store::signer::{Method, SignedUrlOptions};
 use serde::Deserialize;
 
+use super::listing::exact_path;
 use super::{Class, Error, Origin, SIGNED_FOR, folder};
 
 /// Page size, the largest that S3 allows.
@@ -75,10 +76,14 @@ impl Origin {
                 class: Class::Other,
             })?;
             let (page, next) = parse(&body);
-            found.extend(page.into_iter().map(|upload| Unfinished {
-                key: self.key(&Path::from(upload.key.as_str())),
-                ..upload
-            }));
+            found.extend(
+                page.into_iter().map(|upload| Unfinished {
+                    key: self.key(
+                        &exact_path(&upload.key).unwrap_or_else(|| upload.key.as_str().into()),
+                    ),
+                    ..upload
+                }),
+            );
             after = next;
             if after.is_none() {
                 break;

@@ -46,6 +46,20 @@ pub fn playable(generation: &Generation) -> Vec<Unit> {
     pieces.into_iter().chain(audio).chain(subtitles).collect()
 }
 
+/// Whether an update of its image sequence has replaced `generation`. Unlike other retired
+/// generations, it stays playable until its files are removed a few minutes later.
+pub fn is_replaced(catalog: &Catalog, generation: &Generation) -> bool {
+    generation.stage == Stage::Retired
+        && generation.has_playlists()
+        && (catalog.original(generation.video)).is_some_and(|video| video.sequence().is_some())
+}
+
+/// Whether the final playlists of `generation` are served.
+pub fn is_finished(catalog: &Catalog, generation: &Generation) -> bool {
+    (generation.stage == Stage::Published && generation.has_playlists())
+        || (is_replaced(catalog, generation) && generation.is_whole())
+}
+
 /// The audio units that are published without a gap from the first frame, and the frame at which
 /// they end.
 pub fn published_audio(generation: &Generation) -> (Vec<Unit>, u64) {
@@ -97,8 +111,7 @@ pub struct Building {
 
 impl Building {
     pub fn of(catalog: &Catalog, generation: &Generation) -> Self {
-        let video = catalog.video(generation.video);
-        let probe = video.and_then(|video| video.probe.as_ref());
+        let probe = catalog.probe_of(generation);
         Self {
             source_kbps: probe.map_or(0, |probe| probe.web.kbps),
         }

@@ -63,6 +63,7 @@ fn generation(frames: u64, segment: u32) -> Generation {
         is_lazy: Since(false),
         rendered_offline_on: Since(None),
         source: Since(None),
+        update: Since(None),
     }
 }
 

@@ -1,18 +1,21 @@
 //! Lists the in-place media in a bucket, and estimates the cost of reading it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::library::in_place::FileState;
 use futures::StreamExt;
 use node_base::config::ByteSize;
+use node_base::listing::filter::Filter;
 use node_base::listing::stable_files::is_unfinished;
 use node_core::blob::Fetcher;
-use node_core::origin::{Error, Origin};
+use node_core::origin::{Entry, Error, Origin};
 use protocol::id::VideoId;
-use protocol::upload::card::Clips;
+use protocol::upload::card::{Clips, is_audio, is_video};
 
 use super::compare::{KnownFile, ListedFile, Listing};
+use super::sequences::objects::take_frames;
 use super::{FILES_MAX, is_entry};
+use crate::render_folder::Listed;
 
 /// Objects per list request.
 const PER_REQUEST: usize = 1000;
@@ -32,9 +35,18 @@ impl Bucket {
         self.origin.walk("")?.next().await.transpose().map(drop)
     }
 
-    /// Lists the videos that are currently in the bucket.
-    pub(super) async fn list(&self) -> Result<Listing, Error> {
-        let (files, _) = videos(&self.origin).await?;
+    /// Lists the videos that are currently in the bucket. The paths in `kept` bypass the filter.
+    pub(super) async fn list(
+        &self,
+        filter: &Filter,
+        kept: &BTreeSet<String>,
+    ) -> Result<Listing, Error> {
+        let Scan {
+            files,
+            sequences,
+            unsupported,
+            ..
+        } = scan(&self.origin, filter, kept).await?;
         // Every listed object counts as complete, because a bucket does not list unfinished
         // uploads.
         let found = |(path, state)| {
@@ -43,6 +55,8 @@ impl Bucket {
         };
         Ok(Listing {
             files: files.into_iter().map(found).collect(),
+            unsupported,
+            sequences: Some(sequences),
             ..Listing::default()
         })
     }
@@ -52,11 +66,38 @@ impl Bucket {
 ///
 /// # Errors
 /// The bucket cannot be listed, or has too many objects.
-pub async fn videos(bucket: &Origin) -> Result<(BTreeMap<String, FileState>, usize), Error> {
-    let mut files = BTreeMap::new();
-    let mut found = bucket.walk("")?;
-    while let Some(object) = found.next().await {
-        let object = object?;
+pub async fn videos(
+    bucket: &Origin,
+    filter: &Filter,
+) -> Result<(BTreeMap<String, FileState>, usize), Error> {
+    let Scan {
+        files, requests, ..
+    } = scan(bucket, filter, &BTreeSet::new()).await?;
+    Ok((files, requests))
+}
+
+/// The result of listing a bucket.
+struct Scan {
+    files: BTreeMap<String, FileState>,
+    sequences: Listed,
+    /// Keys that would be videos, but can't be read because of their names.
+    unsupported: Vec<String>,
+    requests: usize,
+}
+
+async fn scan(bucket: &Origin, filter: &Filter, kept: &BTreeSet<String>) -> Result<Scan, Error> {
+    let (mut files, mut unsupported) = (BTreeMap::new(), Vec::new());
+    let mut found = bucket.entries("")?;
+    while let Some(entry) = found.next().await {
+        let object = match entry? {
+            Entry::Object(object) => object,
+            Entry::Unsupported(key) => {
+                if (is_video(&key) || is_audio(&key)) && unsupported.len() < FILES_MAX {
+                    unsupported.push(key);
+                }
+                continue;
+            }
+        };
         let state = FileState {
             size_bytes: object.size_bytes,
             modified_ns: object.modified_ms.saturating_mul(1_000_000),
@@ -69,11 +110,19 @@ pub async fn videos(bucket: &Origin) -> Result<(BTreeMap<String, FileState>, usi
         }
     }
     let requests = files.len() / PER_REQUEST + 1;
+    let sequences = take_frames(&mut files, filter);
     let clips = Clips::of(files.keys().map(String::as_str));
     files.retain(|path, state| {
-        state.size_bytes > 0 && !path.split('/').any(is_unfinished) && is_entry(&clips, path)
+        let is_skipped = path.split('/').any(is_unfinished) || filter.skips(path);
+        state.size_bytes > 0
+            && (kept.contains(path) || (!is_skipped && is_entry(&clips, filter, path)))
     });
-    Ok((files, requests))
+    Ok(Scan {
+        files,
+        sequences,
+        unsupported,
+        requests,
+    })
 }
 
 /// A video in a bucket.
@@ -105,7 +154,7 @@ impl FileTotals {
 }
 
 /// Rounds a size up to whole GiB or MiB, for use in `cluster.toml`.
-fn whole(size_bytes: u64) -> ByteSize {
+pub(super) fn whole(size_bytes: u64) -> ByteSize {
     let unit: u64 = if size_bytes < 10 << 30 {
         1 << 20
     } else {

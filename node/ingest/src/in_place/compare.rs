@@ -1,7 +1,8 @@
 //! Pure: diffs the files in a folder against their videos in the catalogue.
 //!
 //! A moved file is recognised by its size and modification time, which a move preserves. If the
-//! time differs, the file is recognised by its content hash.
+//! time differs or is ambiguous, the file is recognised by its content hash. A file that has changed
+//! is hashed too, so that the catalogue can tell a metadata edit from a replacement.
 
 #![deny(
     clippy::disallowed_methods,
@@ -12,7 +13,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::library::in_place::FileState;
+use catalog::library::relink::Fingerprint;
 use protocol::id::{BlobHash, VideoId};
+
+use crate::render_folder::Listed;
+
+/// The resolution of modification times on exFAT.
+const COARSE_NS: i64 = 10_000_000;
 
 /// A file as recorded in the catalogue.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -22,6 +29,8 @@ pub(super) struct KnownFile {
     /// The content hash, if the file has been hashed.
     pub(super) hash: Option<BlobHash>,
     pub(super) is_missing: bool,
+    /// Whether the video failed because a worker could not read the file.
+    pub(super) has_failed_to_read: bool,
 }
 
 /// A file as listed on the storage.
@@ -36,10 +45,29 @@ pub(super) struct ListedFile {
 #[derive(Debug, Default)]
 pub(super) struct Listing {
     pub(super) files: BTreeMap<String, ListedFile>,
-    /// Subfolders that could not be read, so the state of their files is unknown.
-    pub(super) unreadable: Vec<String>,
+    /// Files and subfolders that could not be read, so their state is unknown.
+    pub(super) unreadable: BTreeSet<String>,
+    /// Keys in a bucket that can't be read because of their names.
+    pub(super) unsupported: Vec<String>,
+    /// The image sequences in a bucket; `None` for a folder.
+    pub(super) sequences: Option<Listed>,
     /// Hashes of the files that an earlier comparison could not identify.
-    pub(super) read: BTreeMap<String, (FileState, BlobHash)>,
+    pub(super) read: BTreeMap<String, (FileState, Fingerprint)>,
+}
+
+impl Listing {
+    /// The hashes of the file at `path`, if it was read in this state.
+    pub(super) fn fingerprint(&self, path: &str, state: FileState) -> Option<Fingerprint> {
+        let (read_in, fingerprint) = self.read.get(path)?;
+        (*read_in == state).then_some(*fingerprint)
+    }
+
+    fn is_unknown(&self, path: &str) -> bool {
+        let parents = path.match_indices('/').map(|(end, _)| &path[..end]);
+        parents
+            .chain([path])
+            .any(|path| self.unreadable.contains(path))
+    }
 }
 
 /// The differences between the folder and the catalogue.
@@ -60,12 +88,12 @@ pub(super) fn compare(known: &BTreeMap<String, KnownFile>, listing: &Listing) ->
     let mut free: BTreeMap<u64, Vec<(&str, &KnownFile)>> = BTreeMap::new();
     for (path, one) in known {
         match listing.files.get(path) {
-            Some(file) if file.state == one.state => {
+            Some(file) if file.state.matches(one.state) => {
                 if one.is_missing {
                     changes.moved.push((path.clone(), file.state, one.video));
                 }
             }
-            None if is_below(path, &listing.unreadable) => {}
+            None if listing.is_unknown(path) => {}
             Some(_) | None => {
                 let alike = free.entry(one.state.size_bytes).or_default();
                 alike.push((path, one));
@@ -75,7 +103,7 @@ pub(super) fn compare(known: &BTreeMap<String, KnownFile>, listing: &Listing) ->
     let mut taken: BTreeSet<VideoId> = BTreeSet::new();
     let is_known = |path: &String, file: &ListedFile| {
         let known = known.get(path);
-        known.is_some_and(|known| known.state == file.state)
+        known.is_some_and(|known| known.state.matches(file.state))
     };
     for (path, file) in &listing.files {
         if is_known(path, file) {
@@ -85,8 +113,8 @@ pub(super) fn compare(known: &BTreeMap<String, KnownFile>, listing: &Listing) ->
         let alike: Vec<(&str, &KnownFile)> = (alike.copied())
             .filter(|(_, one)| !taken.contains(&one.video))
             .collect();
-        let read = listing.read.get(path).filter(|read| read.0 == file.state);
-        let read = read.map(|(_, hash)| *hash);
+        let read = listing.fingerprint(path, file.state).map(|read| read.hash);
+        let replaces_hashed = known.get(path).is_some_and(|one| one.hash.is_some());
         match choose(path, file.state, read, &alike) {
             Choice::Is(video) => {
                 taken.insert(video);
@@ -94,8 +122,10 @@ pub(super) fn compare(known: &BTreeMap<String, KnownFile>, listing: &Listing) ->
             }
             // A moved file is complete, but any other file may still be being written.
             Choice::New | Choice::Unsure if !file.is_steady => {}
-            Choice::New => changes.new.push((path.clone(), file.state)),
-            Choice::Unsure => changes.unsure.push((path.clone(), file.state)),
+            Choice::New if read.is_some() || !replaces_hashed => {
+                changes.new.push((path.clone(), file.state));
+            }
+            Choice::New | Choice::Unsure => changes.unsure.push((path.clone(), file.state)),
         }
     }
     let free = free.into_values().flatten();
@@ -126,9 +156,14 @@ fn choose(
         return same.map_or(Choice::New, |(_, one)| Choice::Is(one.video));
     }
     let moved: Vec<_> = alike.iter().filter(|(_, one)| one.state == state).collect();
-    let same_name = moved.iter().find(|(other, _)| name(other) == name(path));
-    match (same_name, moved.as_slice()) {
-        (Some((_, one)), _) | (None, [(_, one)]) => Choice::Is(one.video),
+    let same_name: Vec<_> = (moved.iter())
+        .filter(|(other, _)| name(other) == name(path))
+        .collect();
+    // Cards and buckets store coarse times, so different recordings of one size can have equal ones.
+    let is_precise = state.modified_ns % COARSE_NS != 0;
+    match (same_name.as_slice(), moved.as_slice()) {
+        ([(_, one)], _) => Choice::Is(one.video),
+        ([], [(_, one)]) if is_precise || one.hash.is_none() => Choice::Is(one.video),
         _ if alike.iter().any(|(_, one)| one.hash.is_some()) => Choice::Unsure,
         _ => Choice::New,
     }
@@ -136,14 +171,6 @@ fn choose(
 
 fn name(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
-}
-
-fn is_below(path: &str, folders: &[String]) -> bool {
-    let mut folders = folders.iter();
-    folders.any(|folder| {
-        let rest = path.strip_prefix(folder.as_str());
-        rest.is_some_and(|rest| rest.starts_with('/'))
-    })
 }
 
 #[cfg(test)]
@@ -171,6 +198,7 @@ mod tests {
                 state: state(*size, *time),
                 hash: Some(BlobHash::of(&number.to_be_bytes())),
                 is_missing: false,
+                has_failed_to_read: false,
             };
             ((*path).to_owned(), one)
         };
@@ -189,6 +217,56 @@ mod tests {
             files: files.iter().map(found).collect(),
             ..Listing::default()
         }
+    }
+
+    fn fingerprint(content: u64) -> Fingerprint {
+        let hash = BlobHash::of(&content.to_be_bytes());
+        Fingerprint {
+            hash,
+            essence: hash,
+            essence_end: 0,
+            prefix: None,
+        }
+    }
+
+    #[test]
+    fn times_that_another_file_system_has_rounded_are_not_a_change() {
+        let before = known(&[("a.mov", 7, 101_234_567_891)]);
+        // SMB, exFAT, and FAT rounding down and up.
+        for time in [
+            101_234_567_800,
+            101_230_000_000,
+            100_000_000_000,
+            102_000_000_000,
+        ] {
+            assert_eq!(
+                compare(&before, &listing(&[("a.mov", 7, time)])),
+                Changes::default()
+            );
+        }
+        for time in [101_234_567_892, 101_240_000_001, 104_000_000_000] {
+            assert_eq!(
+                compare(&before, &listing(&[("a.mov", 7, time)]))
+                    .unsure
+                    .len(),
+                1
+            );
+        }
+        assert!(!state(7, 101_000_000_000).matches(state(7, 102_000_000_000)));
+    }
+
+    #[test]
+    fn files_that_size_and_time_cannot_tell_apart_are_hashed() {
+        let time = 2_000_000_000;
+        let before = known(&[("A/C1.MP4", 7, time), ("B/C1.MP4", 7, time)]);
+        let after = listing(&[("1/C1.MP4", 7, time), ("2/C1.MP4", 7, time)]);
+        let changes = compare(&before, &after);
+        assert_eq!((changes.moved.len(), changes.unsure.len()), (0, 2));
+        let changes = compare(
+            &known(&[("C1.MP4", 7, time)]),
+            &listing(&[("C2.MP4", 7, time)]),
+        );
+        assert_eq!((changes.moved.len(), changes.unsure.len()), (0, 1));
     }
 
     #[test]
@@ -230,17 +308,18 @@ mod tests {
         assert_eq!(changes.unsure, [("b.mov".to_owned(), state(7, 9))]);
         assert_eq!(changes.lost, [video(0)]);
         for (content, moved, new) in [(0_u64, 1, 0), (5, 0, 1)] {
-            let hash = BlobHash::of(&content.to_be_bytes());
-            after.read = [("b.mov".to_owned(), (state(7, 9), hash))].into();
+            after.read = [("b.mov".to_owned(), (state(7, 9), fingerprint(content)))].into();
             let changes = compare(&before, &after);
             assert_eq!((changes.moved.len(), changes.new.len()), (moved, new));
         }
     }
 
     #[test]
-    fn a_file_that_changes_is_waited_for_and_then_new() {
+    fn a_file_that_changes_is_waited_for_and_hashed_before_it_is_reported() {
         let before = known(&[("a.mov", 7, 1)]);
         let mut after = listing(&[("a.mov", 9, 5)]);
+        assert_eq!(compare(&before, &after).unsure.len(), 1);
+        after.read = [("a.mov".to_owned(), (state(9, 5), fingerprint(5)))].into();
         assert_eq!(compare(&before, &after).new.len(), 1);
         for file in after.files.values_mut() {
             file.is_steady = false;
@@ -249,10 +328,10 @@ mod tests {
     }
 
     #[test]
-    fn files_below_an_unreadable_folder_are_not_lost() {
-        let before = known(&[("1/a.mov", 7, 1), ("10/a.mov", 8, 1)]);
+    fn unreadable_files_and_folders_are_not_lost() {
+        let before = known(&[("1/a.mov", 7, 1), ("10/a.mov", 8, 1), ("b.mov", 9, 1)]);
         let after = Listing {
-            unreadable: vec!["1".to_owned()],
+            unreadable: ["1".to_owned(), "b.mov".to_owned()].into(),
             ..Listing::default()
         };
         assert_eq!(compare(&before, &after).lost, [video(1)]);

@@ -1,15 +1,17 @@
 //! Lists the in-place media in a locally mounted folder.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File};
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use catalog::library::in_place::FileState;
 use node_base::listing;
 use node_base::listing::deliveries::Deliveries;
+use node_base::listing::filter::Filter;
 use node_base::listing::stable_files::{self, StabilityTracker};
 use node_base::runtime::blocking;
-use node_core::blob::in_place::clamped;
+use node_core::blob::in_place::{self, clamped};
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::Clips;
 
@@ -42,29 +44,81 @@ impl Folder {
     /// Whether the folder has any entries. An unmounted mount point has none.
     pub(super) async fn has_entries(&self) -> io::Result<bool> {
         let root = self.root.clone();
-        let first = blocking(move || std::fs::read_dir(root)?.next().transpose());
+        let first = blocking(move || fs::read_dir(root)?.next().transpose());
         Ok(first.await?.is_some())
     }
 
-    /// Lists the videos that are currently in the folder.
-    pub(super) async fn list(&mut self, now: Timestamp) -> io::Result<Listing> {
+    /// Returns the files that are readable and still in their listed state, and the unreadable ones.
+    ///
+    /// NFS clients cache attributes for up to a minute, so a growing file can look unchanged in a
+    /// listing. Opening the file revalidates them (close-to-open consistency).
+    pub(super) async fn open(
+        &self,
+        mut files: Vec<(String, FileState)>,
+    ) -> (Vec<(String, FileState)>, BTreeSet<String>) {
+        let root = self.root.clone();
+        blocking(move || {
+            let mut unreadable = BTreeSet::new();
+            files.retain(|(path, state)| {
+                match File::open(root.join(path)).and_then(|file| file.metadata()) {
+                    Ok(found) => in_place::state(&found).matches(*state),
+                    Err(error) => {
+                        unreadable.extend((!is_gone(&error)).then(|| path.clone()));
+                        false
+                    }
+                }
+            });
+            (files, unreadable)
+        })
+        .await
+    }
+
+    /// Lists the videos that are currently in the folder. The paths in `kept` bypass the filter.
+    pub(super) async fn list(
+        &mut self,
+        now: Timestamp,
+        filter: Filter,
+        kept: BTreeSet<String>,
+    ) -> io::Result<Listing> {
         let root = self.root.clone();
         let mut deliveries = std::mem::take(&mut self.deliveries);
         let mut steady = std::mem::take(&mut self.steady);
         let listed;
         (listed, self.deliveries, self.steady) = blocking(move || {
-            let listed = listing::list(&root, FILES_MAX, &mut deliveries).map(|mut found| {
-                let clips = Clips::of(found.files.keys().filter_map(|path| path.to_str()));
-                found.files.retain(|path, look| {
-                    let path = path.to_str();
-                    look.size_bytes > 0 && path.is_some_and(|path| is_entry(&clips, path))
+            let listed =
+                listing::list(&root, FILES_MAX, &mut deliveries, &filter).map(|mut found| {
+                    let clips = Clips::of(found.files.keys().filter_map(|path| path.to_str()));
+                    found.files.retain(|path, look| {
+                        let path = path.to_str();
+                        look.size_bytes > 0
+                            && path.is_some_and(|path| is_entry(&clips, &filter, path))
+                    });
+                    add_kept(&root, kept, &mut found);
+                    listing_of(found, &mut steady, now)
                 });
-                listing_of(found, &mut steady, now)
-            });
             (listed, deliveries, steady)
         })
         .await;
         listed
+    }
+}
+
+fn is_gone(error: &io::Error) -> bool {
+    matches!(
+        error.kind(),
+        io::ErrorKind::NotFound | io::ErrorKind::NotADirectory
+    )
+}
+
+fn add_kept(root: &Path, kept: BTreeSet<String>, found: &mut listing::Listing) {
+    for path in kept {
+        match fs::symlink_metadata(root.join(&path)) {
+            Ok(metadata) if metadata.is_file() => {
+                found.files.insert(path.into(), listing::look(&metadata));
+            }
+            Err(error) if !is_gone(&error) => found.unreadable.push(path.into()),
+            Ok(_) | Err(_) => {}
+        }
     }
 }
 
@@ -93,6 +147,6 @@ fn listing_of(found: listing::Listing, steady: &mut StabilityTracker, now: Times
     Listing {
         files: found,
         unreadable: unreadable.into_iter().filter_map(text).collect(),
-        read: BTreeMap::new(),
+        ..Listing::default()
     }
 }

@@ -6,28 +6,32 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
 use std::num::NonZeroU64;
+use std::ops::Range;
 use std::os::unix::fs::FileExt;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::library::in_place::{AT_ONCE, FileState, HashedFile, InPlaceCommand};
+use catalog::library::relink::Fingerprint;
 use catalog::library::video::Video;
 use catalog::render::job::Phase;
+use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
 use node_base::runtime::{blocking, now};
 use node_core::blob::Store;
 use node_core::blob::file_hash::FileHasher;
 use node_core::blob::in_place::state;
-use protocol::cluster::format_level::Only;
-use protocol::id::{BlobHash, VideoId};
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::id::VideoId;
 use protocol::upload::ChunkHash;
 use rustix::fs::Advice;
 use tokio::time::Instant;
 use tracing::debug;
 
+use super::fingerprint::Fingerprinter;
+use super::timecode_track;
 use super::work_sharing::Sharding;
 
 /// Bytes to read between two pauses.
@@ -42,26 +46,107 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// catalogue.
 const VIDEOS_PER_READ: usize = 2_000;
 
+/// Shortest and longest backoff before a file that could not be identified is read again.
+const BACKOFF_MIN: Duration = Duration::from_mins(1);
+const BACKOFF_MAX: Duration = Duration::from_hours(6);
+
+/// A failed attempt to read a file in `state`.
+#[derive(Debug)]
+struct FailedRead {
+    state: FileState,
+    at: Instant,
+    backoff: Duration,
+}
+
 /// Files that must be hashed to identify them, and the hashes computed so far.
 #[derive(Debug, Default)]
 pub(super) struct HashRequests {
-    pub(super) open: BTreeMap<String, FileState>,
-    pub(super) answers: BTreeMap<String, (FileState, BlobHash)>,
+    /// The state of each file, and the size of the previous file at its path.
+    open: BTreeMap<String, (FileState, Option<u64>)>,
+    pub(super) answers: BTreeMap<String, (FileState, Fingerprint)>,
+    /// Archived objects in a bucket, and when they were last checked.
+    pub(super) archived: BTreeMap<String, Instant>,
+    failed: BTreeMap<String, FailedRead>,
+    has_new_answers: bool,
 }
 
 impl HashRequests {
-    /// The next file to hash.
-    pub(super) fn next(&self) -> Option<(String, FileState)> {
-        let first = self.open.first_key_value();
-        first.map(|(path, state)| (path.clone(), *state))
+    /// Replaces the requests. Files whose last read failed are left out until their backoff ends,
+    /// so that a bad sector doesn't keep the storage busy. Returns those that aren't archived.
+    pub(super) fn replace(
+        &mut self,
+        mut open: BTreeMap<String, (FileState, Option<u64>)>,
+    ) -> Vec<String> {
+        self.failed.retain(|path, failed| {
+            let request = open.get(path);
+            request.is_some_and(|(state, _)| *state == failed.state)
+        });
+        for (path, failed) in &self.failed {
+            if failed.at.elapsed() < failed.backoff {
+                open.remove(path);
+            }
+        }
+        self.open = open;
+        let failed = self.failed.keys();
+        let unreadable = failed.filter(|path| !self.archived.contains_key(*path));
+        unreadable.cloned().collect()
     }
 
-    /// Records the hash of a file. `content` is `None` if reading it failed.
-    pub(super) fn answer(&mut self, path: String, state: FileState, content: Option<BlobHash>) {
-        self.open.remove(&path);
-        let answer = content.map(|hash| (path, (state, hash)));
-        self.answers.extend(answer);
+    /// The next file to hash, with the size of the previous file at its path.
+    pub(super) fn next(&self) -> Option<(String, FileState, Option<u64>)> {
+        let mut open = self.open.iter();
+        let (path, (state, previous_bytes)) = open.find(|(path, (state, _))| {
+            // A scan that started before the answer repeats its request.
+            let answer = self.answers.get(*path);
+            answer.is_none_or(|(read_in, _)| read_in != state) && !self.archived.contains_key(*path)
+        })?;
+        Some((path.clone(), *state, *previous_bytes))
     }
+
+    /// Records the hashes of a file. `content` is `None` if reading it failed.
+    pub(super) fn answer(&mut self, path: String, state: FileState, content: Option<Fingerprint>) {
+        self.open.remove(&path);
+        let previous = self.failed.remove(&path);
+        if let Some(fingerprint) = content {
+            self.has_new_answers = true;
+            self.answers.insert(path, (state, fingerprint));
+        } else {
+            let backoff = previous.map_or(BACKOFF_MIN, |one| BACKOFF_MAX.min(one.backoff * 2));
+            let at = Instant::now();
+            self.failed.insert(path, FailedRead { state, at, backoff });
+        }
+    }
+
+    /// Returns `true` once after all requests have been answered, so that a scan can use the answers.
+    pub(super) fn take_finished(&mut self) -> bool {
+        self.next().is_none() && std::mem::take(&mut self.has_new_answers)
+    }
+}
+
+/// The record of a hashed file. The essence hash can only be stored from format level 3.
+pub(super) fn hashed_file(
+    level: FormatLevel,
+    video: VideoId,
+    state: FileState,
+    fingerprint: &Fingerprint,
+) -> HashedFile {
+    HashedFile {
+        video,
+        state,
+        hash: fingerprint.hash,
+        essence: Since((level >= FormatLevel::THIRD).then_some(fingerprint.essence)),
+    }
+}
+
+/// Whether the file of `video` must be read. Files that were hashed before format level 3 are read
+/// again for their essence hash, but only if they have comments or subclips to protect.
+fn needs_hash(catalog: &Catalog, video: &Video) -> bool {
+    let has_work = || {
+        catalog.markers_of_video(video.id).next().is_some()
+            || catalog.clips_of_video(video.id).next().is_some()
+    };
+    video.is_unread()
+        || (video.lacks_essence() && catalog.level() >= FormatLevel::THIRD && has_work())
 }
 
 #[derive(Debug)]
@@ -79,7 +164,7 @@ pub(super) struct Hasher {
 /// The hashes of a whole file and of its chunks.
 #[derive(Debug)]
 pub(super) struct Content {
-    pub(super) hash: BlobHash,
+    pub(super) fingerprint: Fingerprint,
     chunks: Vec<ChunkHash>,
 }
 
@@ -91,16 +176,16 @@ impl Hasher {
         let mut reported_at = Instant::now();
         loop {
             let question = self.questions.lock().expect("no holder panics").next();
-            if let Some((path, state)) = question {
-                let content = self.read(&path, state).await;
+            if let Some((path, state, previous_bytes)) = question {
+                let content = self.read(&path, state, previous_bytes).await;
                 let mut questions = self.questions.lock().expect("no holder panics");
-                questions.answer(path, state, content.map(|content| content.hash));
+                questions.answer(path, state, content.map(|content| content.fingerprint));
                 continue;
             }
             let next = self.next(&mut after);
             let is_last = next.is_none() && after.is_none();
             if let Some((video, path, state)) = next {
-                let content = self.read(&path, state).await;
+                let content = self.read(&path, state, None).await;
                 read.extend(content.map(|content| (video, state, content)));
             }
             let is_due =
@@ -115,13 +200,14 @@ impl Hasher {
         }
     }
 
-    /// Pauses for [`IDLE`], or until there are new jobs that can't start without a hash.
+    /// Pauses for [`IDLE`], or until a scan or a new job needs a hash.
     async fn wait_for_work(&self) {
         let queued = || self.catalog.read(|all| all.count_of_jobs(Phase::Waiting));
         let (before, until) = (queued(), Instant::now() + IDLE);
         while Instant::now() < until {
             tokio::time::sleep(POLL_INTERVAL).await;
-            if queued() > before && !self.turn.has_renderer(now()) {
+            let request = self.questions.lock().expect("no holder panics").next();
+            if request.is_some() || (queued() > before && !self.turn.has_renderer(now())) {
                 return;
             }
         }
@@ -147,7 +233,7 @@ impl Hasher {
                 };
                 // A job that starts now refers to the original by its placeholder hash, which hashing
                 // would replace. But nodes without the folder need the real hash to take the job.
-                if !video.is_unread() || !share.has(video.id) || is_busy(video) {
+                if !needs_hash(catalog, video) || !share.has(video.id) || is_busy(video) {
                     return None;
                 }
                 Some((video.id, path.clone(), video.state_in_place()?))
@@ -158,10 +244,9 @@ impl Hasher {
     }
 
     pub(super) async fn propose_change(&self, read: Vec<(VideoId, FileState, Content)>) {
-        let hashed = |(video, state, content): &(VideoId, FileState, Content)| HashedFile {
-            video: *video,
-            state: *state,
-            hash: content.hash,
+        let level = self.catalog.read(Catalog::level);
+        let hashed = |(video, state, content): &(VideoId, FileState, Content)| {
+            hashed_file(level, *video, *state, &content.fingerprint)
         };
         let files = read.iter().map(hashed).collect();
         let command = Command::InPlace(Only(InPlaceCommand::Hashed { files }));
@@ -172,24 +257,40 @@ impl Hasher {
         }
         let blobs = self.blobs.clone();
         let keep = move || {
-            for (_, state, Content { hash, chunks }) in read {
-                blobs.keep_chunk_hashes(&hash, state.size_bytes, chunks);
+            for (_, state, content) in read {
+                blobs.keep_chunk_hashes(
+                    &content.fingerprint.hash,
+                    state.size_bytes,
+                    content.chunks,
+                );
             }
         };
         blocking(keep).await;
     }
 
     /// Hashes a file. Returns `None` if it cannot be read or no longer matches `expected`.
-    pub(super) async fn read(&self, path: &str, expected: FileState) -> Option<Content> {
+    pub(super) async fn read(
+        &self,
+        path: &str,
+        expected: FileState,
+        previous_bytes: Option<u64>,
+    ) -> Option<Content> {
         let whole = self.root.join(path);
-        let open = blocking(move || File::open(whole));
-        let file = open.await.ok().map(Arc::new)?;
-        let mut hasher = FileHasher::new(expected.size_bytes);
+        let open = blocking(move || -> io::Result<_> {
+            let mut file = File::open(whole)?;
+            let timecode = timecode_track::ranges(&mut file, expected.size_bytes)?;
+            Ok((Arc::new(file), timecode))
+        });
+        let (file, timecode) = open.await.ok()?;
+        let mut hashers = Box::new(Hashers {
+            content: FileHasher::new(expected.size_bytes),
+            others: Fingerprinter::new(expected.size_bytes, previous_bytes, timecode),
+        });
         let mut offset = 0;
         while offset < expected.size_bytes {
             let began = Instant::now();
             let slice = Arc::clone(&file);
-            let read = blocking(move || read_slice(&slice, offset, hasher));
+            let read = blocking(move || read_slice(&slice, offset..expected.size_bytes, hashers));
             let (length, rest) = match read.await {
                 Ok((0, _)) => return None,
                 Ok(read) => read,
@@ -198,25 +299,45 @@ impl Hasher {
                     return None;
                 }
             };
-            hasher = rest;
+            hashers = rest;
             offset += length;
             let due = Duration::from_millis(length * 1000 / self.speed_bytes.max(1));
             tokio::time::sleep_until(began + due).await;
         }
-        let (hash, chunks) = hasher.finish()?;
-        let is_same = blocking(move || file.metadata().is_ok_and(|now| state(&now) == expected));
-        is_same.await.then_some(Content { hash, chunks })
+        let (hash, chunks) = hashers.content.finish()?;
+        let fingerprint = hashers.others.finish(hash);
+        let is_same = blocking(move || {
+            file.metadata()
+                .is_ok_and(|now| state(&now).matches(expected))
+        });
+        is_same.await.then_some(Content {
+            fingerprint,
+            chunks,
+        })
     }
 }
 
-/// Hashes the next bytes, without leaving them in the page cache.
-fn read_slice(file: &File, offset: u64, mut hasher: FileHasher) -> io::Result<(u64, FileHasher)> {
-    let mut buffer = vec![0; SLICE_BYTES];
+#[derive(Debug)]
+struct Hashers {
+    content: FileHasher,
+    others: Fingerprinter,
+}
+
+/// Hashes the next bytes of `unread`, without leaving them in the page cache.
+fn read_slice(
+    file: &File,
+    unread: Range<u64>,
+    mut hashers: Box<Hashers>,
+) -> io::Result<(u64, Box<Hashers>)> {
+    let offset = unread.start;
+    let left = usize::try_from(unread.end - offset).unwrap_or(usize::MAX);
+    let mut buffer = vec![0; SLICE_BYTES.min(left)];
     let length = file.read_at(&mut buffer, offset)?;
-    hasher.update(&buffer[..length]);
+    hashers.content.update(&buffer[..length]);
+    hashers.others.update(&buffer[..length]);
     let length = length as u64;
     if let Some(length) = NonZeroU64::new(length) {
         let _ = rustix::fs::fadvise(file, offset, Some(length), Advice::DontNeed);
     }
-    Ok((length, hasher))
+    Ok((length, hashers))
 }

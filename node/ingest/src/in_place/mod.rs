@@ -5,10 +5,18 @@
 
 mod bucket;
 mod compare;
+mod essence;
+mod fingerprint;
 mod folder;
 mod hash;
 mod reader;
+mod remount;
+mod report;
+mod retry;
+mod sequences;
 mod source;
+mod timecode_track;
+mod warnings;
 mod work_sharing;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,32 +26,31 @@ use std::time::Duration;
 
 pub use bucket::{Bucket, FileTotals, videos};
 use catalog::access::caller::Caller;
-use catalog::access::users::LIBRARY_NAME;
-use catalog::library::in_place::{
-    AT_ONCE, FileState, FoundFile, FoundFiles, InPlaceCommand, Mount,
-};
+use catalog::library::in_place::{AT_ONCE, FileState, InPlaceCommand, Mount};
 use catalog::render::job::Class;
 use catalog::{Catalog, Command};
-use compare::{Changes, KnownFile, Listing, compare};
+use compare::{KnownFile, Listing, compare};
 use coordinator::raft::{self, Handle};
 pub use folder::Folder;
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, OptionFuture};
 use hash::{HashRequests, Hasher};
+use node_base::listing::filter::Filter;
 use node_base::runtime::{blocking, now};
-use node_core::blob::Store;
+use node_core::blob::{Fetcher, Store};
 use node_core::node_status::Table;
 use node_core::{mount, origin};
 use protocol::cluster::format_level::{FormatLevel, Only};
-use protocol::id::{ProjectId, VideoId};
-use protocol::name::is_same;
+use protocol::id::VideoId;
 use protocol::time::Timestamp;
-use protocol::upload::card::{Clips, check_path, is_video};
+use protocol::upload::card::{Clips, check_path, is_image, is_video};
 use reader::Reader;
+use sequences::Sequences;
 pub use source::Source;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
-use tracing::{info, warn};
+use tracing::warn;
+pub use warnings::HAS_ARCHIVED;
 use work_sharing::Sharding;
 
 /// Maximum number of files in one folder.
@@ -57,8 +64,6 @@ const SETTLED_WITHIN: Duration = Duration::from_mins(1);
 /// Videos are only queued for probing while in-place media has fewer queued jobs than this, so that
 /// a whole archive doesn't fill the job queue.
 const WAITING_MAX: usize = 200;
-/// Maximum total size of the paths in one command. A Raft log entry is limited to 64 KiB.
-const PATHS_MAX_BYTES: usize = 40 << 10;
 /// Files to fetch per read of the catalogue. Limited because a read blocks changes to the
 /// catalogue.
 const PER_READ: usize = 2_000;
@@ -69,6 +74,9 @@ pub struct Options {
     /// Name of the storage, unique in the cluster.
     pub name: String,
     pub source: Source,
+    pub filter: Filter,
+    /// Names of all storages in the configuration, on any node.
+    pub configured: BTreeSet<String>,
     /// Name of the project that new videos are added to. Defaults to the library.
     pub project: Option<String>,
     /// Whether this machine is expected to have the folder. Worker nodes may be at another site.
@@ -116,6 +124,15 @@ pub struct Service {
     waiting: Vec<VideoId>,
     /// Files whose names are not valid for a video.
     refused: BTreeSet<String>,
+    /// Keys in a bucket that can't be read because of their names.
+    unsupported: Vec<String>,
+    /// Files and folders that the last scan could not read.
+    unreadable: BTreeSet<String>,
+    /// Files whose failed videos have been retried.
+    retried: BTreeSet<String>,
+    /// The task for image sequences, until it is started.
+    sequences: Option<Box<Sequences>>,
+    shared: Arc<Mutex<sequences::Shared>>,
     told: watch::Sender<Vec<String>>,
 }
 
@@ -145,22 +162,39 @@ impl Service {
             due: None,
             waiting: Vec::new(),
             refused: BTreeSet::new(),
+            unsupported: Vec::new(),
+            unreadable: BTreeSet::new(),
+            retried: BTreeSet::new(),
+            sequences: None,
+            shared: Arc::default(),
             told,
         };
         (service, receiver)
+    }
+
+    /// Also follows image sequences, if the options enable them.
+    #[must_use]
+    pub fn with_sequences(mut self, originals: &Fetcher) -> Self {
+        if self.options.filter.frames.is_some() {
+            let (turn, shared) = (self.turn.clone(), Arc::clone(&self.shared));
+            let sequences = Sequences::new(&self.options, turn, originals.clone(), shared);
+            self.sequences = Some(Box::new(sequences));
+        }
+        self
     }
 
     /// Runs until `shutdown`.
     pub async fn run(mut self, shutdown: CancellationToken) {
         let reading = self.reading();
         let monitor = self.monitor();
+        let sequences = OptionFuture::from(self.sequences.take().map(|it| Box::pin(it.run())));
         let work = async {
             loop {
                 self.step(now()).await;
                 tokio::time::sleep(STEP_EVERY).await;
             }
         };
-        let all = async { tokio::join!(work, reading, monitor) };
+        let all = async { tokio::join!(work, reading, monitor, sequences) };
         Box::pin(shutdown.run_until_cancelled(all)).await;
     }
 
@@ -216,6 +250,14 @@ impl Service {
 
     /// Does the work that is due and updates the warnings.
     pub async fn step(&mut self, now: Timestamp) {
+        if self
+            .questions
+            .lock()
+            .expect("no holder panics")
+            .take_finished()
+        {
+            self.due = None;
+        }
         let is_listed = self.is_due();
         let result = self.try_step(now).await;
         // Keep the previous warning unless this step listed the folder or failed.
@@ -223,12 +265,7 @@ impl Service {
             let name = self.options.source.name();
             self.problem = result.err().map(|error| format!("{name} {error}."));
         }
-        let refused = self.refused.first().map(|first| {
-            let (name, count) = (self.options.source.name(), self.refused.len());
-            format!("{name} has files that were skipped because their names are invalid, such as {first:?} ({count} in total).")
-        });
-        let told = self.problem.iter().chain(&self.question).cloned();
-        let told: Vec<String> = told.chain(refused).collect();
+        let told = self.warnings();
         self.told.send_if_modified(|before| {
             if *before == told {
                 return false;
@@ -256,7 +293,7 @@ impl Service {
             let began = Instant::now();
             let listed = self.list(now).await;
             let pause = if listed.is_ok() {
-                self.options.source.list_every().max(began.elapsed() * 5)
+                self.options.source.pause_after(began.elapsed())
             } else {
                 RETRY_AFTER
             };
@@ -274,8 +311,10 @@ impl Service {
     /// changed.
     async fn list(&mut self, now: Timestamp) -> Result<(), Error> {
         let name = &self.options.name;
-        let had_files =
-            (self.catalog).read(|all| all.videos_in_folder(name, None).next().is_some());
+        let had_files = self.catalog.read(|all| {
+            all.videos_in_folder(name, None).next().is_some()
+                || all.sequences_in_storage(name).next().is_some()
+        });
         let found = self.options.source.check(had_files).await;
         register(&self.catalog, name, found.is_ok()).await?;
         if found.is_err() && !self.options.is_expected {
@@ -291,6 +330,8 @@ impl Service {
         } else {
             self.waiting.clear();
             self.refused.clear();
+            self.unsupported.clear();
+            self.unreadable.clear();
             Ok(())
         }
     }
@@ -307,26 +348,49 @@ impl Service {
         // newest videos yet, and would add them again.
         self.catalog.linearize().await?;
         let known = self.known().await;
-        let listing = self.list_files(now).await?;
+        if let Some(frames) = &self.options.filter.frames {
+            let present = known.iter().filter(|(_, one)| !one.is_missing);
+            frames.set_ordinary(present.map(|(path, _)| path.as_str()));
+        }
+        let mut listing = self.list_files(now, &known).await?;
+        if let Some(objects) = listing.sequences.take() {
+            let mut shared = self.shared.lock().expect("no holder panics");
+            shared.video_bytes = listing.files.values().map(|it| it.state.size_bytes).sum();
+            shared.objects = Some(objects);
+        }
         self.refused.retain(|path| listing.files.contains_key(path));
+        self.unsupported = std::mem::take(&mut listing.unsupported);
+        self.unreadable.clone_from(&listing.unreadable);
         let compared = blocking(move || (compare(&known, &listing), known, listing));
-        let (changes, mut known, listing) = compared.await;
+        let (mut changes, mut known, listing) = compared.await;
+        let unsure = self.open_files(std::mem::take(&mut changes.unsure)).await;
         {
             let mut questions = self.questions.lock().expect("no holder panics");
-            questions.open = changes.unsure.iter().cloned().collect();
+            let requests = unsure.into_iter().map(|(path, state)| {
+                let previous_bytes = known.get(&path).map(|one| one.state.size_bytes);
+                (path, (state, previous_bytes))
+            });
+            let unreadable = questions.replace(requests.collect());
+            self.unreadable.extend(unreadable);
             questions.answers.retain(|path, (state, _)| {
                 let found = listing.files.get(path);
                 found.is_some_and(|found| found.state == *state)
             });
         }
-        let has_new = !changes.new.is_empty();
-        self.report_changes(changes).await?;
+        let has_new = self.report_changes(changes, &listing).await?;
+        let failed = known.iter().filter(|(_, one)| one.has_failed_to_read);
+        let failed = failed
+            .map(|(path, one)| (path.clone(), one.state))
+            .collect();
+        self.retry_readable(failed).await;
         if has_new {
             // Read the catalogue again, which also adds the new videos to the list of videos to
             // probe.
             known = self.known().await;
         }
         if let Source::Bucket(bucket) = &self.options.source {
+            let questions = self.questions.lock().expect("no holder panics");
+            known.retain(|path, _| !questions.archived.contains_key(path));
             self.question = bucket::question(bucket, &known);
         }
         Ok(())
@@ -358,6 +422,7 @@ impl Service {
                         state,
                         hash: video.blob.filter(|_| place.is_hashed),
                         is_missing,
+                        has_failed_to_read: !is_missing && retry::has_failed_to_read(video),
                     };
                     known.insert(place.path.clone(), one);
                 }
@@ -374,115 +439,19 @@ impl Service {
     }
 
     /// Lists the current files, with the hashes computed to identify them.
-    async fn list_files(&mut self, now: Timestamp) -> Result<Listing, Error> {
-        let mut listing = self.options.source.list(now).await?;
+    async fn list_files(
+        &mut self,
+        now: Timestamp,
+        known: &BTreeMap<String, KnownFile>,
+    ) -> Result<Listing, Error> {
+        // The filter only applies to new files. Existing videos keep theirs.
+        let filter = &self.options.filter;
+        let is_skipped = |path: &&String| filter.skips(path) || (!filter.stills && is_image(path));
+        let kept = known.keys().filter(is_skipped).cloned().collect();
+        let mut listing = self.options.source.list(now, filter, kept).await?;
         let questions = self.questions.lock().expect("no holder panics");
         listing.read.clone_from(&questions.answers);
         Ok(listing)
-    }
-
-    async fn report_changes(&mut self, changes: Changes) -> Result<(), Error> {
-        let Changes {
-            moved, new, lost, ..
-        } = changes;
-        let folder = self.options.name.clone();
-        let count = (moved.len(), new.len(), lost.len());
-        // Report moved files first, because a new file may have taken the old path.
-        let moved = moved
-            .into_iter()
-            .map(|(path, state, video)| FoundFile { video, path, state });
-        self.found(Caller::Node, moved.collect()).await?;
-        for videos in lost.chunks(AT_ONCE) {
-            let (folder, videos) = (folder.clone(), videos.to_vec());
-            self.propose_change(InPlaceCommand::Lost { folder, videos })
-                .await?;
-        }
-        let new = new.into_iter().map(|(path, state)| FoundFile {
-            video: VideoId::from_uuid(uuid::Uuid::now_v7()),
-            path,
-            state,
-        });
-        let new = self.without_left_out(new.collect()).await;
-        if !new.is_empty() {
-            let project = self.project()?;
-            let node = self.catalog.node();
-            let files = new.clone();
-            self.found(Caller::Node.in_project(node, project), files)
-                .await?;
-            self.note_refused(&new);
-        }
-        if count != (0, 0, 0) {
-            let (moved, _, lost) = count;
-            info!(
-                folder,
-                moved,
-                new = new.len(),
-                lost,
-                "in-place media has changed"
-            );
-        }
-        Ok(())
-    }
-
-    async fn found(&self, caller: Caller, mut files: Vec<FoundFile>) -> Result<(), raft::Error> {
-        while !files.is_empty() {
-            let mut bytes = 0;
-            let fits = files.iter().take(AT_ONCE).take_while(|file| {
-                bytes += file.path.len();
-                bytes <= PATHS_MAX_BYTES
-            });
-            let count = fits.count().max(1);
-            let files = files.drain(..count).collect();
-            let folder = self.options.name.clone();
-            let found = FoundFiles { folder, files };
-            let found = Command::InPlace(Only(InPlaceCommand::Found(found)));
-            self.catalog.propose(caller, found).await?;
-        }
-        Ok(())
-    }
-
-    /// Filters out files whose videos were deleted, and files with invalid names.
-    async fn without_left_out(&self, mut files: Vec<FoundFile>) -> Vec<FoundFile> {
-        let mut wanted = Vec::new();
-        while !files.is_empty() {
-            let some: Vec<FoundFile> = files.drain(..files.len().min(PER_READ)).collect();
-            self.catalog.read(|catalog| {
-                let name = &self.options.name;
-                let is_wanted = |file: &FoundFile| {
-                    !self.refused.contains(&file.path)
-                        && catalog.left_out(name, &file.path) != Some(file.state)
-                };
-                wanted.extend(some.into_iter().filter(is_wanted));
-            });
-            tokio::task::yield_now().await;
-        }
-        wanted
-    }
-
-    /// Remembers the files that the catalogue skipped because their names are invalid.
-    fn note_refused(&mut self, files: &[FoundFile]) {
-        for some in files.chunks(PER_READ) {
-            let refused = self.catalog.read(|catalog| {
-                let is_there = |file: &&FoundFile| {
-                    let name = &self.options.name;
-                    catalog.video_in_folder(name, &file.path).is_some()
-                };
-                let refused = some.iter().filter(|file| !is_there(file));
-                refused.map(|file| file.path.clone()).collect::<Vec<_>>()
-            });
-            self.refused.extend(refused);
-        }
-    }
-
-    fn project(&self) -> Result<ProjectId, Error> {
-        match &self.options.project {
-            None => Ok(ProjectId::LIBRARY),
-            Some(name) if is_same(name, LIBRARY_NAME) => Ok(ProjectId::LIBRARY),
-            Some(name) => {
-                let found = self.catalog.read(|all| Some(all.project_called(name)?.id));
-                found.ok_or_else(|| Error::NoProject(name.clone()))
-            }
-        }
     }
 
     /// Queues the next videos for probing, newest first, if there is room for them.
@@ -505,7 +474,9 @@ fn is_queue_full(catalog: &Catalog) -> bool {
     let classes = [Class::Interactive, Class::Sound, Class::Bulk].into_iter();
     let jobs = classes.flat_map(|class| catalog.waiting_jobs(class, usize::MAX));
     let videos = jobs.filter_map(|job| catalog.video(job.video));
-    let in_place = videos.filter(|video| video.in_place.is_some());
+    let in_place = videos.filter(|video| {
+        video.in_place.is_some() || video.sequence().is_some_and(|it| it.storage().is_some())
+    });
     in_place.take(WAITING_MAX).count() == WAITING_MAX
 }
 
@@ -529,8 +500,13 @@ async fn register(catalog: &Handle, folder: &str, is_mounted: bool) -> Result<()
 }
 
 /// Whether the file at `path` becomes a video. `clips` are the camera clips of the whole storage.
-fn is_entry(clips: &Clips, path: &str) -> bool {
-    (is_video(path) || clips.is_standalone_audio(path)) && check_path(path).is_ok()
+fn is_entry(clips: &Clips, filter: &Filter, path: &str) -> bool {
+    let is_media = if is_image(path) {
+        filter.stills
+    } else {
+        is_video(path) || clips.is_standalone_audio(path)
+    };
+    is_media && check_path(path).is_ok()
 }
 
 /// Unregisters this node from the folders that are no longer in its configuration.

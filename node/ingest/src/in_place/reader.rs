@@ -4,31 +4,38 @@
 //! fetch it from here instead of from the bucket.
 
 use std::collections::BTreeSet;
+use std::io::{self, Read, Seek};
+use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use catalog::access::caller::Caller;
 use catalog::cluster::membership::{AddCopy, ClusterCommand, DropCopy};
-use catalog::library::in_place::{AT_ONCE, FileState, HashedFile, InPlaceCommand};
+use catalog::library::in_place::{AT_ONCE, FileState, InPlaceCommand};
+use catalog::library::relink::Fingerprint;
 use catalog::library::video::{Status, Video};
 use catalog::render::job::Phase;
 use catalog::{Catalog, Command};
 use coordinator::raft::{self, Handle};
-use node_base::runtime::now;
+use node_base::runtime::{blocking, now};
 use node_core::blob::bucket::Object;
-use protocol::cluster::format_level::Only;
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{BlobHash, NodeId, VideoId};
+use tokio::time::Instant;
 use tracing::{debug, info, warn};
 
 use super::bucket::{Bucket, File, choose};
-use super::hash::HashRequests;
+use super::fingerprint::Fingerprinter;
+use super::hash::{HashRequests, hashed_file};
 use super::work_sharing::Sharding;
-use super::{PER_READ, is_queue_full};
+use super::{PER_READ, is_queue_full, timecode_track};
 
 /// Pause when there is nothing to read, or after an error.
 const IDLE: Duration = Duration::from_secs(20);
 /// Maximum number of downloaded files that are not rendered yet. Limits disk usage.
 const AHEAD_MAX: usize = 8;
+/// Interval between checks whether an archived object has been restored.
+const ARCHIVED_FOR: Duration = Duration::from_hours(6);
 
 #[derive(Debug)]
 pub(super) struct Reader {
@@ -87,12 +94,16 @@ impl Reader {
 
     /// Downloads one file. Returns whether to continue without a pause.
     pub(super) async fn step(&mut self) -> Result<bool, raft::Error> {
-        let question = self.questions.lock().expect("no holder panics").next();
-        if let Some((path, state)) = question {
-            let hash = self.read(&path, state).await;
+        let question = {
             let mut questions = self.questions.lock().expect("no holder panics");
-            questions.answer(path, state, hash);
-            return Ok(hash.is_some());
+            (questions.archived).retain(|_, checked| checked.elapsed() < ARCHIVED_FOR);
+            questions.next()
+        };
+        if let Some((path, state, previous_bytes)) = question {
+            let fingerprint = self.read(&path, state, previous_bytes).await;
+            let mut questions = self.questions.lock().expect("no holder panics");
+            questions.answer(path, state, fingerprint);
+            return Ok(fingerprint.is_some());
         }
         let work = self.work().await;
         let node = self.catalog.node();
@@ -124,16 +135,23 @@ impl Reader {
             Some(video.in_place.as_deref()?.path.clone())
         });
         let Some(path) = path else { return Ok(true) };
-        let Some(hash) = self.read(&path, state).await else {
+        let Some(fingerprint) = self.read(&path, state, None).await else {
             self.failed.insert(video);
-            return Ok(false);
+            let is_archived = self.is_archived(&path);
+            if is_archived && self.catalog.read(Catalog::level) >= FormatLevel::THIRD {
+                self.propose_change(in_place(InPlaceCommand::Archived(Only(video))))
+                    .await?;
+            }
+            // An archived object says nothing about the next one, so don't back off.
+            return Ok(is_archived);
         };
-        let files = vec![HashedFile { video, state, hash }];
+        let level = self.catalog.read(Catalog::level);
+        let files = vec![hashed_file(level, video, state, &fingerprint)];
         self.propose_change(in_place(InPlaceCommand::Hashed { files }))
             .await?;
         let copy = AddCopy {
             video,
-            blob: hash,
+            blob: fingerprint.hash,
             node,
         };
         self.propose_change(Command::Cluster(ClusterCommand::AddCopy(copy)))
@@ -155,8 +173,18 @@ impl Reader {
         }
     }
 
-    /// Downloads a file to this node and returns its hash, or `None` on failure.
-    async fn read(&self, path: &str, state: FileState) -> Option<BlobHash> {
+    fn is_archived(&self, path: &str) -> bool {
+        let questions = self.questions.lock().expect("no holder panics");
+        questions.archived.contains_key(path)
+    }
+
+    /// Downloads a file to this node and returns its hashes, or `None` on failure.
+    async fn read(
+        &self,
+        path: &str,
+        state: FileState,
+        previous_bytes: Option<u64>,
+    ) -> Option<Fingerprint> {
         let object = Object {
             bucket: self.bucket.origin.clone(),
             key: path.to_owned(),
@@ -169,16 +197,29 @@ impl Reader {
                     size_bytes = state.size_bytes,
                     "read a video from a bucket"
                 );
-                Some(hash)
+                let file = self.bucket.originals.store().path(&hash);
+                let hashed = blocking(move || hash_file(&file, previous_bytes, hash)).await;
+                hashed
+                    .inspect_err(|error| warn!(path, %error, "cannot read a downloaded video"))
+                    .ok()
             }
             Err(error) => {
-                warn!(path, %error, "cannot read a video from a bucket");
+                if object.is_archived().await {
+                    let mut questions = self.questions.lock().expect("no holder panics");
+                    questions.archived.insert(path.to_owned(), Instant::now());
+                } else {
+                    warn!(path, %error, "cannot read a video from a bucket");
+                }
                 None
             }
         }
     }
 
     async fn work(&self) -> Work {
+        let archived: BTreeSet<String> = {
+            let questions = self.questions.lock().expect("no holder panics");
+            questions.archived.keys().cloned().collect()
+        };
         let mut work = Work::default();
         let mut after: Option<String> = None;
         loop {
@@ -187,7 +228,12 @@ impl Reader {
                 let mut last = None;
                 for video in videos.take(PER_READ) {
                     last = video.in_place.as_deref().map(|place| place.path.clone());
-                    work.add(catalog, video, self.catalog.node());
+                    // Archived objects don't count towards the read budget.
+                    if !(video.is_unread()
+                        && last.as_ref().is_some_and(|path| archived.contains(path)))
+                    {
+                        work.add(catalog, video, self.catalog.node());
+                    }
                 }
                 last
             });
@@ -228,6 +274,22 @@ impl Work {
             state,
             is_read: !video.is_unread(),
         });
+    }
+}
+
+/// Computes the other hashes of a downloaded file whose content hash is `hash`.
+fn hash_file(path: &Path, previous_bytes: Option<u64>, hash: BlobHash) -> io::Result<Fingerprint> {
+    let mut file = std::fs::File::open(path)?;
+    let size_bytes = file.metadata()?.len();
+    let timecode = timecode_track::ranges(&mut file, size_bytes)?;
+    file.rewind()?;
+    let mut hasher = Fingerprinter::new(size_bytes, previous_bytes, timecode);
+    let mut buffer = vec![0; 1 << 20];
+    loop {
+        match file.read(&mut buffer)? {
+            0 => return Ok(hasher.finish(hash)),
+            count => hasher.update(&buffer[..count]),
+        }
     }
 }
 

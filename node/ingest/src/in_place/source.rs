@@ -1,7 +1,10 @@
 //! The source of in-place media: a local folder or a bucket.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
+use catalog::library::in_place::FileState;
+use node_base::listing::filter::Filter;
 use protocol::time::Timestamp;
 
 use super::Error;
@@ -24,12 +27,14 @@ impl Source {
         }
     }
 
-    /// Minimum interval between listings. Listing a bucket costs money.
-    pub(super) const fn list_every(&self) -> Duration {
-        match self {
-            Self::Folder(_) => Duration::from_secs(30),
+    /// The pause after a listing that `took` this long. Small folders are listed often, large ones
+    /// keep the storage idle most of the time, and listing a bucket costs money.
+    pub(super) fn pause_after(&self, took: Duration) -> Duration {
+        let pause = match self {
+            Self::Folder(_) => (took * 100).clamp(Duration::from_secs(1), Duration::from_secs(30)),
             Self::Bucket(_) => Duration::from_mins(10),
-        }
+        };
+        pause.max(took * 5)
     }
 
     /// Checks that the source can be read. A folder that `had_files` must not be empty.
@@ -44,11 +49,27 @@ impl Source {
         }
     }
 
-    /// Lists the videos that are currently in the source.
-    pub(super) async fn list(&mut self, now: Timestamp) -> Result<Listing, Error> {
+    /// Lists the videos that are currently in the source. The paths in `kept` bypass the filter.
+    pub(super) async fn list(
+        &mut self,
+        now: Timestamp,
+        filter: &Filter,
+        kept: BTreeSet<String>,
+    ) -> Result<Listing, Error> {
         match self {
-            Self::Folder(folder) => Ok(folder.list(now).await?),
-            Self::Bucket(bucket) => Ok(bucket.list().await?),
+            Self::Folder(folder) => Ok(folder.list(now, filter.clone(), kept).await?),
+            Self::Bucket(bucket) => Ok(bucket.list(filter, &kept).await?),
+        }
+    }
+
+    /// Returns the files that are readable and still in their listed state, and the unreadable ones.
+    pub(super) async fn open(
+        &self,
+        files: Vec<(String, FileState)>,
+    ) -> (Vec<(String, FileState)>, BTreeSet<String>) {
+        match self {
+            Self::Folder(folder) if !files.is_empty() => folder.open(files).await,
+            Self::Folder(_) | Self::Bucket(_) => (files, BTreeSet::new()),
         }
     }
 }

@@ -36,6 +36,12 @@ impl Shard {
 }
 
 impl Sharding {
+    /// Whether `node` is this node or has reported recently.
+    pub(super) fn is_up(&self, node: NodeId, now: Timestamp) -> bool {
+        let reported_at = self.statuses.borrow().get(&node).map(|report| report.at);
+        node == self.catalog.node() || reported_at.is_some_and(|at| now.since(at) < FRESH_FOR)
+    }
+
     /// Whether a node that can read the folder is accepting jobs.
     pub(super) fn has_renderer(&self, now: Timestamp) -> bool {
         let me = self.catalog.node();
@@ -58,17 +64,12 @@ impl Sharding {
     /// This node's shard. `None` if it cannot read the folder or is a worker node.
     pub(super) fn share(&self, now: Timestamp) -> Option<Shard> {
         let me = self.catalog.node();
-        let table = self.statuses.borrow().clone();
-        let is_fresh = |id: &NodeId| {
-            let report = table.get(id);
-            *id == me || report.is_some_and(|report| now.since(report.at) < FRESH_FOR)
-        };
         let nodes: Vec<NodeId> = self.catalog.read(|catalog| {
             let nodes = catalog.folder(&self.folder).map(|folder| &folder.nodes);
             let nodes = nodes.into_iter().flatten().copied();
             let is_able = |id: &NodeId| {
                 let node = catalog.node(*id);
-                node.is_some_and(|node| node.role != Role::Worker) && is_fresh(id)
+                node.is_some_and(|node| node.role != Role::Worker) && self.is_up(*id, now)
             };
             nodes.filter(is_able).collect()
         });

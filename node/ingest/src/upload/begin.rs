@@ -16,6 +16,7 @@ use tracing::{info, warn};
 
 use super::Error;
 use super::active_upload::{ActiveUpload, WriterToken};
+use super::pack::is_superseded;
 use super::registry::Handle;
 use super::session::{Meta, Session, Stage};
 use super::shape::Shape;
@@ -44,6 +45,8 @@ pub struct Begin<'a> {
     pub is_trusted: bool,
     /// Path of the file on its card, if it belongs to one.
     pub place: Option<Place>,
+    /// If set, the file is a pack of frames for this image sequence.
+    pub sequence: Option<VideoId>,
 }
 
 /// An upload that was opened or found again.
@@ -64,6 +67,7 @@ impl Handle {
     /// # Errors
     /// The file cannot be accepted; the error says why.
     pub async fn begin(&self, caller: Caller, mut begin: Begin<'_>) -> Result<Opened, Error> {
+        let caller = self.prepare_pack(caller, &begin)?;
         let place = begin.place.take();
         if let Some(place) = &place {
             Self::check_place(place)?;
@@ -243,6 +247,7 @@ impl Handle {
             owner: begin.owner,
             deferred_place: Since(None),
             is_terminated: Since(false),
+            sequence: Since(begin.sequence),
         };
         // A file made of parts reuses the disk space of those parts.
         if !matches!(meta.shape, Shape::Joined { .. }) {
@@ -346,6 +351,7 @@ impl Handle {
                 && meta.stage == Stage::Receiving
                 && meta.size_bytes == begin.size_bytes
                 && meta.owner == begin.owner
+                && *meta.sequence == begin.sequence
                 && name::is_same(&meta.filename, filename)
                 && live.session().hash(0) == Some(&first)
                 && !self.is_in_other_project(meta.video, project)
@@ -359,7 +365,7 @@ impl Handle {
     }
 
     /// Whether an earlier upload of the same file is obsolete: its video was deleted, its original
-    /// is damaged or lost, or it was aborted or finished on another node.
+    /// is damaged or lost, it was aborted or finished on another node, or it is a superseded pack.
     async fn is_stale(&self, live: &ActiveUpload) -> Result<bool, Error> {
         let catalogue = &self.inner().catalogue;
         let (upload, video) = (live.upload(), live.video());
@@ -369,7 +375,7 @@ impl Handle {
             _ if self.has_item(video) => false,
             Stage::Finished(_) => catalogue.read(|all| {
                 let found = all.video_of_upload(upload).or_else(|| all.video(video));
-                found.is_none_or(|video| all.lacks_original(video))
+                found.is_none_or(|video| all.lacks_original(video) || is_superseded(all, video.id))
             }),
             Stage::Receiving => catalogue.read(|all| all.upload(upload).is_none()),
             Stage::Adopting(_) => false,

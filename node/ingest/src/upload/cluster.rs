@@ -206,6 +206,7 @@ impl Handle {
                 .read(|catalogue| catalogue.owner(open.video)),
             deferred_place: Since(None),
             is_terminated: Since(false),
+            sequence: Since(video.pack().map(|pack| pack.sequence)),
         };
         let layout = Layout::new(meta.size_bytes).ok_or(Error::Empty)?;
         let (spool, on_disk) = (self.inner().spool.clone(), meta.clone());

@@ -174,6 +174,7 @@ impl Handle {
             filename: adopt.filename,
             size_bytes: adopt.size_bytes,
             node: catalogue.node(),
+            sequence: protocol::cluster::format_level::Since(None),
         };
         let is_stored =
             store_duplicate(catalogue, &self.inner().blobs, caller, open, blob, None).await?;

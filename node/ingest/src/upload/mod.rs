@@ -22,6 +22,7 @@ pub mod cluster;
 mod handover;
 mod known_files;
 pub mod offline;
+mod pack;
 pub mod replica_server;
 pub mod replicate;
 
@@ -162,6 +163,10 @@ pub enum Error {
         "this node has had no connection to the rest of the cluster for too long to trust its list of users and API tokens; upload to another node, or ask an administrator to raise auth.offline_sign_in"
     )]
     OutOfContact,
+    #[error(
+        "frames of an image sequence can't be uploaded while this node has no connection to the rest of the cluster"
+    )]
+    FramesWhileDisconnected,
     #[error("the node is shutting down")]
     ShuttingDown,
 }
@@ -227,7 +232,7 @@ impl Error {
             | Self::OutOfContact
             | Self::Pending(coordinator::offline::Error::Full)
             | Self::Catalogue(coordinator::raft::Error::Rejected(_)) => ErrorCode::Refused,
-            Self::Catalogue(_) => ErrorCode::CatalogueUnavailable,
+            Self::Catalogue(_) | Self::FramesWhileDisconnected => ErrorCode::CatalogueUnavailable,
             Self::ShuttingDown => ErrorCode::ShuttingDown,
         }
     }

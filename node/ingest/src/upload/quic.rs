@@ -162,6 +162,7 @@ impl Peer {
                 first: open.first,
                 owner,
                 place: open.place,
+                sequence: *open.sequence,
                 ..Begin::default()
             },
         );

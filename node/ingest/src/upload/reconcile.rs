@@ -221,6 +221,13 @@ impl Service {
                     info!(upload = %live.upload(), "cancelled an upload whose data is missing");
                     self.handle.abort(live.upload()).await
                 }
+                // The uploader has lost the permission to add frames.
+                Err(Error::Catalogue(coordinator::raft::Error::Rejected(why)))
+                    if meta.sequence.is_some() =>
+                {
+                    info!(upload = %live.upload(), %why, "cancelled an upload of frames");
+                    self.handle.abort(live.upload()).await
+                }
                 Err(error) => Err(error),
             },
             Stage::Finished(_) if self.handle.has_item(meta.video) => Ok(()),

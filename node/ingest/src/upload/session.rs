@@ -43,6 +43,8 @@ pub struct Meta {
     pub deferred_place: Since<3, Option<Place>>,
     /// The client has terminated the finished upload, and the catalogue doesn't know that yet.
     pub is_terminated: Since<3, bool>,
+    /// If set, the file is a pack of frames for this image sequence.
+    pub sequence: Since<3, Option<VideoId>>,
 }
 
 impl Meta {
@@ -54,6 +56,7 @@ impl Meta {
             filename: self.filename.clone(),
             size_bytes: self.size_bytes,
             node,
+            sequence: self.sequence,
         }
     }
 

@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use catalog::Command;
+use catalog::access::caller::Caller;
 use catalog::library::tags::SetLabels;
 use catalog::review::ReviewCommand;
 use catalog::upload::offline::ItemId;
@@ -31,6 +32,7 @@ use tracing::{info, warn};
 use super::known::{self, ImportedFiles};
 use super::{Service, folder};
 use crate::upload::begin::Begin;
+use crate::upload::registry::Handle;
 use crate::upload::{Error, writer};
 
 /// Bytes read at once.
@@ -177,20 +179,7 @@ impl Service {
 
     /// Applies the folder's tags. Returns false if that has to wait for a majority.
     pub(super) async fn tag(&self, video: VideoId) -> Result<bool, Error> {
-        if self.options.tags.is_empty() {
-            return Ok(true);
-        }
-        let labels = ReviewCommand::Label(SetLabels {
-            videos: vec![video],
-            add_tags: self.options.tags.clone(),
-            remove_tags: Vec::new(),
-            add_bins: Vec::new(),
-            remove_bins: Vec::new(),
-        });
-        let reply = self
-            .handle
-            .try_propose(self.caller, Command::Review(labels));
-        Ok(reply.await?.is_some())
+        add_tags(&self.handle, self.caller, &self.options.tags, video).await
     }
 
     /// Asks the pending items, because the local view can leave them out while they are syncing.
@@ -304,6 +293,7 @@ impl Service {
                 let labels = &video.labels;
                 !video.slots.is_empty()
                     || !labels.bins.is_empty()
+                    || !video.fields.is_empty()
                     || !labels.tags.iter().all(is_of_folder)
             };
             all.video(video).is_some_and(|video| in_use(video))
@@ -331,6 +321,27 @@ impl Service {
             }
         }
     }
+}
+
+/// Adds tags to a video. Returns false if that has to wait for a majority.
+pub(super) async fn add_tags(
+    handle: &Handle,
+    caller: Caller,
+    tags: &[String],
+    video: VideoId,
+) -> Result<bool, Error> {
+    if tags.is_empty() {
+        return Ok(true);
+    }
+    let labels = ReviewCommand::Label(SetLabels {
+        videos: vec![video],
+        add_tags: tags.to_vec(),
+        remove_tags: Vec::new(),
+        add_bins: Vec::new(),
+        remove_bins: Vec::new(),
+    });
+    let reply = handle.try_propose(caller, Command::Review(labels));
+    Ok(reply.await?.is_some())
 }
 
 fn gone(error: &io::Error) -> Error {

@@ -3,12 +3,16 @@
 //! The folder is polled, because network mounts send no change notifications. Every file becomes an
 //! ordinary upload, so data imported before a crash is not read again.
 
+mod card_names;
 mod cards;
 mod deferred;
 pub mod folder;
 mod import;
 pub mod journal;
 pub mod known;
+mod pack;
+mod sent_frames;
+mod sequences;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -18,6 +22,8 @@ use std::time::Duration;
 use cards::Identified;
 use catalog::access::caller::Caller;
 use catalog::access::users::LIBRARY_NAME;
+use coordinator::raft;
+use futures::future::OptionFuture;
 use globset::GlobMatcher;
 use import::{ReadyFile, Taken};
 use journal::Journal;
@@ -25,6 +31,7 @@ use known::{Change, File};
 use node_base::checksum_files::ChecksumFiles;
 use node_base::listing;
 use node_base::listing::deliveries::Deliveries;
+use node_base::listing::filter::Filter;
 use node_base::listing::skipped::Reason;
 use node_base::listing::stable_files::{self, FileStamp, StabilityTracker};
 use node_base::runtime::{blocking, now};
@@ -34,6 +41,7 @@ use protocol::id::{ProjectId, VideoId};
 use protocol::name::is_same;
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::{self, Place};
+use sequences::Sequences;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -62,6 +70,7 @@ const PROBLEMS_MAX: usize = 20;
 pub struct Options {
     pub path: PathBuf,
     pub pattern: GlobMatcher,
+    pub filter: Filter,
     pub stable: Span,
     pub rescan: Duration,
     pub cards: bool,
@@ -72,6 +81,29 @@ pub struct Options {
     pub tags: Vec<String>,
     /// Path of the journal of imported files.
     pub journal: PathBuf,
+}
+
+impl Options {
+    /// Whether the file at this relative path is imported even if it isn't on a card.
+    fn is_match(&self, path: &Path) -> bool {
+        self.pattern.is_match(path)
+            || (self.filter.stills && path.to_str().is_some_and(card::is_image))
+    }
+
+    /// Whether the file at this relative path is the audio of an image sequence.
+    fn is_sequence_audio(&self, path: &Path) -> bool {
+        let found = self.filter.frames.as_ref().zip(path.to_str());
+        found.is_some_and(|(frames, path)| frames.is_audio(path))
+    }
+
+    /// The project to import into, if it exists.
+    fn project_in(&self, catalogue: &raft::Handle) -> Option<ProjectId> {
+        match &self.project {
+            None => Some(ProjectId::LIBRARY),
+            Some(name) if is_same(name, LIBRARY_NAME) => Some(ProjectId::LIBRARY),
+            Some(name) => catalogue.read(|all| all.project_called(name).map(|project| project.id)),
+        }
+    }
 }
 
 /// Status of a watched folder, for the web UI and the CLI.
@@ -151,27 +183,21 @@ impl Service {
         let (mount, status) = (Mount::new(&self.options.path), self.status.clone());
         let monitor = mount
             .warn_while_hung(|change| status.send_modify(|status| change(&mut status.problems)));
+        let sequences = Sequences::new(&self.options, &self.handle, &self.status);
+        let sequences = OptionFuture::from(sequences.map(|it| Box::pin(it.run())));
         let work = async {
             loop {
                 self.step(&mut journal, now()).await;
                 tokio::time::sleep(self.options.rescan).await;
             }
         };
-        let both = async { tokio::join!(work, monitor) };
-        Box::pin(shutdown.run_until_cancelled(both)).await;
+        let all = async { tokio::join!(work, monitor, sequences) };
+        Box::pin(shutdown.run_until_cancelled(all)).await;
     }
 
     /// Polls the folder once and imports files that are ready into the folder's project.
     pub async fn step(&mut self, journal: &mut Journal, now: Timestamp) {
-        let project = match &self.options.project {
-            None => Some(ProjectId::LIBRARY),
-            Some(name) if is_same(name, LIBRARY_NAME) => Some(ProjectId::LIBRARY),
-            Some(name) => {
-                let all = self.handle.catalogue();
-                all.read(|all| all.project_called(name).map(|project| project.id))
-            }
-        };
-        let Some(project) = project else {
+        let Some(project) = self.options.project_in(self.handle.catalogue()) else {
             let path = self.options.path.display();
             let name = self.options.project.as_deref().unwrap_or_default();
             self.report_problem(format!(
@@ -181,6 +207,13 @@ impl Service {
         };
         let node = self.handle.catalogue().node();
         self.caller = Caller::Node.in_project(node, project);
+        if let Some(frames) = &self.options.filter.frames {
+            let present = journal
+                .known()
+                .files()
+                .filter(|(_, it)| it.gone_since.is_none());
+            frames.set_ordinary(present.filter_map(|(path, _)| path.to_str()));
+        }
         Box::pin(self.poll(project, journal, now)).await;
     }
 
@@ -189,8 +222,9 @@ impl Service {
         let root = self.options.path.clone();
         let cards: Vec<PathBuf> = self.cards.keys().cloned().collect();
         let mut deliveries = std::mem::take(&mut self.deliveries);
+        let filter = self.options.filter.clone();
         let look = move || {
-            let all = listing::list(&root, listing::FILES_MAX, &mut deliveries);
+            let all = listing::list(&root, listing::FILES_MAX, &mut deliveries, &filter);
             let gone = cards.into_iter().filter(|card| !root.join(card).is_dir());
             let gone: Vec<PathBuf> = gone.collect();
             (all.map(|all| (all, gone)), deliveries)
@@ -221,9 +255,19 @@ impl Service {
             _ => true,
         });
         for (path, reason) in &skipped {
-            if self.skipped.get(path) != Some(reason) {
+            if self.skipped.get(path) != Some(reason) && *reason != Reason::Sequence {
                 let (folder, path) = (self.options.path.display(), path.display());
                 warn!(%folder, %path, reason = reason.text(), "skipped a file in a watched folder");
+                if *reason == Reason::Unreadable {
+                    self.report_problem(format!(
+                        "{path} cannot be read. Check the storage, and that this node has permission to read it."
+                    ));
+                }
+            }
+        }
+        for (path, reason) in &self.skipped {
+            if *reason == Reason::Unreadable && !skipped.contains_key(path) {
+                self.forget_problems(&format!("{} cannot be read.", path.display()));
             }
         }
         self.skipped = skipped;
@@ -233,7 +277,7 @@ impl Service {
         let Some(mut all) = self.list().await else {
             return;
         };
-        self.follow(journal, &all, now).await;
+        self.follow(project, journal, &all, now).await;
         self.finish_deferred(journal, &mut all, now).await;
         self.write_old(journal);
         let mut ready = self.steady.handle(now, self.options.stable, all.clone());
@@ -249,7 +293,9 @@ impl Service {
             stable_files::card(path).is_some_and(|card| self.cards.contains_key(card))
         };
         let wanted = |path: &Path, look: &FileStamp| {
-            (self.options.pattern.is_match(path) || is_on_card(path))
+            (self.options.is_match(path)
+                || is_on_card(path)
+                || self.options.is_sequence_audio(path))
                 && look.size_bytes > 0
                 && !journal.known().has(path, look)
         };
@@ -319,6 +365,7 @@ impl Service {
     /// they were still being written.
     async fn follow(
         &self,
+        project: ProjectId,
         journal: &mut Journal,
         all: &BTreeMap<PathBuf, FileStamp>,
         now: Timestamp,
@@ -327,7 +374,12 @@ impl Service {
         // imported again.
         let exists = |video| !self.options.put_away && self.exists(video);
         let changes = journal.known().listed(all, now, exists);
+        let before = (!changes.is_empty()).then(|| card_names::folders(journal.known()));
         self.record(journal, changes);
+        if let Some(before) = before {
+            let after = card_names::folders(journal.known());
+            self.rename_cards(project, &before, after).await;
+        }
         let aside: Vec<(PathBuf, PathBuf, FileStamp)> = (journal.known().files())
             .filter(|(_, file)| {
                 let since = file.gone_since;
@@ -393,9 +445,7 @@ impl Service {
         if !self.options.cards {
             return;
         }
-        let wanted = all
-            .keys()
-            .filter(|path| self.options.pattern.is_match(path));
+        let wanted = all.keys().filter(|path| self.options.is_match(path));
         for folder in wanted.filter_map(|path| stable_files::card(path)) {
             self.cards.entry(folder.to_owned()).or_default();
         }
@@ -403,7 +453,7 @@ impl Service {
 
     /// Path of a file on its card. A file whose path cannot be stored is imported without a card.
     fn place(&self, path: &Path) -> Option<Place> {
-        let folder = stable_files::card(path)?;
+        let folder = stable_files::card(path).filter(|_| !self.options.is_sequence_audio(path))?;
         let inside = path.strip_prefix(folder).ok()?.to_str()?;
         card::check_path(inside).ok()?;
         let identified = self.cards.get(folder)?.as_ref()?;

@@ -13,6 +13,7 @@ use catalog::library::trash::TrashCommand;
 use catalog::review::ReviewCommand;
 use coordinator::raft;
 use globset::GlobBuilder;
+use node_base::listing::filter::Filter;
 use node_core::blob::Store;
 use protocol::cluster::format_level::Only;
 use protocol::id::{BlobHash, NodeId, PersonId, ProjectId};
@@ -61,6 +62,7 @@ impl World {
         let mut options = Options {
             path: self.path(""),
             pattern: glob.compile_matcher(),
+            filter: Filter::default(),
             stable: Span::from_secs(10),
             rescan: Duration::from_secs(5),
             cards: false,
@@ -668,4 +670,79 @@ async fn a_held_file_is_moved_once_it_is_restored() {
     node.service.step(&mut node.journal, at(60)).await;
     assert!(world.path("taken/a.mov").exists());
     assert_eq!(node.status.borrow().problems, Vec::<String>::new());
+}
+
+#[tokio::test]
+async fn a_card_is_renamed_with_its_folder() {
+    let world = World::new();
+    let mut node = world.start(|options| options.cards = true);
+    world.write("_UNPACK_day1/1.mov", "one");
+    node.settle(0).await;
+    std::fs::rename(world.path("_UNPACK_day1"), world.path("day1")).unwrap();
+    node.settle(100).await;
+    let names: Vec<String> =
+        (world.catalogue).read(|all| all.cards().map(|card| card.name.clone()).collect());
+    assert_eq!(names, ["day1"]);
+    assert_eq!(world.videos(), ["1.mov"]);
+}
+
+#[tokio::test]
+async fn stills_are_opt_in_and_excluded_files_are_skipped() {
+    for (stills, expected) in [
+        (false, &["a.mov"][..]),
+        (true, &["a.mov", "d.gif", "e.JPG"][..]),
+    ] {
+        let world = World::new();
+        let filter = Filter::new(&["renders".to_owned()], stills).unwrap();
+        let mut node = world.start(|options| options.filter = filter);
+        for path in ["a.mov", "#recycle/b.mov", "Renders/c.mov", "d.gif", "e.JPG"] {
+            world.write(path, path);
+        }
+        node.settle(0).await;
+        assert_eq!(world.videos(), expected);
+    }
+}
+
+#[tokio::test]
+async fn frames_are_uploaded_once_and_their_audio_is_an_ordinary_file() {
+    let world = World::new();
+    world.write("sh010/sh010.wav", "audio");
+    let frame = |number: u32| world.path(&format!("sh010/sh010.{number}.png"));
+    let png = crate::render_folder::sample_png(9);
+    std::fs::write(frame(1001), &png).unwrap();
+    std::fs::write(frame(1002), &png[..30]).unwrap();
+    let mut millis = 0;
+    // Each round restarts the node. Frame 1002 is finished before the third.
+    for (round, expected) in [1, 1, 2, 2].into_iter().enumerate() {
+        if round == 2 {
+            std::fs::write(frame(1002), &png).unwrap();
+        }
+        let filter = Filter::new(&[], true).unwrap().with_sequences(true);
+        let mut node = world.start(|options| options.filter = filter);
+        let Service {
+            options,
+            handle,
+            status,
+            ..
+        } = &node.service;
+        let mut sequences = super::Sequences::new(options, handle, status).unwrap();
+        for _ in 0..4 {
+            millis += 11_000;
+            let now = Timestamp::from_millis(millis);
+            node.service.step(&mut node.journal, now).await;
+            sequences.step(now).await;
+        }
+        assert_eq!(node.status.borrow().problems, [] as [String; 0]);
+        let (mut names, packs) = world.catalogue.read(|all| {
+            let names: Vec<_> = all
+                .videos()
+                .filter(|it| it.pack().is_none())
+                .map(|it| it.filename.clone())
+                .collect();
+            (names, all.pending_packs().count())
+        });
+        names.sort();
+        assert_eq!(names, ["sh010.####.png", "sh010.wav"]);
+        assert_eq!(packs, expected);
+    }
 }

@@ -9,6 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::Catalog;
+use catalog::library::in_place::Loss;
 use catalog::library::video::Video;
 use node_base::config::FileKind;
 use node_base::delivery_journal::record::{File, OnCard, Source, Subject};
@@ -41,12 +42,43 @@ pub struct Rules {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DesiredFile {
     pub source: Source,
-    /// Relative to the folder of its card, or to the delivery folder; may be empty.
+    /// Relative to the folder of its card, or to the delivery folder; may be empty. Not sanitised.
     pub folder: String,
     /// Name without extension.
     pub stem: String,
     /// Creation time. If two files have the same name, the older one gets it.
     pub since: Timestamp,
+    pub original: OriginalState,
+}
+
+/// The state of the original that a delivered file was made from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OriginalState {
+    Uploaded,
+    InPlace,
+    /// The in-place file is missing.
+    Gone,
+    /// A different file has its path.
+    Replaced,
+}
+
+impl OriginalState {
+    fn of(video: &Video) -> Self {
+        if let Some(sequence) = video.sequence().filter(|it| it.storage().is_some()) {
+            return if sequence.is_missing {
+                Self::Gone
+            } else {
+                Self::InPlace
+            };
+        }
+        let place = video.in_place.as_deref().filter(|_| video.slots.is_empty());
+        match place.map(|place| place.missing.map(|missing| missing.why)) {
+            None => Self::Uploaded,
+            Some(None) => Self::InPlace,
+            Some(Some(Loss::Gone)) => Self::Gone,
+            Some(Some(Loss::Replaced)) => Self::Replaced,
+        }
+    }
 }
 
 /// A card with files in the folder.
@@ -63,6 +95,8 @@ pub struct DesiredFiles {
     pub(super) lists: BTreeMap<CardId, DesiredFile>,
     /// Includes cards that no longer have any files.
     pub(super) cards: BTreeMap<CardId, Card>,
+    /// The in-place videos in the trash.
+    pub(super) trashed: BTreeSet<VideoId>,
 }
 
 /// An original on a card.
@@ -112,6 +146,7 @@ impl DesiredFiles {
             folder: String::new(),
             stem: names::stem(&card.name),
             since: card.created_at,
+            original: OriginalState::Uploaded,
         });
         let Some(want) = want else {
             return self.lists.remove(&id).is_some();
@@ -124,7 +159,7 @@ impl DesiredFiles {
     fn note(&mut self, catalog: &Catalog, id: CardId) {
         if let Some(card) = catalog.card(id) {
             self.cards.entry(id).or_insert_with(|| Card {
-                name: names::folder(&card.name),
+                name: card.name.clone(),
                 since: card.created_at,
             });
         }
@@ -156,7 +191,11 @@ fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, De
     }
     let proxies = catalog.proxies_of_video(video.id).filter_map(|proxy| {
         let preset = rules.preset.as_ref();
-        let is_wanted = preset.is_none_or(|preset| *preset == proxy.preset.name);
+        // NLEs link to the delivered file, so a review file is only delivered if its preset is named.
+        let is_wanted = match preset {
+            Some(preset) => *preset == proxy.preset.name,
+            None => proxy.preset.is_for_editing(),
+        };
         let generation = proxy.rendered.filter(|_| is_wanted)?;
         let proxy = proxy.id;
         Some(Source::Proxy { proxy, generation })
@@ -165,20 +204,11 @@ fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, De
     let newest = proxies.last();
     let newest = newest.filter(|_| rules.files.contains(&FileKind::Proxies));
     for on in places {
-        let place = video.in_place.as_deref().map(|place| &*place.path);
-        let path_of = on.as_ref().map(|on| &*on.path).or(place);
-        // A video that is neither on a card nor in place has only a file name, which is not treated
-        // as a path.
-        let (folder, name) = path_of.map_or(("", &*video.filename), |path| {
-            path.rsplit_once('/').unwrap_or(("", path))
-        });
+        let (folder, name) = original_path(video, on.as_ref().map(|on| &*on.path));
         if let Some(source) = newest {
-            let want = DesiredFile {
-                source,
-                folder: path(folder, PROXIES),
-                stem: names::stem_of_file(name),
-                since: video.created_at,
-            };
+            let plain = video.sequence().map(|_| video.plain_filename());
+            let name = plain.as_deref().unwrap_or(name);
+            let want = proxy_file(video, folder, name, source);
             let on = on.clone();
             files.push((
                 Subject::Proxy {
@@ -200,6 +230,8 @@ fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, De
                 folder: path(folder, SUBCLIPS),
                 stem: names::stem(&clip.name),
                 since: clip.created_at,
+                // NLEs do not link subclip files by the name of the original.
+                original: OriginalState::Uploaded,
             };
             let (video, clip, on) = (video.id, clip.id, on.clone());
             files.push((Subject::Subclip { video, clip, on }, want));
@@ -208,10 +240,32 @@ fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, De
     files
 }
 
+/// The folder and name of a video's original. `on_card` is its path on a card.
+fn original_path<'a>(video: &'a Video, on_card: Option<&'a str>) -> (&'a str, &'a str) {
+    if let Some(sequence) = video.sequence().filter(|it| it.storage().is_some()) {
+        return (&sequence.folder, &video.filename);
+    }
+    let in_place = video.in_place.as_deref().map(|place| &*place.path);
+    // A video that is neither on a card nor in place has only a file name, which is not treated as
+    // a path.
+    on_card.or(in_place).map_or(("", &*video.filename), |path| {
+        path.rsplit_once('/').unwrap_or(("", path))
+    })
+}
+
+fn proxy_file(video: &Video, folder: &str, name: &str, source: Source) -> DesiredFile {
+    DesiredFile {
+        source,
+        folder: path(folder, PROXIES),
+        stem: names::stem_of_file(name),
+        since: video.created_at,
+        original: OriginalState::of(video),
+    }
+}
+
 fn path(folder: &str, last: &str) -> String {
     let parts = folder.split('/').filter(|part| !part.is_empty());
-    let parts = parts.map(names::folder).chain([last.to_owned()]);
-    parts.collect::<Vec<_>>().join("/")
+    parts.chain([last]).collect::<Vec<_>>().join("/")
 }
 
 /// Returns the originals that a card's checksum file lists; `None` if one is still being uploaded,

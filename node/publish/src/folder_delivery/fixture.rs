@@ -10,6 +10,7 @@ use catalog::command::{
     AssignJob, CompleteUpload, CreateClip, FinishJob, JobResult, PublishUnit, UnitTotals,
 };
 use catalog::editing::proxy::{CreateProxy, ProxyCommand};
+use catalog::library::in_place::{FileState, FoundFile, FoundFiles, InPlaceCommand, Mount};
 use catalog::library::trash::TrashCommand;
 use catalog::render::job::{Kind, State};
 use catalog::upload::OpenUpload;
@@ -88,6 +89,7 @@ impl Cluster {
             filename: path.rsplit('/').next().unwrap().to_owned(),
             size_bytes: path.len() as u64,
             node: ME,
+            sequence: protocol::cluster::format_level::Since(None),
         });
         self.propose(open).await;
         if let Some((card, name)) = card {
@@ -120,6 +122,42 @@ impl Cluster {
         )
         .await;
         video
+    }
+
+    /// Adds an in-place video.
+    pub(super) async fn video_in_place(&self, path: &str) -> VideoId {
+        let video = VideoId::from_uuid(self.uuid());
+        let mount = InPlaceCommand::Mount(Mount {
+            folder: "san".to_owned(),
+            node: ME,
+            is_mounted: true,
+        });
+        self.propose(Command::InPlace(Only(mount))).await;
+        self.found_at(video, path).await;
+        let render = InPlaceCommand::Render {
+            videos: vec![video],
+        };
+        self.propose(Command::InPlace(Only(render))).await;
+        let result = JobResult::Probe(Box::new(probe()));
+        self.finish(video, |kind| kind == Kind::Probe, result).await;
+        video
+    }
+
+    /// Reports that the in-place original of `video` is at `path`.
+    pub(super) async fn found_at(&self, video: VideoId, path: &str) {
+        let file = FoundFile {
+            video,
+            path: path.to_owned(),
+            state: FileState {
+                size_bytes: 1000,
+                modified_ns: 1,
+            },
+        };
+        let found = InPlaceCommand::Found(FoundFiles {
+            folder: "san".to_owned(),
+            files: vec![file],
+        });
+        self.propose(Command::InPlace(Only(found))).await;
     }
 
     /// Makes an edit proxy with `content`.

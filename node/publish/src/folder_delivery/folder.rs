@@ -1,5 +1,7 @@
 //! Opens a delivery folder, and detects when it is not mounted.
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
@@ -113,6 +115,25 @@ impl Location {
         }
         let node = self.node.clone();
         Ok(Folder { root, own, node })
+    }
+}
+
+/// Returns a function that tells whether a folder exists below `root`, and caches its answers.
+pub(super) fn subfolder_test(root: &Dir) -> impl Fn(&str) -> bool {
+    use io::ErrorKind::{InvalidFilename, InvalidInput, NotADirectory, NotFound};
+
+    let known = RefCell::new(BTreeMap::new());
+    // After any other error, assume that it exists, so that a failing disk moves no files.
+    let exists = move |path: &str| {
+        let error = root.below(path).err().map(|error| error.kind());
+        !matches!(
+            error,
+            Some(NotFound | NotADirectory | InvalidInput | InvalidFilename)
+        )
+    };
+    move |path: &str| {
+        let mut known = known.borrow_mut();
+        *known.entry(path.to_owned()).or_insert_with(|| exists(path))
     }
 }
 

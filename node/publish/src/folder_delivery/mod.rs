@@ -11,6 +11,7 @@ mod changes;
 mod checksum_file;
 mod claims;
 mod copy;
+mod moved;
 mod names;
 mod queue;
 mod remove;
@@ -137,6 +138,8 @@ pub struct Service {
     polled_at: Option<Timestamp>,
     planned_at: Option<Timestamp>,
     is_outdated: bool,
+    /// Whether the newest plan writes files whose old copies have to be removed afterwards.
+    is_moving: bool,
     troubles: Problems,
 }
 
@@ -178,6 +181,7 @@ impl Service {
             polled_at: None,
             planned_at: None,
             is_outdated: true,
+            is_moving: false,
             troubles,
         };
         (service, told)
@@ -257,13 +261,15 @@ impl Service {
             return false;
         };
         if self.is_outdated && may_plan {
-            self.plan(now).await;
+            self.plan(&folder, now).await;
         }
         let Some(step) = self.queue.next(now) else {
             return false;
         };
+        let version = self.journal_version();
         match self.execute(folder, &step, now).await {
             Ok(true) => {
+                self.is_outdated |= self.is_moving && self.journal_version() != version;
                 self.queue.done(&step, now);
                 self.troubles.done(step.place());
             }
@@ -278,6 +284,11 @@ impl Service {
             }
         }
         true
+    }
+
+    /// A number that grows with every change to the journals.
+    fn journal_version(&self) -> u64 {
+        lock(&self.state).journals.delivered().next()
     }
 
     /// Applies changes in the catalogue to the set of desired files.
@@ -344,16 +355,29 @@ impl Service {
         }
     }
 
-    async fn plan(&mut self, now: Timestamp) {
+    async fn plan(&mut self, folder: &Folder, now: Timestamp) {
         // A node that has just started may lack the newest videos, and would remove their files.
         if let Err(error) = self.catalog.linearize().await {
             debug!(%error, "skipped planning a delivery folder, because the catalogue may be outdated");
             return;
         }
+        let root = match folder.root.below("") {
+            Ok(root) => root,
+            Err(error) => {
+                let why = folder::Error::from(error).to_string();
+                self.troubles.report(Cause::Folder, why, None);
+                return;
+            }
+        };
         self.follow().await;
+        self.wanted.trashed = self.catalog.read(|all| {
+            let in_place = all.trash().filter(|one| one.video.in_place.is_some());
+            in_place.map(|one| one.video.id).collect()
+        });
         let (wanted, state) = (std::mem::take(&mut self.wanted), Arc::clone(&self.state));
         let (plan, wanted) = blocking(move || {
-            let plan = plan::plan(&wanted, lock(&state).journals.delivered());
+            let exists = folder::subfolder_test(&root);
+            let plan = plan::plan(&wanted, lock(&state).journals.delivered(), &exists);
             (plan, wanted)
         })
         .await;
@@ -362,7 +386,9 @@ impl Service {
             writes,
             mut moved,
             unwanted,
+            is_moving,
         } = plan;
+        self.is_moving = is_moving;
         moved.extend(unwanted.into_iter().filter(|path| self.is_gone(path)));
         // Removals go first, because they free space.
         let removals = moved.into_iter().map(|path| Step::Remove { path });

@@ -28,12 +28,24 @@ pub(super) fn stem_of_file(name: &str) -> String {
 }
 
 /// Sanitises a folder name.
-pub(super) fn folder(name: &str) -> String {
+fn folder(name: &str) -> String {
     let name = printable(name);
     let name = cut(&name, FILE_NAME_BYTES_MAX);
     // Windows strips trailing dots and spaces, and would then not find the folder.
     let kept = name.trim_end_matches(['.', ' ']);
     format!("{kept}{}", "_".repeat(name.len() - kept.len()))
+}
+
+/// The name of the subfolder `name` of `above`, which is empty or ends with `/`. An existing folder
+/// is used as it is; any other name is sanitised.
+pub(super) fn subfolder(above: &str, name: &str, exists: &dyn Fn(&str) -> bool) -> String {
+    let sanitised = folder(name);
+    let is_usable = !name.is_empty() && !name.starts_with('.') && !name.contains('/');
+    if sanitised != name && is_usable && exists(&format!("{above}{name}")) {
+        name.to_owned()
+    } else {
+        sanitised
+    }
 }
 
 /// Returns an alternative for a name that is taken. It is always the same for the same `id`.

@@ -7,14 +7,14 @@
 )]
 
 use std::cmp::Reverse;
-use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
+use catalog::Catalog;
 use node_base::delivery_journal::record::{Delivered, File, Source, Subject};
-use protocol::id::CardId;
+use protocol::id::{CardId, VideoId};
 use protocol::name::folded;
 
-use super::desired::{DesiredFile, DesiredFiles};
+use super::desired::{Card, DesiredFile, DesiredFiles, OriginalState, Rules};
 use super::names;
 
 /// A file to write.
@@ -35,27 +35,19 @@ pub struct Plan {
     /// Files that no longer belong in the folder. They are removed if their source was deleted, and
     /// kept if only the settings have changed.
     pub unwanted: Vec<String>,
+    /// Whether old copies can be removed after the writes, which needs another plan.
+    pub is_moving: bool,
 }
 
-/// Compares the desired files with the delivered ones.
-///
-/// A delivered file keeps its name when other files are added or deleted, because NLE projects
-/// refer to it.
-pub fn plan(wanted: &DesiredFiles, delivered: &Delivered) -> Plan {
-    let mut existing_files: BTreeMap<&Subject, Vec<(&str, &File)>> = BTreeMap::new();
-    let mut taken: BTreeMap<String, Subject> = BTreeMap::new();
+/// Compares the desired files with the delivered ones. `exists` tells whether a folder exists.
+pub fn plan(wanted: &DesiredFiles, delivered: &Delivered, exists: &dyn Fn(&str) -> bool) -> Plan {
+    let mut existing_files: Copies<'_> = BTreeMap::new();
     for (path, file) in delivered.files() {
         existing_files
             .entry(&file.subject)
             .or_default()
             .push((path, file));
-        taken.insert(folded(place(path)), file.subject.clone());
     }
-    let mut files: Vec<(Subject, &DesiredFile)> = wanted.files().collect();
-    files.sort_by(|(one, a), (other, b)| (a.since, one).cmp(&(b.since, other)));
-    let cards = files.iter().filter_map(|(subject, _)| subject.card());
-    let cards = card_folders(cards.collect(), wanted, delivered);
-
     let mut plan = Plan::default();
     // Collect the paths of the files that are up to date, and the files that still have to be
     // written.
@@ -63,29 +55,8 @@ pub fn plan(wanted: &DesiredFiles, delivered: &Delivered) -> Plan {
     let mut missing: BTreeSet<Subject> = BTreeSet::new();
     let mut somewhere: BTreeSet<Subject> = BTreeSet::new();
     let mut writes = Vec::new();
-    for (subject, want) in files {
-        let card = subject.card().and_then(|card| cards.get(&card));
-        let folders = [card.map_or("", String::as_str), &want.folder];
-        let folders = folders.into_iter().filter(|folder| !folder.is_empty());
-        let base: String = folders.flat_map(|folder| [folder, "/"]).collect();
-        let own = format!("{base}{}", want.stem);
+    for (subject, want, place_of) in places(wanted, delivered, &existing_files, exists) {
         let copies = existing_files.get(&subject).map_or(&[][..], Vec::as_slice);
-        let is_at = |wanted: &String| copies.iter().any(|(path, _)| place(path) == wanted);
-        let place_of = if is_at(&own) {
-            own
-        } else {
-            let other = names::distinct(&want.stem, &id(&subject));
-            let other = format!("{base}{other}");
-            match taken.entry(folded(&own)) {
-                _ if is_at(&other) => other,
-                Entry::Occupied(taken) if *taken.get() != subject => other,
-                Entry::Occupied(_) => own,
-                Entry::Vacant(free) => {
-                    free.insert(subject.clone());
-                    own
-                }
-            }
-        };
         let mut there = copies.iter().filter(|(path, _)| place(path) == place_of);
         somewhere.insert(subject.anywhere());
         if let Some((path, _)) = there.find(|(_, file)| file.source == want.source) {
@@ -100,14 +71,18 @@ pub fn plan(wanted: &DesiredFiles, delivered: &Delivered) -> Plan {
             writes.push((want.since, write));
         }
     }
+    let targets: BTreeSet<&str> = writes.iter().map(|(_, write)| &*write.place).collect();
     for (path, file) in delivered.files() {
         let subject = &file.subject;
-        if let Some(at) = current.get(subject) {
+        if targets.contains(place(path)) {
+            // A write replaces this file. Removing it too could remove the new file.
+        } else if let Some(at) = current.get(subject) {
             if *at != path {
                 plan.moved.push(path.to_owned());
             }
         } else if missing.contains(&subject.anywhere()) {
             // Keep the old file until its replacement has been written.
+            plan.is_moving = true;
         } else if somewhere.contains(&subject.anywhere()) {
             plan.moved.push(path.to_owned());
         } else {
@@ -119,6 +94,93 @@ pub fn plan(wanted: &DesiredFiles, delivered: &Delivered) -> Plan {
     writes.sort_by_key(|(since, write)| (kind(&write.subject), Reverse(*since)));
     plan.writes = writes.into_iter().map(|(_, write)| write).collect();
     plan
+}
+
+/// The delivered files of each subject, with their paths.
+type Copies<'a> = BTreeMap<&'a Subject, Vec<(&'a str, &'a File)>>;
+
+/// Assigns each desired file its path, without the extension.
+///
+/// A delivered file keeps its name when other files are added or deleted, because NLE projects
+/// refer to it. The exception is in-place media: NLEs link proxies by name, so the plain name
+/// belongs to the file that is on the storage now.
+fn places<'a>(
+    wanted: &'a DesiredFiles,
+    delivered: &Delivered,
+    copies: &Copies<'_>,
+    exists: &dyn Fn(&str) -> bool,
+) -> Vec<(Subject, &'a DesiredFile, String)> {
+    let mut files: Vec<(Subject, &DesiredFile)> = wanted.files().collect();
+    files.sort_by(|(one, a), (other, b)| (a.since, one).cmp(&(b.since, other)));
+    let cards = files.iter().filter_map(|(subject, _)| subject.card());
+    let cards = card_folders(cards.collect(), wanted, delivered, exists);
+    // The plain names of the in-place files that are present, and of those that are missing.
+    let (mut present, mut vacated) = (BTreeSet::new(), BTreeSet::new());
+    let mut missing = BTreeSet::new();
+    let mut located = Vec::new();
+    for (subject, want) in files {
+        let card = subject.card().and_then(|card| cards.get(&card));
+        let mut base = card.map_or_else(String::new, |card| format!("{card}/"));
+        for name in want.folder.split('/').filter(|name| !name.is_empty()) {
+            base = format!("{base}{}/", names::subfolder(&base, name, exists));
+        }
+        let key = folded(&format!("{base}{}", want.stem));
+        match want.original {
+            OriginalState::Uploaded => {}
+            OriginalState::InPlace => drop(present.insert(key.clone())),
+            OriginalState::Gone | OriginalState::Replaced => {
+                vacated.insert(key.clone());
+                missing.insert(subject.clone());
+            }
+        }
+        located.push((subject, want, base, key));
+    }
+    let mut taken: BTreeMap<String, Subject> = BTreeMap::new();
+    for (path, file) in delivered.files() {
+        let key = folded(place(path));
+        let is_obsolete = missing.contains(&file.subject)
+            || matches!(&file.subject, Subject::Proxy { video, .. } if wanted.trashed.contains(video));
+        if is_obsolete && present.contains(&key) {
+            vacated.insert(key);
+        } else {
+            taken.insert(key, file.subject.clone());
+        }
+    }
+    let assign = |(subject, want, base, key): (Subject, &'a DesiredFile, String, String)| {
+        let own = format!("{base}{}", want.stem);
+        let other = format!("{base}{}", names::distinct(&want.stem, &id(&subject)));
+        let copies = copies.get(&subject).map_or(&[][..], Vec::as_slice);
+        let is_at = |wanted: &str| copies.iter().any(|(path, _)| place(path) == wanted);
+        let (must_yield, inherits) = match want.original {
+            OriginalState::Uploaded => (false, false),
+            OriginalState::InPlace => (false, vacated.contains(&key)),
+            OriginalState::Gone => (present.contains(&key), false),
+            OriginalState::Replaced => (true, false),
+        };
+        let is_plain = !must_yield
+            && (is_at(&own)
+                || ((inherits || !is_at(&other))
+                    && *taken.entry(key).or_insert_with(|| subject.clone()) == subject));
+        (subject, want, if is_plain { own } else { other })
+    };
+    located.into_iter().map(assign).collect()
+}
+
+/// Where an empty delivery folder with these `rules` would get the proxy of `video`: its subject,
+/// and its path without the extension. Assumes that the folders of in-place originals exist there.
+pub fn expected_proxy(
+    catalog: &Catalog,
+    rules: &Rules,
+    video: VideoId,
+) -> Option<(Subject, String)> {
+    let mut wanted = DesiredFiles::default();
+    wanted.update(catalog, rules, video);
+    let is_in_place = catalog.video(video)?.in_place.is_some();
+    let writes = plan(&wanted, &Delivered::default(), &|_| is_in_place).writes;
+    let write = writes
+        .into_iter()
+        .find(|write| matches!(write.subject, Subject::Proxy { .. }))?;
+    Some((write.subject, write.place))
 }
 
 const fn kind(subject: &Subject) -> u8 {
@@ -134,7 +196,9 @@ fn card_folders(
     cards: BTreeSet<CardId>,
     wanted: &DesiredFiles,
     delivered: &Delivered,
+    exists: &dyn Fn(&str) -> bool,
 ) -> BTreeMap<CardId, String> {
+    let name_of = |card: &Card| names::subfolder("", &card.name, exists);
     let other = |id: CardId, name: &str| names::distinct(name, &id.to_string());
     let mut folders: BTreeMap<CardId, String> = BTreeMap::new();
     // These folders are reserved for videos that are not on a card.
@@ -145,8 +209,8 @@ fn card_folders(
         };
         let first = path.split('/').next().unwrap_or_default();
         taken.insert(folded(first));
-        let card = wanted.card(id);
-        if card.is_some_and(|card| first == card.name || first == other(id, &card.name)) {
+        let name = wanted.card(id).map(name_of);
+        if name.is_some_and(|name| first == name || first == other(id, &name)) {
             folders.entry(id).or_insert_with(|| first.to_owned());
         }
     }
@@ -157,11 +221,11 @@ fn card_folders(
     cards.sort_by_key(|(card, id)| (card.since, *id));
     for (card, id) in cards {
         folders.entry(id).or_insert_with(|| {
-            let is_free = taken.insert(folded(&card.name));
-            if is_free {
-                card.name.clone()
+            let name = name_of(card);
+            if taken.insert(folded(&name)) {
+                name
             } else {
-                other(id, &card.name)
+                other(id, &name)
             }
         });
     }
@@ -191,7 +255,6 @@ mod tests {
     use uuid::Uuid;
 
     use super::*;
-    use crate::folder_delivery::desired::Card;
 
     const fn uuid(number: u128) -> Uuid {
         Uuid::from_u128(number)
@@ -213,7 +276,7 @@ mod tests {
 
         fn card(&mut self, number: u128, name: &str) {
             let card = Card {
-                name: names::folder(name),
+                name: name.to_owned(),
                 since: Timestamp::from_millis(i64::try_from(number).unwrap()),
             };
             self.wanted
@@ -241,9 +304,36 @@ mod tests {
                 .to_owned(),
                 stem: stem.to_owned(),
                 since: Timestamp::from_millis(i64::try_from(number).unwrap()),
+                original: OriginalState::Uploaded,
             };
             let files = vec![(Subject::Proxy { video, on }, want)];
             self.wanted.videos.insert(video, files);
+        }
+
+        /// Adds the proxy of the in-place video `sh010`.
+        fn in_place(&mut self, number: u128, original: OriginalState) -> &mut DesiredFile {
+            self.want(number, None, "sh010", number);
+            let files = self
+                .wanted
+                .videos
+                .get_mut(&VideoId::from_uuid(uuid(number)));
+            let file = &mut files.unwrap()[0].1;
+            file.original = original;
+            file
+        }
+
+        /// Delivers until nothing changes, and returns each path with the number of its video.
+        fn settle(&mut self) -> Vec<(String, u128)> {
+            self.deliver();
+            self.deliver();
+            self.check(&[], &[]);
+            let number = |file: &File| {
+                (1..10).find(|number| matches!(file.subject, Subject::Proxy { video, .. } if video == VideoId::from_uuid(uuid(*number))))
+            };
+            let files = self.delivered.files();
+            files
+                .map(|(path, file)| (path.to_owned(), number(file).unwrap()))
+                .collect()
         }
 
         fn forget(&mut self, number: u128) {
@@ -261,7 +351,7 @@ mod tests {
 
         /// Carries out the plan, and returns the paths that were written and removed.
         fn deliver(&mut self) -> (Vec<String>, Vec<String>) {
-            let plan = plan(&self.wanted, &self.delivered);
+            let plan = plan(&self.wanted, &self.delivered, &|path| path == "Day 4: ext.");
             let mut written = Vec::new();
             for write in plan.writes {
                 let path = format!("{}.mov", write.place);
@@ -295,6 +385,57 @@ mod tests {
 
     fn owned(paths: &[&str]) -> Vec<String> {
         paths.iter().map(|path| (*path).to_owned()).collect()
+    }
+
+    #[test]
+    fn the_current_file_gets_the_plain_name() {
+        let plain = |number: u128| ("Proxy/sh010.mov".to_owned(), number);
+        for loss in [OriginalState::Replaced, OriginalState::Gone] {
+            let mut world = World::new();
+            world.in_place(1, OriginalState::InPlace);
+            world.settle();
+            // The new proxy can be delivered before the old file is reported as missing.
+            world.in_place(2, OriginalState::InPlace);
+            assert_eq!(world.settle()[1], plain(1));
+            world.in_place(1, loss);
+            let files = world.settle();
+            assert_eq!((files.len(), files[0].1, &files[1]), (2, 1, &plain(2)));
+            // The old file is restored.
+            world.in_place(1, OriginalState::InPlace);
+            world.in_place(2, loss);
+            assert_eq!(world.settle()[1], plain(1));
+        }
+    }
+
+    #[test]
+    fn a_replaced_or_trashed_video_gives_up_the_plain_name() {
+        let mut world = World::new();
+        world.in_place(1, OriginalState::InPlace);
+        world.settle();
+        world.in_place(1, OriginalState::Replaced);
+        let files = world.settle();
+        assert!(
+            files.len() == 1 && files[0].0.starts_with("Proxy/sh010-"),
+            "{files:?}"
+        );
+
+        let mut world = World::new();
+        world.in_place(1, OriginalState::InPlace);
+        world.settle();
+        world.forget(1);
+        world.wanted.trashed.insert(VideoId::from_uuid(uuid(1)));
+        world.in_place(2, OriginalState::InPlace);
+        world.check(&["Proxy/sh010.mov"], &[]);
+    }
+
+    #[test]
+    fn existing_folders_are_used_as_they_are() {
+        let mut world = World::new();
+        world.in_place(1, OriginalState::InPlace).folder = "Day 4: ext./B?/Proxy".to_owned();
+        world.check(&["Day 4: ext./B_/Proxy/sh010.mov"], &[]);
+        world.card(1, "Day 4: ext.");
+        world.want(2, Some(1), "C1", 2);
+        world.check(&["Day 4: ext./CLIP/Proxy/C1.mov"], &[]);
     }
 
     #[test]

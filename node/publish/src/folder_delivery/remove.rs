@@ -7,6 +7,7 @@ use node_base::delivery_journal::record::Entry;
 use tracing::{info, warn};
 
 use super::folder::Folder;
+use super::moved::has_alias;
 use super::write::is_unchanged;
 
 type Changes = Vec<(String, Option<Entry>)>;
@@ -27,7 +28,8 @@ pub(super) fn remove(folder: &Folder, journals: &mut Journals, path: &str) -> io
         Err(error) => return Err(error),
     };
     if let Some(parent) = parent.filter(|_| !file.was_there)
-        && parent.inspect(name)?.is_some()
+        && let Some(found) = parent.inspect(name)?
+        && !has_alias(&folder.root, journals.delivered(), path, &found)
     {
         if is_unchanged(&parent, name, &file)? {
             parent.remove_file(name)?;

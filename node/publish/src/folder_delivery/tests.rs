@@ -562,3 +562,57 @@ async fn a_journal_that_others_changed_does_not_lead_out_of_the_folder() {
     assert_eq!(node.run(100).await, 1);
     assert!(victim.exists());
 }
+
+/// Delivers the proxy of `Day 1/a.mov`, then moves the original to `Day 2` in the catalogue.
+async fn with_moved_original(world: &World, node: &mut Node) -> VideoId {
+    let video = world.cluster.video_in_place("Day 1/a.mov").await;
+    world.cluster.proxy(video, "prores-proxy", "first").await;
+    node.run(0).await;
+    world.check(&[("Day 1/Proxy/a.mov", "first")]);
+    world.cluster.found_at(video, "Day 2/a.mov").await;
+    video
+}
+
+#[tokio::test]
+async fn a_proxy_in_a_renamed_folder_is_still_updated() {
+    for is_seen_before_the_update in [true, false] {
+        let world = World::new().await;
+        let mut node = world.start(|_| {});
+        let video = with_moved_original(&world, &mut node).await;
+        fs::rename(world.path("Day 1"), world.path("Day 2")).unwrap();
+        if is_seen_before_the_update {
+            node.run(10).await;
+        }
+        world.cluster.proxy(video, "prores-lt", "second").await;
+        node.run(20).await;
+        world.check(&[("Day 2/Proxy/a.mov", "second")]);
+        assert!(node.told().is_empty(), "{:?}", node.told());
+    }
+}
+
+#[tokio::test]
+async fn a_proxy_follows_an_original_that_moves_alone() {
+    let world = World::new().await;
+    let mut node = world.start(|_| {});
+    with_moved_original(&world, &mut node).await;
+    node.run(10).await;
+    world.check(&[("Day 2/Proxy/a.mov", "first")]);
+}
+
+#[tokio::test]
+async fn a_users_copy_or_edit_of_a_moved_proxy_is_not_replaced() {
+    for (content, is_copy) in [("first", true), ("FIRST", false)] {
+        let world = World::new().await;
+        let mut node = world.start(|_| {});
+        let video = with_moved_original(&world, &mut node).await;
+        fs::create_dir_all(world.path("Day 2/Proxy")).unwrap();
+        fs::write(world.path("Day 2/Proxy/a.mov"), content).unwrap();
+        if !is_copy {
+            fs::remove_file(world.path("Day 1/Proxy/a.mov")).unwrap();
+        }
+        world.cluster.proxy(video, "prores-lt", "second").await;
+        node.run(10).await;
+        assert_eq!(world.tree()["Day 2/Proxy/a.mov"], content);
+        assert!(node.told()[0].contains("already has the same name"));
+    }
+}

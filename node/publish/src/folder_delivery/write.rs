@@ -12,6 +12,7 @@ use rustix::fs::{Advice, fadvise};
 
 use super::Error;
 use super::folder::Folder;
+use super::moved;
 use super::remove::prune;
 
 /// Bytes read at once.
@@ -80,7 +81,8 @@ impl PartialFile {
             }
             TargetState::Nothing | TargetState::Ours => {}
         }
-        if folder.root.free_bytes()? < file.size_bytes.saturating_add(FREE_BYTES) {
+        let needed = file.size_bytes.saturating_add(FREE_BYTES);
+        if folder.root.free_bytes().is_some_and(|free| free < needed) {
             return Err(Error::Full);
         }
         let temporary = format!(
@@ -285,11 +287,16 @@ fn standing(
     if ours.is_some() {
         return Ok(TargetState::Ours);
     }
-    let is_same = found.is_file()
-        && found.len() == wanted.size_bytes
-        && hash(&mut parent.read(name)?)? == wanted.blake3;
-    Ok(if is_same {
-        TargetState::Same { is_ours: false }
+    let moved = moved::candidates(&folder.root, journals.delivered(), path, &found);
+    if !found.is_file() || (moved.is_empty() && found.len() != wanted.size_bytes) {
+        return Ok(TargetState::Foreign);
+    }
+    let content = hash(&mut parent.read(name)?)?;
+    let is_ours = moved.contains(&content);
+    Ok(if content == wanted.blake3 {
+        TargetState::Same { is_ours }
+    } else if is_ours {
+        TargetState::Ours
     } else {
         TargetState::Foreign
     })

@@ -10,6 +10,7 @@ use catalog::access::caller::Caller;
 use catalog::render::generation::{Generation, Stage};
 use coordinator::raft;
 use media::hls::names;
+use node_core::playlists::is_replaced;
 use protocol::id::GenerationId;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -29,12 +30,18 @@ const PAUSE: Duration = Duration::from_millis(250);
 /// seen that it is retired.
 const ON_DEMAND_GRACE: Duration = Duration::from_mins(1);
 
+/// Longest grace period of a replaced generation of an image sequence. A shot can be updated every
+/// few seconds for hours, and each of its generations is a complete copy.
+const REPLACED_GRACE: Duration = Duration::from_mins(3);
+
 /// Maximum number of outbox folders to check at a time.
 const OUTBOX_MAX: usize = 10_000;
 
 #[derive(Debug, Default)]
 pub(super) struct Cleanup {
     waiting: GracePeriods,
+    /// Replaced generations of image sequences, which keep their playlists.
+    replaced: GracePeriods,
 }
 
 impl Cleanup {
@@ -71,6 +78,7 @@ impl Cleanup {
         });
         let ids: BTreeSet<GenerationId> = retired.iter().map(|generation| generation.id).collect();
         self.waiting.retain(&ids);
+        self.replaced.retain(&ids);
         let mut is_fine = true;
         for generation in &retired {
             if let Err(error) = self.retire(context, generation).await {
@@ -90,14 +98,17 @@ impl Cleanup {
     async fn retire(&mut self, context: &Context, generation: &Generation) -> Result<(), Error> {
         let id = generation.id;
         let mut grace = context.options.retired_grace;
+        let mut periods = &mut self.waiting;
         if generation.is_on_demand() {
             grace = grace.min(ON_DEMAND_GRACE);
-            self.waiting.begin(id, Instant::now());
-        } else if self.waiting.is_new(id) {
+        } else if context.catalog.read(|it| is_replaced(it, generation)) {
+            grace = grace.min(REPLACED_GRACE);
+            periods = &mut self.replaced;
+        } else if periods.is_new(id) {
             retention::close(&context.origin, &names::folder(generation.video, id)).await?;
-            self.waiting.begin(id, Instant::now());
         }
-        if !self.waiting.is_over(id, grace, Instant::now()) {
+        periods.begin(id, Instant::now());
+        if !periods.is_over(id, grace, Instant::now()) {
             return Ok(());
         }
         let base = names::folder(generation.video, id);

@@ -1,9 +1,10 @@
-//! The publishing service: four loops that run concurrently, so that none waits for another.
+//! The publishing service: five loops that run concurrently, so that none waits for another.
 //!
 //! Every node monitors its origin and publishes its own units. One node, normally the leader, also
-//! writes playlists and removes retired generations.
+//! copies inherited units, writes playlists and removes retired generations.
 
 mod cleanup;
+mod inherit;
 mod monitor;
 mod playlists;
 mod queue;
@@ -153,9 +154,10 @@ impl Service {
             cleanup,
         } = self;
         let (sender, is_ours) = watch::channel(false);
-        let loops = futures::future::join4(
+        let loops = futures::future::join5(
             Box::pin(monitor.run(&context, sender)),
             Box::pin(units::run(&context, is_ours.clone())),
+            Box::pin(inherit::run(&context, is_ours.clone())),
             Box::pin(writer.run(&context, is_ours.clone())),
             Box::pin(cleanup.run(&context, is_ours)),
         );
@@ -227,6 +229,9 @@ impl Service {
         }
         let is_restored = cleanup::render_missing(context).await;
         let mut round = Box::pin(self.writer.step(context)).await;
+        for batch in inherit::batches(context, &std::collections::BTreeSet::new()) {
+            round.fine &= Box::pin(inherit::copy(context, &batch)).await.is_ok();
+        }
         for unit in units::finished(context) {
             round.fine &= Box::pin(units::publish(context, unit)).await.1 == queue::Outcome::Done;
         }

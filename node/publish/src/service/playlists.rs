@@ -10,6 +10,7 @@ use catalog::access::caller::Caller;
 use catalog::playback::DeliveryCommand;
 use catalog::render::generation::{Generation, Stage};
 use coordinator::raft;
+use futures::future::try_join_all;
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use media::hls::waveform::{self, Waveform};
 use media::hls::{names, playlist};
@@ -131,7 +132,8 @@ impl Writer {
         if generation.is_file() {
             return Ok(None);
         }
-        let soon = if options.growing {
+        // Viewers play the published generation of a sequence until its update is complete.
+        let soon = if options.growing && generation.base().is_none() {
             self.growing.write(generation, catalog, origin).await?
         } else {
             None
@@ -243,17 +245,33 @@ async fn write(
             write_waveform(origin, generation, waveform).await?;
         }
     }
-    for (name, text) in playlists::whole(generation, &manifests)? {
-        let key = names::key(generation.video, generation.id, &name);
-        if !all {
-            let found = origin.get(&key, text.len() as u64).await;
-            if found.is_ok_and(|found| found == text) {
-                continue;
-            }
+    let mut writes: Vec<_> = (playlists::whole(generation, &manifests)?.into_iter())
+        .map(|(name, text)| write_playlist(origin, generation, name, text, all))
+        .collect();
+    // The multivariant playlist refers to the others, so it is written last.
+    let multivariant = writes.pop();
+    try_join_all(writes).await?;
+    try_join_all(multivariant).await?;
+    Ok(())
+}
+
+/// Writes a playlist: always, or only if it differs.
+async fn write_playlist(
+    origin: &Origin,
+    generation: &Generation,
+    name: String,
+    text: String,
+    always: bool,
+) -> Result<(), Error> {
+    let key = names::key(generation.video, generation.id, &name);
+    if !always {
+        let found = origin.get(&key, text.len() as u64).await;
+        if found.is_ok_and(|found| found == text) {
+            return Ok(());
         }
-        let headers = uploader::headers(&name);
-        origin.put_with(&key, Bytes::from(text), headers).await?;
     }
+    let headers = uploader::headers(&name);
+    origin.put_with(&key, Bytes::from(text), headers).await?;
     Ok(())
 }
 

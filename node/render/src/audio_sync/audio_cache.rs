@@ -168,6 +168,7 @@ impl AudioCache {
         let (input, output) = (self.folder.join("part.m4s"), self.folder.join("decoded"));
         let request = Request {
             input: process::path_text(&input)?,
+            parts: Vec::new(),
             filename: String::new(),
             output: process::path_text(&output)?,
             task: Task::Sound,

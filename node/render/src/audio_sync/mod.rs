@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use audio_sync::{Alignment, ExcerptSamples};
 use catalog::access::caller::Caller;
+use catalog::editing::audio_sync::conflict::{self, Conflict};
 use catalog::editing::audio_sync::search::Search;
 use catalog::editing::audio_sync::{
     AT_ONCE, AudioMatch, AudioMatches, AudioSyncCommand, FoundBy, timecode,
@@ -20,7 +21,7 @@ use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use node_base::runtime::blocking;
 use node_core::origin::Origin;
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::cluster::node_status::PauseReason;
 use protocol::id::{ProjectId, VideoId};
 use protocol::media::probe::Probe;
@@ -65,6 +66,8 @@ pub struct Service {
 struct Asset {
     id: VideoId,
     probe: Box<Probe>,
+    /// Name of its camera card.
+    card: Option<String>,
     generation: std::sync::Arc<catalog::render::generation::Generation>,
 }
 
@@ -227,8 +230,10 @@ impl Service {
     fn asset(&self, id: VideoId) -> Option<Asset> {
         self.catalog.read(|catalog| {
             let video = catalog.video(id)?;
+            let card = video.slots.first().and_then(|slot| catalog.card(slot.card));
             Some(Asset {
                 id,
+                card: card.map(|card| card.name.clone()),
                 probe: video.probe.clone()?,
                 generation: std::sync::Arc::clone(catalog.generation(video.published?)?),
             })
@@ -248,12 +253,20 @@ impl Service {
             },
             None => None,
         };
-        let found = combine_matches(by_timecode, heard.as_ref());
-        Ok(found.map(|(start_ns, found_by, is_sure)| AudioMatch {
+        let Some((start_ns, found_by, certainty)) = combine_matches(by_timecode, heard.as_ref())
+        else {
+            return Ok(None);
+        };
+        let card = video.card.as_deref();
+        let conflict = conflict::find(&recording.probe, &video.probe, card, start_ns)
+            .or_else(|| (certainty == Certainty::Contradicted).then_some(Conflict::Offset));
+        let stores_conflicts = self.catalog.read(Catalog::level) >= FormatLevel::THIRD;
+        Ok(Some(AudioMatch {
             video: video.id,
             start_ns,
             found_by,
-            is_sure,
+            is_sure: certainty == Certainty::Sure && conflict.is_none(),
+            conflict: Since(conflict.filter(|_| stores_conflicts)),
         }))
     }
 }
@@ -286,23 +299,37 @@ async fn match_waveforms(
     blocking(compare).await
 }
 
+/// How well the timecode and the waveform support a match.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Certainty {
+    Sure,
+    /// There is only a partial waveform match.
+    Weak,
+    /// They give different offsets.
+    Contradicted,
+}
+
 /// Combines the timecode match with the waveform match. A confident waveform match is
-/// sample-accurate, so it determines the offset. If the timecode contradicts it, the result is
-/// marked as uncertain.
+/// sample-accurate, so it determines the offset.
 fn combine_matches(
     by_timecode: Option<i64>,
     heard: Option<&Alignment>,
-) -> Option<(i64, FoundBy, bool)> {
+) -> Option<(i64, FoundBy, Certainty)> {
     let heard = heard.map(|place| (start_ns(place), place.is_sure));
-    match (by_timecode, heard) {
-        (Some(clock), Some((start, true))) => {
-            let agrees = clock.abs_diff(start) <= CLOCKS_APART_NS;
-            Some((start, FoundBy::Listening, agrees))
+    let certainty = match (by_timecode, heard) {
+        (Some(clock), Some((start, _))) if clock.abs_diff(start) > CLOCKS_APART_NS => {
+            Certainty::Contradicted
         }
-        // Without a confident waveform match, trust the timecode. The camera may have recorded no
-        // audio, or only wind noise.
-        (Some(clock), _) => Some((clock, FoundBy::Timecode, true)),
-        (None, Some((start, is_sure))) => Some((start, FoundBy::Listening, is_sure)),
+        (None, Some((_, false))) => Certainty::Weak,
+        // A missing waveform match contradicts nothing. The camera may have recorded no audio, or
+        // only wind noise.
+        _ => Certainty::Sure,
+    };
+    match (by_timecode, heard) {
+        (_, Some((start, true))) | (None, Some((start, false))) => {
+            Some((start, FoundBy::Listening, certainty))
+        }
+        (Some(clock), _) => Some((clock, FoundBy::Timecode, certainty)),
         (None, None) => None,
     }
 }

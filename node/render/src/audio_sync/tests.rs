@@ -1,5 +1,6 @@
 //! Tests of combining timecode and waveform matches.
 
+use super::Certainty::{Contradicted, Sure, Weak};
 use super::*;
 
 const SECOND: i64 = 1_000_000_000;
@@ -17,20 +18,29 @@ fn heard(start: i64, is_sure: bool) -> Alignment {
 fn a_confident_waveform_match_determines_the_offset() {
     let check = |clock: Option<i64>, heard: Option<Alignment>, wanted| {
         let found = combine_matches(clock.map(|clock| clock * SECOND), heard.as_ref());
-        let found = found.map(|(start, by, is_sure)| (start / SECOND, by, is_sure));
+        let found = found.map(|(start, by, certainty)| (start / SECOND, by, certainty));
         assert_eq!(found, wanted);
     };
     let sure = |start| Some(heard(start, true));
     let doubtful = |start| Some(heard(start, false));
-    check(Some(-10), sure(11), Some((-11, FoundBy::Listening, true)));
-    check(Some(-10), sure(60), Some((-60, FoundBy::Listening, false)));
+    check(Some(-10), sure(11), Some((-11, FoundBy::Listening, Sure)));
+    check(
+        Some(-10),
+        sure(60),
+        Some((-60, FoundBy::Listening, Contradicted)),
+    );
     check(
         Some(-10),
         doubtful(60),
-        Some((-10, FoundBy::Timecode, true)),
+        Some((-10, FoundBy::Timecode, Contradicted)),
     );
-    check(Some(-10), None, Some((-10, FoundBy::Timecode, true)));
-    check(None, sure(-3), Some((3, FoundBy::Listening, true)));
-    check(None, doubtful(7), Some((-7, FoundBy::Listening, false)));
+    check(
+        Some(-10),
+        doubtful(11),
+        Some((-10, FoundBy::Timecode, Sure)),
+    );
+    check(Some(-10), None, Some((-10, FoundBy::Timecode, Sure)));
+    check(None, sure(-3), Some((3, FoundBy::Listening, Sure)));
+    check(None, doubtful(7), Some((-7, FoundBy::Listening, Weak)));
     check(None, None, None);
 }

@@ -414,7 +414,7 @@ fn expected(catalog: &Catalog, worker: NodeId, offer: Offer) -> Result<Expected,
     let attempt = AttemptTask::new(catalog, job, &ANY_RESOURCES)?;
     let (generation, unit) = attempt.unit.ok_or(verify::Error::WrongOutput)?;
     let video = catalog.video(job.video);
-    let original_bytes = video.map_or(0, |video| catalog.footage(video).size_bytes);
+    let original_bytes = video.map_or(0, |video| catalog.size_of_sources(video));
     Ok(Expected {
         generation,
         unit,

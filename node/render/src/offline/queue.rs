@@ -92,6 +92,7 @@ impl Queue {
         let plan = plan.or_insert_with(|| ordered_units(&render.generation()));
         let mut steps: Vec<(Phase, Step)> = (plan.iter())
             .filter(|(_, unit)| !render.finished.contains_key(unit))
+            .filter(|(_, unit)| !render.omitted.contains(unit))
             .map(|(phase, unit)| (*phase, Step::Unit(*unit)))
             .collect();
         if steps.is_empty() {

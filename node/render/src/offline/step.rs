@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use catalog::render::optional::is_optional;
 use catalog::upload::offline::{File, Item, ItemId, Render};
 use coordinator::raft;
 use media::verify;
@@ -42,6 +43,22 @@ impl Context {
             (Step::Playlists, Some(render)) => self.playlists(file, render).await,
             (Step::Probe, _) | (_, None) => self.probe(file).await,
         };
+        // Only a lack of resources makes another attempt at an optional unit worthwhile.
+        if let (Step::Unit(unit), Err(failure)) = (step, &result)
+            && is_optional(unit)
+            && matches!(
+                failure.class,
+                FailureClass::Input | FailureClass::Internal | FailureClass::Verification
+            )
+        {
+            info!(video = %file.video, %unit, code = failure.code, "an optional output is left out");
+            let omit = |file: &mut File| {
+                if let Some(render) = &mut file.render {
+                    render.omitted.push(unit);
+                }
+            };
+            return self.update(file, omit).await;
+        }
         match result {
             Err(failure) if failure.class == FailureClass::Input => {
                 info!(video = %file.video, code = failure.code, "an offline upload can't be rendered");

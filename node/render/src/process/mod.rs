@@ -37,11 +37,12 @@ use tracing::{debug, warn};
 use self::contention::{Contender, Contention};
 use self::exit::Exit;
 use self::group::{Ended, Group, Spawner};
+use self::parts::Item;
 use self::pipes::{Events, StderrTail};
 use self::spares::{RESERVE, SPARES, Spares};
 use super::sandbox::{self, Confinement, Enforcement, Limits, Policy, Purpose};
 
-pub use self::parts::Parts;
+pub use self::parts::{Frames, Parts, Supplier};
 pub use self::task_profile::TimeLimits;
 
 /// The hidden subcommand that a worker is started with.
@@ -237,22 +238,22 @@ impl Launcher {
         on_progress: impl FnMut(Progress),
         stop: &CancellationToken,
     ) -> End {
-        self.run_with_parts(request, None, clocks, on_progress, |_| {}, stop)
+        self.run_with(request, None, clocks, on_progress, |_| {}, stop)
             .await
     }
 
-    /// Like [`Launcher::run`], for an input that may have missing chunks, which `parts` supplies.
+    /// Like [`Launcher::run`], for a worker that may get media from `supplier` while it runs.
     /// `on_stderr` receives the worker's standard error.
-    pub async fn run_with_parts(
+    pub async fn run_with(
         &self,
         request: &Request,
-        parts: Option<&dyn Parts>,
+        supplier: Option<Supplier<'_>>,
         clocks: TimeLimits,
         on_progress: impl FnMut(Progress),
         on_stderr: impl FnMut(&str) + Send + 'static,
         stop: &CancellationToken,
     ) -> End {
-        let run = self.try_run(request, parts, clocks, on_progress, on_stderr, stop);
+        let run = self.try_run(request, supplier, clocks, on_progress, on_stderr, stop);
         match run.await {
             Ok(end) => end,
             Err(error) => End::Failed(Failure::new(
@@ -267,7 +268,7 @@ impl Launcher {
     async fn try_run(
         &self,
         request: &Request,
-        parts: Option<&dyn Parts>,
+        supplier: Option<Supplier<'_>>,
         clocks: TimeLimits,
         mut on_progress: impl FnMut(Progress),
         on_stderr: impl FnMut(&str) + Send + 'static,
@@ -278,8 +279,8 @@ impl Launcher {
             reason: error.to_string(),
         };
         let mut input = worker::frame(request).map_err(failed)?;
-        if let Some(parts) = parts {
-            input.append(&mut worker::frame(&parts.here()).map_err(failed)?);
+        if let Some(supplier) = supplier {
+            input.append(&mut worker::frame(&supplier.announcement()).map_err(failed)?);
         }
         let urgency = task_profile::urgency(&request.task);
         let mut contender = Contender::new(&self.contention, urgency);
@@ -297,13 +298,13 @@ impl Launcher {
 
         // Sending the request blocks if the child does not read its input, but the time limits
         // still apply.
-        let (wanted, mut asked) = mpsc::unbounded_channel();
+        let (wanted, mut asked) = mpsc::unbounded_channel::<Vec<Item>>();
         let arrived = Notify::new();
         let send = async {
             if let Some(mut stdin) = stdin {
                 drop(stdin.write_all(&input).await);
-                if let Some(parts) = parts {
-                    parts::serve(parts, &mut asked, &mut stdin, &arrived).await;
+                if let Some(supplier) = supplier {
+                    parts::serve(supplier, &mut asked, &mut stdin, &arrived).await;
                     return;
                 }
             }
@@ -334,7 +335,7 @@ impl Launcher {
                 }
                 () = &mut wall, if is_timed => break ExitReason::TimedOut,
                 () = &mut stall, if is_timed => break ExitReason::Stalled,
-                // A chunk of the original could not be fetched.
+                // A chunk or a frame could not be fetched.
                 () = &mut send => break ExitReason::Stopped,
                 () = arrived.notified() => {
                     waiting.ends(wall.as_mut(), stall.as_mut(), clocks.stall);
@@ -350,7 +351,12 @@ impl Launcher {
                     on_progress(progress);
                 }
                 Ok(Some(Event::Progress(_))) => {}
-                Ok(Some(Event::Wanted(chunks))) => drop(wanted.send(chunks)),
+                Ok(Some(Event::Wanted(chunks))) => {
+                    drop(wanted.send(chunks.into_iter().map(Item::Chunk).collect()));
+                }
+                Ok(Some(Event::WantedFrame(number))) => {
+                    drop(wanted.send(vec![Item::Frame(number)]));
+                }
                 Ok(Some(Event::Done(output))) => break ExitReason::Done(output),
                 Ok(Some(Event::Failed(failure))) => break ExitReason::Failed(failure),
                 Ok(None) => break ExitReason::Silent,
@@ -408,6 +414,9 @@ impl Launcher {
         policy.limits.nice += task_profile::niceness(&request.task);
         if !request.input.is_empty() {
             policy = policy.reading(&request.input);
+        }
+        for part in &request.parts {
+            policy = policy.reading(part);
         }
         if let Some(recording) = request.task.recording() {
             policy = policy.reading(&recording.input);

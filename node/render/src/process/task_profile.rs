@@ -22,7 +22,7 @@ pub struct TimeLimits {
 
 impl TimeLimits {
     /// Returns the time limits of `task`. Most tasks get twenty times the source's duration, and at
-    /// least two minutes.
+    /// least two minutes. For an image sequence, they start again with each frame that is supplied.
     pub fn of(task: &Task) -> Self {
         let source_ns = match task {
             Task::Ladder(task) => task.probe.video.frame_rate.frame_to_ns(task.frames.len()),
@@ -98,6 +98,8 @@ pub(super) fn niceness(task: &Task) -> i32 {
         (Urgency::Opening, _) => -6,
         (Urgency::Prefetch, _) => -1,
         (_, Task::Ladder(task)) if task.frames.start < u64::from(task.segment_frames) => NEXT,
+        // Updates of a sequence that users are watching must not get the idle policy.
+        (_, Task::Ladder(task)) if task.probe.sequence().is_some() => NEXT,
         (_, Task::Audio(_) | Task::Stills(_) | Task::Subtitles(_)) => NEXT,
         _ => LATER,
     }

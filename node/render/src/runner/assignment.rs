@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use catalog::access::caller::Caller;
 use catalog::command::{FailJob, FinishJob, JobResult};
-use catalog::limits::fit_into_command;
+use catalog::limits::{check_supported, fit_into_command};
 use catalog::render::generation::UnitState;
 use catalog::render::job::Work;
 use catalog::{Catalog, Command};
@@ -41,6 +41,20 @@ pub(super) struct Assignment {
 }
 
 impl Assignment {
+    /// Adapts the advice in `failure` if the job reads in-place media.
+    fn with_advice(&self, failure: Failure) -> Failure {
+        let is_in_place = self.catalogue.read(|catalog| {
+            let job = catalog.job(self.job);
+            let video = job.and_then(|job| catalog.video(job.video));
+            video.is_some_and(|video| video.in_place.is_some())
+        });
+        if is_in_place {
+            super::in_place_advice::adapted(failure)
+        } else {
+            failure
+        }
+    }
+
     /// Runs `task`, or reports why it could not be built.
     pub(super) async fn run(self, task: Result<AttemptTask, Failure>) -> JobId {
         let job = self.job;
@@ -58,6 +72,16 @@ impl Assignment {
                 never = Box::pin(self.forward_log()) => match never {},
             },
             Err(failure) => Outcome::Failed(failure),
+        };
+        let refusal = match &outcome {
+            Outcome::Finished(JobResult::Probe(probe), _) => {
+                check_supported(probe, self.catalogue.read(Catalog::level)).err()
+            }
+            _ => None,
+        };
+        let outcome = match refusal.map_or(outcome, Outcome::Failed) {
+            Outcome::Failed(failure) => Outcome::Failed(self.with_advice(failure)),
+            other => other,
         };
         if is_on_demand && !matches!(outcome, Outcome::Failed(_)) {
             // The job is about to be removed, and its log would displace those of other jobs.
@@ -222,6 +246,7 @@ mod tests {
             objects: 0,
             size_bytes: 0,
             frames: 0,
+            bad_frames: protocol::cluster::format_level::Since(0),
         };
         let finish = Command::FinishJob(FinishJob {
             job,

@@ -6,21 +6,23 @@ use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use catalog::command::JobResult;
+use catalog::sequence::unavailable::failure as frames_unavailable;
 use coordinator::raft;
-use futures::future::BoxFuture;
 use media::verify;
-use node_core::blob;
+use node_core::{blob, sequence};
 use protocol::cluster::node_status::PauseReason;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, GenerationId, JobId};
 use protocol::job::{Progress, Unit};
 use protocol::media::probe::Recording;
-use protocol::worker::{AvailableChunks, Output, Request, Task};
+use protocol::worker::{Output, Request, Task};
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
+use super::fetched_frames::FetchedFrames;
+use super::fetched_parts::FetchedParts;
 use super::gpu_lease::SharedPool;
 use super::processor::may_be_caused_by_gpu;
 use crate::handover;
@@ -28,7 +30,7 @@ use crate::job_log::Logs;
 use crate::outbox::{self, Outbox};
 use crate::preview::rendering;
 use crate::preview::uploading;
-use crate::process::{self, End, Launcher, TimeLimits};
+use crate::process::{self, End, Launcher, Supplier, TimeLimits};
 use crate::speeds::Speeds;
 use crate::task::AttemptTask;
 
@@ -223,11 +225,20 @@ impl AttemptContext {
         stop: &CancellationToken,
     ) -> Result<(JobResult, Duration), StopReason> {
         let parts = self.parts(attempt, stop).await?;
-        let whole = parts.is_none().then_some(attempt.original);
+        let mut whole = Vec::new();
+        for (file, (original, _)) in attempt.originals.iter().enumerate() {
+            if parts
+                .as_ref()
+                .is_none_or(|parts| parts.path(file).is_none())
+            {
+                whole.push(*original);
+            }
+        }
         for original in whole.into_iter().chain(attempt.recording) {
             self.fetch(original, attempt.job, stop).await?;
         }
         let here = match parts {
+            None if attempt.sequence.is_some() => "Fetching the required frames while rendering.",
             None => "The original is available on this node.",
             Some(_) => "Fetching the required parts of the original while rendering.",
         };
@@ -244,8 +255,8 @@ impl AttemptContext {
         Ok((result, took.saturating_sub(waited).max(took / 4)))
     }
 
-    /// Opens the original for on-demand fetching, if the task reads only part of it and it is not
-    /// on this node.
+    /// Opens the originals for on-demand fetching, if the task reads only part of the video and
+    /// some of them are not on this node.
     async fn parts(
         &self,
         attempt: &AttemptTask,
@@ -254,11 +265,29 @@ impl AttemptContext {
         if !attempt.reads_a_part() {
             return Ok(None);
         }
-        let parts = self.originals.parts(attempt.original);
+        let parts = FetchedParts::open(&self.originals, &attempt.originals);
         match stop.run_until_cancelled(parts).await {
             None => Err(StopReason::Stopped),
-            Some(Ok(parts)) => Ok(parts.map(FetchedParts::new)),
+            Some(Ok(parts)) => Ok(parts),
             Some(Err(error)) => Err(unavailable(attempt.job, &error)),
+        }
+    }
+
+    /// Fetches the newest frame list, if the video is an image sequence.
+    async fn frames(
+        &self,
+        attempt: &AttemptTask,
+        stop: &CancellationToken,
+    ) -> Result<Option<FetchedFrames>, StopReason> {
+        let Some(input) = &attempt.sequence else {
+            return Ok(None);
+        };
+        let reader = sequence::Reader::new(self.originals.clone());
+        let frames = Box::pin(FetchedFrames::open(reader, attempt.video, input.clone()));
+        match stop.run_until_cancelled(frames).await {
+            None => Err(StopReason::Stopped),
+            Some(Ok(frames)) => Ok(Some(frames)),
+            Some(Err(error)) => Err(frames_unavailable(&error.to_string()).into()),
         }
     }
 
@@ -378,11 +407,21 @@ impl AttemptContext {
         if let (Some(recording), Some(hash)) = (task.recording_mut(), attempt.recording) {
             recording.input = self.path_of(hash).await?;
         }
+        let frames = self.frames(attempt, stop).await?;
+        let mut paths = Vec::new();
+        if let Some(frames) = &frames {
+            paths.push(self.path_of(frames.list_hash).await?);
+        }
+        for (file, (original, _)) in attempt.originals.iter().enumerate() {
+            paths.push(match parts.and_then(|parts| parts.path(file)) {
+                Some(path) => absolute(path)?,
+                None => self.path_of(*original).await?,
+            });
+        }
+        let mut paths = paths.into_iter();
         let request = Request {
-            input: match parts {
-                Some(parts) => parts.path()?,
-                None => self.path_of(attempt.original).await?,
-            },
+            input: paths.next().unwrap_or_default(),
+            parts: paths.collect(),
             filename: attempt.filename.clone(),
             output: process::path_text(folder).map_err(|error| not_started(&error))?,
             task,
@@ -396,10 +435,14 @@ impl AttemptContext {
         let (logs, job) = (self.logs.clone(), attempt.job);
         let on_stderr = move |text: &str| logs.log_line(job, text);
         self.logs.log_line(job, "Starting a render process.");
-        let supply = parts.map(|parts| parts as &dyn process::Parts);
-        let run = self.launcher.run_with_parts(
+        let supplier = match (&frames, parts) {
+            (Some(frames), _) => Some(Supplier::Frames(frames)),
+            (None, Some(parts)) => Some(Supplier::Parts(parts)),
+            (None, None) => None,
+        };
+        let run = self.launcher.run_with(
             &request,
-            supply,
+            supplier,
             clocks,
             on_progress,
             on_stderr,
@@ -414,6 +457,11 @@ impl AttemptContext {
                 return Err(failure.into());
             }
         };
+        if let Some(reason) = frames.as_ref().and_then(FetchedFrames::take_error)
+            && !matches!(end, End::Done(_))
+        {
+            return Err(frames_unavailable(&reason).into());
+        }
         match end {
             End::Done(output) => Ok(output),
             End::Failed(failure) => Err(failure.into()),
@@ -429,10 +477,7 @@ impl AttemptContext {
         let path = blocking(move || Ok(store.readable(&original))).await?;
         // Stop without failing the job if the original is gone: a file on external storage may have
         // just been moved or changed.
-        let path = path.ok_or(StopReason::Stopped)?;
-        // Make the path absolute, because workers run in a different working directory.
-        let path = std::path::absolute(&path).unwrap_or(path);
-        Ok(process::path_text(&path).map_err(|error| not_started(&error))?)
+        absolute(&path.ok_or(StopReason::Stopped)?)
     }
 
     /// Returns once the free disk space drops below the reserve.
@@ -486,66 +531,10 @@ fn unavailable(job: JobId, error: &blob::transfer::Error) -> StopReason {
     }
 }
 
-/// Chunks of an original that are fetched while a worker reads them.
-#[derive(Debug)]
-struct FetchedParts {
-    parts: blob::Parts,
-    /// Why a chunk could not be fetched.
-    error: Mutex<Option<blob::transfer::Error>>,
-    /// The time during which any chunk was being fetched, and the end of the last transfer.
-    transfers: Mutex<(Duration, Instant)>,
-}
-
-impl FetchedParts {
-    fn new(parts: blob::Parts) -> Self {
-        Self {
-            parts,
-            error: Mutex::default(),
-            transfers: Mutex::new((Duration::ZERO, Instant::now())),
-        }
-    }
-
-    fn transfer_time(&self) -> Duration {
-        self.transfers.lock().expect("no holder panics").0
-    }
-
-    /// Adds a transfer that has just ended, without counting concurrent transfers twice.
-    fn transfer_ended(&self, began: Instant) {
-        let mut transfers = self.transfers.lock().expect("no holder panics");
-        let (total, last_end) = *transfers;
-        *transfers = (total + began.max(last_end).elapsed(), Instant::now());
-    }
-
-    fn path(&self) -> Result<String, StopReason> {
-        let path = self.parts.path();
-        // Make the path absolute, because workers run in a different working directory.
-        let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
-        Ok(process::path_text(&path).map_err(|error| not_started(&error))?)
-    }
-
-    fn take_error(&self) -> Option<blob::transfer::Error> {
-        self.error.lock().expect("no holder panics").take()
-    }
-}
-
-impl process::Parts for FetchedParts {
-    /// Reports no chunks, because those that no render has requested can be evicted at any time.
-    fn here(&self) -> AvailableChunks {
-        AvailableChunks::new()
-    }
-
-    fn bring(&self, index: u32) -> BoxFuture<'_, bool> {
-        Box::pin(async move {
-            let began = Instant::now();
-            let brought = self.parts.bring(index).await;
-            self.transfer_ended(began);
-            let is_here = brought.is_ok();
-            if let Err(error) = brought {
-                *self.error.lock().expect("no holder panics") = Some(error);
-            }
-            is_here
-        })
-    }
+/// Makes a path absolute, because workers run in a different working directory.
+fn absolute(path: &Path) -> Result<String, StopReason> {
+    let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
+    Ok(process::path_text(&path).map_err(|error| not_started(&error))?)
 }
 
 /// Runs blocking disk IO on the blocking thread pool.

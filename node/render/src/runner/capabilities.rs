@@ -61,6 +61,7 @@ impl Hardware {
     async fn run_trial(launcher: &Launcher, gpus: bool) -> Result<Self, Error> {
         let request = Request {
             input: String::new(),
+            parts: Vec::new(),
             filename: String::new(),
             output: String::new(),
             task: Task::Hardware { gpus },

@@ -1,5 +1,6 @@
 //! Runs an attempt on a GPU or the CPU, falls back stage by stage, and measures its speed.
 
+use catalog::sequence::unavailable::FRAMES_UNAVAILABLE;
 use protocol::cluster::throughput::Processor;
 use protocol::failure::Failure;
 use protocol::gpu::Stages;
@@ -117,7 +118,9 @@ impl AttemptContext {
 }
 
 pub(super) fn may_be_caused_by_gpu(failure: &Failure) -> bool {
-    !failure.code.starts_with("disk_") && !failure.code.starts_with("original_")
+    !failure.code.starts_with("disk_")
+        && !failure.code.starts_with("original_")
+        && failure.code != FRAMES_UNAVAILABLE
 }
 
 fn describe_fallback(next: Stages) -> String {

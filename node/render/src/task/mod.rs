@@ -6,6 +6,8 @@
     clippy::iter_over_hash_type
 )]
 
+use std::sync::Arc;
+
 use catalog::Catalog;
 use catalog::library::video::Video;
 use catalog::render::generation::Generation;
@@ -13,14 +15,16 @@ use catalog::render::job::{Job, Kind};
 use catalog::render::on_demand::{self, OnDemand, Stream};
 use catalog::render::plan::has_independent_audio;
 use catalog::render::scheduler::estimate::{self, Workload};
+use catalog::sequence::unavailable::FramePolicy;
 use protocol::cluster::throughput::Processor;
 use protocol::failure::{Failure, FailureClass};
 use protocol::gpu::Gpu;
 use protocol::id::{BlobHash, GenerationId, JobId, VideoId};
-use protocol::job::Unit;
+use protocol::job::{Priority, Unit};
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 use protocol::preset::Lut;
+use protocol::sequence::colour::View;
 use protocol::subclip::Mode;
 use protocol::worker::{
     AudioTask, ClipTask, Encoder, LadderTask, Recording, StillsTask, SubtitlesTask, Task, Urgency,
@@ -43,6 +47,30 @@ pub struct Resources {
     pub whole: u16,
 }
 
+/// What the worker needs for an image sequence, besides its frames.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SequenceInput {
+    /// The LUT of the view, if it has one.
+    pub lut: Option<Arc<Lut>>,
+    pub policy: FramePolicy,
+}
+
+impl SequenceInput {
+    fn new(catalog: &Catalog, job: &Job, task: &Task) -> Result<Self, Failure> {
+        let sequence = task.probe().and_then(Probe::sequence);
+        let lut = match sequence.map(|sequence| sequence.transform.view) {
+            Some(View::Lut { lut, .. }) => {
+                Some(catalog.lut(lut).ok_or_else(|| missing("its LUT"))?)
+            }
+            _ => None,
+        };
+        Ok(Self {
+            lut: lut.cloned(),
+            policy: catalog.frame_policy(job),
+        })
+    }
+}
+
 /// Everything needed to run one attempt, except for its paths.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AttemptTask {
@@ -52,7 +80,10 @@ pub struct AttemptTask {
     /// The unit to render. `None` for a probe.
     pub unit: Option<(GenerationId, Unit)>,
     pub filename: String,
-    pub original: BlobHash,
+    /// The video's original with its size in bytes, followed by those of its parts. Empty for an
+    /// image sequence, whose newest frame list is fetched when the worker starts.
+    pub originals: Vec<(BlobHash, u64)>,
+    pub sequence: Option<SequenceInput>,
     /// The synced audio recording. Its path is added to the task once it is on this node.
     pub recording: Option<BlobHash>,
     pub task: Task,
@@ -77,8 +108,12 @@ impl AttemptTask {
         let video = catalog
             .video(job.video)
             .ok_or_else(|| missing("its video"))?;
-        let footage = catalog.footage(video);
-        let original = footage.blob.ok_or_else(|| missing("its original"))?;
+        let inputs = catalog.inputs_of(job);
+        let originals: Option<Vec<_>> = inputs
+            .filter(|file| file.sequence().is_none())
+            .map(|file| Some((file.blob?, file.size_bytes)))
+            .collect();
+        let originals = originals.ok_or_else(|| missing("its original"))?;
         let (unit, task) = match job.kind {
             Kind::Probe => (None, Task::Probe),
             Kind::Unit { generation, unit } => {
@@ -89,21 +124,25 @@ impl AttemptTask {
                     (Unit::Clip, _) => clip(catalog, video, generation, resources)?,
                     (Unit::Proxy, _) => proxy(catalog, video, generation, resources)?,
                     (_, Some(source)) => {
-                        on_demand_task(catalog, video, record, source, *job.urgency, resources)?
+                        on_demand_task(catalog, record, source, *job.urgency, resources)?
                     }
-                    (unit, None) => task(catalog, video, record, unit, resources)?,
+                    (unit, None) => task(catalog, job, record, unit, resources)?,
                 };
                 (Some((generation, unit)), task)
             }
         };
         let recording = task.recording().and_then(|_| recording(catalog, video));
+        let sequence = video
+            .sequence()
+            .map(|_| SequenceInput::new(catalog, job, &task));
         Ok(Self {
             job: job.id,
             video: job.video,
             epoch: job.epoch,
             unit,
             filename: video.filename.clone(),
-            original,
+            originals,
+            sequence: sequence.transpose()?,
             recording: recording.map(|(hash, _)| hash),
             task,
             needed_bytes: estimate::result_bytes(catalog, job),
@@ -149,21 +188,30 @@ impl AttemptTask {
 
 fn task(
     catalog: &Catalog,
-    video: &Video,
+    job: &Job,
     generation: &Generation,
     unit: Unit,
     resources: &Resources,
 ) -> Result<Task, Failure> {
-    let probe = video
-        .probe
-        .as_deref()
+    let probe = catalog
+        .probe_of(generation)
         .ok_or_else(|| missing("its probe result"))?;
-    let first = if catalog.renders_on_demand(generation) {
+    // An opening would decode the frames of a sequence twice, which is most of the work.
+    let is_sequence = probe.sequence().is_some();
+    let first = if is_sequence || catalog.renders_on_demand(generation) {
         Urgency::Prefetch
     } else {
         Urgency::Opening
     };
-    of_unit(probe, generation, unit, first, resources)
+    let mut task = of_unit(probe, generation, unit, first, resources)?;
+    if let Task::Ladder(task) = &mut task
+        && is_sequence
+        && job.priority == Priority::High
+    {
+        // Users are waiting to see new frames.
+        task.urgency = Urgency::Prefetch;
+    }
+    Ok(task)
 }
 
 /// Builds the task for a unit of a video's own generation. `first` is the urgency of the first piece.
@@ -186,7 +234,9 @@ pub(super) fn of_unit(
         })),
         Unit::Stills => Ok(Task::Stills(StillsTask {
             probe: probe.clone(),
-            widths: STILL_WIDTHS.to_vec(),
+            widths: (STILL_WIDTHS.into_iter())
+                .chain(protocol::media::poster::extra_class(probe))
+                .collect(),
         })),
     }
 }
@@ -194,19 +244,17 @@ pub(super) fn of_unit(
 /// Builds the task of the on-demand render `render`, on the segment grid of its parent.
 fn on_demand_task(
     catalog: &Catalog,
-    video: &Video,
     render: &Generation,
     source: &OnDemand,
     urgency: Urgency,
     resources: &Resources,
 ) -> Result<Task, Failure> {
-    let probe = video
-        .probe
-        .as_deref()
-        .ok_or_else(|| missing("its probe result"))?;
     let parent = catalog
         .generation(source.parent)
         .ok_or_else(|| missing("its video's generation"))?;
+    let probe = catalog
+        .probe_of(parent)
+        .ok_or_else(|| missing("its probe result"))?;
     let Stream::Video(position) = source.stream else {
         let frames = render.sound.first();
         let frames = frames.ok_or_else(|| missing("its audio piece"))?;
@@ -256,16 +304,21 @@ fn clip(
         .clip_of_generation(generation)
         .ok_or_else(|| missing("its subclip"))?;
     worker::subclip::pipeline::offered(clip.mode, probe)?;
-    let encoder = match clip.mode {
+    // Image files have no video stream that could be copied.
+    let (mode, size_bytes) = match video.sequence() {
+        Some(_) => (Mode::Encode, video.media_bytes()),
+        None => (clip.mode, catalog.size_of_sources(video)),
+    };
+    let encoder = match mode {
         Mode::Instant => None,
         Mode::Smart | Mode::Encode => Some(resources.encoder.ok_or_else(no_encoder)?),
     };
     Ok(Task::Clip(ClipTask {
         probe: probe.clone(),
         recording: recording(catalog, video).map(|(_, recording)| Box::new(recording)),
-        size_bytes: catalog.footage(video).size_bytes,
+        size_bytes,
         frames: clip.frames,
-        mode: clip.mode,
+        mode,
         encoder,
         threads: resources.whole,
     }))
@@ -292,6 +345,11 @@ fn proxy(
     };
     preset.lut = lut.map(Lut::hash);
     let mut task = worker::proxy::pipeline::task(probe, &preset, lut, resources.whole)?;
+    task.values.clone_from(&proxy.values);
+    if let Some(hash) = preset.logo_image() {
+        let png = catalog.logo(hash).ok_or_else(|| missing("its logo"))?;
+        task.logo = Some(png.to_vec());
+    }
     if *preset.synced_sound {
         task.recording = recording(catalog, video).map(|(_, recording)| Box::new(recording));
     }

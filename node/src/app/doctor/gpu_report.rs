@@ -76,6 +76,7 @@ async fn compare(trial: &Trial, gpu: &Gpu) -> Result<Vec<Comparison>, String> {
     let folder = tempfile::tempdir_in(trial.scratch.path()).map_err(|error| error.to_string())?;
     let request = Request {
         input: String::new(),
+        parts: Vec::new(),
         filename: String::new(),
         output: process::path_text(folder.path()).map_err(|error| error.to_string())?,
         task: Task::GpuReport(Box::new(gpu.clone())),

@@ -59,6 +59,9 @@ pub(crate) async fn examine(
             took_ms: u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX),
         });
     };
+    for one in config.warnings() {
+        timed("config", Instant::now(), warning(one.problem, one.remedy));
+    }
     for (name, step) in [
         ("http_port", tcp(node.http, runs)),
         ("quic_port", udp(node.quic, runs)),
@@ -79,31 +82,25 @@ pub(crate) async fn examine(
         let seen = check_mount(&node.data_dir, move |path| keys(path, &own)).await;
         timed("keys", began, seen);
         if node.has_catalogue() {
-            timed(
-                "backups",
-                Instant::now(),
-                backups::check(config, node).await,
-            );
+            let began = Instant::now();
+            timed("backups", began, backups::check(config, node).await);
         }
     }
     for each in &config.delivery_folders {
         if each.is_on(node) {
             let began = Instant::now();
-            timed(
-                "delivery_folder",
-                began,
-                check_mount(&each.path, delivery).await,
-            );
+            let seen = check_mount(&each.path, delivery).await;
+            timed("delivery_folder", began, seen);
         }
     }
     for each in config.places.iter().filter(|each| each.is_on(node)) {
         let began = Instant::now();
-        let seen = match (&each.path, &each.bucket) {
-            (Some(path), _) => check_mount(path, place).await,
-            (None, Some(section)) => bucket(section, &node.data_dir, environment).await,
-            (None, None) => continue,
-        };
-        timed("in_place", began, seen);
+        if let Some(seen) = storage(each, &node.data_dir, environment).await {
+            timed("in_place", began, seen);
+        }
+    }
+    for seen in archived(node_warnings.unwrap_or_default()) {
+        timed("in_place", Instant::now(), seen);
     }
     if let Some(provider) = oidc::Provider::new(config.oidc.clone()) {
         let began = Instant::now();
@@ -322,15 +319,30 @@ fn place(path: &Path) -> CheckResult {
     }
 }
 
+/// Checks the folder or bucket of an `[[in_place]]` section.
+async fn storage(
+    section: &config::InPlace,
+    data_dir: &Path,
+    environment: node_core::origin::Environment<'_>,
+) -> Option<CheckResult> {
+    if let Some(path) = &section.path {
+        return Some(check_mount(path, place).await);
+    }
+    // The patterns were checked when the configuration was loaded.
+    let filter = section.filter().unwrap_or_default();
+    Some(bucket(section.bucket.as_ref()?, &filter, data_dir, environment).await)
+}
+
 /// Lists a bucket and reports the cost of reading it.
 async fn bucket(
     section: &config::Bucket,
+    filter: &node_base::listing::filter::Filter,
     data_dir: &Path,
     environment: node_core::origin::Environment<'_>,
 ) -> CheckResult {
     let list = async {
         let bucket = super::in_place::open_bucket(section, data_dir, environment)?;
-        in_place::videos(&bucket).await
+        in_place::videos(&bucket, filter).await
     };
     let (files, requests) = match list.await {
         Ok(found) => found,
@@ -351,6 +363,18 @@ async fn bucket(
         all.files,
         all.price(),
     ))
+}
+
+/// Reports the archived objects that the running node has found. A listing doesn't reveal them.
+fn archived(node_warnings: &[String]) -> impl Iterator<Item = CheckResult> {
+    let found = node_warnings.iter();
+    let found = found.filter(|text| text.contains(in_place::HAS_ARCHIVED));
+    found.map(|text| {
+        warning(
+            text,
+            "restore the objects in the storage provider's console",
+        )
+    })
 }
 
 /// The nearest parent folder that exists.
@@ -481,6 +505,14 @@ mod tests {
         std::fs::write(dir.path().join("a.mov"), "a").unwrap();
         assert_eq!(place(dir.path()).0, Outcome::Ok);
         assert_eq!(place(&dir.path().join("away")).0, Outcome::Failed);
+    }
+
+    #[test]
+    fn the_archived_objects_of_the_running_node_are_reported() {
+        let text = format!("The bucket s3://a {} (2 in total).", in_place::HAS_ARCHIVED);
+        let warnings = ["The disk is full.".to_owned(), text.clone()];
+        let found: Vec<_> = archived(&warnings).map(|it| (it.0, it.1)).collect();
+        assert_eq!(found, [(Outcome::Warning, text)]);
     }
 
     #[test]

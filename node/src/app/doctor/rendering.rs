@@ -172,6 +172,7 @@ async fn reads_raw(launcher: &Launcher, scratch: &Path, format: &str) -> bool {
     }
     let request = Request {
         input: text(&clip),
+        parts: Vec::new(),
         filename: format!("clip.{format}"),
         output: text(&output),
         task: Task::Probe,

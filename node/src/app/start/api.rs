@@ -55,6 +55,7 @@ impl Listeners {
 /// The handles of the services that the API exposes.
 pub(crate) struct Handles {
     pub(crate) backups: Warnings,
+    pub(crate) mail: Warnings,
     pub(crate) metrics: PrometheusHandle,
     pub(crate) cluster: Cluster,
     pub(crate) ingest: Ingest,
@@ -134,6 +135,7 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
     } = core;
     let Handles {
         backups,
+        mail,
         metrics,
         cluster,
         ingest,
@@ -162,6 +164,7 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
         },
         metrics,
         data_dir: core.data_dir.clone(),
+        deliveries: config.delivery_folders.clone(),
         delivery_folders: deliveries::paths(config, &core.node),
         disk_floor_bytes: config.limits.disk_reserve.as_bytes(),
         membership: Membership {
@@ -184,7 +187,7 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
         warnings: [
             ingest.warnings,
             publish.warnings,
-            vec![backups, certificate],
+            vec![backups, mail, certificate],
         ]
         .concat(),
         logs: node_render::job_log::Reader {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use anyhow::Context;
 use node_base::config::{self, Config};
-use node_ingest::{upload, watch_folder};
+use node_ingest::{sequence, upload, watch_folder};
 use protocol::cluster::alpn;
 use protocol::id::UploadId;
 use tokio::sync::watch;
@@ -63,6 +63,12 @@ pub(crate) fn start(
         cluster: core.identity.cluster(),
         pool: core.net.pool(alpn::OFFLINE)?,
     };
+    originals.copy_lists_with(node_core::offline::ListPeers {
+        client: client.clone(),
+        statuses: statuses.watch(),
+    });
+    let sequences = sequence::Service::new(originals.clone(), statuses.watch());
+    services.add_on_replica("image sequences", |stop| sequences.run(stop));
     let exchange = node_core::offline::Exchange::new(client, statuses.watch(), originals.clone());
     services.add_on_replica("pending items", |stop| exchange.clone().run(stop));
 
@@ -108,7 +114,13 @@ fn upload_options(config: &Config) -> upload::Options {
         // own goes down.
         cors_origins: (config.http.cors_origins.iter().cloned())
             .chain(config.nodes.iter().filter_map(config::Node::page_url))
-            .chain(config.http.public_url.iter().map(ToString::to_string))
+            .chain(
+                config
+                    .http
+                    .public_url
+                    .iter()
+                    .map(|url| url.origin().to_owned()),
+            )
             .collect(),
         require_token: config.auth.require_token,
         access_while_disconnected: config.auth.access_while_disconnected().into(),

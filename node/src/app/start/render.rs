@@ -3,11 +3,12 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
+use coordinator::raft::leader_task;
 use node_base::config::{self, Config};
 use node_core::node_status::{self, sample::Share};
 use node_render::gpu::pool::Sizing;
 use node_render::preview::{rendering, uploading};
-use node_render::{audio_sync, carry_comments, offline};
+use node_render::{audio_sync, carry_comments, clip_metadata, offline};
 use protocol::cluster::node_status::PauseReason;
 use tokio::sync::watch;
 
@@ -83,6 +84,13 @@ pub(crate) fn start(
     services.add_on_replica("upload previews", |stop| preview.run(stop));
     services.add_on_replica("offline renders", |stop| offline_renders.run(stop));
     services.add_on_replica("carry comments", |stop| comments.run(stop));
+    let (reader, handle) = (
+        clip_metadata::Reader::new(core.originals.clone()),
+        catalog.clone(),
+    );
+    services.add_on_replica("clip metadata", |stop| {
+        leader_task::run(handle, reader, stop)
+    });
     services.add_on_replica("audio sync", |stop| audio.run(stop));
     Ok(Render {
         runner,

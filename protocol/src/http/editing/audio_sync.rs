@@ -18,6 +18,13 @@ pub struct SyncedSound {
     pub is_doubtful: bool,
     /// Whether the video plays with this audio. A video uses at most one recording.
     pub is_used: bool,
+    /// What contradicts the match, such as a different recording date. `null` if nothing does.
+    #[serde(default)]
+    pub conflict: Option<String>,
+    /// The other files of the take, if `is_used` is `true` and each track was recorded to its own
+    /// file. Exported timelines include them. Playback, edit proxies and subclip files don't.
+    #[serde(default)]
+    pub other_tracks: Vec<NamedVideo>,
 }
 
 /// The id and file name of a video or audio recording.

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::http::library::video::VideoError;
 use crate::id::{ProxyId, VideoId};
 use crate::media::Resolution;
-use crate::preset::{BurnIn, EditCodec};
+use crate::preset::{BurnIn, EditCodec, Overlays};
 use crate::time::Timestamp;
 
 /// Status of an edit proxy; it can be downloaded when `ready`.
@@ -19,7 +19,7 @@ pub enum ProxyStatus {
     Failed,
 }
 
-/// An edit proxy: a smaller file that an NLE can relink to the original.
+/// An edit proxy: a smaller file that an NLE can relink to the original, or a review file.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Proxy {
@@ -36,13 +36,21 @@ pub struct Proxy {
     pub status: ProxyStatus,
     /// Progress of rendering, 0 to 1000.
     pub progress_permille: u16,
-    /// The file name that NLEs expect: the original's name with the extension `.mov`.
+    /// The file name that NLEs expect: the original's name with the extension `.mov`, or `.mp4`
+    /// for a review file.
     pub filename: String,
     /// `null` until it is ready.
     pub size_bytes: Option<u64>,
     pub created_at: Timestamp,
     /// Why rendering failed; `null` if it did not fail.
     pub error: Option<VideoError>,
+    /// Whether the file starts with a slate, which makes it one frame longer than the original.
+    #[serde(default)]
+    pub slate: bool,
+    /// Whether a value in its burn-ins or slate, such as a field, has changed since it was
+    /// requested. Request the proxy again to get a current one.
+    #[serde(default)]
+    pub outdated: bool,
 }
 
 /// The edit proxy to create.
@@ -71,7 +79,8 @@ pub struct Preset {
     pub name: String,
     /// Increases with every change.
     pub version: u32,
-    /// Built-in presets cannot be changed or deleted.
+    /// Built-in presets cannot be deleted or changed, but a saved preset can replace `h264` or
+    /// `review`.
     pub built_in: bool,
     pub codec: EditCodec,
     /// Maximum length of the shorter side in pixels. The proxy can be larger if that makes it an
@@ -86,6 +95,11 @@ pub struct Preset {
     /// Whether the video's synced audio is included.
     #[serde(default)]
     pub synced_sound: bool,
+    #[serde(default)]
+    pub overlays: Overlays,
+    /// The logo's PNG file in Base64; `null` without a logo.
+    #[serde(default)]
+    pub logo_png: Option<String>,
 }
 
 /// All presets, sorted by name.
@@ -116,6 +130,13 @@ pub struct PresetChange {
     /// Whether to include the video's synced audio, after the camera's audio tracks.
     #[serde(default)]
     pub synced_sound: bool,
+    /// Replaces the text burn-ins, mask, logo and slate; `{}` removes them all. They stay as they
+    /// are if this is `null` or left out.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub overlays: Option<Overlays>,
+    /// A new image for the logo: a PNG file of at most 40 KiB and 2048x2048 pixels, in Base64.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub logo_png: Option<String>,
 }
 
 /// An uploaded LUT.

@@ -37,6 +37,12 @@ pub struct Clip {
     pub in_frame: u64,
     /// First frame after the subclip.
     pub out_frame: u64,
+    /// `in_frame` as a frame number, such as 1001; `null` unless the video is an image sequence.
+    #[serde(default)]
+    pub in_frame_number: Option<i64>,
+    /// `out_frame` as a frame number; `null` unless the video is an image sequence.
+    #[serde(default)]
+    pub out_frame_number: Option<i64>,
     /// In point as a timecode of the source; `null` if the frame rate has no timecode.
     #[serde(rename = "in")]
     pub in_timecode: Option<String>,
@@ -69,6 +75,12 @@ pub struct NewClip {
     /// First frame after the subclip.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub out_frame: Option<u64>,
+    /// In point as a frame number of an image sequence, such as 1001.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub in_frame_number: Option<i64>,
+    /// Out point as a frame number of an image sequence: the first frame after the range.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub out_frame_number: Option<i64>,
     /// In point as a timecode of the source, such as `01:00:00:00`.
     #[serde(rename = "in", skip_serializing_if = "Option::is_none")]
     pub in_timecode: Option<String>,
@@ -94,6 +106,12 @@ pub struct ClipChange {
     pub in_frame: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub out_frame: Option<u64>,
+    /// In point as a frame number of an image sequence, such as 1001.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub in_frame_number: Option<i64>,
+    /// Out point as a frame number of an image sequence: the first frame after the range.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub out_frame_number: Option<i64>,
     #[serde(rename = "in", skip_serializing_if = "Option::is_none")]
     pub in_timecode: Option<String>,
     #[serde(rename = "out", skip_serializing_if = "Option::is_none")]
@@ -131,6 +149,12 @@ pub struct Cut {
     pub in_frame: Option<u64>,
     /// First frame after the subclip.
     pub out_frame: Option<u64>,
+    /// `in_frame` as a frame number, such as 1001; `null` unless the video is an image sequence.
+    #[serde(default)]
+    pub in_frame_number: Option<i64>,
+    /// `out_frame` as a frame number; `null` unless the video is an image sequence.
+    #[serde(default)]
+    pub out_frame_number: Option<i64>,
     /// Number of new markers from this event.
     pub new_markers: u64,
 }

@@ -70,6 +70,12 @@ pub struct ImportCandidate {
     pub in_frame: u64,
     /// First frame after the cut.
     pub out_frame: u64,
+    /// `in_frame` as a frame number, such as 1001; `null` unless the video is an image sequence.
+    #[serde(default)]
+    pub in_frame_number: Option<i64>,
+    /// `out_frame` as a frame number; `null` unless the video is an image sequence.
+    #[serde(default)]
+    pub out_frame_number: Option<i64>,
     /// In point as a timecode of the video.
     pub start: String,
     /// Out point as a timecode of the video.

@@ -2,5 +2,6 @@
 
 pub mod folder;
 pub mod original;
+pub mod sequence;
 pub mod trash;
 pub mod video;

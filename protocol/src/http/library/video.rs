@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::http::editing::colour_transform::Look;
 use crate::http::editing::subclip::Clip;
 use crate::http::library::original::OriginalSafety;
+use crate::http::library::sequence::Sequence;
 use crate::http::review::review_link::{Awaited, Verdict};
 use crate::id::{BinId, CardId, GenerationId, ProjectId, UploadId, VideoId};
 use crate::media::{FrameRate, Resolution, VideoCodec};
@@ -28,11 +29,14 @@ pub enum VideoStatus {
 /// A video with its original, renditions, subclips and labels.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[expect(clippy::struct_excessive_bools, reason = "independent JSON fields")]
 pub struct Video {
     pub id: VideoId,
     pub filename: String,
+    /// For an image sequence, the total size of its frames.
     pub size_bytes: u64,
-    /// Hash of the original; `null` until the upload is complete.
+    /// Hash of the original; `null` until the upload is complete, and for an image sequence, whose
+    /// hashes are at `/videos/{id}/frames`.
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
     pub blake3: Option<String>,
     pub status: VideoStatus,
@@ -130,6 +134,9 @@ pub struct Video {
     pub clips: Vec<Clip>,
     /// In alphabetical order.
     pub tags: Vec<String>,
+    /// Free-form fields by name, such as `shot` and `artist`.
+    #[serde(default)]
+    pub fields: std::collections::BTreeMap<String, String>,
     /// The bins that contain it.
     pub bins: Vec<BinId>,
     /// Number of unresolved comments.
@@ -153,6 +160,27 @@ pub struct Video {
     pub waiting_because: Vec<String>,
     /// Unusual properties of the source that were corrected for, in full sentences.
     pub remarks: Vec<String>,
+    /// The `remarks` that users should see prominently, because something is missing or may look
+    /// or sound wrong.
+    #[serde(default)]
+    pub warnings: Vec<String>,
+    /// Whether the original is a still image.
+    #[serde(default)]
+    pub is_still: bool,
+    /// Set if the video is an image sequence.
+    #[serde(default)]
+    pub sequence: Option<Sequence>,
+    /// The further files of a spanned recording, in playback order, and the audio files of P2
+    /// clips. `size_bytes`, `blake3` and `/videos/{id}/original` cover only the first file.
+    #[serde(default)]
+    pub parts: Vec<VideoPart>,
+    /// Set if this file is one of the `parts` of another video. It then appears in no list and
+    /// can't be played, and `status`, `progress_permille` and `error` are those of that video.
+    #[serde(default)]
+    pub part_of: Option<VideoId>,
+    /// Whether further files are being added to the video, after which it is rendered again.
+    #[serde(default)]
+    pub joining: bool,
     /// Why the video failed; `null` if it did not fail.
     pub error: Option<VideoError>,
     /// The unfinished upload; `null` if there is none.
@@ -177,6 +205,16 @@ pub struct Video {
     /// The reviewers whose approval is pending.
     #[serde(default)]
     pub waits_for: Vec<Awaited>,
+}
+
+/// A further file of a video.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct VideoPart {
+    /// `/videos/{id}/original` returns its content.
+    pub id: VideoId,
+    pub filename: String,
+    pub size_bytes: u64,
 }
 
 /// The location of a file on a camera card.
@@ -237,7 +275,7 @@ pub struct VideoUpload {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Thumbnail {
-    /// `320w`, `640w` or `1280w`.
+    /// `320w`, `640w` or `1280w`. A still image also has `4096w`.
     pub size: String,
     /// URL of a JPEG image.
     pub url: String,
@@ -336,7 +374,11 @@ pub struct HiddenProjects {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ArchiveSummary {
+    /// Number of videos that have a file in the archive.
     pub files: u64,
+    /// Number of further files of spanned recordings.
+    #[serde(default)]
+    pub parts: u64,
     pub size_bytes: u64,
     /// Names of the videos that are left out because their original can't be read.
     #[serde(default)]

@@ -192,6 +192,12 @@ pub struct Marker {
     pub in_frame: u64,
     /// First frame after the commented range; `in_frame` + 1 for a single frame.
     pub out_frame: u64,
+    /// `in_frame` as a frame number, such as 1001; `null` unless the video is an image sequence.
+    #[serde(default)]
+    pub in_frame_number: Option<i64>,
+    /// `out_frame` as a frame number; `null` unless the video is an image sequence.
+    #[serde(default)]
+    pub out_frame_number: Option<i64>,
     /// In point as a timecode of the source; `null` if the frame rate has no timecode.
     #[serde(rename = "in")]
     pub in_timecode: Option<String>,
@@ -266,6 +272,12 @@ pub struct NewMarker {
     /// frame.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub out_frame: Option<u64>,
+    /// In point as a frame number of an image sequence, such as 1001.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub in_frame_number: Option<i64>,
+    /// Out point as a frame number of an image sequence: the first frame after the range.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub out_frame_number: Option<i64>,
     /// In point as a timecode of the source, such as `01:00:00:00`.
     #[serde(rename = "in", skip_serializing_if = "Option::is_none")]
     pub in_timecode: Option<String>,
@@ -296,6 +308,12 @@ pub struct MarkerChange {
     pub in_frame: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub out_frame: Option<u64>,
+    /// In point as a frame number of an image sequence, such as 1001.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub in_frame_number: Option<i64>,
+    /// Out point as a frame number of an image sequence: the first frame after the range.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub out_frame_number: Option<i64>,
     #[serde(rename = "in", skip_serializing_if = "Option::is_none")]
     pub in_timecode: Option<String>,
     #[serde(rename = "out", skip_serializing_if = "Option::is_none")]

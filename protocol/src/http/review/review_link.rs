@@ -3,9 +3,11 @@
 use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::http::editing::colour_transform::Look;
+use crate::http::library::sequence::Sequence;
 use crate::http::library::video::{Thumbnail, VideoStatus};
 use crate::id::{
-    BinId, ClipId, CommentId, GuestId, MarkerId, PersonId, ProjectId, ShareId, StrokeId, VideoId,
+    BinId, ClipId, CommentId, GenerationId, GuestId, MarkerId, PersonId, ProjectId, ShareId,
+    StrokeId, VideoId,
 };
 use crate::marker::Colour;
 use crate::media::FrameRate;
@@ -323,6 +325,12 @@ pub struct ReviewVideo {
     /// The colour transform, as in `Video`.
     #[serde(default)]
     pub look: Option<Look>,
+    /// Set for an image sequence, as in `Video`. Its `folder` is empty.
+    #[serde(default)]
+    pub sequence: Option<Sequence>,
+    /// The finished render that is played. It changes with every update of an image sequence.
+    #[serde(default)]
+    pub generation: Option<GenerationId>,
     /// Valid until `renew_at`. Fetch the review link's content again to get a new URL.
     pub hls_url: Option<String>,
     /// Whether the whole duration plays at `hls_url`.
@@ -369,6 +377,12 @@ pub struct ReviewNote {
     pub id: MarkerId,
     pub in_frame: u64,
     pub out_frame: u64,
+    /// `in_frame` as a frame number, such as 1001; `null` unless the video is an image sequence.
+    #[serde(default)]
+    pub in_frame_number: Option<i64>,
+    /// `out_frame` as a frame number; `null` unless the video is an image sequence.
+    #[serde(default)]
+    pub out_frame_number: Option<i64>,
     #[serde(rename = "in")]
     pub in_timecode: Option<String>,
     #[serde(rename = "out")]
@@ -430,10 +444,18 @@ pub struct Leading {
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NewNote {
-    pub in_frame: u64,
+    /// First frame, counted from 0. Required unless `in_frame_number` is given.
+    #[serde(default)]
+    pub in_frame: Option<u64>,
     /// First frame after the commented range. By default, the comment is on a single frame.
     #[serde(default)]
     pub out_frame: Option<u64>,
+    /// In point as a frame number of an image sequence, such as 1001.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub in_frame_number: Option<i64>,
+    /// Out point as a frame number of an image sequence: the first frame after the range.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub out_frame_number: Option<i64>,
     #[serde(default)]
     pub text: String,
     /// Name of the guest.

@@ -21,6 +21,13 @@ card() {
   } >"$1.mhl"
 }
 
+# frames PREFIX FIRST LAST: renders PREFIX.FIRST.exr to PREFIX.LAST.exr.
+frames() {
+  mkdir -p "$(dirname "$1")"
+  ffmpeg -v error -nostdin -f lavfi -i testsrc2=s=160x90:r=24 -frames:v $(($3 - $2 + 1)) -pix_fmt gbrpf32le \
+    -format half -compression zip16 -start_number "$2" "$1.%04d.exr"
+}
+
 choose_password() {
   curl -fsS "${1%%\?*}" -d "code=${1##*code=}" --data-urlencode "password=$PASSWORD" --data-urlencode "again=$PASSWORD"
 }

@@ -30,16 +30,15 @@ await run("ffmpeg", [
   clip,
 ]);
 const film = readFileSync(clip);
+const encoderName = film.indexOf("x264 - core");
+assert.ok(encoderName > 0);
 const media = join(root, "media");
 for (let number = 0; number < files; number += 1) {
   const folder = join(media, `day-${Math.floor(number / PER_FOLDER / 10)}`, `A${Math.floor(number / PER_FOLDER)}`);
   if (number % PER_FOLDER === 0) mkdirSync(folder, { recursive: true });
-  // A box that players skip makes each file another one.
-  const box = Buffer.alloc(16);
-  box.writeUInt32BE(16);
-  box.write("free", 4);
-  box.writeUInt32BE(number, 8);
-  writeFileSync(join(folder, `C${number}.mp4`), Buffer.concat([film, box]));
+  // Overwrite the encoder's name in the media data. Files that differ only in metadata count as the same footage.
+  film.write(String(number).padStart(10, "0"), encoderName);
+  writeFileSync(join(folder, `C${number}.mp4`), film);
 }
 say(`${files} files`);
 
@@ -63,7 +62,7 @@ const [known] = await page("q=C0.mp4&limit=1");
 assert.equal(known.in_place.path, "day-0/A0/C0.mp4");
 await pause(60_000);
 assert.equal(await total(), files, "a restart adds nothing");
-const size = (film.length + 16) * files;
+const size = film.length * files;
 say(`in the first minute after a restart, the node read ${(readBytes() - before) >> 20} MiB; the files have ${size >> 20} MiB`);
 
 const days = Math.ceil(moved / PER_FOLDER / 10);

@@ -45,9 +45,9 @@ const makeNewFilm = async (name, seconds) => {
 
 /** Films that are refused, and films whose middle is lost, so that every attempt to render them fails. */
 const makeBroken = async () => {
-  const names = ["text.mp4", "rest.mp4", "picture.mp4", "half.mp4"];
+  const names = ["text.mp4", "rest.mp4", "bitmap.mp4", "half.mp4"];
   await writeFile(film("text.mp4"), `This is no film, and number ${made}.\n`.repeat(1000));
-  await ffmpeg("-f", "lavfi", "-i", "testsrc2=d=1", "-frames:v", "1", "-f", "apng", film("picture.mp4"));
+  await ffmpeg("-f", "lavfi", "-i", "testsrc2=d=1", "-frames:v", "1", "-c:v", "bmp", "-f", "image2pipe", film("bitmap.mp4"));
   const whole = await readFile(film(await makeNewFilm("half.mp4", 4)));
   await writeFile(film("half.mp4"), whole.subarray(0, whole.length / 2));
   await writeFile(film("rest.mp4"), whole.subarray(whole.length / 2));

@@ -15,6 +15,7 @@ import { LoadFailed } from "../../ui/LoadFailed";
 import { Team } from "../Team";
 import { useChange } from "../../api/useChange";
 import { Dialog } from "../../ui/Dialog";
+import { withBase } from "../../lib/basePath";
 
 const MAIL: readonly MailChoice[] = ["soon", "daily", "never"];
 
@@ -54,7 +55,7 @@ function Signed({ me }: { me: Me }) {
   };
   /** Why the session couldn't be revoked. */
   const [signOutProblem, setSignOutProblem] = useState<string | null>(null);
-  const toSignIn = () => location.assign("/api/v1/sign-in");
+  const toSignIn = () => location.assign(withBase("/api/v1/sign-in"));
   // Not with `run`, whose refetch would fail without the cookie.
   const leave = () =>
     signOut().then(toSignIn, (error: ApiError) => {
@@ -170,7 +171,7 @@ function Signed({ me }: { me: Me }) {
             <p>{A.connected}</p>
           ) : (
             // The browser leaves the page for the directory, and comes back here.
-            <form className="team-form" method="post" action="/api/v1/sign-in/oidc">
+            <form className="team-form" method="post" action={withBase("/api/v1/sign-in/oidc")}>
               <p className="hint">{A.connectHint}</p>
               <button className="button" type="submit">
                 {A.connect}

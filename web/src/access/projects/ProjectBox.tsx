@@ -11,6 +11,7 @@ import { ProjectPools } from "./ProjectPools";
 import { ProjectSettings } from "./ProjectSettings";
 import { SealButton } from "./Sealing";
 import { useChange } from "../../api/useChange";
+import { ProjectDefaults } from "../../library/sequence/ProjectDefaults";
 
 /** Who may download what, each with the name of its text. */
 const DOWNLOADS = [
@@ -74,6 +75,7 @@ export function ProjectBox({ project, isManager }: ProjectBoxProps) {
       )}
       {isManager && project.is_sealed && <ProjectPools project={project} />}
       {isManager && <ProjectSettings project={project} />}
+      {!project.is_closed && <ProjectDefaults project={project.id} />}
     </section>
   );
 }

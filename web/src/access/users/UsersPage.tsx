@@ -10,6 +10,7 @@ import { Groups } from "./Groups";
 import { LoadFailed } from "../../ui/LoadFailed";
 import { Team } from "../Team";
 import { useChange } from "../../api/useChange";
+import { withBase } from "../../lib/basePath";
 
 export default function People() {
   const people = usePeople();
@@ -21,7 +22,7 @@ export default function People() {
         <div className="team-box team-link" role="status">
           <h2>{(invitation.is_mailed ? P.mailed : P.link)(invitation.person.name)}</h2>
           <p className="hint">{invitation.is_mailed ? P.mailedHint : P.linkHint}</p>
-          <Snippet text={location.origin + invitation.path} />
+          <Snippet text={location.origin + withBase(invitation.path)} />
         </div>
       )}
       <LoadFailed query={people} />

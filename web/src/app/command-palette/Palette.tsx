@@ -13,6 +13,7 @@ import { STATUS_WORDS } from "../../ui/statusStrings";
 import { Icon, type IconName } from "../../ui/Icon";
 import { commandsOfPage, type Command } from "./commands";
 import { matching } from "./match";
+import { withBase } from "../../lib/basePath";
 
 interface Entry extends Command {
   group: string;
@@ -43,7 +44,7 @@ const links = (): Entry[] => [
   link(PALETTE.runningJobs, "/jobs?state=running", "progress"),
   link(PALETTE.waitingJobs, "/jobs?state=waiting", "clock"),
   link(PALETTE.failedJobs, "/jobs?state=failed", "alert"),
-  { ...link(PALETTE.docs, "", "info"), run: () => location.assign("/docs") },
+  { ...link(PALETTE.docs, "", "info"), run: () => location.assign(withBase("/docs")) },
 ];
 
 /** More results are left to the library. */

@@ -13,6 +13,7 @@ import { notify } from "../../ui/notify";
 import { useDeletedIds } from "../../lib/undoableDelete";
 import { AUDIO_SYNC as S } from "./strings";
 import { pairOf, settle } from "./settle";
+import { Conflict } from "./Conflict";
 
 const ListenDialog = lazy(() => import("./ListenDialog"));
 
@@ -48,7 +49,9 @@ function Ask({ item, question, onListen }: AskProps) {
   };
   return (
     <fieldset className="next-version" aria-label={question}>
-      <p className="sound-question">{question}</p>
+      <p className="sound-question">
+        {question} <Conflict item={item} />
+      </p>
       <button
         className="button button-small"
         type="button"

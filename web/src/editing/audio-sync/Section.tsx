@@ -15,6 +15,8 @@ import { Icon } from "../../ui/Icon";
 import { foundText } from "./foundText";
 import { Mover } from "./OffsetControl";
 import { pairOf } from "./settle";
+import { Conflict } from "./Conflict";
+import { OtherTracks } from "./OtherTracks";
 
 const RecordingDialog = lazy(() => import("./RecordingDialog"));
 
@@ -37,6 +39,7 @@ function Videos({ items }: { items: readonly SyncedSound[] }) {
               {foundText(item)}
               {!item.is_used && ` · ${item.is_doubtful ? S.unconfirmed : S.unused}`}
             </span>
+            <Conflict item={item} />
           </li>
         ))}
       </ul>
@@ -73,6 +76,8 @@ function SoundOf({ video, items }: { video: Video; items: readonly SyncedSound[]
           ) : (
             <span className="hint">{foundText(used)}</span>
           )}
+          <Conflict item={used} />
+          <OtherTracks video={video.id} />
           {mayEdit && (
             <button
               className="button button-small"
@@ -98,6 +103,7 @@ function SoundOf({ video, items }: { video: Video; items: readonly SyncedSound[]
                   {foundText(item)}
                   {item.is_doubtful && ` · ${S.unconfirmed}`}
                 </span>
+                <Conflict item={item} />
                 {mayEdit && (
                   <button
                     className="button button-small"

@@ -12,6 +12,7 @@ import { AUDIO_SYNC as S } from "./strings";
 import { Icon } from "../../ui/Icon";
 import { Preview } from "./Preview";
 import { foundText } from "./foundText";
+import { Conflict } from "./Conflict";
 
 interface DoubtProps {
   item: SyncedSound;
@@ -51,6 +52,7 @@ export function Doubt({ item, isListening, isFocused, onListen, onAnswer }: Doub
           <dd>
             <Link to={`/videos/${item.recording.id}`}>{item.recording.filename}</Link>
             <span className="hint">{foundText(item)}</span>
+            <Conflict item={item} />
           </dd>
         </dl>
         {video && <Answer video={video} isFocused={isFocused} onAnswer={onAnswer} />}

@@ -13,6 +13,8 @@ export const AUDIO_SYNC = texts("AUDIO_SYNC", {
   syncLabel: (name: string) => `Use audio from ${name}`,
   used: (name: string, recording: string) => `${recording} synced to ${name}.`,
   others: "Other matches",
+  otherTracks: (names: string) =>
+    `The take’s other files are included in exported timelines, but not in playback, edit proxies or subclip files: ${names}`,
   unconfirmed: "unconfirmed",
   unused: "not used",
   foundBy: { timecode: "Synced by timecode", listening: "Synced by waveform", person: "Synced manually" },

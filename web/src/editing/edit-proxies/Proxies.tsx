@@ -58,7 +58,12 @@ export default function Proxies(props: EditProxies) {
       ) : (
         <ul>
           {proxies.map((proxy) => (
-            <ProxyRow key={proxy.id} proxy={proxy} onRetry={() => create(proxy.preset)} />
+            <ProxyRow
+              key={proxy.id}
+              proxy={proxy}
+              isReplaced={proxies.some(({ preset, outdated }) => preset === proxy.preset && !outdated)}
+              onRetry={() => create(proxy.preset)}
+            />
           ))}
         </ul>
       )}
@@ -69,11 +74,17 @@ export default function Proxies(props: EditProxies) {
 /** The note below a preset in the menu. */
 function describe(preset: Preset, isUsual: boolean): string {
   const { codec, lines, burn_in, lut, look, synced_sound } = preset;
+  // A node that isn't upgraded yet doesn't send overlays.
+  const { text = {}, mask, logo, slate } = preset.overlays ?? {};
   return [
     isUsual && PROXIES.ofProject,
     codecNote(preset.name, codec),
     PROXIES.lines(lines),
     PROXIES.burnIn(burn_in),
+    Object.values(text).some(Boolean) && PROXIES.text,
+    mask && PROXIES.mask,
+    logo && PROXIES.logo,
+    slate && PROXIES.slate,
     look && PROXIES.videoLut,
     synced_sound && PROXIES.syncedAudio,
     lut === null ? "" : PROXIES.lut,
@@ -82,7 +93,14 @@ function describe(preset: Preset, isUsual: boolean): string {
     .join(", ");
 }
 
-function ProxyRow({ proxy, onRetry }: { proxy: EditProxy; onRetry: () => Promise<boolean> }) {
+interface ProxyRowProps {
+  proxy: EditProxy;
+  /** Whether there is a current proxy with the same preset. Updating keeps the outdated one. */
+  isReplaced: boolean;
+  onRetry: () => Promise<boolean>;
+}
+
+function ProxyRow({ proxy, isReplaced, onRetry }: ProxyRowProps) {
   const [reportOpen, setReportOpen] = useState(false);
   const { id, status, resolution, error } = proxy;
   const preset = presetName(proxy.preset);
@@ -103,6 +121,7 @@ function ProxyRow({ proxy, onRetry }: { proxy: EditProxy; onRetry: () => Promise
     codecNote(proxy.preset, proxy.codec),
     resolution && `${resolution.width} × ${resolution.height}`,
     PROXIES.burnIn(proxy.burn_in),
+    proxy.slate && PROXIES.slate,
   ];
   return (
     <li className="proxy" data-status={status}>
@@ -110,6 +129,16 @@ function ProxyRow({ proxy, onRetry }: { proxy: EditProxy; onRetry: () => Promise
         <span>{preset}</span>
         <span className="hint numeric">{facts.filter(Boolean).join(" · ")}</span>
         {error && <span className="bad">{error.message}</span>}
+        {proxy.outdated && (
+          <span className="warn">
+            {PROXIES.outdated}{" "}
+            {!isReplaced && (
+              <button className="link" type="button" onClick={() => void onRetry()}>
+                {PROXIES.update}
+              </button>
+            )}
+          </span>
+        )}
         {status === "rendering" && (
           <ProgressBar permille={proxy.progress_permille} label={PROXIES.progress(preset)} />
         )}
@@ -121,14 +150,17 @@ function ProxyRow({ proxy, onRetry }: { proxy: EditProxy; onRetry: () => Promise
       <div className="proxy-actions">
         {status === "ready" && (
           <>
-            <button
-              className="button button-small button-quiet"
-              type="button"
-              aria-label={PROXIES.reportLabel(preset)}
-              onClick={() => setReportOpen(true)}
-            >
-              {PROXIES.report}
-            </button>
+            {/* NLEs don't relink to review files. */}
+            {proxy.codec !== "h264" && (
+              <button
+                className="button button-small button-quiet"
+                type="button"
+                aria-label={PROXIES.reportLabel(preset)}
+                onClick={() => setReportOpen(true)}
+              >
+                {PROXIES.report}
+              </button>
+            )}
             <a
               className="button button-small"
               href={proxyUrl(id)}

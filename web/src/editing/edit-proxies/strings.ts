@@ -8,6 +8,7 @@ const CODECS: Record<EditCodec, string> = texts("CODECS", {
   prores_lt: "ProRes 422 LT",
   dnxhr_lb: "DNxHR LB",
   h264_intra: "H.264 All-Intra",
+  h264: "H.264 MP4",
 });
 
 const BUILT_IN_PRESETS = new Map<string, EditCodec>([
@@ -15,6 +16,7 @@ const BUILT_IN_PRESETS = new Map<string, EditCodec>([
   ["prores-lt", "prores_lt"],
   ["dnxhr-lb", "dnxhr_lb"],
   ["h264-intra", "h264_intra"],
+  ["h264", "h264"],
 ]);
 
 /** A built-in preset is shown as its codec, such as `DNxHR LB`. Other presets keep their names. */
@@ -25,7 +27,7 @@ export function presetName(preset: string): string {
 
 /** The codec of a preset, or an empty string if `presetName` already gives it. */
 export function codecNote(preset: string, codec: EditCodec): string {
-  return BUILT_IN_PRESETS.has(preset) ? "" : PROXIES.codec(codec);
+  return BUILT_IN_PRESETS.get(preset) === codec ? "" : PROXIES.codec(codec);
 }
 
 export const PROXIES = texts("PROXIES", {
@@ -66,6 +68,12 @@ export const PROXIES = texts("PROXIES", {
   retryLabel: (name: string) => `Retry ${name} proxy`,
   report: "Relink check",
   reportLabel: (name: string) => `Relink check for ${name} proxy`,
+  text: "burn-ins",
+  mask: "mask",
+  logo: "logo",
+  slate: "slate",
+  outdated: "Outdated: a value that it shows has changed.",
+  update: "Update",
 } as const);
 
 /** The property that each rule of the report compares. */

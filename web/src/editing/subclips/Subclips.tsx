@@ -259,9 +259,8 @@ function ClipRow({ clip, chosen, drag, onPlay }: ClipRowProps) {
           </span>
         )}
         <span className="clip-range hint numeric">
-          {clip.in ?? SUBCLIPS.frame(clip.in_frame)}
-          <span className="clip-out"> – {clip.out ?? SUBCLIPS.frame(clip.out_frame)}</span> ·{" "}
-          {PLAYER.frames(clip.duration_frames)}
+          {clip.in_frame_number ?? clip.in ?? SUBCLIPS.frame(clip.in_frame)}
+          <span className="clip-out"> – {outPoint(clip)}</span> · {PLAYER.frames(clip.duration_frames)}
         </span>
         {clip.error && <span className="bad">{clip.error.message}</span>}
       </div>
@@ -337,4 +336,9 @@ function ClipRow({ clip, chosen, drag, onPlay }: ClipRowProps) {
       </div>
     </li>
   );
+}
+
+/** A timecode is that of the first frame after the subclip, as in an EDL. A range of frame numbers includes its end. */
+function outPoint({ out, out_frame, out_frame_number }: Clip): string | number {
+  return typeof out_frame_number === "number" ? out_frame_number - 1 : (out ?? SUBCLIPS.frame(out_frame));
 }

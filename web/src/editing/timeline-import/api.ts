@@ -3,12 +3,13 @@
 import { request, send } from "../../api/client";
 import type { ConfirmedCuts, CutList, ExportFormat, MadeClips } from "../../api/types";
 import { attached, type Exported } from "../timeline-export/api";
+import { readResponse } from "../../lib/basePath";
 
 /** Only reads the list. `video`: the one that the whole list is for, if it names none. */
 export async function readCutList(list: Blob, video: string | null): Promise<CutList> {
   const headers = { accept: "application/json", "content-type": "application/octet-stream" };
   const response = await send("POST", "/imports", { video }, { headers, body: list });
-  return (await response.json()) as CutList;
+  return (await readResponse(response)) as CutList;
 }
 
 /** What a video has already is not made again. */

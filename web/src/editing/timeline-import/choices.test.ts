@@ -20,6 +20,8 @@ const candidate = (video_id: string, in_frame = 10): Candidate => ({
   project_id: "p",
   in_frame,
   out_frame: in_frame + 25,
+  in_frame_number: null,
+  out_frame_number: null,
   start: "01:00:00:10",
   end: "01:00:01:10",
   reason: null,

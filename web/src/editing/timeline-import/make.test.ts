@@ -17,6 +17,8 @@ const LINES = Array.from({ length: 450 }, (_, index): CutLine => ({
       project_id: "p",
       in_frame: index,
       out_frame: index + 1,
+      in_frame_number: null,
+      out_frame_number: null,
       start: "",
       end: "",
       reason: null,

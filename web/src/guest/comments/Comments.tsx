@@ -27,12 +27,12 @@ interface NotesProps {
 
 export function Notes({ notes, rest, film, mayWrite, ...more }: NotesProps) {
   const frame = useValue(rest);
-  const here = new Set(notesAt(notes, frame).filter((note) => !isOnWhole(film, note)));
+  const here = new Set(film.still ? [] : notesAt(notes, frame).filter((note) => !isOnWhole(film, note)));
   return (
     <section className="notes" aria-label={W.comments}>
       {notes.length === 0 && (
         <p className="hint empty">
-          {W.noComments} {mayWrite && W.howToComment}
+          {W.noComments} {mayWrite && !film.still && W.howToComment}
         </p>
       )}
       <ul>
@@ -62,7 +62,9 @@ function Note({ session, visit, film, note, pending, mayWrite, onShow }: NotePro
   return (
     <>
       <Written session={session} visit={visit} of="notes" item={note} pending={pending} mayWrite={mayWrite}>
-        {isOnWhole(film, note) ? (
+        {film.still ? (
+          note.strokes.length > 0 && <Icon name="pencil" />
+        ) : isOnWhole(film, note) ? (
           <span className="note-place">{W.wholeVideo}</span>
         ) : (
           <button

@@ -30,6 +30,7 @@ export function Composer({ film, draft, rest, field, onChange, ...props }: Compo
     : pin.out > pin.in + 1
       ? `${placeOf(film, pin.in)} – ${placeOf(film, pin.out - 1)}`
       : placeOf(film, pin.in);
+  const drawLabel = film.still ? W.still.draw : W.draw;
   const isElsewhere = !isWhole && (frame < pin.in || frame >= pin.out);
 
   // As high as its text.
@@ -51,40 +52,42 @@ export function Composer({ film, draft, rest, field, onChange, ...props }: Compo
         if (!isEmpty(draft)) props.onSend();
       }}
     >
-      <div className="pin">
-        <button
-          className="pin-place numeric"
-          type="button"
-          aria-label={isWhole ? W.wholeVideo : W.goTo(place)}
-          onClick={() => props.onShow(isWhole ? film.first : pin.in)}
-        >
-          {place}
-        </button>
-        <button
-          className="pin-change"
-          type="button"
-          aria-label={isWhole ? W.pin : W.unpin(place)}
-          title={isWhole ? W.pin : W.unpin(place)}
-          onClick={() => onChange({ pin: isWhole ? null : { in: film.first, out: film.end } })}
-        >
-          <Icon name={isWhole ? "marker" : "cancel"} />
-        </button>
-        {isElsewhere && (
+      {!film.still && (
+        <div className="pin">
           <button
-            className="pin-here numeric"
+            className="pin-place numeric"
             type="button"
-            onClick={() => onChange({ pin: { in: frame, out: frame + 1 } })}
+            aria-label={isWhole ? W.wholeVideo : W.goTo(place)}
+            onClick={() => props.onShow(isWhole ? film.first : pin.in)}
           >
-            {W.pinHere(here)}
+            {place}
           </button>
-        )}
-      </div>
+          <button
+            className="pin-change"
+            type="button"
+            aria-label={isWhole ? W.pin : W.unpin(place)}
+            title={isWhole ? W.pin : W.unpin(place)}
+            onClick={() => onChange({ pin: isWhole ? null : { in: film.first, out: film.end } })}
+          >
+            <Icon name={isWhole ? "marker" : "cancel"} />
+          </button>
+          {isElsewhere && (
+            <button
+              className="pin-here numeric"
+              type="button"
+              onClick={() => onChange({ pin: { in: frame, out: frame + 1 } })}
+            >
+              {W.pinHere(here)}
+            </button>
+          )}
+        </div>
+      )}
       <div className="write">
         <button
           className="control"
           type="button"
-          aria-label={W.draw}
-          title={W.draw}
+          aria-label={drawLabel}
+          title={drawLabel}
           aria-pressed={props.isDrawing}
           onClick={props.onDraw}
         >
@@ -97,7 +100,7 @@ export function Composer({ film, draft, rest, field, onChange, ...props }: Compo
           maxLength={4000}
           value={draft.text}
           placeholder={W.write}
-          aria-label={W.commentAt(place)}
+          aria-label={film.still ? W.still.comment : W.commentAt(place)}
           onFocus={props.onPause}
           onInput={({ currentTarget: { value } }) =>
             onChange({ text: value, pin: value || draft.strokes.length > 0 ? pin : null })

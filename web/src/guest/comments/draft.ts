@@ -3,6 +3,7 @@
 import { useCallback, useState } from "react";
 import { load, store } from "../storage";
 import type { NewStroke } from "../types";
+import { shifted } from "../../playback/sequence/numbers";
 
 /** Frames that a note is about; `out` is the first one after them. */
 export interface Pin {
@@ -21,18 +22,26 @@ export const EMPTY: Draft = { text: "", strokes: [], pin: null };
 
 export const isEmpty = ({ text, strokes }: Draft) => text.trim() === "" && strokes.length === 0;
 
-export function useDraft(link: string, video: string): [Draft, (part: Partial<Draft>) => void] {
+const withShift = (draft: Draft, by: number) => ({ ...draft, pin: draft.pin && shifted(draft.pin, by) });
+
+/** `first`: the number of the frame at index 0. */
+export function useDraft(
+  link: string,
+  video: string,
+  first: number,
+): [Draft, (part: Partial<Draft>) => void] {
   const key = `draft:${video}`;
   const [all, setAll] = useState<Readonly<Record<string, Draft>>>({});
-  const draft = all[key] ?? load<Draft>(link, key) ?? EMPTY;
+  const draft = withShift(all[key] ?? load<Draft>(link, key) ?? EMPTY, -first);
   const change = useCallback(
     (part: Partial<Draft>) =>
       setAll((old) => {
-        const next = { ...(old[key] ?? load<Draft>(link, key) ?? EMPTY), ...part };
+        const current = withShift(old[key] ?? load<Draft>(link, key) ?? EMPTY, -first);
+        const next = withShift({ ...current, ...part }, first);
         store(link, key, isEmpty(next) ? null : next);
         return { ...old, [key]: next };
       }),
-    [link, key],
+    [link, key, first],
   );
   return [draft, change];
 }

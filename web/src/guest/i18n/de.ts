@@ -8,6 +8,9 @@ export default {
   pause: "Pause",
   buffering: "Wird geladen",
   renderingSegment: "Dieser Abschnitt wird gerendert…",
+  noFrames: "Diese Bildsequenz hat noch keine Frames. Sie ist abspielbar, sobald der erste eintrifft.",
+  missingFrame: (number) => `Frame ${number} fehlt. Der vorherige Frame bleibt stehen.`,
+  badFrame: (number) => `Frame ${number} kann nicht angezeigt werden. Der vorherige Frame bleibt stehen.`,
   previousFrame: "Vorheriger Frame",
   nextFrame: "Nächster Frame",
   position: "Position",
@@ -19,6 +22,16 @@ export default {
   fullscreen: "Vollbild",
   exitFullscreen: "Vollbild beenden",
   tryAgain: "Erneut versuchen",
+
+  still: {
+    image: "Bild",
+    actualSize: "100 %",
+    actualSizeLabel: "Auf 100 % zoomen",
+    reduced: (width, height) => `Diese Vorschau ist auf ${width} × ${height} Pixel verkleinert.`,
+    drawings: "Zeichnungen anzeigen",
+    comment: "Kommentar zu diesem Bild",
+    draw: "Im Bild zeichnen",
+  },
 
   videos: "Videos",
   version: (version) => `Version ${version}`,

@@ -6,6 +6,9 @@ export const en = {
   pause: "Pause",
   buffering: "Loading",
   renderingSegment: "Rendering this part…",
+  noFrames: "This sequence has no frames yet. It will play as soon as the first one arrives.",
+  missingFrame: (number: number) => `Frame ${number} is missing. The previous frame is held.`,
+  badFrame: (number: number) => `Frame ${number} can’t be shown. The previous frame is held.`,
   previousFrame: "Previous frame",
   nextFrame: "Next frame",
   position: "Position",
@@ -17,6 +20,16 @@ export const en = {
   fullscreen: "Full screen",
   exitFullscreen: "Exit full screen",
   tryAgain: "Try again",
+
+  still: {
+    image: "Image",
+    actualSize: "100%",
+    actualSizeLabel: "Zoom to 100%",
+    reduced: (width: number, height: number) => `This preview is reduced to ${width} × ${height} pixels.`,
+    drawings: "Show drawings",
+    comment: "Comment on this image",
+    draw: "Draw on image",
+  },
 
   videos: "Videos",
   version: (version: number) => `Version ${version}`,

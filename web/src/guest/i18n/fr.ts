@@ -8,6 +8,9 @@ export default {
   pause: "Pause",
   buffering: "Chargement",
   renderingSegment: "Rendu de ce passage…",
+  noFrames: "Cette séquence n’a pas encore d’images. Elle sera lisible dès l’arrivée de la première.",
+  missingFrame: (number) => `L’image ${number} est manquante. L’image précédente reste affichée.`,
+  badFrame: (number) => `L’image ${number} est illisible. L’image précédente reste affichée.`,
   previousFrame: "Image précédente",
   nextFrame: "Image suivante",
   position: "Position",
@@ -19,6 +22,16 @@ export default {
   fullscreen: "Plein écran",
   exitFullscreen: "Quitter le plein écran",
   tryAgain: "Réessayer",
+
+  still: {
+    image: "Image",
+    actualSize: "100 %",
+    actualSizeLabel: "Zoomer à 100 %",
+    reduced: (width, height) => `Cet aperçu est réduit à ${width} × ${height} pixels.`,
+    drawings: "Afficher les dessins",
+    comment: "Commentaire sur cette image",
+    draw: "Dessiner sur l’image",
+  },
 
   videos: "Vidéos",
   version: (version) => `Version ${version}`,

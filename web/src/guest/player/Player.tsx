@@ -9,6 +9,7 @@ import type { ReviewNote } from "../types";
 import { usePlayer, type PlayerOptions } from "./usePlayer";
 import { W } from "../i18n";
 import { POSTER_SIZES } from "../../ui/imageSizes";
+import { useHeldFrames } from "./useHeldFrames";
 
 interface PlayerProps extends Omit<PlayerOptions, "root"> {
   /** The path of the link. */
@@ -33,6 +34,9 @@ export function Player({ link, notes, board, onPlayed, ...options }: PlayerProps
   });
   const { video, state, frame, problem, act, fullscreen } = player;
   const isStill = state.paused && player.speed === 0;
+  const held = useHeldFrames(film, link);
+  const first = film.numbering?.first ?? 0;
+  const heldNotice = held?.heldNotice(held.status, first + frame, W);
   const shown = notesAt(notes, frame).filter(({ strokes }) => strokes.length > 0);
 
   const latestPlayed = useRef(onPlayed);
@@ -87,6 +91,11 @@ export function Player({ link, notes, board, onPlayed, ...options }: PlayerProps
                 label={note.is_mine ? W.ownDrawing : W.drawingBy(note.author)}
               />
             ))}
+        {held && (
+          <div className="held-notice" aria-live={isStill ? "polite" : "off"}>
+            {heldNotice && <p>{heldNotice}</p>}
+          </div>
+        )}
         {isStill && !state.started && !problem && !board && (
           <button className="start" type="button" aria-label={W.play} onClick={player.toggle}>
             <Icon name="play" />
@@ -119,7 +128,12 @@ export function Player({ link, notes, board, onPlayed, ...options }: PlayerProps
         marks={notes.filter((note) => !isOnWhole(film, note))}
         onSeek={player.seek}
         onHold={player.hold}
-      />
+      >
+        {/* The line runs from the middle of the first frame to the middle of the last. */}
+        {held && film.end - film.first > 1 && (
+          <held.HeldMarks status={held.status} first={first} from={film.first + 0.5} to={film.end - 0.5} />
+        )}
+      </Scrubber>
       {board ? (
         board.tools
       ) : (

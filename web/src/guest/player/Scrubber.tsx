@@ -1,6 +1,6 @@
 // The line below the picture: where the film is, and where the notes are. A finger takes it anywhere.
 
-import { useRef, type PointerEvent } from "react";
+import { useRef, type PointerEvent, type ReactNode } from "react";
 import { placeOf, type Film } from "../video";
 import type { ReviewNote } from "../types";
 import { W } from "../i18n";
@@ -13,9 +13,11 @@ interface ScrubberProps {
   marks: readonly ReviewNote[];
   onSeek: (frame: number) => void;
   onHold: (isHeld: boolean) => void;
+  /** Drawn on the line. */
+  children: ReactNode;
 }
 
-export function Scrubber({ film, frame, marks, onSeek, onHold }: ScrubberProps) {
+export function Scrubber({ film, frame, marks, onSeek, onHold, children }: ScrubberProps) {
   const { first, end } = film;
   const line = useRef<HTMLDivElement>(null);
   const isHeld = useRef(false);
@@ -48,6 +50,7 @@ export function Scrubber({ film, frame, marks, onSeek, onHold }: ScrubberProps) 
     >
       <div className="line" ref={line}>
         <span className="passed" style={{ width: share(frame) }} />
+        {children}
         {marks.map(({ id, in_frame, colour }) => (
           <span key={id} className="mark" data-drawing={colour} style={{ left: share(in_frame) }} />
         ))}

@@ -3,10 +3,12 @@
 import Hls from "hls.js";
 import { OnDemand, type OnDemandListener } from "../../playback/streaming/onDemand";
 import { Addresses } from "./addresses";
+import type { Numbering } from "../../playback/sequence/numbers";
+import { carriedPosition, holdImage } from "../../playback/sequence/update";
 
 export interface Engine {
   /** Takes a newer address of the same film, without a break. */
-  renew: (url: string) => void;
+  renew: (url: string, numbering: Numbering | null) => void;
   stop: () => void;
 }
 
@@ -25,11 +27,21 @@ export function play(element: HTMLVideoElement) {
   element.play().catch(() => undefined);
 }
 
-export function feed(element: HTMLVideoElement, url: string, listener: Listener): Engine {
-  return Hls.isSupported() ? withScript(element, url, listener) : natively(element, url, listener);
+export function feed(
+  element: HTMLVideoElement,
+  url: string,
+  numbering: Numbering | null,
+  listener: Listener,
+): Engine {
+  return (Hls.isSupported() ? withScript : natively)(element, url, numbering, listener);
 }
 
-function withScript(element: HTMLVideoElement, url: string, listener: Listener): Engine {
+function withScript(
+  element: HTMLVideoElement,
+  url: string,
+  numbering: Numbering | null,
+  listener: Listener,
+): Engine {
   const { onProblem, onStart } = listener;
   const { Events, ErrorTypes } = Hls;
   const addresses = new Addresses(absolute(url));
@@ -37,6 +49,7 @@ function withScript(element: HTMLVideoElement, url: string, listener: Listener):
   let networkFailures = 0;
   let mediaFailures = 0;
   let newest = absolute(url);
+  let loaded = numbering;
   // A seek from before the stream was there.
   const position = element.currentTime;
   const hls = new Hls({
@@ -83,11 +96,17 @@ function withScript(element: HTMLVideoElement, url: string, listener: Listener):
   hls.loadSource(absolute(url));
   hls.attachMedia(element);
   return {
-    renew: (next) => {
+    renew: (next, nextNumbering) => {
       if (addresses.renew(absolute(next))) return;
-      // The video was rendered again. Only the streams of a whole video share a timeline.
-      const { currentTime, paused } = element;
-      const keepsPosition = currentTime > 0 && ![newest, next].some((each) => each.includes("/clips/"));
+      // The video was rendered again. Streams share a timeline if both have the whole video, or the same subclip
+      // of a sequence.
+      const cuts = [newest, next].filter((each) => each.includes("/clips/")).length;
+      const { paused } = element;
+      const currentTime =
+        cuts > 0 ? element.currentTime : carriedPosition(element.currentTime, loaded, nextNumbering);
+      const keepsPosition = currentTime > 0 && (cuts === 0 || (cuts === 2 && loaded !== null));
+      if (loaded) holdImage(element);
+      loaded = nextNumbering;
       newest = absolute(next);
       complete.clear();
       reportStart();
@@ -105,10 +124,23 @@ function withScript(element: HTMLVideoElement, url: string, listener: Listener):
 }
 
 /** Phones whose browser gives scripts no access to its decoder. A new address then interrupts the film for a moment. */
-function natively(element: HTMLVideoElement, url: string, { onProblem, onStart }: Listener): Engine {
+function natively(
+  element: HTMLVideoElement,
+  url: string,
+  numbering: Numbering | null,
+  { onProblem, onStart }: Listener,
+): Engine {
   let newest = url;
+  let [loaded, newestNumbering] = [numbering, numbering];
+  const addresses = new Addresses(absolute(url));
   const load = () => {
-    const { currentTime, paused } = element;
+    const { paused } = element;
+    const isCarried = element.readyState > HTMLMediaElement.HAVE_NOTHING && !newest.includes("/clips/");
+    const currentTime = isCarried
+      ? carriedPosition(element.currentTime, loaded, newestNumbering)
+      : element.currentTime;
+    if (loaded) holdImage(element);
+    loaded = newestNumbering;
     element.src = newest;
     if (currentTime > 0) element.currentTime = currentTime;
     if (!paused) play(element);
@@ -123,9 +155,10 @@ function natively(element: HTMLVideoElement, url: string, { onProblem, onStart }
   element.addEventListener("error", onError);
   load();
   return {
-    renew: (next) => {
-      newest = next;
-      if (element.paused) load();
+    renew: (next, nextNumbering) => {
+      [newest, newestNumbering] = [next, nextNumbering];
+      const isUpdate = !addresses.renew(absolute(next)) && nextNumbering !== null;
+      if (element.paused || isUpdate) load();
     },
     stop: () => {
       element.removeEventListener("loadedmetadata", onLoaded);

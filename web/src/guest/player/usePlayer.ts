@@ -42,7 +42,7 @@ export interface PlayerOptions {
 export function usePlayer({ film, root, handle, rest, onMoved, onAction }: PlayerOptions) {
   const video = useRef<HTMLVideoElement>(null);
   const engine = useRef<Engine | null>(null);
-  const { rate, url, first, end, isCut } = film;
+  const { rate, url, first, end, isCut, numbering } = film;
   /** The frame of the film at which the stream begins. */
   const [offset, setOffset] = useState(isCut ? first : 0);
   const [problem, setProblem] = useState<"network" | "decode" | null>(null);
@@ -52,10 +52,11 @@ export function usePlayer({ film, root, handle, rest, onMoved, onAction }: Playe
   const [attempt, setAttempt] = useState(0);
   const frames = Math.max(1, end - offset);
 
-  const latestUrl = useRef(url);
+  const latest = useRef({ url, numbering });
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the numbering describes the stream at the URL.
   useLayoutEffect(() => {
-    latestUrl.current = url;
-    if (url) engine.current?.renew(url);
+    latest.current = { url, numbering };
+    if (url) engine.current?.renew(url, numbering);
   }, [url]);
   const isPlayable = url !== null;
   // biome-ignore lint/correctness/useExhaustiveDependencies: another attempt starts over.
@@ -68,8 +69,8 @@ export function usePlayer({ film, root, handle, rest, onMoved, onAction }: Playe
       .then(() => import("./engine"))
       .then(
         ({ feed }) => {
-          if (isStopped || !latestUrl.current) return;
-          engine.current = feed(element, latestUrl.current, {
+          if (isStopped || !latest.current.url) return;
+          engine.current = feed(element, latest.current.url, latest.current.numbering, {
             onProblem: setProblem,
             onPlaylist: setOnDemand,
             onRendering: setRenderingSegment,
@@ -90,8 +91,13 @@ export function usePlayer({ film, root, handle, rest, onMoved, onAction }: Playe
   }, [isPlayable, isCut, first, rate.num, rate.den, attempt]);
 
   const accept = useRef<(frame: number) => boolean>(() => true);
-  const state = useVideoState(video, rate, frames, accept);
-  const { seek: seekStream, ...seeker } = useSeek(video, rate, frames, state.show, { isOnDemand });
+  // The stream of a subclip starts at its own frames, wherever the sequence does.
+  const firstNumber = isCut ? undefined : numbering?.first;
+  const state = useVideoState(video, rate, frames, accept, firstNumber);
+  const { seek: seekStream, ...seeker } = useSeek(video, rate, frames, state.show, {
+    isOnDemand,
+    first: firstNumber,
+  });
   useLayoutEffect(() => {
     accept.current = seeker.accept;
   }, [seeker.accept]);

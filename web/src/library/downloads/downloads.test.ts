@@ -1,5 +1,6 @@
 import { afterEach, expect, it, vi } from "vitest";
-import { downloadInto, pathsOf } from "./downloads";
+import type { Video } from "../../api/types";
+import { downloadInto, originalsOf, pathsOf } from "./downloads";
 
 const video = (filename: string, path?: string) => ({
   filename,
@@ -22,6 +23,16 @@ it("does not lead out of the folder", () => {
 });
 
 afterEach(() => vi.unstubAllGlobals());
+
+it("saves each part of a spanned recording at its own path on the card", async () => {
+  const audio = { ...video("0001AB00.MXF", "AUDIO/0001AB00.MXF"), id: "b", size_bytes: 2 };
+  const clip = { ...video("0001AB.MXF", "VIDEO/0001AB.MXF"), id: "a", size_bytes: 9, parts: [audio] };
+  vi.stubGlobal("fetch", async () => Response.json(audio));
+  expect(await originalsOf([clip as unknown as Video])).toEqual([
+    { url: "/api/v1/videos/a/original", path: "A003/VIDEO/0001AB.MXF", size_bytes: 9 },
+    { url: "/api/v1/videos/b/original", path: "A003/AUDIO/0001AB00.MXF", size_bytes: 2 },
+  ]);
+});
 
 /** Downloads `files`, by name and content, into a folder that holds `disk`. */
 function download(disk: Record<string, string>, files: Record<string, string>) {

@@ -2,9 +2,10 @@
 
 import type { Video } from "../../api/types";
 import { attachedName } from "../../editing/timeline-export/api";
-import { originalUrl } from "../api";
+import { fetchVideo, originalUrl } from "../api";
 import { SELECTION } from "../selection/strings";
 import { uniqueName } from "../selection/bulk";
+import { filesOf } from "../parts";
 
 /** Browsers drop downloads that begin at the same moment. */
 const PAUSE_MS = 500;
@@ -60,23 +61,32 @@ export interface Download {
   size_bytes: number;
 }
 
-export function originalsOf(videos: readonly Video[]): Download[] {
-  const paths = pathsOf(videos);
-  return videos.map(({ id, size_bytes }, index) => ({
+/** Includes the parts of spanned recordings. Each is fetched for its path, which can be in another folder of the card. */
+export async function originalsOf(videos: readonly Video[]): Promise<Download[]> {
+  const files: Video[] = [];
+  for (const video of videos) {
+    files.push(video);
+    for (const { id } of filesOf(video).slice(1)) files.push(await fetchVideo(id));
+  }
+  const paths = pathsOf(files);
+  return files.map(({ id, size_bytes, sequence }, index) => ({
     url: originalUrl(id),
-    path: paths[index] ?? id,
+    // A sequence is a ZIP archive, which the node names.
+    path: sequence ? null : (paths[index] ?? id),
     size_bytes,
   }));
 }
 
 /** Returns the number of files; `null` if no folder was chosen. Writes nothing if a different file has one of the names. */
 export async function downloadInto(
-  files: readonly Download[],
+  /** A function is called after the folder dialog, which must open right after the click. */
+  list: readonly Download[] | (() => Promise<Download[]>),
   onProgress: (done: number) => void,
 ): Promise<number | null> {
   const picker = window as FolderPicker;
   const folder = await picker.showDirectoryPicker?.({ mode: "readwrite" }).catch(() => null);
   if (!folder) return null;
+  const files = typeof list === "function" ? await list() : list;
   const taken: Record<string, true> = {};
   const missing: { url: string; place: string }[] = [];
   const conflicts: string[] = [];

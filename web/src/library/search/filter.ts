@@ -160,6 +160,7 @@ export function matches(video: Video, filter: VideoFilter, bins: Places = []): b
   const start = from ? dayStart(from)?.getTime() : undefined;
   const end = to ? dayStart(to, 1)?.getTime() : undefined;
   return (
+    !video.part_of &&
     (!status || status === video.status) &&
     hasWords(video, q) &&
     tags.every((tag) => own.includes(folded(tag))) &&

@@ -30,6 +30,7 @@ import {
 import { createProxies } from "../../editing/edit-proxies/bulk";
 import { managed } from "../move/moveVideos";
 import { useMove } from "../move/useMove";
+import { filesOf, hasOriginal } from "../parts";
 
 const loadLabels = () => import("../tags/LabelDialog");
 const LabelDialog = lazy(loadLabels);
@@ -49,8 +50,9 @@ export default function SelectionBar({ videos, total, onAll, onClear, onDelete }
   const projects = managed(useMe().data);
   const { move, moveDialog } = useMove();
   const { presets } = usePresetsFor(videos.map(({ project }) => project));
-  const originals = videos.filter(({ blake3 }) => blake3 !== null);
-  const analysed = videos.filter(({ duration_frames }) => duration_frames !== null);
+  const originals = videos.filter(hasOriginal);
+  const originalFiles = originals.flatMap(filesOf);
+  const analysed = videos.filter(({ duration_frames, is_still }) => duration_frames !== null && !is_still);
   const [labelsOpen, setLabelsOpen] = useState(false);
   const [isSharing, setSharing] = useState(false);
   const exportable = videos.filter(isExportable);
@@ -99,25 +101,26 @@ export default function SelectionBar({ videos, total, onAll, onClear, onDelete }
   const downloadZip = () =>
     run("download", async () => {
       const ids = originals.map(({ id }) => id);
-      const { files, size_bytes, unavailable } = await downloadArchive(
-        ids,
-        "originals",
-        archiveName(originals),
-      );
-      const started = SELECTION.archiveDownloading(files, bytes(size_bytes));
+      const {
+        files,
+        parts = 0,
+        size_bytes,
+        unavailable,
+      } = await downloadArchive(ids, "originals", archiveName(originals));
+      const started = SELECTION.archiveDownloading(files + parts, bytes(size_bytes));
       return unavailable.length > 0 ? `${started} ${SELECTION.archiveLeftOut(unavailable.length)}` : started;
     });
   const downloadFiles = () =>
     run("download", async () => {
-      const names = pathsOf(originals.map((video) => ({ ...video, cards: [] })));
+      const names = pathsOf(originalFiles.map((video) => ({ ...video, cards: [] })));
       await downloadEach(
-        originals.map(({ id }, index) => ({ url: originalUrl(id), name: names[index] ?? id })),
+        originalFiles.map(({ id }, index) => ({ url: originalUrl(id), name: names[index] ?? id })),
       );
-      return SELECTION.downloading(originals.length);
+      return SELECTION.downloading(originalFiles.length);
     });
   const downloadFolder = () =>
     run("download", async () => {
-      const written = await downloadInto(originalsOf(originals), setDownloaded);
+      const written = await downloadInto(() => originalsOf(originals), setDownloaded);
       return written === null ? null : SELECTION.downloaded(written);
     });
   const makeProxies = (preset: string) =>
@@ -160,7 +163,9 @@ export default function SelectionBar({ videos, total, onAll, onClear, onDelete }
         <ActionMenu
           label={SELECTION.download}
           text={
-            busy === "download" ? SELECTION.progress(downloaded + 1, originals.length) : SELECTION.download
+            busy === "download"
+              ? SELECTION.progress(downloaded + 1, originalFiles.length)
+              : SELECTION.download
           }
           icon="download"
           disabled={busy !== null}
@@ -168,7 +173,7 @@ export default function SelectionBar({ videos, total, onAll, onClear, onDelete }
             {
               key: "archive",
               name: SELECTION.asArchive,
-              note: bytes(originals.reduce((sum, { size_bytes }) => sum + size_bytes, 0)),
+              note: bytes(originalFiles.reduce((sum, { size_bytes }) => sum + size_bytes, 0)),
               run: () => void downloadZip(),
             },
             { key: "files", name: SELECTION.asFiles, run: () => void downloadFiles() },

@@ -13,6 +13,8 @@ import { PLAYER } from "../../playback/strings";
 import { FACTS as F, VIDEO } from "../../playback/video-page/strings";
 import { describeColour } from "./colour";
 import { Copies } from "../originals/Copies";
+import { originalUrl } from "../api";
+import { filesOf, totalBytes, type VideoFile } from "../parts";
 
 export function Facts({ video }: { video: Video }) {
   const { frame_rate: rate, duration_frames: frames } = video;
@@ -20,25 +22,28 @@ export function Facts({ video }: { video: Video }) {
   const facts: [string, ReactNode][] = [];
   // Sound is shown with a plain picture.
   const isSound = video.video_codec === "none";
+  const isImage = video.video_codec === "image";
   if (video.width !== null && video.height !== null && !isSound)
     facts.push([F.resolution, `${video.width} × ${video.height}`]);
-  if (rate)
+  if (rate && !video.is_still && !video.sequence)
     facts.push([F.rate, `${frameRate(rate)} fps${rate.den === 1 ? "" : ` (${rate.num}/${rate.den})`}`]);
-  if (rate && frames !== null) {
+  if (rate && frames !== null && !video.is_still) {
     facts.push([F.duration, `${clock(durationSeconds(frames, rate))} · ${PLAYER.frames(frames)}`]);
   }
-  if (video.start_timecode !== null) facts.push([F.start, video.start_timecode]);
+  if (video.start_timecode !== null && !video.is_still) facts.push([F.start, video.start_timecode]);
   if (probe?.reel) facts.push([F.reel, probe.reel]);
   const slate = [video.scene, video.take].filter(Boolean).join(" / ");
   if (slate) facts.push([F.slate, video.circled ? F.circled(slate) : slate]);
   if (video.note) facts.push([F.note, video.note]);
-  if (video.video_codec !== null) {
+  // A sequence has no codec or container, and its pattern shows the file type.
+  if (video.video_codec !== null && !video.sequence) {
     const container = video.container?.toUpperCase() ?? "";
-    const name = isSound ? "" : codec(video.video_codec);
+    const name = isSound || isImage ? "" : codec(video.video_codec);
     facts.push([F.format, name && container ? `${name} (${container})` : name || container]);
   }
-  if (probe && !isSound) facts.push([F.colour, describeColour(probe.video)]);
-  if (video.width !== null) {
+  // The probe describes the frames that an image is converted to, not the file.
+  if (probe && !isSound && !isImage && !video.sequence) facts.push([F.colour, describeColour(probe.video)]);
+  if (video.width !== null && !isImage) {
     const tracks = video.audio_tracks;
     facts.push([
       F.audio,
@@ -51,8 +56,10 @@ export function Facts({ video }: { video: Video }) {
     ]);
   }
   facts.push([F.added, <Added key="added" time={video.created_at} />]);
-  facts.push([F.size, `${bytes(video.size_bytes)} · ${F.bytes(video.size_bytes)}`]);
-  if (video.renditions.length > 0) {
+  const [files, size] = [filesOf(video), totalBytes(video)];
+  facts.push([F.size, `${bytes(size)} · ${F.bytes(size)}`]);
+  if (files.length > 1) facts.push([F.files, <Files key="files" files={files} />]);
+  if (video.renditions.length > 0 && !video.is_still) {
     facts.push([
       F.renditions,
       <ul className="plain" key="renditions">
@@ -74,12 +81,13 @@ export function Facts({ video }: { video: Video }) {
     facts.push([F.copies, <Copies key="copies" video={video} />]);
   if ((video.cards ?? []).length > 0) {
     const places = video.cards.map((place) => (
-      <OnCard key={`${place.card}/${place.path}`} video={video.id} place={place} />
+      <OnCard key={`${place.card}/${place.path}`} video={video} place={place} />
     ));
     facts.push([CARD.title, places]);
   }
   if (video.in_place) facts.push([F.storage, <OnStorage key="storage" place={video.in_place} />]);
-  if (video.blake3 !== null) facts.push(["BLAKE3", <Hash key="hash" hash={video.blake3} />]);
+  if (video.blake3 !== null)
+    facts.push([files.length > 1 ? F.firstHash : "BLAKE3", <Hash key="hash" hash={video.blake3} />]);
   return (
     <section className="facts" aria-label={F.title}>
       <h2>{F.title}</h2>
@@ -92,6 +100,21 @@ export function Facts({ video }: { video: Video }) {
         ))}
       </dl>
     </section>
+  );
+}
+
+function Files({ files }: { files: readonly VideoFile[] }) {
+  return (
+    <ul className="plain">
+      {files.map(({ id, filename, size_bytes }) => (
+        <li key={id}>
+          <a href={originalUrl(id)} download={filename}>
+            {filename}
+          </a>{" "}
+          <span className="hint">{bytes(size_bytes)}</span>
+        </li>
+      ))}
+    </ul>
   );
 }
 

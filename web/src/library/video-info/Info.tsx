@@ -12,16 +12,20 @@ import { Icon } from "../../ui/Icon";
 import { Facts } from "./Facts";
 import { FailureNote } from "../../playback/video-page/Stage";
 import { WhoSees } from "../../access/projects/VideoAccess";
+import { plainRemarks } from "../warnings";
+import { Fields } from "../fields/Fields";
+import { SequenceInfo } from "../sequence/SequenceInfo";
 
 const LabelDialog = lazy(() => import("../tags/LabelDialog"));
 
 export default function Info({ video }: { video: Video }) {
+  const remarks = plainRemarks(video);
   return (
     <div className="panel-scroll info">
       {video.status === "failed" && video.hls_url !== null && <FailureNote video={video} />}
-      {video.remarks.length > 0 && (
+      {remarks.length > 0 && (
         <ul className="remarks" aria-label={VIDEO.notices}>
-          {video.remarks.map((remark) => (
+          {remarks.map((remark) => (
             <li key={remark}>
               <Icon name="info" />
               {remark}
@@ -30,8 +34,10 @@ export default function Info({ video }: { video: Video }) {
         </ul>
       )}
       <Labels video={video} />
+      {video.sequence && <SequenceInfo video={video} sequence={video.sequence} />}
       <Facts video={video} />
-      <SyncedSound video={video} />
+      <Fields video={video} />
+      {video.video_codec !== "image" && <SyncedSound video={video} />}
       <WhoSees video={video} />
       <Jobs video={video} />
     </div>

@@ -8,31 +8,34 @@ import { Link } from "../../lib/router";
 import { CARD } from "./cardStrings";
 import { fetchCard } from "../originals/api";
 import { CardSafety } from "../originals/CardSafety";
+import { filesOf } from "../parts";
 
-export function OnCard({ video, place }: { video: string; place: Video["cards"][number] }) {
+export function OnCard({ video, place }: { video: Video; place: Video["cards"][number] }) {
   const { data } = useQuery({
     queryKey: ["card", place.card],
     queryFn: ({ signal }) => fetchCard(place.card, signal),
   });
   const recording = data?.recordings.find(({ parts }) => parts.some(({ path }) => path === place.path));
   const parts = recording?.parts ?? [];
-  const sidecars = recording?.sidecars ?? [];
+  // The video's own files are listed with its facts.
+  const isOwn = ({ id }: CardFile) => filesOf(video).some((file) => file.id === id);
+  const sidecars = (recording?.sidecars ?? []).filter((file) => !isOwn(file));
   const index = parts.findIndex(({ path }) => path === place.path);
   return (
     <div className="on-card">
       <Link to={`/?card=${encodeURIComponent(place.card)}`}>{place.name}</Link>{" "}
       <span className="hint">{place.path}</span>
       <CardSafety id={place.card} />
-      {parts.length > 1 && (
+      {!parts.every(isOwn) && (
         <div>
           {CARD.part(index + 1, parts.length)}
           {parts.map(
-            ({ id, path }) =>
-              id !== null &&
-              id !== video && (
-                <span key={path}>
+            (file) =>
+              file.id !== null &&
+              !isOwn(file) && (
+                <span key={file.path}>
                   {" "}
-                  <Link to={`/videos/${id}`}>{nameOf(path)}</Link>
+                  <Link to={`/videos/${file.id}`}>{nameOf(file.path)}</Link>
                 </span>
               ),
           )}
@@ -45,11 +48,13 @@ export function OnCard({ video, place }: { video: string; place: Video["cards"][
   );
 }
 
-function Sidecar({ file: { id, path, size_bytes } }: { file: CardFile }) {
+function Sidecar({ file: { id, path, size_bytes, status } }: { file: CardFile }) {
   return (
     <div>
       {id === null ? (
         nameOf(path)
+      ) : status && status !== "kept" ? (
+        <Link to={`/videos/${id}`}>{nameOf(path)}</Link>
       ) : (
         <a href={originalUrl(id)} download={nameOf(path)}>
           {nameOf(path)}

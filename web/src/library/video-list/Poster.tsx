@@ -5,6 +5,7 @@ import type { Video } from "../../api/types";
 import { useScrollSettled } from "./fastScroll";
 import { StillLook } from "../../editing/luts/StillLut";
 import { Icon } from "../../ui/Icon";
+import { posters } from "../../playback/still/image";
 
 interface PosterProps {
   video: Video;
@@ -16,7 +17,8 @@ interface PosterProps {
 export function Poster({ video, sizes, eager = false }: PosterProps) {
   const isSettled = useScrollSettled();
   const { node } = useEndpoint();
-  const largest = video.thumbnails.at(-1);
+  const thumbnails = posters(video.thumbnails);
+  const largest = thumbnails.at(-1);
   if (!isSettled) return null;
   if (!largest) {
     return (
@@ -31,8 +33,8 @@ export function Poster({ video, sizes, eager = false }: PosterProps) {
       <img
         className="poster"
         // Smaller than JPEG, and supported by every browser that can play the video.
-        src={at((video.thumbnails[0] ?? largest).webp_url)}
-        srcSet={video.thumbnails.map(({ webp_url, width }) => `${at(webp_url)} ${width}w`).join(", ")}
+        src={at((thumbnails[0] ?? largest).webp_url)}
+        srcSet={thumbnails.map(({ webp_url, width }) => `${at(webp_url)} ${width}w`).join(", ")}
         sizes={sizes}
         width={largest.width}
         height={largest.height}
@@ -48,4 +50,4 @@ export function Poster({ video, sizes, eager = false }: PosterProps) {
   );
 }
 
-const loadStills = () => import("./stills").then(({ showStill }) => showStill);
+export const loadStills = () => import("./stills").then(({ showStill }) => showStill);

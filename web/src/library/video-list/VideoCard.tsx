@@ -12,6 +12,8 @@ import { Poster } from "./Poster";
 import { ProgressBar } from "../../ui/ProgressBar";
 import { SafetyChip, VerdictChip, VideoChip } from "../../ui/StateChip";
 import { CARD_SIZES } from "../../ui/imageSizes";
+import { WarningMark } from "./WarningMark";
+import { sequenceSummary } from "../sequence/summary";
 
 interface VideoCardProps {
   video: Video;
@@ -26,13 +28,14 @@ export function VideoCard({ video, nowMs, eager, tabIndex }: VideoCardProps) {
   // Hover scrubbing, only with a mouse: a finger scrolls the page.
   const [position, setPosition] = useState<number | null>(null);
   const scrub = (event: PointerEvent<HTMLElement>) => {
-    if (event.pointerType !== "mouse" || !video.sprites_url) return;
+    if (event.pointerType !== "mouse" || !video.sprites_url || video.is_still) return;
     const { left, width } = event.currentTarget.getBoundingClientRect();
     if (matchMedia("(prefers-reduced-motion: reduce)").matches || width === 0) return;
     setPosition(Math.max(0, Math.min(1, (event.clientX - left) / width)));
   };
   const hasProgress = video.status === "uploading" || video.status === "rendering";
   const waiting = waitingText(video, nowMs);
+  const summary = sequenceSummary(video) || facts(video);
   return (
     <Link
       className="card"
@@ -62,10 +65,13 @@ export function VideoCard({ video, nowMs, eager, tabIndex }: VideoCardProps) {
           <VideoChip video={video} />
         )}
         <SafetyChip video={video} />
-        {video.duration_frames !== null && <span className="badge numeric">{durationOf(video)}</span>}
+        {video.duration_frames !== null && !video.is_still && (
+          <span className="badge numeric">{durationOf(video)}</span>
+        )}
         {hasProgress && <ProgressBar permille={video.progress_permille} label={LIBRARY.progress} />}
       </span>
       <span className="card-name" title={video.filename}>
+        <WarningMark video={video} />
         {video.filename}
       </span>
       <span className="card-facts">
@@ -76,7 +82,7 @@ export function VideoCard({ video, nowMs, eager, tabIndex }: VideoCardProps) {
         ) : waiting ? (
           <span title={waiting}>{waiting}</span>
         ) : (
-          <span>{video.at_work.length > 0 ? LIBRARY.activeNodes(video.at_work) : facts(video)}</span>
+          <span>{video.at_work.length > 0 ? LIBRARY.activeNodes(video.at_work) : summary}</span>
         )}
         <time dateTime={video.created_at}>{ago(video.created_at, nowMs)}</time>
       </span>
@@ -84,8 +90,8 @@ export function VideoCard({ video, nowMs, eager, tabIndex }: VideoCardProps) {
   );
 }
 
-export function durationOf({ duration_frames, frame_rate }: Video): string {
-  return duration_frames === null || frame_rate === null
+export function durationOf({ duration_frames, frame_rate, is_still }: Video): string {
+  return is_still || duration_frames === null || frame_rate === null
     ? ""
     : clock(durationSeconds(duration_frames, frame_rate));
 }
@@ -110,7 +116,8 @@ export function facts(video: Video): string {
   // Sound is shown with a plain picture.
   if (video.video_codec === "none") return (video.container ?? "").toUpperCase();
   const parts = [`${video.width}×${video.height}`];
-  if (video.frame_rate) parts.push(`${frameRate(video.frame_rate)} fps`);
-  if (video.video_codec) parts.push(codec(video.video_codec));
+  if (video.frame_rate && !video.is_still) parts.push(`${frameRate(video.frame_rate)} fps`);
+  if (video.video_codec === "image") parts.push((video.container ?? "").toUpperCase());
+  else if (video.video_codec) parts.push(codec(video.video_codec));
   return parts.join(" · ");
 }

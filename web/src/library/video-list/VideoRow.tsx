@@ -12,6 +12,9 @@ import { LIBRARY } from "../strings";
 import { reviewText } from "../../review/approvals/reviewText";
 import type { Column } from "./columns";
 import { safetyMark } from "../originals/safety";
+import { totalBytes } from "../parts";
+import { WarningMark } from "./WarningMark";
+import { sequenceSummary } from "../sequence/summary";
 
 interface VideoRowProps {
   video: Video;
@@ -33,7 +36,10 @@ export function VideoRow({ video, columns, nowMs, tabIndex }: VideoRowProps) {
         <Poster video={video} sizes="80px" />
       </span>
       <span className="row-name">
-        <span className="row-title">{video.filename}</span>
+        <span className="row-title">
+          <WarningMark video={video} />
+          {video.filename}
+        </span>
         <SecondLine video={video} nowMs={nowMs} />
       </span>
       {columns.map((column) =>
@@ -57,7 +63,7 @@ const TEXTS: Record<Exclude<Column, "state" | "added">, (video: Video) => string
   timecode: ({ start_timecode }) => start_timecode,
   duration: durationOf,
   format: (video) => (video.width === null ? "" : facts(video)),
-  size: ({ size_bytes }) => bytes(size_bytes),
+  size: (video) => bytes(totalBytes(video)),
   camera: ({ camera }) => camera,
   reel: ({ reel }) => reel,
   shot: shotOn,
@@ -89,9 +95,12 @@ function SecondLine({ video, nowMs }: { video: Video; nowMs: number }) {
       </span>
     );
   }
-  const facts = [reviewText(video), ...tags, open_markers > 0 && LIBRARY.openComments(open_markers)].filter(
-    Boolean,
-  );
+  const facts = [
+    sequenceSummary(video),
+    reviewText(video),
+    ...tags,
+    open_markers > 0 && LIBRARY.openComments(open_markers),
+  ].filter(Boolean);
   const text = at_work.length > 0 ? LIBRARY.activeNodes(at_work) : facts.join(", ");
   return text ? <span className="row-node">{text}</span> : null;
 }

@@ -58,6 +58,7 @@ export function WebhookBox({ webhook, onSecret }: WebhookBoxProps) {
       <div className="team-project">
         <h2 id={title}>{host}</h2>
         <span className="hint">{project?.name ?? W.allProjects}</span>
+        {webhook.format !== "standard" && <span className="hint">{W.formats[webhook.format]}</span>}
         <span className="hint numeric">{counts.join(" · ")}</span>
         <ActionMenu
           label={W.actions(host)}

@@ -24,6 +24,8 @@ const KINDS: readonly EventKind[] = [
   "share.opened",
 ];
 
+const FORMATS = ["standard", "slack", "teams"] as const;
+
 export default function Webhooks() {
   const webhooks = useWebhooks();
   const hidden = useDeletedIds();
@@ -62,7 +64,7 @@ function NewWebhook({ onMade }: { onMade: (made: WebhookSecret) => void }) {
       createWebhook({
         url: String(fields.get("url")).trim(),
         kinds: KINDS.filter((kind) => fields.has(kind)),
-        format: fields.has("slack") ? "slack" : "standard",
+        format: FORMATS.find((format) => format === fields.get("format")) ?? "standard",
         ...(project && { project }),
       }),
     );
@@ -89,6 +91,16 @@ function NewWebhook({ onMade }: { onMade: (made: WebhookSecret) => void }) {
           </Select>
         </label>
       )}
+      <label htmlFor="webhook-format">
+        {W.format}
+        <Select id="webhook-format" name="format">
+          {FORMATS.map((format) => (
+            <option key={format} value={format}>
+              {W.formats[format]}
+            </option>
+          ))}
+        </Select>
+      </label>
       <fieldset>
         <legend>{W.kinds}</legend>
         {KINDS.map((kind) => (
@@ -98,10 +110,6 @@ function NewWebhook({ onMade }: { onMade: (made: WebhookSecret) => void }) {
           </label>
         ))}
       </fieldset>
-      <label className="team-check">
-        <input type="checkbox" name="slack" />
-        {W.slack}
-      </label>
       <div>
         <button className="button button-primary" type="submit" disabled={busy}>
           {W.add}

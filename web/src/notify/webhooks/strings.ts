@@ -9,7 +9,8 @@ export const WEBHOOKS = texts("WEBHOOKS", {
   url: "Payload URL",
   project: "Project",
   allProjects: "All projects",
-  slack: "Format for Slack",
+  format: "Format",
+  formats: { standard: "Standard (signed JSON)", slack: "Slack", teams: "Microsoft Teams" },
   kinds: "Events",
   kind: {
     "video.ready": "Video ready",

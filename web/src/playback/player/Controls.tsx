@@ -28,6 +28,8 @@ interface ControlsProps {
 export function Controls({ playback, frames, rate, hasAudio, trackList, refocus }: ControlsProps) {
   const { state, act, label, look, range, marks, fullscreen } = playback;
   const { frame } = state;
+  const isSequence = playback.first !== undefined;
+  const position = isSequence ? PLAYER.byNumber : PLAYER;
   const isPlaying = !state.paused || playback.shuttleSpeed !== 0;
   return (
     <div className="player-row">
@@ -61,13 +63,19 @@ export function Controls({ playback, frames, rate, hasAudio, trackList, refocus 
             playback.setTimecodeOpen(open);
             if (!open) refocus();
           }}
-          limits={PLAYER.limits(label(0), label(frames - 1))}
+          title={position.goTo}
+          label={position.goToLabel}
+          limits={position.limits(label(0), label(frames - 1))}
           onGo={playback.goTo}
         />
         <span className="player-frames hint">
-          <span>{PLAYER.frame(grouped(frame), grouped(frames))}</span>
-          <span className="player-clock">
-            {clock(secondsAt(frame, rate))} / {clock(durationSeconds(frames, rate))}
+          <span>
+            {isSequence ? `${label(0)}–${label(frames - 1)}` : PLAYER.frame(grouped(frame), grouped(frames))}
+          </span>
+          <span className={isSequence ? "player-source-timecode" : "player-clock"}>
+            {isSequence
+              ? playback.timecode(frame)
+              : `${clock(secondsAt(frame, rate))} / ${clock(durationSeconds(frames, rate))}`}
           </span>
         </span>
       </div>
@@ -83,9 +91,9 @@ export function Controls({ playback, frames, rate, hasAudio, trackList, refocus 
         <Button
           icon="markOut"
           label={MARKS.markOut}
-          note={MARKS.outNote}
+          note={isSequence ? "" : MARKS.outNote}
           keys="O"
-          time={marks.out === null ? null : label(marks.out)}
+          time={marks.out === null ? null : label(isSequence ? marks.out - 1 : marks.out)}
           testId="mark-out"
           onPress={() => act({ kind: "mark", what: "out" })}
         />

@@ -19,6 +19,9 @@ import { POSTER_SIZES } from "../../ui/imageSizes";
 
 const KeySheet = lazy(() => import("../shortcuts/KeySheet"));
 const OtherVersion = lazy(() => import("../../review/versions/Compare"));
+const loadHeld = () => import("../sequence/HeldFrames");
+const HeldMarks = lazy(() => loadHeld().then(({ Marks }) => ({ default: Marks })));
+const HeldNotice = lazy(() => loadHeld().then(({ Notice }) => ({ default: Notice })));
 const TrackList = lazy(() => import("../audio/TrackList"));
 
 /** Methods for the lists beside the player. */
@@ -63,7 +66,7 @@ export function Player(props: PlayerProps) {
   const { title, frames, thumbnails, editor } = props;
   const root = useRef<HTMLDivElement>(null);
   const playback = usePlayback(props, root);
-  const { state, stream, look, range, act, toggle, label, fullscreen, shuttleSpeed } = playback;
+  const { state, stream, look, range, act, toggle, label, fullscreen, shuttleSpeed, first } = playback;
   const trackList = useId();
   const [shown, setShown] = useState<{ view: View; width: number }>({
     view: { from: 0, to: frames },
@@ -143,6 +146,11 @@ export function Player(props: PlayerProps) {
             />
           </Suspense>
         )}
+        {first !== undefined && (
+          <Suspense fallback={null}>
+            <HeldNotice video={props.id} first={first} frame={state.frame} paused={state.paused} />
+          </Suspense>
+        )}
         {state.paused && !state.started && !stream.problem && (
           <button className="player-start" type="button" onClick={toggle} aria-label={PLAYER.play}>
             <Icon name="play" />
@@ -194,6 +202,13 @@ export function Player(props: PlayerProps) {
             range={range}
             playing={!state.paused}
             label={label}
+            overlay={(view) =>
+              first !== undefined && (
+                <Suspense fallback={null}>
+                  <HeldMarks video={props.id} first={first} view={view} />
+                </Suspense>
+              )
+            }
             onSeek={playback.seek}
             onHold={playback.hold}
             onMarks={playback.setMarks}

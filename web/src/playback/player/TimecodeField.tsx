@@ -1,10 +1,11 @@
-// The source timecode of the current frame. A click or T turns it into a field to go to another.
+// The source timecode or number of the current frame. A click or T turns it into a field to go to another.
 
 import { useLayoutEffect, useRef, useState } from "react";
-import { PLAYER } from "../strings";
 
 interface TimecodeFieldProps {
   timecode: string;
+  title: string;
+  label: string;
   /** Whether the field is shown. */
   open: boolean;
   onOpen: (open: boolean) => void;
@@ -20,7 +21,7 @@ export function TimecodeField(props: TimecodeFieldProps) {
     <button
       className="player-timecode"
       type="button"
-      title={PLAYER.goTo}
+      title={props.title}
       data-testid="timecode"
       onClick={() => props.onOpen(true)}
     >
@@ -29,7 +30,7 @@ export function TimecodeField(props: TimecodeFieldProps) {
   );
 }
 
-function Entry({ timecode, onOpen, limits, onGo }: TimecodeFieldProps) {
+function Entry({ timecode, label, onOpen, limits, onGo }: TimecodeFieldProps) {
   const [isInvalid, setInvalid] = useState(false);
   // Fixed: the frame may still change, and a new default value would clear the selection.
   const [initial] = useState(timecode);
@@ -43,7 +44,7 @@ function Entry({ timecode, onOpen, limits, onGo }: TimecodeFieldProps) {
       <input
         ref={field}
         className="player-timecode"
-        aria-label={PLAYER.goToLabel}
+        aria-label={label}
         aria-invalid={isInvalid}
         defaultValue={initial}
         spellCheck="false"

@@ -34,6 +34,7 @@ import { useSeek } from "./useSeek";
 import { play, useShuttle } from "./useShuttle";
 import { useTracks } from "../audio/useTracks";
 import { useVideoState } from "./useVideoState";
+import { typedNumber } from "../sequence/numbers";
 
 export interface Source {
   id: string;
@@ -54,6 +55,7 @@ export type Playback = ReturnType<typeof usePlayback>;
 export function usePlayback(source: Source, root: RefObject<HTMLDivElement | null>) {
   const { id, frames, rate, startTimecode, editor } = source;
   const { isOnDemand, isRendering, privateId } = source.stream;
+  const first = source.stream.numbering?.first;
   const growing = isRendering && !isOnDemand;
   const video = useRef<HTMLVideoElement>(null);
   const timeline = useRef<TimelineHandle>(null);
@@ -63,9 +65,10 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
   const isStartKnown = place?.kind !== "comment" || editor.isLoaded;
   const stream = useHls(video, isStartKnown ? source.stream : null, place !== null);
   const accept = useRef<(frame: number) => boolean>(() => true);
-  const state = useVideoState(video, rate, frames, accept);
+  const state = useVideoState(video, rate, frames, accept, first);
   const { seek: seekWithin, ...seeker } = useSeek(video, rate, frames, state.show, {
     isOnDemand,
+    first,
     onUnbuffered: (frame) => prioritiseFrame(id, frame),
   });
   useLayoutEffect(() => {
@@ -282,6 +285,7 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
     }
   };
   useKeys(act, (stop) => shuttle.handle({ kind: stop ? "unstop" : "release" }));
+  const timecode = (at: number) => timecodeAt(at, rate, startTimecode);
 
   return {
     video,
@@ -312,11 +316,15 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
     setTimecodeOpen,
     shortcutsOpen,
     setShortcutsOpen,
-    /** The source timecode of a frame. */
-    label: (at: number) => timecodeAt(at, rate, startTimecode),
+    /** The first frame number of a sequence. */
+    first,
+    timecode,
+    /** The source timecode of a frame, or its number in a sequence. */
+    label: (at: number) => (first === undefined ? timecode(at) : String(first + at)),
     /** Goes to a typed position. Returns false if it is not in the video. */
     goTo: (text: string): boolean => {
-      const to = typedFrame(text, frame, rate, startTimecode, frames);
+      const numbered = first === undefined ? undefined : typedNumber(text, first, frames);
+      const to = numbered === undefined ? typedFrame(text, frame, rate, startTimecode, frames) : numbered;
       if (to !== null) seek(to);
       return to !== null;
     },

@@ -4,6 +4,7 @@ import { useCallback, useEffect, useLayoutEffect, useRef, type RefObject } from 
 import type { FrameRate } from "../../api/types";
 import { middleOf } from "../timecode";
 import { leadIn, planSeek, SCRUB_PAUSE_MS } from "./seekPlan";
+import { useShift } from "../sequence/useShift";
 
 /** Retries if the browser stops at another frame. Each delay is longer than the one before by this. */
 const RETRIES_MAX = 8;
@@ -22,6 +23,8 @@ export interface SeekOptions {
   isOnDemand: boolean;
   /** Called with the target of a seek that may have to wait for a render. */
   onUnbuffered?: (frame: number) => void;
+  /** The first frame number of a sequence. */
+  first?: number | undefined;
 }
 
 /**
@@ -48,6 +51,10 @@ export function useSeek(
   const latest = useRef(options);
   useLayoutEffect(() => {
     latest.current = options;
+  });
+  useShift(options.first, (by) => {
+    for (const each of [target, queued])
+      if (each.current !== null) each.current = Math.max(0, Math.min(frames - 1, each.current + by));
   });
 
   const go = useCallback(

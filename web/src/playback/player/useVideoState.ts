@@ -3,6 +3,7 @@
 import { useEffect, useState, type RefObject } from "react";
 import type { FrameRate } from "../../api/types";
 import { frameAt, microseconds } from "../timecode";
+import { useShift } from "../sequence/useShift";
 
 export interface VideoState {
   frame: number;
@@ -22,8 +23,11 @@ export function useVideoState(
   rate: FrameRate,
   frames: number,
   accept: RefObject<(frame: number) => boolean>,
+  /** The first frame number of a sequence. */
+  first?: number,
 ): VideoState {
   const [frame, setFrame] = useState(0);
+  useShift(first, (by) => setFrame(Math.max(0, Math.min(frames - 1, frame + by))));
   const [buffered, setBuffered] = useState<readonly (readonly [number, number])[]>([]);
   const [playable, setPlayable] = useState(frames);
   const [flags, setFlags] = useState({

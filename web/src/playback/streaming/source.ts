@@ -1,6 +1,7 @@
 // Pure: which stream to play for a video, and when a player has to load it again.
 
 import type { Rendition, Video } from "../../api/types";
+import { numberingOf, type Numbering } from "../sequence/numbers";
 
 export interface StreamSource {
   /** The multivariant playlist. */
@@ -15,6 +16,8 @@ export interface StreamSource {
   isRendering: boolean;
   /** Whether every node can serve it. Growing playlists and videos that are waiting to sync exist only on some. */
   isPortable: boolean;
+  /** Set for an image sequence. */
+  numbering: Numbering | null;
 }
 
 /** `null` until the video is playable. */
@@ -31,6 +34,7 @@ export function sourceOf(video: Video): StreamSource | null {
     isOnDemand: video.seekable && !isComplete,
     isRendering: video.status === "rendering",
     isPortable: !video.waiting_to_sync && (video.generation !== null || video.seekable),
+    numbering: numberingOf(video),
   };
 }
 

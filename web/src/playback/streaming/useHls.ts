@@ -13,6 +13,7 @@ import { requestGrant, GrantRenewal } from "./grant";
 import type { OnDemand } from "./onDemand";
 import { countSubtitles, needsReload, type StreamSource } from "./source";
 import { Route } from "./route";
+import type { Numbering } from "../sequence/numbers";
 
 export interface Level {
   index: number;
@@ -56,6 +57,15 @@ export interface Stream {
   retry: () => void;
 }
 
+/** The state of a stream that was replaced. */
+interface Left {
+  position: number;
+  isPlaying: boolean;
+  numbering: Numbering | null;
+  level: number;
+  isLevelChosen: boolean;
+}
+
 /** Automatic retries after network errors, before an error is shown. */
 const NETWORK_RETRIES = 5;
 
@@ -79,7 +89,7 @@ export function useHls(
   const engine = useRef<Hls | null>(null);
   const onDemand = useRef<OnDemand | null>(null);
   /** Where the last stream was left: without one, the element starts over and pauses. */
-  const left = useRef<{ position: number; isPlaying: boolean } | null>(null);
+  const left = useRef<Left | null>(null);
   const latest = useRef(source);
   useLayoutEffect(() => {
     latest.current = source;
@@ -98,24 +108,31 @@ export function useHls(
     const element = video.current;
     if (!element || !latest.current) return;
     attached.current = latest.current;
-    const { url, privateId, isPortable } = latest.current;
+    const { url, privateId, isPortable, numbering } = latest.current;
     let stopped = false;
     let timer: ReturnType<typeof setTimeout> | undefined;
     let hls: Hls | null = null;
+    let update: typeof import("../sequence/update") | null = null;
     let renewal: GrantRenewal | null = null;
     const grantRequest = privateId === null ? null : requestGrant(privateId);
     grantRequest?.catch(() => undefined);
     // hls.js is the largest script of the page, so it is loaded only after the first interaction.
     const wish = isWanted ? Promise.resolve() : firstInteraction();
-    const scripts = wish.then(() => Promise.all([import("hls.js"), import("./onDemand")]));
+    const scripts = wish.then(() =>
+      Promise.all([import("hls.js"), import("./onDemand"), numbering && import("../sequence/update")]),
+    );
     void Promise.all([scripts, grantRequest]).then(
-      ([[{ default: Engine }, { OnDemand }], grant]) => {
+      ([[{ default: Engine }, { OnDemand }, loadedUpdate], grant]) => {
         if (stopped) return;
+        update = loadedUpdate;
         if (privateId !== null && grant) renewal = new GrantRenewal(privateId, grant);
         const signed = (plain: string) => renewal?.url(plain) ?? plain;
         // Keeps the position when the URL changes, and applies a seek from before the first one. Otherwise, an open
         // playlist would start at its live edge.
-        const position = element.currentTime || (left.current?.position ?? 0);
+        const old = left.current;
+        const carried =
+          old && (update?.carriedPosition(old.position, old.numbering, numbering) ?? old.position);
+        const position = element.currentTime || (carried ?? 0);
         const resumes = !element.paused || left.current?.isPlaying;
         if (!Engine.isSupported()) {
           if (!element.canPlayType("application/vnd.apple.mpegurl")) return setProblem(PROBLEMS.noHls);
@@ -141,6 +158,11 @@ export function useHls(
         let mediaFailures = 0;
         hls.on(Engine.Events.MANIFEST_PARSED, (_event, data) => {
           setProblem(null);
+          // A sequence can be updated every few seconds, and must not start at the lowest quality each time.
+          if (hls && old?.numbering && data.levels[old.level]) {
+            hls.startLevel = old.level;
+            if (old.isLevelChosen) choose(old.level);
+          }
           setLevels(
             data.levels.map((level, index) => ({
               index,
@@ -223,7 +245,14 @@ export function useHls(
       renewal?.stop();
       // Not if the stream is replaced before it has begun.
       if (element.readyState > HTMLMediaElement.HAVE_NOTHING)
-        left.current = { position: element.currentTime, isPlaying: !element.paused && !element.ended };
+        left.current = {
+          position: element.currentTime,
+          isPlaying: !element.paused && !element.ended,
+          numbering,
+          level: hls?.loadLevel ?? -1,
+          isLevelChosen: hls?.autoLevelEnabled === false,
+        };
+      if (loaded.current !== loadedSource) update?.holdImage(element);
       hls?.destroy();
       engine.current = null;
       onDemand.current = null;

@@ -10,13 +10,14 @@ import {
   useState,
   type KeyboardEvent,
   type PointerEvent,
+  type ReactNode,
   type Ref,
 } from "react";
 import type { Clip, FrameRate, Marker } from "../../api/types";
 import { usePosterPainted } from "../../lib/posterPainted";
 import { PLAYER } from "../strings";
 import { withIn, withOut, type Marks, type Range } from "./marks";
-import { frameUnder, nearest, pinched, scrolled, withFrame, zoomed, type View } from "./zoom";
+import { frameUnder, nearest, pinched, resized, scrolled, withFrame, zoomed, type View } from "./zoom";
 import TimelineMedia from "./TimelineMedia";
 
 export interface TimelineHandle {
@@ -42,6 +43,8 @@ interface TimelineProps {
   range: Range | null;
   playing: boolean;
   label: (frame: number) => string;
+  /** Drawn over the filmstrip. */
+  overlay: (view: View) => ReactNode;
   onSeek: (frame: number) => void;
   /** Called when dragging starts and ends. */
   onHold: (held: boolean) => void;
@@ -76,6 +79,13 @@ export function Timeline(props: TimelineProps) {
     observer.observe(element);
     return () => observer.disconnect();
   }, []);
+
+  const knownFrames = useRef(frames);
+  useLayoutEffect(() => {
+    const old = knownFrames.current;
+    knownFrames.current = frames;
+    if (old !== frames) setView((shown) => resized(shown, old, frames));
+  }, [frames]);
 
   // Keeps the playhead visible.
   // biome-ignore lint/correctness/useExhaustiveDependencies: pausing scrolls back to the playhead.
@@ -203,6 +213,7 @@ export function Timeline(props: TimelineProps) {
             <span key={start} className="timeline-buffered" style={place(start, end)} />
           ))}
         </span>
+        {props.overlay(view)}
         {range && (
           <span className="timeline-range" style={place(range.in, range.out)}>
             <span className="timeline-edge" data-edge="in" />

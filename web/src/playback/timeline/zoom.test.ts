@@ -5,6 +5,7 @@ import {
   nearest,
   peaksPerPixel,
   pinched,
+  resized,
   sampleAt,
   scrolled,
   withFrame,
@@ -81,4 +82,10 @@ it("takes the peaks of each column", () => {
     -100, 4,
   ]);
   expect([...peaksPerPixel(data, 2, 100, 400, 800, 1)]).toEqual([0, 0]);
+});
+
+it("follows the length of a sequence, and keeps a zoom", () => {
+  expect(resized({ from: 0, to: 100 }, 100, 130)).toEqual({ from: 0, to: 130 });
+  expect(resized({ from: 60, to: 90 }, 100, 130)).toEqual({ from: 60, to: 90 });
+  expect(resized({ from: 60, to: 90 }, 100, 70)).toEqual({ from: 40, to: 70 });
 });

@@ -23,6 +23,11 @@ export function scrolled({ from, to }: View, by: number, frames: number): View {
   return clamped(from + Math.round(by), to - from, frames);
 }
 
+/** The view after the length of a sequence has changed. It stays zoomed out, or keeps its zoom. */
+export function resized({ from, to }: View, oldFrames: number, frames: number): View {
+  return clamped(from, to - from >= oldFrames ? frames : to - from, frames);
+}
+
 /** Scrolls to a frame, unless it is already visible. */
 export function withFrame(view: View, frame: number, frames: number): View {
   if (frame >= view.from && frame < view.to) return view;

@@ -21,6 +21,7 @@ import { ActionMenu } from "../../ui/ActionMenu";
 import { VersionMenu } from "../../review/versions/VersionMenu";
 import { copyLink } from "./copyLink";
 import { Download } from "../../library/downloads/Download";
+import { hasOriginal } from "../../library/parts";
 import { Name } from "./Name";
 import { Neighbours } from "./Neighbours";
 
@@ -43,7 +44,7 @@ export function Bar({ video, editor, heading }: BarProps) {
       <span className="page-bar-space" />
       <Neighbours video={video.id} />
       <Share video={video} editor={editor} />
-      {video.blake3 !== null && <Download video={video} />}
+      {hasOriginal(video) && <Download video={video} />}
       <Actions video={video} onRename={() => setRenaming(true)} onLabels={() => setLabelsOpen(true)} />
       {labelsOpen && (
         <Suspense fallback={null}>
@@ -76,7 +77,9 @@ function Share({ video: { id: video, filename, project }, editor }: { video: Vid
           ...(mayShare
             ? [{ key: "guests", name: LINKS.guests, note: LINKS.guestsNote, run: () => setSharing(true) }]
             : []),
-          link("frame", () => copyLink(video, { kind: "frame", frame: playhead.frame() })),
+          ...(editor.isStill
+            ? []
+            : [link("frame", () => copyLink(video, { kind: "frame", frame: playhead.frame() }))]),
           ...(range ? [link("range", () => copyLink(video, { kind: "range", ...range }))] : []),
           link("video", () => copyLink(video, null)),
         ]}

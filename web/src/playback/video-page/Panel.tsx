@@ -26,6 +26,8 @@ import { NextVersion } from "../../review/versions/NextVersion";
 import { Verdicts } from "../../review/approvals/Approvals";
 import { isPlayable } from "./Stage";
 import { OriginalNote } from "../../library/originals/OriginalNote";
+import { Warnings } from "./Warnings";
+import { OtherTracks } from "../../editing/audio-sync/OtherTracks";
 
 const Info = lazy(() => import("../../library/video-info/Info"));
 
@@ -35,14 +37,21 @@ export interface PanelProps {
   player: RefObject<PlayerHandle | null>;
 }
 
+function tabsOf(video: Video): readonly Tab[] {
+  // Before it can be played, there are no frames to mark.
+  if (!isPlayable(video)) return ["info"];
+  return video.is_still ? ["comments", "info"] : ["comments", "subclips", "info"];
+}
+
 export function Panel({ video, editor, player }: PanelProps) {
   const mayEdit = useHasLevel(video.project, "editor");
-  // Before it can be played, there are no frames to mark.
-  const tabs: readonly Tab[] = isPlayable(video) ? ["comments", "subclips", "info"] : ["info"];
+  const tabs = tabsOf(video);
   const tab = tabs.includes(editor.tab) ? editor.tab : "info";
   const counts = { comments: editor.markers.length, subclips: editor.clips.length, info: 0 };
   const label = (frame: number) =>
-    video.frame_rate ? timecodeAt(frame, video.frame_rate, video.start_timecode) : String(frame);
+    video.frame_rate && !video.sequence
+      ? timecodeAt(frame, video.frame_rate, video.start_timecode)
+      : String(editor.first + frame);
   const onKeyDown = (event: KeyboardEvent) => {
     const by = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
     // After a click, the arrow keys move the video.
@@ -55,6 +64,7 @@ export function Panel({ video, editor, player }: PanelProps) {
   return (
     <aside className="panel" aria-label={TABS.label}>
       <OriginalNote video={video} />
+      <Warnings video={video} />
       {isPlayable(video) && video.waiting_because.length > 0 && <WaitingNote video={video} />}
       {mayEdit && !video.waiting_to_sync && <NextVersion video={video} />}
       <SoundQuestion video={video} onListen={() => player.current?.pause()} />
@@ -77,7 +87,7 @@ export function Panel({ video, editor, player }: PanelProps) {
             </button>
           ))}
         </div>
-        {tabs.length > 1 && <Export video={video} editor={editor} />}
+        {tabs.includes("subclips") && <Export video={video} editor={editor} />}
       </div>
       <div className="panel-body" id="panel" role="tabpanel" aria-labelledby={`tab-${tab}`}>
         {tab === "comments" && (
@@ -92,6 +102,7 @@ export function Panel({ video, editor, player }: PanelProps) {
             />
           </>
         )}
+        {tab === "subclips" && <OtherTracks video={video.id} />}
         {tab === "subclips" && <Subclips video={video} editor={editor} player={player} label={label} />}
         {tab === "info" && (
           <Suspense fallback={null}>

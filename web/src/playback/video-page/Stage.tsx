@@ -1,6 +1,6 @@
 // The player, or a poster with the status until the video is playable.
 
-import { useEffect, type RefObject } from "react";
+import { lazy, Suspense, useEffect, type RefObject } from "react";
 import type { Video } from "../../api/types";
 import { useJobs, useRetryJobs } from "../../render/queries";
 import { waitingText } from "../../render/waiting";
@@ -17,6 +17,9 @@ import type { Editor } from "./useEditor";
 import { FACTS, VIDEO } from "./strings";
 import { Icon } from "../../ui/Icon";
 import { receiverOf } from "./useEarlyRender";
+import { largeImage } from "../still/image";
+
+const Still = lazy(() => import("../still/Still"));
 
 interface StageProps {
   video: Video;
@@ -31,7 +34,17 @@ export const isPlayable = ({ hls_url, duration_frames }: Video) =>
 export function Stage({ video, editor, player, onOpen }: StageProps) {
   const { duration_frames, frame_rate, width, height } = video;
   const stream = sourceOf(video);
-  if (stream !== null && duration_frames !== null && frame_rate !== null) {
+  const image = largeImage(video.thumbnails);
+  if (image) {
+    return (
+      <Suspense fallback={<div className="stage-wait surround" />}>
+        <Still handle={player} video={video} image={image} editor={editor} onOpen={onOpen} />
+      </Suspense>
+    );
+  }
+  // A still is played only if its thumbnails could not be rendered.
+  const awaitsImage = video.is_still && video.status !== "ready";
+  if (!awaitsImage && stream !== null && duration_frames !== null && frame_rate !== null) {
     return (
       <Player
         ref={player}
@@ -73,13 +86,14 @@ function PendingNote({ video }: { video: Video }) {
   const { uploading, probing, rendering } = VIDEO.pending;
   const receiver = receiverOf(video);
   const analysis = isListed(video) ? FACTS.fileListed : probing;
+  const isEmpty = video.sequence?.files === 0;
   const text = video.status === "uploading" ? uploading : video.status === "probing" ? analysis : rendering;
   return (
     <div className="stage-note" role="status">
       <VideoChip video={video} />
-      <p>{waitingText(video, Date.now()) || text}</p>
+      <p>{waitingText(video, Date.now()) || (isEmpty ? VIDEO.noFrames : text)}</p>
       {receiver?.node && <a href={`${receiver.origin}/videos/${video.id}`}>{VIDEO.openAt(receiver.node)}</a>}
-      {video.status !== "probing" && (
+      {video.status !== "probing" && !isEmpty && (
         <ProgressBar permille={video.progress_permille} label={VIDEO.progress} />
       )}
     </div>

@@ -20,19 +20,24 @@ import { openPlace } from "./openPlace";
 import { Panel } from "./Panel";
 import { Stage } from "./Stage";
 import { useEarlyRender } from "./useEarlyRender";
+import { navigate } from "../../lib/router";
 
 export default function VideoPage({ id }: { id: string }) {
   const query = useVideo(id);
   const video = query.data;
   const heading = usePageTitle(video?.filename ?? VIDEO.title);
   useEffect(() => cleanDrafts(Date.now()), []);
+  const whole = video?.part_of;
+  useEffect(() => {
+    if (whole) navigate(`/videos/${whole}`, { replace: true });
+  }, [whole]);
   // 400 is a malformed id. Retrying helps in neither case.
   if (query.error instanceof ApiError && [400, 404].includes(query.error.status))
     return <Missing id={id} name={video?.filename ?? null} heading={heading} />;
   if (query.isError && !video) {
     return <Failed what={VIDEO.loadFailed} error={query.error} onRetry={() => void query.refetch()} />;
   }
-  if (!video) return <VideoSkeleton />;
+  if (!video || whole) return <VideoSkeleton />;
   return <VideoArticle video={video} heading={heading} />;
 }
 

@@ -4,9 +4,10 @@ import { copyText } from "../../lib/copy";
 import { notify } from "../../ui/notify";
 import { placeUrl, type Place } from "./deepLink";
 import { LINKS } from "./strings";
+import { withBase } from "../../lib/basePath";
 
 export async function copyLink(video: string, place: Place | null) {
-  const url = location.origin + placeUrl(video, place);
+  const url = location.origin + withBase(placeUrl(video, place));
   if (await copyText(url)) notify(LINKS.copied[place?.kind ?? "video"]);
   else notify(LINKS.notCopied(url), { tone: "bad" });
 }

@@ -19,7 +19,8 @@ export const VIDEO = texts("VIDEO", {
   restore: "Restore",
   loadFailed: "Could not load the video",
   loading: "Loading the video",
-  notices: "Original file warnings",
+  notices: "Notes on the original file",
+  warnings: "Warnings",
   pending: {
     uploading: "The upload is still in progress.",
     probing: "Analysing the file…",
@@ -35,6 +36,9 @@ export const VIDEO = texts("VIDEO", {
   original: "Original",
   checksums: "Checksums (MHL)",
   checksumsNote: "ASC MHL format",
+  checksumsOfFirst: "First file only",
+  allFiles: (number: number) => `ZIP archive with ${count(number, "file")}`,
+  filesUnavailable: (names: string) => `These files can’t be read and are missing from the archive: ${names}`,
   more: "More actions",
   delete: "Delete",
   name: "Video name",
@@ -49,6 +53,8 @@ export const VIDEO = texts("VIDEO", {
   finishedJobs: (number: number) => count(number, "finished job"),
   showMore: "Show more",
   openAt: (node: string) => `Open on ${node} to watch during the upload`,
+  noFrames: "This sequence has no frames yet. It will play as soon as the first one arrives.",
+  framesZip: (number: number) => `ZIP of ${count(number, "frame")}`,
 } as const);
 
 export const LINKS = texts("LINKS", {
@@ -124,6 +130,8 @@ export const FACTS = texts("FACTS", {
   audio: "Audio",
   none: "None",
   size: "Size",
+  files: "Files",
+  firstHash: "BLAKE3 (first file)",
   renditions: "Renditions",
   onDemand: "rendered when watched",
   copies: "Stored on",

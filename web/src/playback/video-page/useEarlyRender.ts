@@ -5,6 +5,7 @@ import { useMe } from "../../access/api";
 import { BASE, encode } from "../../api/client";
 import { canMove, otherEndpoints, type Endpoint } from "../../api/endpoint";
 import type { Video } from "../../api/types";
+import { readResponse } from "../../lib/basePath";
 
 const POLL_MS = 2000;
 
@@ -23,7 +24,7 @@ export function useEarlyRender(video: Video): Video {
     queryKey: ["early-render", video.id],
     queryFn: async ({ signal }) => {
       const response = await fetch(`${origin}${BASE}/videos/${encode(video.id)}`, { signal });
-      const remote = response.ok ? ((await response.json()) as Video) : null;
+      const remote = response.ok ? ((await readResponse(response)) as Video) : null;
       if (!remote?.hls_url) return null;
       return { ...remote, hls_url: new URL(remote.hls_url, origin).href, direct_hls_url: null };
     },

@@ -18,6 +18,8 @@ import { useDrawing, type Drawing, type NoteStroke } from "../../review/drawings
 import { usePlayhead, type Playhead } from "../player/playhead";
 import { trimmed, UNMARKED, type Marks, type Range } from "../timeline/marks";
 import { parseCompared } from "./deepLink";
+import { shifted } from "../sequence/numbers";
+import { useShift } from "../sequence/useShift";
 
 export interface ClipOptions {
   name: string;
@@ -38,6 +40,10 @@ export interface MarkerOptions {
 export type Tab = "comments" | "subclips" | "info";
 
 export interface Editor {
+  /** Whether the video is a still image, whose comments have no timecode. */
+  isStill: boolean;
+  /** The number of the frame at index 0, which is 0 unless the video is a sequence. */
+  first: number;
   tab: Tab;
   showTab: (tab: Tab) => void;
   /** Opens a tab and focuses its text field. */
@@ -81,15 +87,20 @@ export function useEditor(video: Video): Editor {
   const query = useMarkers(video.id);
   const markers = query.data?.items ?? NO_MARKERS;
   const unsent = useOutbox(video.id);
-  const [marks, showMarks] = useState<Marks>(() => readDraft(video.id).marks ?? UNMARKED);
+  const firstNumber = video.sequence?.frames?.first;
+  const first = firstNumber ?? 0;
+  useShift(firstNumber, () => void query.refetch());
+  const [numbers, setNumbers] = useState<Marks>(() => readDraft(video.id).marks ?? UNMARKED);
+  // The marked frames of a sequence may no longer exist.
+  const marks = (numbers.in ?? numbers.out ?? first) < first ? UNMARKED : shifted(numbers, -first);
   const setMarks = (next: Marks) => {
-    showMarks(next);
-    saveDraftMarks(video.id, next);
+    setNumbers(shifted(next, first));
+    saveDraftMarks(video.id, shifted(next, first));
   };
   const [chosen, setChosen] = useState<string | null>(null);
   const exportButton = useRef<HTMLButtonElement>(null);
   const playhead = usePlayhead();
-  const drawing = useDrawing();
+  const drawing = useDrawing(first);
   const [compared, compare] = useState(() => parseCompared(location.search));
   const [tab, showTab] = useState<Tab>("comments");
   const [asked, setAsked] = useState<Editor["asked"]>(null);
@@ -110,6 +121,8 @@ export function useEditor(video: Video): Editor {
     }
   };
   return {
+    isStill: video.is_still,
+    first,
     tab,
     showTab,
     write: (to) => {

@@ -38,7 +38,7 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
     marks.in !== null && marks.out !== null
       ? { in: marks.in, out: marks.out }
       : { in: frame, out: frame + 1 };
-  const range = drawing.range ?? parseRange(begun) ?? here;
+  const range = drawing.range ?? parseRange(begun, editor.first) ?? here;
   const place = range.out - range.in > 1 ? `${label(range.in)} – ${label(range.out - 1)}` : label(range.in);
 
   useLayoutEffect(() => {
@@ -79,7 +79,7 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
     >
       <div className="composer-head">
         <label htmlFor="comment" className="numeric">
-          {M.at(place)}
+          {editor.isStill ? M.onImage : M.at(place)}
         </label>
         {writer.name !== null ? (
           <span className="composer-name">{writer.name}</span>
@@ -114,7 +114,7 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
         placeholder={M.placeholder}
         onFocus={() => player.current?.pause()}
         onText={(next) => {
-          if (text === "" && next !== "") setBegun(`${here.in}-${here.out}`);
+          if (text === "" && next !== "") setBegun(`${editor.first + here.in}-${editor.first + here.out}`);
           if (next === "") setBegun("");
           setText(next);
         }}
@@ -173,9 +173,8 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
   );
 }
 
-function parseRange(text: string): Range | null {
-  const [start, end] = text.split("-").map(Number);
-  return Number.isInteger(start) && Number.isInteger(end) && text
-    ? { in: Number(start), out: Number(end) }
-    : null;
+/** The text has frame numbers, which can be negative in a sequence. */
+function parseRange(text: string, first: number): Range | null {
+  const [, start, end] = /^(-?\d+)-(-?\d+)$/.exec(text) ?? [];
+  return start && Number(start) >= first ? { in: Number(start) - first, out: Number(end) - first } : null;
 }

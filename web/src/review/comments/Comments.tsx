@@ -93,7 +93,7 @@ export function Comments({ video, project, editor, player, label }: CommentsProp
           </label>
         )}
         {markers.length + unsent.length === 0 ? (
-          <p className="panel-empty hint">{M.none}</p>
+          <p className="panel-empty hint">{editor.isStill ? M.noneOnImage : M.none}</p>
         ) : rows.length === 0 ? (
           <p className="panel-empty hint">{open.length === 0 ? M.allResolved : M.noneOfThese}</p>
         ) : (
@@ -107,14 +107,16 @@ export function Comments({ video, project, editor, player, label }: CommentsProp
                   />
                   <QueuedMessage item={row}>
                     {row.thread === null ? (
-                      <button
-                        className="link numeric"
-                        type="button"
-                        aria-label={M.goTo(label(row.body.in_frame))}
-                        onClick={() => player.current?.show(row.body.in_frame)}
-                      >
-                        {label(row.body.in_frame)}
-                      </button>
+                      !editor.isStill && (
+                        <button
+                          className="link numeric"
+                          type="button"
+                          aria-label={M.goTo(label(row.body.in_frame))}
+                          onClick={() => player.current?.show(row.body.in_frame)}
+                        >
+                          {label(row.body.in_frame)}
+                        </button>
+                      )
                     ) : (
                       <span className="thread-author">{M.reply}</span>
                     )}
@@ -126,6 +128,7 @@ export function Comments({ video, project, editor, player, label }: CommentsProp
                   marker={row}
                   unsent={unsent.filter(({ thread }) => thread === row.id)}
                   user={user}
+                  isStill={editor.isStill}
                   isShown={row.id === shownComment}
                   now={now}
                   update={update}

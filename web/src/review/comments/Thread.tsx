@@ -38,13 +38,14 @@ interface ThreadProps {
   user: CommentUser;
   /** Whether the player went to it last. */
   isShown: boolean;
+  isStill: boolean;
   now: number;
   playhead: Playhead;
   update: (old: Marker, next: Marker, send: () => Promise<Marker>) => Promise<boolean>;
   onGo: () => void;
 }
 
-export function Thread({ marker, unsent, user, isShown, now, playhead, update, onGo }: ThreadProps) {
+export function Thread({ marker, unsent, user, isShown, isStill, now, playhead, update, onGo }: ThreadProps) {
   const hidden = useDeletedIds();
   const client = useQueryClient();
   /** What is edited, and its text when that began. */
@@ -52,8 +53,8 @@ export function Thread({ marker, unsent, user, isShown, now, playhead, update, o
   // A reply that was begun is open again after a reload.
   const [replying, setReplying] = useState(() => `reply:${marker.id}` in readDraft(marker.video_id).texts);
   const { id, text, colour, comments, resolved_at, resolved_by } = marker;
-  const place = marker.in ?? M.frame(marker.in_frame);
-  const name = text.split("\n")[0]?.slice(0, 60) || `${M.untitled} ${place}`;
+  const place = marker.in_frame_number?.toString() ?? marker.in ?? M.frame(marker.in_frame);
+  const name = text.split("\n")[0]?.slice(0, 60) || (isStill ? M.untitled : `${M.untitled} ${place}`);
   const toggleResolved = () => {
     const resolved = resolved_at === null;
     const next = resolved
@@ -133,9 +134,17 @@ export function Thread({ marker, unsent, user, isShown, now, playhead, update, o
       <span className="thread-dot" data-colour={colour} />
       <div className="thread-body">
         <div className="thread-head">
-          <button className="link numeric" type="button" aria-label={M.goTo(place)} onClick={onGo}>
-            {place}
-          </button>
+          {isStill ? (
+            marker.strokes.length > 0 && (
+              <button className="link" type="button" onClick={onGo}>
+                {M.showDrawing}
+              </button>
+            )
+          ) : (
+            <button className="link numeric" type="button" aria-label={M.goTo(place)} onClick={onGo}>
+              {place}
+            </button>
+          )}
           <Byline note={marker} badge={badgeOf(marker)} now={now} />
           {marker.out_frame - marker.in_frame > 1 && (
             <span className="hint numeric">{M.frames(marker.out_frame - marker.in_frame)}</span>

@@ -4,6 +4,7 @@ import { useState } from "react";
 import type { Colour } from "../../api/types";
 import type { Stroke } from "./strokes";
 import type { Range } from "../../playback/timeline/marks";
+import { shifted } from "../../playback/sequence/numbers";
 
 export type NoteStroke = Stroke & { colour: Colour };
 
@@ -18,13 +19,14 @@ export interface Drawing {
   clear: () => void;
 }
 
-export function useDrawing(): Drawing {
+/** `first`: the number of the frame at index 0. */
+export function useDrawing(first: number): Drawing {
   const [range, setRange] = useState<Range | null>(null);
   const [strokes, setStrokes] = useState<readonly NoteStroke[]>([]);
   return {
-    range,
+    range: range && shifted(range, -first),
     strokes,
-    begin: setRange,
+    begin: (frames) => setRange(shifted(frames, first)),
     add: (stroke) => setStrokes((all) => [...all, stroke]),
     undo: () => setStrokes((all) => all.slice(0, -1)),
     clear: () => {

@@ -6,7 +6,7 @@
 import type { QueryClient } from "@tanstack/react-query";
 import { fetchMe } from "../../access/api";
 import { ApiError, encode, newIdempotencyKey, request } from "../../api/client";
-import { changeMarkers, withMarker } from "../../api/events";
+import { changeMarkers, withPosted } from "../../api/events";
 import type { ClusterConnection, Marker, Me } from "../../api/types";
 import { notify } from "../../ui/notify";
 import { discard, readOutbox, setRefusal, store, type Message, type Queued } from "./store";
@@ -31,7 +31,7 @@ async function post(client: QueryClient, { video, thread, body }: Message, key: 
   const path = thread === null ? `/videos/${encode(video)}/markers` : `/markers/${encode(thread)}/comments`;
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const marker = await request<Marker>("POST", path, { body, signal, idempotencyKey: key });
-  changeMarkers(client, video, (all) => withMarker(all, marker));
+  changeMarkers(client, video, (all) => withPosted(all, marker));
   return marker;
 }
 

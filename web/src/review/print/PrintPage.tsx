@@ -17,6 +17,7 @@ import { Camera } from "./FrameGrabber";
 import { Note } from "./PrintedComment";
 import { printedComments } from "./printed";
 import { usePictures } from "./usePictures";
+import { posters } from "../../playback/still/image";
 
 export default function NotesPage({ id }: { id: string }) {
   const video = useVideo(id);
@@ -45,7 +46,8 @@ function Sheet({ video, notes, heading }: SheetProps) {
   // During an upgrade, a node may not know verdicts yet.
   const { hls_url, duration_frames, frame_rate, verdicts = [] } = video;
   const film = hls_url !== null && duration_frames !== null && frame_rate !== null;
-  const isTaking = film && pictures.next !== null;
+  const still = video.is_still ? posters(video.thumbnails).at(-1) : undefined;
+  const isTaking = film && !still && pictures.next !== null;
   return (
     <article className="notes">
       <div className="notes-tools">
@@ -95,7 +97,7 @@ function Sheet({ video, notes, heading }: SheetProps) {
         </h1>
         <p className="hint numeric">
           {PRINT.count(shown.length)}
-          {frame_rate && ` · ${frameRate(frame_rate)} fps`}
+          {frame_rate && !video.is_still && ` · ${frameRate(frame_rate)} fps`}
           {` · ${PRINT.state(dayAndTime(new Date().toISOString()))}`}
         </p>
         {verdicts.length > 0 && (
@@ -119,7 +121,7 @@ function Sheet({ video, notes, heading }: SheetProps) {
               note={note}
               number={index + 1}
               video={video}
-              picture={film ? pictures.of(note.in_frame) : null}
+              picture={still?.webp_url ?? (film ? pictures.of(note.in_frame) : null)}
             />
           ))}
         </ol>

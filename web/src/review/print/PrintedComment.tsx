@@ -16,7 +16,7 @@ interface NoteProps {
 }
 
 export function Note({ note, number, video, picture }: NoteProps) {
-  const place = note.in ?? COMMENTS.frame(note.in_frame);
+  const place = note.in_frame_number?.toString() ?? note.in ?? COMMENTS.frame(note.in_frame);
   // During an upgrade, a node may not know drawings yet.
   const { strokes = [] } = note;
   const length = note.out_frame - note.in_frame;
@@ -26,7 +26,7 @@ export function Note({ note, number, video, picture }: NoteProps) {
       <figure className="note-picture" style={{ aspectRatio: `${aspect.width} / ${aspect.height}` }}>
         {picture && (
           <>
-            <img src={picture} alt={PRINT.frame(place)} />
+            <img src={picture} alt={video.is_still ? video.filename : PRINT.frame(place)} />
             {strokes.length > 0 && <Drawings strokes={strokes} aspect={aspect} />}
           </>
         )}
@@ -35,7 +35,7 @@ export function Note({ note, number, video, picture }: NoteProps) {
       <div className="note-words">
         <h2 className="numeric">
           <span className="thread-dot" data-colour={note.colour} />
-          {number}. {place}
+          {number}. {video.is_still ? COMMENTS.untitled : place}
           {length > 1 && <span className="hint"> {COMMENTS.frames(length)}</span>}
         </h2>
         <Byline by={note.author} at={note.created_at} />

@@ -1,7 +1,6 @@
 // Another version beside the one in the player, or below it up to a border that is dragged.
 
-import "./versions.css";
-import { useEffect, useState, type CSSProperties } from "react";
+import { useEffect, useState } from "react";
 import { fetchLut } from "../../editing/luts/api";
 import type { FrameRate, Video } from "../../api/types";
 import { useVideo } from "../../library/useVideo";
@@ -13,7 +12,7 @@ import { PLAYER } from "../../playback/strings";
 import { COMPARE as C, VERSIONS as V } from "./strings";
 import { Icon } from "../../ui/Icon";
 import { useFollower, type Main } from "./useFollower";
-import { useVersions } from "./versions";
+import { Close, CompareBar, useCompareView } from "./CompareBar";
 
 interface OtherVersionProps {
   /** The video in the player. */
@@ -64,15 +63,23 @@ interface ComparisonProps {
 }
 
 function Comparison({ here, other, frames, rate, main, isPlain, onChoose }: ComparisonProps) {
-  const [view, setView] = useState<"side" | "wipe">("side");
-  const [border, setBorder] = useState(50);
+  const layout = useCompareView();
+  const { view, style } = layout;
   const [offset, setOffset] = useState(0);
-  const { element, frame, problem, isRenderingSegment } = useFollower(main, other, { rate, frames }, offset);
+  const [ownFirst, first] = [here.sequence?.frames?.first, other.sequence?.frames?.first];
+  // Sequences are aligned by frame number.
+  const shift = ownFirst === undefined || first === undefined ? 0 : ownFirst - first;
+  const { element, frame, problem, isRenderingSegment } = useFollower(
+    main,
+    other,
+    { rate, frames },
+    shift + offset,
+  );
   const look = useLook(footageOf(other));
-  const style = { "--border": border / 100 } as CSSProperties;
-  const versions = useVersions(here).data?.versions ?? [];
   const { isOther, listen } = useSound(main, element);
-  const status = isRenderingSegment ? PLAYER.rendering : PLAYER.frame(grouped(frame), grouped(frames));
+  const position =
+    first === undefined ? PLAYER.frame(grouped(frame), grouped(frames)) : String(first + frame);
+  const status = isRenderingSegment ? PLAYER.rendering : position;
   const nameOf = (video: Video) => (video.version > 0 ? V.short(video.version) : video.filename);
   return (
     <>
@@ -97,31 +104,13 @@ function Comparison({ here, other, frames, rate, main, isPlain, onChoose }: Comp
           style={style}
         />
       )}
-      {view === "wipe" && (
-        <input
-          className="compare-border"
-          type="range"
-          min={0}
-          max={100}
-          value={border}
-          aria-label={C.border}
-          onChange={(event) => setBorder(Number(event.currentTarget.value))}
-        />
-      )}
-      <section className="compare-bar surround" aria-label={C.title}>
-        <fieldset className="compare-group" aria-label={C.view}>
-          {(["side", "wipe"] as const).map((each) => (
-            <button
-              key={each}
-              className="button button-small"
-              type="button"
-              aria-pressed={view === each}
-              onClick={() => setView(each)}
-            >
-              {C[each]}
-            </button>
-          ))}
-        </fieldset>
+      <CompareBar
+        here={here}
+        other={other}
+        layout={layout}
+        status={problem ?? `${nameOf(other)}: ${status}`}
+        onChoose={onChoose}
+      >
         <fieldset className="compare-group" aria-label={C.audio}>
           <Icon name="volume" />
           {[here, other].map((video) => (
@@ -136,23 +125,6 @@ function Comparison({ here, other, frames, rate, main, isPlain, onChoose }: Comp
             </button>
           ))}
         </fieldset>
-        {versions.length > 2 && (
-          <select
-            className="compare-choice"
-            aria-label={V.label}
-            value={other.id}
-            onChange={(event) => onChoose(event.currentTarget.value)}
-          >
-            {versions.map(
-              ({ video, filename }, index) =>
-                video !== here.id && (
-                  <option key={video} value={video}>
-                    {V.short(index + 1)} – {filename}
-                  </option>
-                ),
-            )}
-          </select>
-        )}
         <span className="compare-group" title={C.offset}>
           <Step label={C.earlier} icon="minus" onPress={() => setOffset(offset - 1)} />
           <input
@@ -164,11 +136,7 @@ function Comparison({ here, other, frames, rate, main, isPlain, onChoose }: Comp
           />
           <Step label={C.later} icon="plus" onPress={() => setOffset(offset + 1)} />
         </span>
-        <span className="compare-frame hint numeric" data-testid="other-frame">
-          {problem ?? `${nameOf(other)}: ${status}`}
-        </span>
-        <Close onClose={() => onChoose(null)} />
-      </section>
+      </CompareBar>
     </>
   );
 }
@@ -177,14 +145,6 @@ function Step({ label, icon, onPress }: { label: string; icon: "minus" | "plus";
   return (
     <button className="icon-button" type="button" aria-label={label} title={label} onClick={onPress}>
       <Icon name={icon} />
-    </button>
-  );
-}
-
-function Close({ onClose }: { onClose: () => void }) {
-  return (
-    <button className="icon-button" type="button" aria-label={C.close} title={C.close} onClick={onClose}>
-      <Icon name="cancel" />
     </button>
   );
 }

@@ -20,9 +20,13 @@ export function useFollower(main: Main, video: Video, own: Side, offset: number)
   const element = useRef<HTMLVideoElement>(null);
   const source = sourceOf(video);
   const stream = useHls(element, source, true);
+  const first = source?.numbering?.first;
   const accept = useRef<(frame: number) => boolean>(() => true);
-  const { frame, show } = useVideoState(element, own.rate, own.frames, accept);
-  const seeker = useSeek(element, own.rate, own.frames, show, { isOnDemand: source?.isOnDemand ?? false });
+  const { frame, show } = useVideoState(element, own.rate, own.frames, accept, first);
+  const seeker = useSeek(element, own.rate, own.frames, show, {
+    isOnDemand: source?.isOnDemand ?? false,
+    first,
+  });
   useLayoutEffect(() => {
     accept.current = seeker.accept;
   }, [seeker.accept]);

@@ -16,6 +16,12 @@ vi.mock("./duplicates", () => ({
   }),
 }));
 
+// Puts each frame into a pack of its own.
+vi.mock("../sequence/pack", async (original) => ({
+  ...(await original<object>()),
+  batches: (files: File[]) => files.map((file) => [file]),
+}));
+
 const near = vi.hoisted(() => ({ node: null as object | null }));
 vi.mock("../../api/nearest", () => ({
   nearestNode: () => near.node,
@@ -230,4 +236,34 @@ it("returns to the page's node at once if the nearest fails", async () => {
   const after = await upload();
   expect(await after(2)).toMatchObject({ phase: "done", node: null });
   expect([route(), near.node]).toEqual([["POST a", "PATCH b", "HEAD a", "PATCH a", "PATCH a"], null]);
+});
+
+it("sends the packs of a sequence one after another in one session, and retries a failed one", async () => {
+  vi.stubGlobal("fetch", (url: string) =>
+    Promise.resolve(
+      Response.json({
+        items: [],
+        level: 3,
+        ...(url.endsWith("/sequences") && { video: "shot", is_new: true }),
+      }),
+    ),
+  );
+  respond = (request) => {
+    if (request.method === "POST") offset = 0;
+    // The second pack fails once.
+    return requests.length === 3 ? { status: 503 } : accept(request);
+  };
+  const { addFiles, sessions } = await import("./queue");
+  const { separateSequences } = await import("../sequence/find");
+  const frames = ["a.1001.exr", "a.1002.exr"].map(
+    (name) => [name, new File([new Uint8Array(600)], name)] as const,
+  );
+  addFiles((await separateSequences(frames)).sequences);
+  await vi.advanceTimersByTimeAsync(800);
+  expect(sessions()).toMatchObject([{ filename: "a.####.exr", phase: "waiting", sentBytes: 600 }]);
+  await vi.advanceTimersByTimeAsync(5000);
+  expect(sessions()).toMatchObject([{ phase: "done", sentBytes: 1200, videoId: "shot" }]);
+  // A header, the padded frame and the end of the archive.
+  const sent = requests.filter(({ method }) => method === "PATCH").map(({ size }) => size);
+  expect(sent).toEqual([2560, 2560]);
 });

@@ -4,7 +4,7 @@
 
 import { useSyncExternalStore } from "react";
 import { defaultOptions, DetailedError, Upload, type HttpResponse, type PreviousUpload } from "tus-js-client";
-import { UPLOADS_URL } from "../../api/client";
+import { ApiError, UPLOADS_URL } from "../../api/client";
 import { at, loadEndpoints, type Endpoint } from "../../api/endpoint";
 import type { Problem } from "../../api/types";
 import { UPLOAD } from "../strings";
@@ -28,6 +28,9 @@ import { clearSkipped, reportSkipped } from "../skipped";
 import { onPendingFiles, publishSummary, takePendingFiles } from "../summary";
 import { dropNearest } from "../../api/nearest";
 import { handOver } from "./handOver";
+import { sequenceOf, type FoundSequence } from "../sequence/find";
+import { tar, totalSize } from "../sequence/pack";
+import { planUpload, type Plan } from "../sequence/plan";
 
 /** One upload can fill the connection; the second one keeps it busy while the first one finishes. */
 const PARALLEL_UPLOADS = 2;
@@ -58,7 +61,12 @@ export interface Queue {
 
 interface Entry {
   file: File;
+  /** For a sequence, the upload of its current pack. */
   upload: Upload;
+  /** Set for a sequence, once the node has been asked for its frames. */
+  plan: Plan | null;
+  /** Number of starts. Work that began before the latest one is discarded. */
+  starts: number;
   /** Where a new upload is created. */
   endpoint: string;
   search: Search | null;
@@ -88,6 +96,11 @@ export function sessions(): readonly Session[] {
 export function placeOfSession(key: string): Place | null {
   const file = entries.get(key)?.file;
   return file ? placeOf(file) : null;
+}
+
+export function sequenceOfSession(key: string): FoundSequence | null {
+  const file = entries.get(key)?.file;
+  return file ? sequenceOf(file) : null;
 }
 
 /** Adds files to the queue, except those that are already in it. Returns the number of added files. */
@@ -171,6 +184,7 @@ export function clearAll() {
 function isSameFile(a: File | undefined, b: File): boolean {
   // Cards often contain the same small file in several folders.
   const isSamePlace = a !== undefined && placeOf(a)?.path === placeOf(b)?.path;
+  if (a && sequenceOf(a)?.folder !== sequenceOf(b)?.folder) return false;
   return isSamePlace && a.name === b.name && a.size === b.size && a.lastModified === b.lastModified;
 }
 
@@ -178,7 +192,15 @@ function addFile(file: File, previous: PreviousUpload | null, sentBytes = 0) {
   const key = `upload-${nextKey++}`;
   const upload = newUpload(file, key);
   if (previous) resumeFrom(upload, previous);
-  entries.set(key, { file, upload, endpoint: at(HOME_ENDPOINT), search: null, isAtNearest: false });
+  entries.set(key, {
+    file,
+    upload,
+    plan: null,
+    starts: 0,
+    endpoint: at(HOME_ENDPOINT),
+    search: null,
+    isAtNearest: false,
+  });
   update({
     sessions: [...queue.sessions, openSession(key, file.name, file.size, sentBytes)],
     unfinished: queue.unfinished.filter(
@@ -197,13 +219,16 @@ function resumeFrom(upload: Upload, previous: PreviousUpload) {
   upload.url = localUrl(previous);
 }
 
-function newUpload(file: File, key: string): Upload {
+/** With `plan`, the file is its first pack. */
+function newUpload(file: File, key: string, plan?: Plan): Upload {
   let videoId: string | null = null;
   let ticket: string | null = null;
   let isIndexSent = false;
   /** The node that has just taken over the new upload. */
   let nearest: Endpoint | null = null;
   const place = placeOf(file);
+  // The progress of a sequence counts its frames, without the headers of the packs.
+  const [storedBytes, frameBytes] = [plan?.storedBytes ?? 0, totalSize(plan?.packs[0] ?? [file])];
   return new Upload(file, {
     endpoint: HOME_ENDPOINT,
     // Like the default of the library, but independent of the current endpoint, which may change.
@@ -214,7 +239,10 @@ function newUpload(file: File, key: string): Upload {
       filetype: file.type || "application/octet-stream",
       // A recording that the card already has is added once its hash is known, which shows the node that it is the same.
       ...(place && !place.isStored && cardMetadata(place)),
+      ...(plan && { sequence: plan.video }),
     },
+    // After a reload, a sequence resumes with the frames that the node lacks.
+    storeFingerprintForResuming: !plan,
     chunkSize: CHUNK_BYTES,
     // Retries are controlled by `session.ts`.
     retryDelays: null,
@@ -225,7 +253,12 @@ function newUpload(file: File, key: string): Upload {
       const uploadId = entries.get(key)?.upload.url?.split("/").at(-1);
       if (uploadId) dispatch(key, { kind: "created", uploadId });
     },
-    onProgress: (sentBytes) => dispatch(key, { kind: "progress", atMs: Date.now(), sentBytes }),
+    onProgress: (sent) =>
+      dispatch(key, {
+        kind: "progress",
+        atMs: Date.now(),
+        sentBytes: storedBytes + Math.min(sent, frameBytes),
+      }),
     onBeforeRequest: async (request) => {
       const url = request.getURL();
       const isElsewhere = new URL(url).origin !== location.origin;
@@ -242,6 +275,11 @@ function newUpload(file: File, key: string): Upload {
       if (url) nearest = await handOver(url, ticket ? { [TICKET_HEADER]: ticket } : {});
     },
     onSuccess: () => {
+      if (plan) {
+        plan.packs.shift();
+        plan.storedBytes += frameBytes;
+        return startPack(key, plan);
+      }
       entries.get(key)?.search?.stop();
       // An upload that was created by another client may have no metadata for the card.
       if (place && videoId) void addToCard(place, videoId);
@@ -376,12 +414,13 @@ function moveToNextNode(key: string) {
 async function start(key: string) {
   const entry = entries.get(key);
   if (!entry) return;
+  const sequence = sequenceOf(entry.file);
+  if (sequence && !entry.plan) return startSequence(key, entry, sequence);
   const { upload } = entry;
-  if (upload.url === null) {
+  if (upload.url === null && !sequence) {
     // Resume automatically if an earlier upload of the same file is unfinished.
     const [previous] = await upload.findPreviousUploads().catch(() => []);
-    const phase = queue.sessions.find((session) => session.key === key)?.phase;
-    if (phase !== "sending") return;
+    if (!isSending(key)) return;
     if (previous) {
       resumeFrom(upload, previous);
       update({
@@ -391,12 +430,55 @@ async function start(key: string) {
       const url = await findResumable(entry.file);
       if (url) upload.url = url;
       else if (!isUploadForced(key)) await searchDuplicate(key, entry);
-      if (queue.sessions.find((session) => session.key === key)?.phase !== "sending") return;
+      if (!isSending(key)) return;
     }
   }
   // With both a URL and an endpoint, tus-js-client would create a new upload after any error, even one of a proxy.
   upload.options.endpoint = upload.url === null ? entry.endpoint : null;
   upload.start();
+}
+
+function isSending(key: string): boolean {
+  return queue.sessions.find((session) => session.key === key)?.phase === "sending";
+}
+
+async function startSequence(key: string, entry: Entry, sequence: FoundSequence) {
+  const starts = ++entry.starts;
+  const isCurrent = () => entry.starts === starts && isSending(key);
+  try {
+    const plan = await planUpload(sequence, () => {
+      if (!isCurrent()) throw new Error("The upload was stopped.");
+      dispatch(key, { kind: "progress", atMs: Date.now(), sentBytes: 0 });
+    });
+    if (!isCurrent()) return;
+    // A browser doesn't reveal full paths, so these could be the frames of another shot with the same names.
+    if (plan.replaces)
+      dispatch(key, { kind: "known", duplicate: { id: plan.video, filename: sequence.pattern } });
+    if (isSending(key)) startPack(key, plan);
+  } catch (error) {
+    if (!isCurrent()) return;
+    const retryable = error instanceof ApiError && error.status !== 409 && isRetryable(error.status);
+    const problem = error instanceof Error ? error.message : String(error);
+    dispatch(key, { kind: "broke", atMs: Date.now(), problem, retryable, answered: true });
+  }
+  schedule();
+}
+
+/** Uploads the next pack of a sequence, or finishes its session if there is none. */
+function startPack(key: string, plan: Plan) {
+  const entry = entries.get(key);
+  if (!entry) return;
+  const [frames] = plan.packs;
+  if (!frames) {
+    dispatch(key, { kind: "finish", videoId: plan.video });
+    return schedule();
+  }
+  entry.plan = plan;
+  entry.upload = newUpload(new File([tar(frames)], `${entry.file.name}.tar`), key, plan);
+  // Each pack is created at the endpoint, and then handed over again.
+  if (entry.isAtNearest) dispatch(key, { kind: "move", node: null });
+  entry.isAtNearest = false;
+  if (isSending(key)) void start(key);
 }
 
 function isUploadForced(key: string): boolean {

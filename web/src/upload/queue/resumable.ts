@@ -1,6 +1,7 @@
 // Finds an unfinished upload of the same file, started by another browser or by the command line.
 
 import { UPLOADS_URL } from "../../api/client";
+import { readResponse } from "../../lib/basePath";
 
 /** An item of `GET /api/v1/uploads`. */
 interface OpenUpload {
@@ -20,7 +21,7 @@ export async function findResumable(file: File): Promise<string | null> {
     const query = new URLSearchParams({ filename: file.name, size_bytes: String(file.size) });
     const response = await fetch(`${UPLOADS_URL}?${query}`);
     if (!response.ok) return null;
-    const { items } = (await response.json()) as { items: OpenUpload[] };
+    const { items } = (await readResponse(response)) as { items: OpenUpload[] };
     const idle = items.filter(({ is_active }) => !is_active);
     const here = idle.filter(({ offset_bytes, is_here }) => is_here && offset_bytes > 0);
     here.sort((a, b) => b.offset_bytes - a.offset_bytes);

@@ -5,6 +5,7 @@ import { request } from "../../api/client";
 import type { Page, Video } from "../../api/types";
 import { useNodes } from "../../cluster/queries";
 import { useNearestNode } from "../../api/nearest";
+import { withBase } from "../../lib/basePath";
 
 const SAMPLES = 3;
 
@@ -27,7 +28,7 @@ export function useTargetNode(): TargetNode | null {
       let shortest = Infinity;
       for (let sample = 0; sample < SAMPLES; sample += 1) {
         const start = performance.now();
-        const answer = await fetch("/healthz", { cache: "no-store" });
+        const answer = await fetch(withBase("/healthz"), { cache: "no-store" });
         // An answer that nobody reads keeps its connection busy.
         await answer.text();
         shortest = Math.min(shortest, performance.now() - start);

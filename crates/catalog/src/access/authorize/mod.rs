@@ -2,6 +2,7 @@
 
 mod accounts;
 pub(crate) mod safeguard;
+mod sequence;
 
 use std::collections::BTreeSet;
 
@@ -21,6 +22,7 @@ use crate::editing::audio_sync::{AudioSyncCommand, Choice, DecideAudioMatch};
 use crate::editing::colour_transform::{SetLook, TransformScope};
 use crate::editing::proxy::ProxyCommand;
 use crate::editing::proxy_rule::RuleCommand;
+use crate::library::fields::ChangeFields;
 use crate::library::tags::SetLabels;
 use crate::library::trash::TrashCommand;
 use crate::library::video::Video;
@@ -260,9 +262,9 @@ impl Catalog {
             Command::Priority(PriorityCommand::Set(set)) => {
                 self.on_job(set.job, Action::JobPriority)
             }
-            Command::OpenUpload(open) => new_video(by, &open.filename),
-            Command::Access(AccessCommand::OpenUpload(open)) => new_video(by, &open.open.filename),
-            Command::Ingest(IngestCommand::Open(open)) => new_video(by, &open.open.filename),
+            Command::OpenUpload(open) => self.on_upload(by, open),
+            Command::Access(AccessCommand::OpenUpload(open)) => self.on_upload(by, &open.open),
+            Command::Ingest(IngestCommand::Open(open)) => self.on_upload(by, &open.open),
             Command::Ingest(IngestCommand::Adopt(adopt)) => new_video(by, &adopt.filename),
             Command::RenameVideo(rename) => Authorization {
                 subject: format!("{} → {}", self.name_of(rename.video), rename.filename),
@@ -270,7 +272,9 @@ impl Catalog {
             },
             Command::DeleteVideo { video } => {
                 let authorization = self.on_video(*video, Permission::Edit, Action::VideoDelete);
-                let is_stored = self.video(*video).is_some_and(|video| video.blob.is_some());
+                let is_stored = self
+                    .video(*video)
+                    .is_some_and(|video| self.has_stored_media(video));
                 // Write no audit log entry here, because `purge` writes it.
                 if is_stored && self.level >= FormatLevel::THIRD {
                     authorization.silent()
@@ -297,9 +301,10 @@ impl Catalog {
                     self.on_video(video, Permission::Edit, Action::VideoRender)
                 })
             }
-            Command::Delivery(DeliveryCommand::RenderAllRenditions(Only(video))) => {
-                self.on_video(*video, Permission::Edit, Action::VideoRender)
-            }
+            Command::Delivery(
+                DeliveryCommand::RenderAllRenditions(Only(video))
+                | DeliveryCommand::RetryJoin(Only(video)),
+            ) => self.on_video(*video, Permission::Edit, Action::VideoRender),
             Command::Delivery(DeliveryCommand::AddKey(_)) => {
                 Authorization::admin(Action::KeysRotate, String::new())
             }
@@ -318,12 +323,15 @@ impl Catalog {
             }
             Command::Cluster(_) => Authorization::admin(Action::NodesChange, String::new()),
             Command::Pool(Only(command)) => self.on_pool(command),
+            Command::Sequence(Only(command)) => self.on_sequence(by, command),
+            Command::ChangeFields(Only(change)) => self.on_fields(change),
             Command::AnnounceNode { .. }
             | Command::CompleteUpload(_)
             | Command::AbortUpload { .. }
             | Command::AssignJob(_)
             | Command::DuplicateJob(_)
             | Command::Offline(_)
+            | Command::ClipMetadata(_)
             | Command::RenewLease(_)
             | Command::FinishJob(_)
             | Command::FailJob(_)
@@ -337,6 +345,7 @@ impl Catalog {
                 DeliveryCommand::WantUnit(_) | DeliveryCommand::RequestSegment(_),
             )
             | Command::InPlace(_)
+            | Command::Card(CardCommand::Rename(_))
             | Command::SyncedSound(Only(AudioSyncCommand::Found(_)))
             | Command::RaiseLevel(_) => Authorization::needing(Requirement::Node),
         }
@@ -352,6 +361,14 @@ impl Catalog {
         self.video(id).map_or_else(Authorization::nothing, |video| {
             Authorization::on(video, act, action)
         })
+    }
+
+    fn on_fields(&self, change: &ChangeFields) -> Authorization {
+        let names: Vec<&str> = change.changes.keys().map(String::as_str).collect();
+        Authorization {
+            subject: format!("{} ({})", self.name_of(change.video), names.join(", ")),
+            ..self.on_video(change.video, Permission::Edit, Action::VideoFields)
+        }
     }
 
     fn on_colour_transform(&self, set: &SetLook) -> Authorization {
@@ -511,7 +528,8 @@ impl Catalog {
                     self.on_video(proxy.video, Permission::Edit, Action::ProxyDelete)
                 })
             }
-            ProxyCommand::SavePreset { preset } => {
+            ProxyCommand::SavePreset { preset }
+            | ProxyCommand::SavePresetWithLogo(Only((preset, _))) => {
                 Authorization::admin(Action::PresetSave, &preset.name)
             }
             ProxyCommand::DeletePreset { name } => Authorization::admin(Action::PresetDelete, name),

@@ -95,6 +95,13 @@ impl Catalog {
         let replaced = self.file_at(&Slot::of(&file.place));
         let projects = own.into_iter().chain(replaced.and_then(project_of));
         self.require(&rights, Permission::Edit, projects)?;
+        let video = file.video.and_then(|id| self.video(id));
+        if video.is_some_and(|video| video.sequence.is_some() || video.pack.is_some()) {
+            return Err(Rejection::WrongState {
+                what: "the file".to_owned(),
+                state: "an image sequence, which can't be on a card".to_owned(),
+            });
+        }
         // Refuse if the caller can see none of the card's existing files. Clients choose card ids,
         // so this id may belong to a card in another project.
         let mut others = self.files_of_card(file.place.card).peekable();
@@ -208,6 +215,6 @@ impl Catalog {
     }
 }
 
-fn denied(why: &str) -> Rejection {
+pub(crate) fn denied(why: &str) -> Rejection {
     Rejection::Denied(Only(why.to_owned()))
 }

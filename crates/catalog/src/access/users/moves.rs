@@ -142,9 +142,10 @@ impl Catalog {
         stacks.collect()
     }
 
-    /// Adds the videos' camera proxies and sidecar files. If these stayed in the old project, they
+    /// Adds the videos' parts, camera proxies and sidecars. If these stayed in the old project, they
     /// would reveal the videos there.
-    pub(crate) fn with_card_files(&self, mut videos: BTreeSet<VideoId>) -> BTreeSet<VideoId> {
+    pub(crate) fn with_card_files(&self, videos: BTreeSet<VideoId>) -> BTreeSet<VideoId> {
+        let mut videos = self.with_parts(videos);
         let mut files = Vec::new();
         for video in videos.iter().filter_map(|id| self.video(*id)) {
             for slot in &video.slots {
@@ -157,7 +158,7 @@ impl Catalog {
             }
         }
         videos.extend(files);
-        videos
+        self.with_parts(videos)
     }
 
     /// Records the lock and the bins that `video` leaves. Returns the bins that it rejoins in `to`.
@@ -173,7 +174,8 @@ impl Catalog {
         let rejoined = rejoined.iter().map(|bin| bin.id);
         let rejoined = rejoined.filter(|bin| self.count_in_bin(*bin) < VIDEOS_PER_BIN_MAX);
         let rejoined = rejoined.take(BINS_PER_VIDEO_MAX).collect();
-        if locked_until.is_some() || !bins.is_empty() {
+        // A sequence always gets a record, so that new frames can follow it.
+        if locked_until.is_some() || !bins.is_empty() || video.sequence.is_some() {
             let video = video.id;
             let moved = Moved {
                 video,

@@ -250,6 +250,7 @@ impl Catalog {
             self.bins.remove(&bin);
         }
         self.searches.retain(|_, search| search.project != id);
+        self.sequence_defaults.remove(&id);
         self.forget_shares_of(id);
         self.forget_webhooks_of(id);
         self.remove_project_from_pools(context, id);

@@ -34,7 +34,7 @@ impl Catalog {
     pub fn can_read_original(&self, worker: NodeId, blob: &BlobHash) -> bool {
         let jobs = self.permitted_jobs_of(worker);
         let mut sources = jobs.flat_map(|job| self.sources_of(job));
-        sources.any(|video| video.blob == Some(*blob))
+        sources.any(|video| video.blob == Some(*blob) || self.is_blob_of_sequence(video, blob))
     }
 
     /// The running jobs of a pool worker, without those that its pool can no longer run.
@@ -70,12 +70,10 @@ impl Catalog {
         uses_recording.then(|| self.active_recording(job.video))?
     }
 
-    /// The videos whose originals `job` reads: its video or that video's camera proxy, and a synced
-    /// recording.
+    /// The videos whose originals `job` reads: its inputs, and a synced recording.
     fn sources_of<'a>(&'a self, job: &Job) -> impl Iterator<Item = &'a Video> + use<'a> {
-        let footage = self.video(job.video).map(|video| self.footage(video));
         let recording = self.recording_of_job(job);
         let recording = recording.and_then(|pair| self.video(pair.recording));
-        footage.into_iter().chain(recording.map(Arc::as_ref))
+        self.inputs_of(job).chain(recording.map(Arc::as_ref))
     }
 }

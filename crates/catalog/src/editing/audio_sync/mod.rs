@@ -3,15 +3,22 @@
 //! The leader finds pairs by timecode and by waveform. Users confirm uncertain matches and correct
 //! wrong ones.
 
+pub mod conflict;
 pub mod search;
 pub mod timecode;
+
+mod name;
+mod precedence;
+mod take;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use bincode::{Decode, Encode};
+use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::id::VideoId;
 use protocol::media::probe::Probe;
 
+use self::conflict::Conflict;
 use crate::Catalog;
 use crate::context::Context;
 use crate::library::video::Video;
@@ -34,6 +41,10 @@ pub struct SyncedSound {
     pub state: SyncState,
     /// Whether the video plays with this recording. A video uses at most one.
     pub is_used: bool,
+    /// Whether no user has decided on the match, so that a better one can replace it.
+    pub is_automatic: Since<3, bool>,
+    /// Why the match is doubtful, if something contradicts it.
+    pub conflict: Since<3, Option<Conflict>>,
 }
 
 /// How the offset of a recording was determined. Append only.
@@ -83,6 +94,7 @@ pub struct AudioMatch {
     pub start_ns: i64,
     pub found_by: FoundBy,
     pub is_sure: bool,
+    pub conflict: Since<3, Option<Conflict>>,
 }
 
 /// Confirms, corrects or rejects the match between a recording and a video.
@@ -229,6 +241,10 @@ impl Catalog {
             {
                 continue;
             }
+            if self.level() >= FormatLevel::THIRD {
+                self.rank_audio_match(context, recording, place);
+                continue;
+            }
             let state = if place.is_sure {
                 SyncState::Right
             } else {
@@ -246,6 +262,8 @@ impl Catalog {
                     found_by: place.found_by,
                     state,
                     is_used: place.is_sure && is_free,
+                    is_automatic: Since(false),
+                    conflict: Since(None),
                 },
                 before,
             );
@@ -289,6 +307,8 @@ impl Catalog {
                 Choice::Wrong => SyncState::Wrong,
             },
             is_used: choice == Choice::Use,
+            is_automatic: Since(false),
+            conflict: Since(None),
         };
         if known == Some(pair) {
             return Ok(Reply::Already);

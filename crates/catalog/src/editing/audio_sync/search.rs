@@ -6,6 +6,7 @@ use std::sync::Arc;
 use protocol::id::{ProjectId, VideoId};
 use protocol::time::{Span, Timestamp};
 
+use super::conflict;
 use crate::Catalog;
 use crate::library::video::{Status, Video};
 
@@ -127,11 +128,14 @@ fn is_candidate(recording: &Video, video: &Video) -> bool {
     let (Some(audio), Some(footage)) = (recording.probe.as_deref(), video.probe.as_deref()) else {
         return false;
     };
-    if video.published.is_none() || footage.is_audio() || video.project != recording.project {
+    if video.published.is_none()
+        || footage.is_audio()
+        || footage.is_image_file()
+        || video.project != recording.project
+    {
         return false;
     }
-    let day = |at: &Option<String>| day(at.as_deref()?);
-    let days = day(&audio.found.recording.at).zip(day(&footage.found.recording.at));
+    let days = conflict::dates(audio, footage).and_then(|(one, other)| day(one).zip(day(other)));
     let apart = apart(recording.created_at, video.created_at);
     match days {
         // Allow the dates to differ by one day, because the two devices may be set to different

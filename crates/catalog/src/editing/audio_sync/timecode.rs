@@ -3,6 +3,8 @@
 use protocol::media::probe::Probe;
 use protocol::media::timecode::{Counting, Timecode};
 
+use crate::sequence::settings::FROM_FRAME_NUMBER;
+
 const SECOND_NS: i128 = 1_000_000_000;
 const DAY_NS: i128 = 86_400 * SECOND_NS;
 const HOUR_NS: i128 = 3600 * SECOND_NS;
@@ -39,7 +41,9 @@ fn recorder_clock(probe: &Probe) -> Option<i128> {
 /// The camera's timecode at its first frame, in nanoseconds of timecode.
 fn camera_clock(probe: &Probe) -> Option<i128> {
     let rate = probe.video.frame_rate;
-    let timecode = Timecode::parse(&probe.timecode.as_ref()?.text, rate).ok()?;
+    let found = probe.timecode.as_ref();
+    let found = found.filter(|it| it.source != FROM_FRAME_NUMBER)?;
+    let timecode = Timecode::parse(&found.text, rate).ok()?;
     let (hours, minutes, seconds, frames) = timecode.fields();
     let whole = i128::from((hours * 60 + minutes) * 60 + seconds) * SECOND_NS;
     let clock = whole

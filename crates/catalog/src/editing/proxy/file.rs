@@ -13,7 +13,7 @@ use crate::render::job::{Job, Kind};
 
 impl Catalog {
     /// Creates the generation of an edit proxy's file, and its job.
-    pub(super) fn queue_file(
+    pub(crate) fn queue_file(
         &mut self,
         context: &mut Context,
         video: VideoId,
@@ -53,6 +53,7 @@ impl Catalog {
                 source: Since(None),
                 is_lazy: Since(false),
                 rendered_offline_on: Since(None),
+                update: Since(None),
             },
         );
         generation
@@ -96,6 +97,7 @@ impl Catalog {
             let file = self.queue_file(context, video, frames, *proxy.rule);
             proxy.rendering = Some(file);
             proxy.failure = None;
+            self.refresh_placeholder_values(&mut proxy, context.at);
             self.put_proxy(context, proxy);
         }
     }

@@ -4,6 +4,7 @@
 //! stores a copy of its preset, so later changes to the preset do not affect it.
 
 mod file;
+mod overlays;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,6 +15,7 @@ use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::failure::Failure;
 use protocol::id::{BlobHash, GenerationId, ProxyId, RuleId, VideoId};
 use protocol::job::Unit;
+use protocol::preset::template::Values;
 use protocol::preset::{Lut, LutPart, Preset};
 use protocol::time::Timestamp;
 
@@ -41,6 +43,8 @@ pub struct Proxy {
     pub failure: Option<Failure>,
     /// The rule that created the proxy, if any.
     pub rule: Since<2, Option<RuleId>>,
+    /// The values of the preset's placeholders when the proxy was last queued.
+    pub values: Since<3, Values>,
 }
 
 /// Status of an edit proxy; derived from its record and its job.
@@ -78,6 +82,8 @@ pub enum ProxyCommand {
     } = 5,
     /// Saves a part of a LUT that is too large for one command.
     SaveLutPart(Only<2, LutPart>) = 6,
+    /// Saves a preset, and the PNG file of its logo.
+    SavePresetWithLogo(Only<3, (Preset, Vec<u8>)>) = 7,
 }
 
 /// Makes an edit proxy of a video.
@@ -98,6 +104,8 @@ pub enum ProxyRecord {
     Lut(Lut) = 2,
     /// A part of a LUT. If the LUT is incomplete, the timestamp is the arrival of its newest part.
     LutPart(Only<2, (Timestamp, LutPart)>) = 3,
+    /// The PNG file of a logo.
+    Logo(Only<3, Vec<u8>>) = 4,
 }
 
 /// Edit proxies, presets and LUTs with their indexes.
@@ -107,6 +115,8 @@ pub(crate) struct ProxyTables {
     /// Saved presets by name.
     presets: BTreeMap<String, Preset>,
     pub(crate) luts: Luts,
+    /// PNG files by their hash.
+    logos: BTreeMap<BlobHash, Arc<[u8]>>,
     /// The edit proxies of each video, oldest first.
     by_video: BTreeMap<VideoId, BTreeSet<(Timestamp, ProxyId)>>,
     by_generation: BTreeMap<GenerationId, ProxyId>,
@@ -147,6 +157,9 @@ impl ProxyTables {
             ProxyRecord::Preset(preset) => {
                 self.presets.insert(preset.name.clone(), preset);
             }
+            ProxyRecord::Logo(Only(png)) => {
+                self.logos.insert(BlobHash::of(&png), png.into());
+            }
             ProxyRecord::Lut(lut) => self.luts.load(lut),
             ProxyRecord::LutPart(Only((at, part))) => {
                 self.luts.load_part(at, part);
@@ -158,7 +171,11 @@ impl ProxyTables {
         let proxies = self.proxies.values();
         let proxies = proxies.map(|proxy| ProxyRecord::Proxy((**proxy).clone()));
         let presets = self.presets.values().cloned().map(ProxyRecord::Preset);
-        proxies.chain(presets).chain(self.luts.records(level))
+        let logos = (self.logos.values()).map(|png| ProxyRecord::Logo(Only(png.to_vec())));
+        proxies
+            .chain(presets)
+            .chain(logos)
+            .chain(self.luts.records(level))
     }
 }
 
@@ -207,12 +224,26 @@ impl Catalog {
     /// The saved or built-in preset called `name`.
     pub fn preset(&self, name: &str) -> Option<Preset> {
         let saved = self.proxy_tables.presets.get(name).cloned();
-        saved.or_else(|| built_in(name))
+        saved.or_else(|| self.built_in_presets().find(|preset| preset.name == name))
+    }
+
+    /// Whether the preset called `name` was saved, as opposed to built in.
+    pub fn is_preset_saved(&self, name: &str) -> bool {
+        self.proxy_tables.presets.contains_key(name)
+    }
+
+    /// The built-in presets at the cluster's format level, except those that a saved one replaces.
+    fn built_in_presets(&self) -> impl Iterator<Item = Preset> {
+        let review = (self.level >= FormatLevel::THIRD).then(Preset::built_in_review);
+        let all = Preset::built_in()
+            .into_iter()
+            .chain(review.into_iter().flatten());
+        all.filter(|preset| !self.is_preset_saved(&preset.name))
     }
 
     /// All presets, sorted by name.
     pub fn presets(&self) -> Vec<Preset> {
-        let mut all = Preset::built_in();
+        let mut all: Vec<Preset> = self.built_in_presets().collect();
         all.extend(self.proxy_tables.presets.values().cloned());
         all.sort_by(|one, other| one.name.cmp(&other.name));
         all
@@ -226,7 +257,10 @@ impl Catalog {
         match command {
             ProxyCommand::Create(command) => self.create_proxy(context, command),
             ProxyCommand::Delete { proxy } => self.delete_proxy(context, proxy),
-            ProxyCommand::SavePreset { preset } => self.save_preset(context, preset),
+            ProxyCommand::SavePreset { preset } => self.save_preset(context, preset, None),
+            ProxyCommand::SavePresetWithLogo(Only((preset, png))) => {
+                self.save_preset_with_logo(context, preset, png)
+            }
             ProxyCommand::DeletePreset { name } => self.delete_preset(&name),
             ProxyCommand::SaveLut { lut } => self.save_lut(*lut),
             ProxyCommand::DeleteLut { lut } => self.delete_lut(lut),
@@ -274,6 +308,12 @@ impl Catalog {
             what: format!("video {video}"),
             state: "not looked into yet".to_owned(),
         })?;
+        if probe.is_still() {
+            return Err(Rejection::WrongState {
+                what: format!("{:?}", record.filename),
+                state: "a still image, which needs no edit proxy".to_owned(),
+            });
+        }
         // Refuse a preset that does not suit the source before a job is queued.
         preset
             .size(&probe.video)
@@ -294,6 +334,7 @@ impl Catalog {
             rendered: None,
             failure: None,
             rule: Since(rule),
+            values: Since(self.placeholder_values(&record, preset, context.at)),
         };
         self.put_proxy(context, proxy);
         Ok(())
@@ -312,13 +353,15 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
+    /// Saves a preset. Its logo must be stored already, or be `new_logo`.
     fn save_preset(
         &mut self,
         context: &mut Context,
         mut preset: Preset,
+        new_logo: Option<BlobHash>,
     ) -> Result<Reply, Rejection> {
         preset.check().map_err(|error| unfit(&preset, &error))?;
-        if built_in(&preset.name).is_some() {
+        if (Preset::built_in().iter()).any(|reserved| reserved.name == preset.name) {
             return Err(Rejection::WrongState {
                 what: format!("preset {:?}", preset.name),
                 state: "built in".to_owned(),
@@ -331,6 +374,14 @@ impl Catalog {
                 what: format!("look {lut}"),
             });
         }
+        if let Some(logo) = preset.logo_image()
+            && new_logo != Some(logo)
+            && self.logo(logo).is_none()
+        {
+            return Err(Rejection::NotFound {
+                what: format!("logo {logo}"),
+            });
+        }
         let known = self.proxy_tables.presets.get(&preset.name);
         if known.is_some_and(|known| known.is_like(&preset)) {
             return Ok(Reply::Already);
@@ -341,7 +392,8 @@ impl Catalog {
             count(presets),
             count(limits::PRESETS_MAX),
         )?;
-        preset.version = known.map_or(1, |known| known.version.saturating_add(1));
+        let replaced = self.preset(&preset.name);
+        preset.version = replaced.map_or(1, |known| known.version.saturating_add(1));
         self.preset_changed(context, &preset.name);
         self.proxy_tables
             .presets
@@ -464,11 +516,6 @@ impl Catalog {
             what: format!("preset {:?}", name.chars().take(40).collect::<String>()),
         })
     }
-}
-
-fn built_in(name: &str) -> Option<Preset> {
-    let mut all = Preset::built_in().into_iter();
-    all.find(|preset| preset.name == name)
 }
 
 fn unfit(preset: &Preset, error: &protocol::preset::Error) -> Rejection {

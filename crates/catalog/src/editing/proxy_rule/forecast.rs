@@ -50,6 +50,9 @@ impl Catalog {
 
 /// Estimated size of an edit proxy; `None` if the preset does not suit the source.
 pub fn size_bytes(preset: &Preset, probe: &Probe) -> Option<u64> {
+    if probe.is_still() {
+        return None;
+    }
     let size = preset.size(&probe.video).ok()?;
     // Bits per pixel for each codec, in hundredths. Each value is the median of seven test videos;
     // that of H.264 depends most on the content.
@@ -58,11 +61,19 @@ pub fn size_bytes(preset: &Preset, probe: &Probe) -> Option<u64> {
         EditCodec::ProresLt => 265,
         EditCodec::DnxhrLb => 75,
         EditCodec::H264Intra => 80,
+        // Not measured like the others: this is 10 Mbit/s in Full HD at 24 fps.
+        EditCodec::H264 => 20,
     };
     let pixels = u64::from(size.width) * u64::from(size.height) * probe.video.frames;
     let audio = probe.audio.iter().map(|track| {
         let second = u64::from(track.sample_rate) * u64::from(track.channels) * 2;
         second * (probe.video.duration_ns / 1_000_000) / 1000
     });
-    Some(pixels / 800 * pixel + audio.sum::<u64>())
+    let audio = if preset.codec.is_review() && !probe.audio.is_empty() {
+        // AAC at 256 kbit/s.
+        probe.video.duration_ns / 1_000_000 * 32
+    } else {
+        audio.sum::<u64>()
+    };
+    Some(pixels / 800 * pixel + audio)
 }

@@ -272,7 +272,7 @@ impl Catalog {
             self.put_video(context, video);
             reply = Reply::Done;
             let same = (self.proxies_of_video(id))
-                .find(|proxy| proxy.preset == preset && proxy.failure.is_none())
+                .find(|proxy| self.is_proxy_current(proxy, &preset))
                 .map(|proxy| (proxy.id, proxy.rendered.is_some()));
             match same {
                 Some((same, true)) => self.delete_outdated(context, rule.id, id, same),

@@ -254,9 +254,15 @@ impl NameIndex {
         videos.filter_map(slot).collect()
     }
 
-    /// All facets, and the videos with each.
+    /// All facets except fields, and the videos with each. There can be as many different fields as
+    /// videos, which would slow down every caller.
     pub(crate) fn facets(&self) -> impl Iterator<Item = (&Facet, &RoaringBitmap)> {
-        self.by_facet.iter()
+        self.by_facet.range(..Facet::field("", ""))
+    }
+
+    /// The facets of all fields, and the videos with each.
+    pub(crate) fn fields(&self) -> impl Iterator<Item = (&Facet, &RoaringBitmap)> {
+        self.by_facet.range(Facet::field("", "")..)
     }
 
     /// The videos created at or after `from` and before `to`.

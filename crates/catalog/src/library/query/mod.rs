@@ -36,10 +36,12 @@ pub struct VideoQuery {
     pub status: Option<Status>,
     /// Search words, in any order. Case, accents and Unicode normalisation are ignored. Each word
     /// must occur in the video's name, or in one of its tags, bins, cards, subclips, comments or
-    /// replies, or in its camera, reel or recording date.
+    /// replies, or in its camera, reel, recording date or the value of a field.
     pub text: Option<String>,
     /// Videos must have all of these tags, ignoring case and Unicode normalisation.
     pub tags: Vec<String>,
+    /// Names and values of fields that videos must all have. Values are compared like tags.
+    pub fields: Vec<(String, String)>,
     /// A bin, including its nested bins.
     pub bin: Option<BinId>,
     pub card: Option<CardId>,
@@ -202,6 +204,8 @@ impl Catalog {
             found &= self.with_word(word);
         }
         let tags = query.tags.iter().map(|tag| Facet::Tag(folded(tag)));
+        let fields = query.fields.iter();
+        let labels = tags.chain(fields.map(|(name, value)| Facet::field(name, value)));
         let rate = query.rate.map(|rate| Facet::Rate(rate.num(), rate.den()));
         let named = |name: &Option<String>| name.as_deref().map(Arc::from);
         let others = [
@@ -212,7 +216,7 @@ impl Catalog {
             query.hdr.map(Facet::Hdr),
             query.bits.map(Facet::Bits),
         ];
-        for facet in tags.chain(others.into_iter().flatten()).chain(rate) {
+        for facet in labels.chain(others.into_iter().flatten()).chain(rate) {
             match index.with(&facet) {
                 Some(set) => found &= set,
                 None => found.clear(),
@@ -262,12 +266,18 @@ impl Catalog {
             }
             _ => None,
         });
-        matching.union()
+        let mut found = matching.union();
+        // The holding of an image sequence is only that of its frame list.
+        let index = &self.index.videos.by_text;
+        let key = |video: &Video| (video.created_at, video.id);
+        found -= index.set_of(self.sequences().map(key));
+        found |= index.set_of(self.sequences_with_safety(filter).into_iter().map(key));
+        found
     }
 
     /// The videos that match `word`, which must be folded and without accents. Searches the name,
-    /// tags, bins, card, camera, reel, subclips, comments, replies, slate (scene, take and note)
-    /// and recording date.
+    /// tags, bins, card, camera, reel, subclips, comments, replies, slate (scene, take and note),
+    /// recording date and the values of fields.
     pub(crate) fn with_word(&self, word: &str) -> RoaringBitmap {
         let index = &self.index.videos.by_text;
         let mut found = index.find(word);
@@ -276,8 +286,9 @@ impl Catalog {
             return found;
         }
         let has_word = |text: &str| fold_for_search(text).contains(word);
-        for (facet, set) in index.facets() {
+        for (facet, set) in index.facets().chain(index.fields()) {
             let is_wanted = match facet {
+                Facet::Field(field) => without_accents(&field.1).contains(word),
                 Facet::Tag(tag) => without_accents(tag).contains(word),
                 Facet::Camera(name)
                 | Facet::Reel(name)

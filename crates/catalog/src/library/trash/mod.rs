@@ -4,6 +4,7 @@
 //! between, the rest of the catalogue treats it as nonexistent. Only its original and its
 //! generations stay referenced, so that garbage collection does not delete their files.
 
+mod parts;
 mod purge;
 mod thread;
 
@@ -146,9 +147,11 @@ impl Catalog {
                 }
                 self.check_project_quota(project, trashed.video.size_bytes)?;
                 self.restore_from_trash(context, video);
+                self.relink_restored(context, video);
                 if let Some(held) = held {
                     self.release_held(context, video, *held);
                 }
+                self.card_file_changed(context, video);
                 Ok(Reply::Done)
             }
             TrashCommand::Delete { video } => {
@@ -178,7 +181,8 @@ impl Catalog {
 
     fn put_into_trash(&mut self, context: &mut Context, id: VideoId) -> Result<Reply, Rejection> {
         let video = self.video_or_refuse(id)?;
-        if video.blob.is_none() {
+        self.check_not_a_part(&video)?;
+        if !self.has_stored_media(&video) {
             return self.delete_video(context, id);
         }
         let kept_for = self.settings.trash_kept_for.unwrap_or(KEPT_FOR);
@@ -304,7 +308,7 @@ impl Catalog {
             }
         }
         // A sidecar file whose card is gone becomes an ordinary library item.
-        let is_alone = video.is_kept && video.slots.is_empty();
+        let is_alone = video.is_kept && video.slots.is_empty() && !video.is_part();
         video.is_kept &= !is_alone;
         self.put_video(context, video);
         for part in parts {

@@ -40,6 +40,7 @@ impl Catalog {
         })?;
         self.require(&self.rights_of(by), Permission::Manage, [*video.project])?;
         self.check_lock(video, context.at)?;
+        self.check_not_a_part(video)?;
         let is_early = self
             .trashed(id)
             .is_some_and(|one| context.at < one.kept_until);
@@ -56,7 +57,11 @@ impl Catalog {
                 // Restore it first, so that it is erased like any other video and its generations
                 // are retired.
                 self.restore_from_trash(context, id);
+                let video = self.video(id).cloned();
                 self.erase_video(context, id);
+                if let Some(video) = video {
+                    self.purge_parts(context, by, &video);
+                }
             }
             Item::Thread(_, marker) => {
                 self.trashed_threads.remove(&(id, marker));
@@ -83,7 +88,7 @@ impl Catalog {
         // Skip the checks of `purge` in two cases. An unfinished upload has no original to protect.
         // Below format level 3, this command must behave as it did at format level 1, which has
         // neither a trash nor deletion locks.
-        if video.blob.is_none() || self.level() < FormatLevel::THIRD {
+        if !self.has_stored_media(&video) || self.level() < FormatLevel::THIRD {
             self.erase_video(context, id);
             return Ok(Reply::Done);
         }
@@ -115,7 +120,8 @@ impl Catalog {
         }
     }
 
-    fn erase_video(&mut self, context: &mut Context, id: VideoId) {
+    pub(crate) fn erase_video(&mut self, context: &mut Context, id: VideoId) {
+        self.remove_packs(context, id);
         if let Some(upload) = self.video(id).and_then(|video| video.upload) {
             self.remove_upload(context, upload);
         }

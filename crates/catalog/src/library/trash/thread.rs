@@ -71,7 +71,7 @@ impl Catalog {
             .map(AsRef::as_ref)
     }
 
-    pub(super) fn trashed_threads_of(
+    pub(crate) fn trashed_threads_of(
         &self,
         video: VideoId,
     ) -> impl Iterator<Item = &TrashedThread> {

@@ -78,6 +78,7 @@ impl Catalog {
         self.level() >= FormatLevel::THIRD
             && generation.has_playlists()
             && generation.stage != Stage::Retired
+            && !video.is_some_and(|video| generation.is_update_of(video))
             && !self.is_waiting_to_sync(generation.video)
             && probe.is_some_and(|probe| probe.video.random_access)
     }

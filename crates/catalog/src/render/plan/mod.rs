@@ -3,6 +3,7 @@
 mod audio;
 mod pieces;
 mod renditions;
+mod sequence;
 
 use bincode::{Decode, Encode};
 use protocol::cluster::format_level::{FormatLevel, Since};
@@ -160,6 +161,7 @@ fn generation(
         source: Since(None),
         is_lazy: Since(false),
         rendered_offline_on: Since(None),
+        update: Since(None),
     };
     generation.sound = if probe.audio.is_empty() {
         Vec::new()

@@ -37,7 +37,7 @@ pub fn workload(catalog: &Catalog, job: &Job) -> Option<Workload> {
         Unit::Proxy => Product::Proxy,
         Unit::Audio(_) | Unit::Stills | Unit::Subtitles => return None,
     };
-    let probe = catalog.video(job.video)?.probe.as_deref()?;
+    let probe = catalog.probe_of(unit_of(catalog, job)?.0)?;
     Some(Workload {
         product,
         source: SourceKind::of(&probe.video),
@@ -52,7 +52,7 @@ pub fn result_bytes(catalog: &Catalog, job: &Job) -> u64 {
         return SMALL_BYTES;
     };
     let video = catalog.video(job.video);
-    let probe = video.and_then(|video| video.probe.as_deref());
+    let probe = catalog.probe_of(generation);
     let (Some(video), Some(probe)) = (video, probe) else {
         return SMALL_BYTES;
     };
@@ -70,11 +70,18 @@ pub fn result_bytes(catalog: &Catalog, job: &Job) -> u64 {
             let rate = probe.video.frame_rate;
             (kbps, rate.frame_to_ns(frames_of(generation, unit)))
         }
+        Unit::Clip if video.sequence().is_some() => {
+            // The size of the frames' files says nothing about the result. Allow one byte per pixel.
+            let size = probe.video.display;
+            let pixels = u128::from(size.width) * u128::from(size.height);
+            let frames = u128::from(frames_of(generation, unit));
+            return clamp(pixels * frames).saturating_add(64 << 20);
+        }
         Unit::Clip => {
             // Allow four times the subclip's share of the original. This covers the frames decoded
             // before the in point, and the temporary encoder output before it is joined.
             let frames = u128::from(frames_of(generation, unit));
-            let share = u128::from(catalog.footage(video).size_bytes) * frames;
+            let share = u128::from(catalog.size_of_sources(video)) * frames;
             let share = share / u128::from(probe.video.frames.max(1));
             return clamp(share * 4).saturating_add(64 << 20);
         }
@@ -87,10 +94,18 @@ pub fn result_bytes(catalog: &Catalog, job: &Job) -> u64 {
 
 /// Bytes of the original that a node without a copy has to fetch for `job`, out of `size_bytes`.
 pub(super) fn source_bytes(catalog: &Catalog, job: &Job, size_bytes: u64) -> u64 {
+    if let Some(sequence) = catalog.video(job.video).and_then(|video| video.sequence()) {
+        let frames = match unit_of(catalog, job) {
+            None | Some((_, Unit::Stills)) => 1,
+            Some((generation, unit)) => frames_of(generation, unit),
+        };
+        let frame_bytes = size_bytes / sequence.files().max(1);
+        return frame_bytes.saturating_mul(frames).min(size_bytes);
+    }
     let Some((generation, unit)) = unit_of(catalog, job) else {
         return size_bytes;
     };
-    let probe = catalog.video(job.video).and_then(|v| v.probe.as_deref());
+    let probe = catalog.probe_of(generation);
     let Some(probe) = probe.filter(|probe| probe.is_read_in_parts()) else {
         return size_bytes;
     };
@@ -130,7 +145,7 @@ pub(super) fn megapixels(catalog: &Catalog, job: &Job) -> u64 {
     let Some((generation, unit)) = unit_of(catalog, job) else {
         return SMALL_MEGAPIXELS;
     };
-    let probe = catalog.video(job.video).and_then(|v| v.probe.as_deref());
+    let probe = catalog.probe_of(generation);
     let size = |width: u32, height: u32| u64::from(width) * u64::from(height);
     let pixels = match unit {
         Unit::Piece(_) => {
@@ -144,7 +159,11 @@ pub(super) fn megapixels(catalog: &Catalog, job: &Job) -> u64 {
             let ladder = parent.map_or(&generation.renditions, |parent| &parent.renditions);
             // Speeds are measured for whole ladders. Fewer renditions need the same decoding.
             let encoding = pixels(generation.up_front()) * (100 - DECODING_PERCENT);
-            (encoding + pixels(ladder) * DECODING_PERCENT) / 100
+            // The frames of a sequence are decoded and converted at their full size, which can be
+            // far above that of the renditions.
+            let frames = probe.filter(|probe| probe.sequence().is_some());
+            let source = frames.map_or(0, |it| size(it.video.coded.width, it.video.coded.height));
+            source + (encoding + pixels(ladder) * DECODING_PERCENT) / 100
         }
         Unit::Clip | Unit::Proxy => probe.map_or(0, |probe| {
             size(probe.video.display.width, probe.video.display.height)

@@ -529,7 +529,9 @@ impl View {
     /// The nodes that have the original of `video`.
     fn holders(&self, catalog: &Catalog, video: VideoId) -> impl Iterator<Item = &NodeView> {
         let video = catalog.video(video);
-        let holders = video.map_or_else(Vec::new, |video| catalog.holders(catalog.footage(video)));
+        let holders = video.map_or_else(Vec::new, |video| {
+            catalog.media_holders(catalog.footage(video))
+        });
         holders.into_iter().filter_map(|id| self.nodes.get(&id))
     }
 
@@ -700,7 +702,9 @@ impl WaitingJob {
         let created_at = catalog.video(job.video).map(|video| video.created_at);
         let video = catalog.video(job.video);
         let rules = video.map(|video| catalog.site_rules(*video.project));
+        // The job is placed near its first file. Site rules put the parts at the same sites.
         let video = video.map(|video| catalog.footage(video));
+        let original_bytes = catalog.inputs_of(job).map(Video::media_bytes).sum();
         Self {
             id: job.id,
             video: job.video,
@@ -709,20 +713,19 @@ impl WaitingJob {
             class: job.class(),
             work: job.kind.work(),
             result_bytes: estimate::result_bytes(catalog, job),
-            source_bytes: video.map_or(0, |video| {
-                estimate::source_bytes(catalog, job, video.size_bytes)
-            }),
-            original_bytes: video.map_or(0, |video| video.size_bytes),
+            source_bytes: video.map_or(0, |_| estimate::source_bytes(catalog, job, original_bytes)),
+            original_bytes,
             megapixels: estimate::megapixels(catalog, job),
             workload: estimate::workload(catalog, job)
                 .filter(|_| catalog.level() >= FormatLevel::THIRD),
             due: job.not_before,
             failed: (job.failure.clone()).map(|failure| (job.last_node, failure)),
             suspect: suspects.contains(&job.video),
-            copies: video.map_or_else(Vec::new, |video| catalog.holders(video)),
+            copies: video.map_or_else(Vec::new, |video| catalog.media_holders(video)),
             folder: video
                 .filter(|video| video.copies.is_empty())
-                .and_then(|video| Some(video.in_place.as_deref()?.folder.clone())),
+                .and_then(|video| Some(video.in_place.as_deref()?.folder.clone()))
+                .or_else(|| Some(video?.sequence()?.storage()?.to_owned())),
             is_unread: video.is_some_and(Video::is_unread),
             extra_encoder: encodes_av1(catalog, job).then_some(Encoder::SvtAv1),
             pools: (catalog.pools().enumerate())

@@ -16,6 +16,7 @@ use crate::context::Context;
 use crate::limits;
 use crate::render::generation::{Generation, Stage, UnitState};
 use crate::render::job::{Job, Kind, State};
+use crate::render::optional::is_optional;
 use crate::render::plan::PlanInputs;
 
 /// How long a video's jobs wait for the rest of its adoption. If the node fails in between, they
@@ -30,6 +31,8 @@ pub struct Render {
     pub probe: Box<Probe>,
     /// The units whose files are verified and durable.
     pub finished: BTreeMap<Unit, UnitTotals>,
+    /// The optional units that failed.
+    pub omitted: Vec<Unit>,
     /// Whether all units are finished and the playlists are written.
     pub is_complete: bool,
     planned_at: Timestamp,
@@ -45,7 +48,12 @@ impl Render {
     }
 
     pub(super) fn plan(&self) -> Result<Generation, Failure> {
-        (self.inputs).plan(self.generation, self.video, self.planned_at, &self.probe)
+        let mut generation =
+            (self.inputs).plan(self.generation, self.video, self.planned_at, &self.probe)?;
+        for unit in self.omitted.iter().filter(|unit| is_optional(**unit)) {
+            generation.units.remove(*unit);
+        }
+        Ok(generation)
     }
 }
 
@@ -68,6 +76,7 @@ impl Catalog {
             video,
             probe,
             finished: BTreeMap::new(),
+            omitted: Vec::new(),
             is_complete: false,
             planned_at: self.video(video).map_or(self.at, |video| video.created_at),
             inputs: self.plan_inputs_for_one_node(),
@@ -108,6 +117,7 @@ impl Catalog {
         self.queue_generation(context, generation, Priority::default());
         self.put_video(context, video);
         self.delay_jobs(context, id);
+        self.card_file_changed(context, id);
         true
     }
 

@@ -121,6 +121,7 @@ impl Catalog {
         let other = self.file_at(&Slot::of(place)).and_then(|id| self.video(id));
         other.is_none_or(|other| {
             let is_recording = !other.is_kept
+                || other.is_part()
                 || other.size_bytes > METADATA_BYTES
                 || card::is_raw(&place.path)
                 || card::is_audio(&place.path);

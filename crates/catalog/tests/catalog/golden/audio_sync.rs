@@ -6,7 +6,7 @@ use catalog::editing::audio_sync::{
     SyncState, SyncedSound,
 };
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::Only;
+use protocol::cluster::format_level::{Only, Since};
 use testkit::world::video_id;
 
 pub(super) fn commands() -> Vec<Command> {
@@ -18,6 +18,7 @@ pub(super) fn commands() -> Vec<Command> {
             start_ns: -1_500_000_000,
             found_by: FoundBy::Listening,
             is_sure: true,
+            conflict: Since(None),
         }],
     });
     let settle = AudioSyncCommand::Settle(DecideAudioMatch {
@@ -47,6 +48,8 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         found_by: FoundBy::Person,
         state: SyncState::Wrong,
         is_used: false,
+        is_automatic: Since(false),
+        conflict: Since(None),
     });
     let until = AudioSyncRecord::Until(video_id(4), video_id(5));
     vec![

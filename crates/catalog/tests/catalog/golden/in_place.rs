@@ -5,6 +5,7 @@ use catalog::library::in_place::{
     FileState, Folder, FoundFile, FoundFiles, HashedFile, IgnoredFile, InPlace, InPlaceCommand,
     InPlaceRecord, Loss, Missing, Mount,
 };
+use catalog::library::relink::{Fingerprint, NewFile, NewFiles};
 use catalog::library::video::Video;
 use catalog::snapshot::Record;
 use protocol::cluster::format_level::{Only, Since};
@@ -52,8 +53,26 @@ pub(super) fn commands() -> Vec<Command> {
                 video,
                 state: state(),
                 hash: blob(1),
+                essence: Since::default(),
             }],
         },
+        InPlaceCommand::Added(Only(NewFiles {
+            folder: folder(),
+            files: vec![NewFile {
+                file: FoundFile {
+                    video,
+                    path: PATH.to_owned(),
+                    state: state(),
+                },
+                fingerprint: Some(Fingerprint {
+                    hash: blob(1),
+                    essence: blob(2),
+                    essence_end: 1 << 32,
+                    prefix: Some(blob(3)),
+                }),
+            }],
+        })),
+        InPlaceCommand::Archived(Only(video)),
     ];
     let commands = commands.into_iter();
     commands
@@ -68,6 +87,8 @@ pub(super) const fn name_of(command: &InPlaceCommand) -> &'static str {
         InPlaceCommand::Lost { .. } => "in_place_lost",
         InPlaceCommand::Render { .. } => "in_place_render",
         InPlaceCommand::Hashed { .. } => "in_place_hashed",
+        InPlaceCommand::Added(_) => "in_place_added",
+        InPlaceCommand::Archived(_) => "in_place_archived",
     }
 }
 
@@ -83,11 +104,15 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
             since: at_ms(1),
             why: Loss::Replaced,
         }),
+        essence: Since::default(),
+        follows: Since::default(),
+        is_archived: Since::default(),
     };
     let video = Video {
         in_place: Since(Some(Box::new(place))),
         shown_from: Since::default(),
         damaged_copies: Since::default(),
+        spanned: Since::default(),
         ..super::video()
     };
     let left_out = IgnoredFile {

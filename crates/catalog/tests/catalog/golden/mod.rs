@@ -81,6 +81,7 @@ mod pools;
 mod reviews;
 mod rules;
 mod safety;
+mod sequence;
 mod webhooks;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/catalog/golden");
@@ -150,6 +151,7 @@ const fn totals() -> UnitTotals {
         objects: 37,
         size_bytes: 123_456_789,
         frames: 1500,
+        bad_frames: Since(0),
     }
 }
 
@@ -165,6 +167,7 @@ fn full_probe() -> protocol::media::probe::Probe {
 }
 
 /// Exhaustive match, so that a new variant cannot be forgotten here.
+#[expect(clippy::too_many_lines, reason = "one line for each command")]
 pub(crate) fn name_of_command(command: &Command) -> &'static str {
     match command {
         Command::AnnounceNode { .. } => "announce_node",
@@ -176,6 +179,9 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::AssignJob(_) => "assign_job",
         Command::DuplicateJob(_) => "duplicate_job",
         Command::Offline(_) => "offline",
+        Command::ClipMetadata(_) => "clip_metadata",
+        Command::Sequence(Only(command)) => sequence::name_of(command),
+        Command::ChangeFields(_) => "change_fields",
         Command::Pool(Only(command)) => pools::name_of(command),
         Command::RenewLease(_) => "renew_lease",
         Command::FinishJob(FinishJob {
@@ -218,6 +224,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             ProxyCommand::SaveLut { .. } => "proxy_save_lut",
             ProxyCommand::DeleteLut { .. } => "proxy_delete_lut",
             ProxyCommand::SaveLutPart(_) => "proxy_save_lut_part",
+            ProxyCommand::SavePresetWithLogo(_) => "proxy_save_preset_with_logo",
         },
         Command::Review(command) => name_of_review_command(command),
         Command::Delivery(command) => match command {
@@ -226,10 +233,12 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             DeliveryCommand::LoseGeneration { .. } => "delivery_lose_generation",
             DeliveryCommand::RequestSegment(_) => "delivery_request_segment",
             DeliveryCommand::RenderAllRenditions(_) => "delivery_render_all_renditions",
+            DeliveryCommand::RetryJoin(_) => "delivery_retry_join",
         },
         Command::Card(command) => match command {
             CardCommand::File(_) => "card_file",
             CardCommand::Delete { .. } => "card_delete",
+            CardCommand::Rename(_) => "card_rename",
         },
         Command::RaiseLevel(_) => "raise_level",
         Command::People(Only(command)) => name_of_people_command(command),
@@ -351,7 +360,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 144;
+const COMMANDS: usize = 161;
 
 fn person_id() -> PersonId {
     PersonId::derived(at_ms(0), 1, 11)
@@ -498,6 +507,7 @@ fn people_records() -> Vec<(&'static str, Record)> {
         filename: "a.mov".to_owned(),
         size_bytes: 1,
         node: NodeId(1),
+        sequence: Since(None),
     }));
     apply(Command::CompleteUpload(CompleteUpload {
         upload,
@@ -552,6 +562,7 @@ fn commands() -> Vec<Command> {
             filename: "Ünïcode 名.mov".to_owned(),
             size_bytes: 1 << 33,
             node: NodeId(1),
+            sequence: Since(None),
         }),
         Command::CompleteUpload(CompleteUpload {
             upload: upload_id(1),
@@ -704,6 +715,7 @@ fn access_commands() -> [AccessCommand; 6] {
                 filename: "a.mov".to_owned(),
                 size_bytes: 1 << 33,
                 node: NodeId(1),
+                sequence: Since(None),
             },
             key: None,
         }),
@@ -752,6 +764,7 @@ fn ingest_commands() -> [IngestCommand; 6] {
                 filename: "a.mov".to_owned(),
                 size_bytes: 1 << 33,
                 node,
+                sequence: Since(None),
             },
             key: file_key(1),
         }),
@@ -795,6 +808,7 @@ fn preset() -> Preset {
         },
         look: Since::default(),
         synced_sound: Since::default(),
+        overlays: Since::default(),
     }
 }
 
@@ -806,7 +820,7 @@ fn lut() -> Lut {
     }
 }
 
-fn proxy_commands() -> [ProxyCommand; 7] {
+fn proxy_commands() -> [ProxyCommand; 8] {
     let proxy = proxy_id(1);
     [
         ProxyCommand::Create(CreateProxy {
@@ -824,6 +838,7 @@ fn proxy_commands() -> [ProxyCommand; 7] {
         },
         ProxyCommand::DeleteLut { lut: lut().hash() },
         ProxyCommand::SaveLutPart(Only(lut().parts().remove(0))),
+        ProxyCommand::SavePresetWithLogo(Only(crate::proxy::review_files::with_logo("own-2", 1))),
     ]
 }
 
@@ -837,11 +852,13 @@ fn proxy() -> Proxy {
         rendered: Some(generation_id()),
         failure: Some(failure(FailureClass::Input)),
         rule: Since::default(),
+        values: Since::default(),
     }
 }
 
-fn proxy_records() -> [(&'static str, Record); 4] {
+fn proxy_records() -> [(&'static str, Record); 5] {
     [
+        ("logo", Record::Proxy(ProxyRecord::Logo(Only(vec![1, 2])))),
         ("proxy", Record::Proxy(ProxyRecord::Proxy(proxy()))),
         ("preset", Record::Proxy(ProxyRecord::Preset(preset()))),
         ("lut", Record::Proxy(ProxyRecord::Lut(lut()))),
@@ -1032,6 +1049,10 @@ fn video() -> Video {
         in_place: Since::default(),
         shown_from: Since::default(),
         damaged_copies: Since::default(),
+        spanned: Since::default(),
+        sequence: Since(None),
+        pack: Since(None),
+        fields: Since::default(),
     }
 }
 
@@ -1083,6 +1104,7 @@ fn generation() -> Generation {
         source: Since::default(),
         is_lazy: Since::default(),
         rendered_offline_on: Since::default(),
+        update: Since(None),
     }
 }
 
@@ -1282,12 +1304,17 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.extend(webhooks::commands());
     commands.extend(rules::commands());
     commands.extend(in_place::commands());
+    let name = (protocol::id::CardId::of_key("A001"), "A002 名".to_owned());
+    commands.push(Command::Card(CardCommand::Rename(Only(name))));
     commands.extend(audio_sync::commands());
     commands.push(colour_transforms::command());
     commands.extend(safety::commands());
     commands.extend(pools::commands());
     commands.extend(on_demand::commands());
     commands.push(offline::command());
+    commands.extend(sequence::commands());
+    let changes = [("artist", None), ("shot", Some("sh010"))];
+    commands.push(crate::fields::change(1, &changes));
     commands
 }
 
@@ -1336,6 +1363,7 @@ fn stored_bytes_never_change() {
         .chain(safety::records())
         .chain(pools::records())
         .chain(offline::records())
+        .chain(sequence::records())
         .chain(on_demand::records());
     for (name, record) in records.chain(notes()) {
         golden.check(&format!("record_{name}"), &record);

@@ -13,7 +13,7 @@ use protocol::id::NodeId;
 use protocol::worker::Urgency;
 use testkit::world::{at_ms, failure, video_id};
 
-pub(super) fn commands() -> [Command; 2] {
+pub(super) fn commands() -> [Command; 3] {
     let request = RequestSegment {
         generation: super::generation_id(),
         stream: Stream::Audio,
@@ -25,6 +25,7 @@ pub(super) fn commands() -> [Command; 2] {
     [
         DeliveryCommand::RequestSegment(Only(request)),
         DeliveryCommand::RenderAllRenditions(Only(video_id(3))),
+        DeliveryCommand::RetryJoin(Only(video_id(3))),
     ]
     .map(Command::Delivery)
 }

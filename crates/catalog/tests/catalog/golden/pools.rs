@@ -86,6 +86,14 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
         .map(|command| Command::Pool(Only(command)));
     of_pools.chain([
         Command::DuplicateJob(Only(duplicate)),
+        Command::ClipMetadata(Only(catalog::upload::span::SetClipMetadata {
+            file: testkit::world::video_id(3),
+            metadata: protocol::upload::span::ClipMetadata {
+                clip: Some(1),
+                links: vec![(1, 2)],
+                audio_files: 4,
+            },
+        })),
         Command::Cluster(ClusterCommand::RevokeToken(Only(token))),
         Command::Cluster(ClusterCommand::RemoveLostNode(Only(NodeId(2)))),
         Command::Cluster(ClusterCommand::MarkDamaged(Only(MarkDamaged {

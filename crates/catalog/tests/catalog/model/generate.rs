@@ -22,6 +22,7 @@ use catalog::editing::colour_transform::{Look, SetLook, TransformScope};
 use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::editing::proxy_rule::{PutRule, RuleCommand};
 use catalog::library::bins::{CreateBin, MoveBin, RenameBin};
+use catalog::library::fields::ChangeFields;
 use catalog::library::saved_search::SaveSearch;
 use catalog::library::tags::SetLabels;
 use catalog::library::trash::TrashCommand;
@@ -38,6 +39,8 @@ use catalog::review::review_link::{
 };
 use catalog::review::version::AddVersion;
 use catalog::review::{OrderClips, ReviewCommand};
+use catalog::sequence::SequenceCommand;
+use catalog::sequence::command::OpenSequence;
 use catalog::upload::OpenUpload;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::upload::resume::{AdoptOriginal, IngestCommand, OpenWithKey};
@@ -51,6 +54,7 @@ use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::review_link::{Decision, Download, Point, Shape};
 use protocol::role::AccessLevel;
+use protocol::sequence::Settings;
 use protocol::subclip::Mode;
 use protocol::time::Span;
 use protocol::upload::card::Place;
@@ -183,7 +187,9 @@ impl Generator<'_> {
                 filename: self.rng.name(),
             }),
             // Nodes propose this command only at format level 1.
-            Command::DeleteVideo { .. } if self.catalog.level() < FormatLevel::THIRD => {
+            Command::DeleteVideo { .. } | Command::Sequence(_) | Command::ChangeFields(_)
+                if self.catalog.level() < FormatLevel::THIRD =>
+            {
                 return None;
             }
             Command::DeleteVideo { .. } => Command::DeleteVideo {
@@ -210,12 +216,19 @@ impl Generator<'_> {
             Command::Ingest(sample) => Command::Ingest(self.ingest(sample, node)?),
             Command::Proxy(sample) => Command::Proxy(self.proxy(sample)?),
             Command::Access(sample) => Command::Access(self.access(sample)),
-            Command::Card(sample) => Command::Card(self.card(sample)?),
+            Command::Card(sample @ (CardCommand::File(_) | CardCommand::Delete { .. })) => {
+                Command::Card(self.card(sample)?)
+            }
             Command::People(Only(sample)) => Command::People(Only(self.people(sample, node)?)),
             Command::Trash(Only(sample)) => Command::Trash(Only(self.trash(*sample)?)),
             Command::Share(Only(sample)) => Command::Share(Only(self.share(sample, node)?)),
             Command::Notify(Only(sample)) => Command::Notify(Only(self.notify(sample)?)),
             Command::Pool(Only(sample)) => Command::Pool(Only(self.pool(sample, node)?)),
+            Command::ChangeFields(_) => Command::from(ChangeFields {
+                video: self.video()?,
+                changes: [("shot".to_owned(), self.rng.maybe(2, Rng::name))].into(),
+            }),
+            Command::Sequence(Only(sample)) => self.sequence(sample, node)?.into(),
             Command::Rule(Only(sample)) => Command::Rule(Only(self.rule(sample)?)),
             Command::AuditCommand(Only(AuditCommand::Original { .. })) => {
                 Command::AuditCommand(Only(AuditCommand::Original {
@@ -225,6 +238,9 @@ impl Generator<'_> {
             Command::Delivery(DeliveryCommand::LoseGeneration { .. }) => {
                 let generation = self.rng.pick(self.catalog.generations())?.id;
                 Command::Delivery(DeliveryCommand::LoseGeneration { generation })
+            }
+            Command::Delivery(DeliveryCommand::RetryJoin(_)) => {
+                Command::Delivery(DeliveryCommand::RetryJoin(Only(self.video()?)))
             }
             Command::Delivery(DeliveryCommand::RenderAllRenditions(_)) => {
                 Command::Delivery(DeliveryCommand::RenderAllRenditions(Only(self.video()?)))
@@ -276,6 +292,7 @@ impl Generator<'_> {
             | Command::AssignJob(_)
             | Command::DuplicateJob(_)
             | Command::Offline(_)
+            | Command::ClipMetadata(_)
             | Command::RenewLease(_)
             | Command::FinishJob(_)
             | Command::FailJob(_)
@@ -290,7 +307,36 @@ impl Generator<'_> {
             | Command::AuditCommand(Only(AuditCommand::Archived { .. }))
             | Command::SyncedSound(Only(AudioSyncCommand::Found(_)))
             | Command::InPlace(_)
+            | Command::Card(CardCommand::Rename(_))
             | Command::RaiseLevel(_) => return of_node(node),
+        })
+    }
+
+    fn sequence(&mut self, sample: &SequenceCommand, node: &mut bool) -> Option<SequenceCommand> {
+        Some(match sample {
+            SequenceCommand::Open(open) => SequenceCommand::Open(Box::new(OpenSequence {
+                video: video_id(self.rng.fresh()),
+                pattern: crate::sequence::pattern(&self.rng.name()),
+                ..(**open).clone()
+            })),
+            SequenceCommand::SetSettings { settings, .. } => SequenceCommand::SetSettings {
+                video: self.video()?,
+                settings: Settings {
+                    layer: Some(self.rng.name()),
+                    ..settings.clone()
+                },
+            },
+            SequenceCommand::SetDefaults { settings, .. } => SequenceCommand::SetDefaults {
+                project: self.rng.project(),
+                settings: settings.clone(),
+            },
+            SequenceCommand::SetFrames(_)
+            | SequenceCommand::RefusePack { .. }
+            | SequenceCommand::MergePacks(_)
+            | SequenceCommand::AbandonMerge { .. }
+            | SequenceCommand::Locate { .. }
+            | SequenceCommand::UnitsCopied { .. }
+            | SequenceCommand::UnitsNotCopied { .. } => return of_node(node),
         })
     }
 
@@ -440,6 +486,7 @@ impl Generator<'_> {
                 }
             }
             ProxyCommand::SavePreset { .. }
+            | ProxyCommand::SavePresetWithLogo(_)
             | ProxyCommand::DeletePreset { .. }
             | ProxyCommand::SaveLut { .. }
             | ProxyCommand::DeleteLut { .. }
@@ -502,6 +549,7 @@ impl Generator<'_> {
                 })
             }
             CardCommand::Delete { .. } => CardCommand::Delete { card },
+            CardCommand::Rename(_) => return None,
         })
     }
 
@@ -719,6 +767,7 @@ impl Generator<'_> {
             filename: self.rng.name(),
             size_bytes: 1,
             node: NodeId(1),
+            sequence: Since(None),
         }
     }
 

@@ -3,12 +3,14 @@
 use catalog::library::video::Status;
 use catalog::playback::DeliveryCommand;
 use catalog::render::generation::Stage;
+use catalog::render::job::Kind;
 use catalog::render::on_demand::Stream;
 use catalog::render::scheduler::estimate;
 use catalog::snapshot::Record;
 use catalog::{Catalog, Command, Reply};
 use protocol::cluster::format_level::Only;
 use protocol::failure::FailureClass;
+use protocol::job::Unit;
 use protocol::media::{Lazy, Rendition};
 use testkit::world::video_id;
 
@@ -69,7 +71,17 @@ fn all_renditions_are_rendered_while_the_video_keeps_playing() {
     assert_eq!(farm.apply(all()), Ok(Reply::Already));
 
     let failed = video(&farm).building.unwrap();
-    farm.fail(&farm.queued_jobs(failed)[0], FailureClass::Input);
+    let mut jobs = farm.queued_jobs(failed).into_iter();
+    let piece = jobs.find(|job| {
+        matches!(
+            job.kind,
+            Kind::Unit {
+                unit: Unit::Piece(_),
+                ..
+            }
+        )
+    });
+    farm.fail(&piece.unwrap(), FailureClass::Input);
     assert_eq!(video(&farm).status, Status::Ready);
     assert_eq!(farm.load(1, TOP, 100, 0), Reply::Done);
     assert_eq!(farm.apply(all()), Ok(Reply::Done));

@@ -127,6 +127,8 @@ fn a_synced_recording_needs_its_own_project_to_allow_the_pool() {
             found_by: FoundBy::Timecode,
             state: SyncState::Right,
             is_used: true,
+            is_automatic: Since(false),
+            conflict: Since(None),
         },
     ))));
     // A piece doesn't read the recording.

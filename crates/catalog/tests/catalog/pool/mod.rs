@@ -3,6 +3,7 @@
 mod access;
 mod duplicate;
 mod model;
+mod sequence;
 mod worker;
 
 use std::collections::BTreeSet;
@@ -130,6 +131,7 @@ impl Farm {
             filename: format!("{number}.mov"),
             size_bytes: 1,
             node: VOTER,
+            sequence: Since(None),
         });
         let by = Caller::Node.in_project(VOTER, project(in_project)).by();
         self.apply_by(by, open).expect("new");

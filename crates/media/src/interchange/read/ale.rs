@@ -1,7 +1,9 @@
 //! Pure: reads Avid Log Exchange (ALE) files, which are tables of clips and timecodes.
 
-use super::range::{Point, Points, Range};
-use super::{Cut, Kind, List, parts, table};
+use super::columns::{Role, column};
+use super::range::{Point, Points, Range, fields};
+use super::rows::{self, Row, SEPARATORS, TITLES_MAX, filled, heading, is_total};
+use super::{Cut, Error, Kind, List, parts, table};
 
 /// Names that different applications give to the file name column.
 const FILES: [&str; 7] = [
@@ -18,54 +20,79 @@ const FILES: [&str; 7] = [
 const REELS: [&str; 4] = ["Tape", "Reel", "Reel Name", "TapeID"];
 
 pub(super) fn is_one(text: &str) -> bool {
-    is(text.lines().next().unwrap_or_default(), "heading")
+    let has = |word, count| text.lines().take(count).any(|line| is(line, word));
+    has("heading", 1) || (has("heading", TITLES_MAX) && has("column", usize::MAX))
 }
 
-/// Whether `line` contains only `word`, ignoring the separators that spreadsheets pad it with.
+/// Whether the first non-empty cell of `line` is `word`. Spreadsheets add empty cells and quotation
+/// marks.
 fn is(line: &str, word: &str) -> bool {
-    let line = line.trim_matches(|c: char| c.is_whitespace() || [';', ',', '"'].contains(&c));
-    line.eq_ignore_ascii_case(word)
+    let mut cells = line
+        .split(SEPARATORS)
+        .map(|cell| cell.trim().trim_matches('"'));
+    cells
+        .find(|cell| !cell.is_empty())
+        .is_some_and(|cell| cell.eq_ignore_ascii_case(word))
 }
 
-pub(super) fn read(text: &str) -> List {
-    let mut list = List::new(Kind::Ale);
-    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
-    // The lines `Column` and `Data` precede the column names and the clips.
-    let heading: Vec<&str> = lines
-        .by_ref()
-        .take_while(|line| !is(line, "column"))
-        .collect();
-    // Some applications put several key-value pairs on one line.
-    let heading: Vec<&str> = heading.iter().flat_map(|line| line.split('\t')).collect();
-    let told = |name: &str| {
-        let mut pairs = heading
-            .windows(2)
-            .filter(|pair| pair[0].trim().eq_ignore_ascii_case(name));
-        pairs.next().map(|pair| pair[1].trim())
-    };
-    let per_second = told("FPS").and_then(table::rate);
-    let names = lines.next().unwrap_or_default();
-    // Detect the separator, because a spreadsheet may have replaced the tabs when it saved the
-    // file.
-    let separator = [';', ',', '\t']
+/// Whether a cell is the heading of a column that identifies a clip.
+fn is_heading(cell: &str) -> bool {
+    let mut known = FILES.into_iter().chain(["Name", "Start"]);
+    let cell = heading(cell);
+    known.any(|name| heading(name) == cell)
+}
+
+/// The non-empty rows; `None` if there are no column names.
+fn rows(text: &str) -> Option<Vec<Row>> {
+    let lines = text.lines().skip_while(|line| !is(line, "column"));
+    let names = lines
+        .take(TITLES_MAX)
+        .find(|line| line.split(SEPARATORS).any(is_heading))?;
+    // A spreadsheet may have replaced the tabs when it saved the file.
+    let separator = SEPARATORS
         .into_iter()
-        .max_by_key(|mark| names.matches(*mark).count());
-    let cells = |line: &str| -> Vec<String> {
-        let cells = line.split(separator.unwrap_or('\t'));
-        cells
-            .map(|cell| cell.trim().trim_matches('"').to_owned())
-            .collect()
-    };
-    let head = cells(names);
-    let rows = lines.skip_while(|line| is(line, "data"));
-    let cuts = rows.filter_map(|line| {
-        let row = cells(line);
+        .max_by_key(|mark| names.matches(*mark).count())?;
+    let mut rows = rows::split(text, separator);
+    rows.retain(|row| filled(row) > 0);
+    Some(rows)
+}
+
+fn point(text: String) -> Point {
+    match fields(&text) {
+        Some(_) => Point::Timecode(text),
+        None => Point::Unreadable(text),
+    }
+}
+
+pub(super) fn read(text: &str) -> Result<List, Error> {
+    let no_columns = || Error::Column("\"Name\" or \"Start\" below a \"Column\" line");
+    let mut list = List::new(Kind::Ale);
+    let mut rows = rows(text).ok_or_else(no_columns)?.into_iter().peekable();
+    // The lines `Column` and `Data` precede the column names and the clips.
+    let settings = rows
+        .by_ref()
+        .take_while(|row| !is(&row.join("\t"), "column"));
+    // Some applications put several key-value pairs on one line.
+    let settings: Vec<String> = settings.flatten().collect();
+    let rate = rows::position(&settings, "fps").map(|index| index + 1);
+    let per_second = rows::cell(&settings, rate).and_then(table::rate);
+    let head = rows.find(|row| row.iter().any(|cell| is_heading(cell)));
+    let head = head.ok_or_else(no_columns)?;
+    let is_date = |name: &String| column(name).is_some_and(|column| column.role == Role::Date);
+    let date = head.iter().position(is_date);
+    let head: Row = head.iter().map(|name| heading(name)).collect();
+    rows.next_if(|row| is(&row.join("\t"), "data"));
+    let rows = rows.filter(|row| {
+        let is_total = is_total(row) && !row.iter().any(|cell| fields(cell).is_some());
+        list.left_out.rows += usize::from(is_total);
+        !is_total
+    });
+    let cuts = rows.filter_map(|row| {
         let cell = |name: &str| {
-            let columns = head.iter().enumerate();
-            let mut columns = columns.filter(|(_, head)| head.eq_ignore_ascii_case(name));
-            let cell =
-                columns.find_map(|(index, _)| row.get(index).filter(|cell| !cell.is_empty()));
-            cell.cloned()
+            let name = heading(name);
+            let mut columns = (0..head.len()).filter(|index| head[*index] == name);
+            let cell = columns.find_map(|index| rows::cell(&row, index));
+            cell.map(str::to_owned)
         };
         let mut files = Vec::new();
         let mut folders = Vec::new();
@@ -76,14 +103,14 @@ pub(super) fn read(text: &str) -> List {
         }
         let name = cell("Name");
         files.extend(name.clone().filter(|name| !files.contains(name)));
-        let start = cell("Start").map(Point::Timecode);
+        let start = cell("Start").map(point);
         let (end, length) = (cell("End"), cell("Duration"));
         let points = Points {
             is_length: end.is_none() && length.is_some(),
-            end: end.or(length).map(Point::Timecode),
+            end: end.or(length).map(point),
             start,
             per_second,
-            speed: None,
+            ..Points::default()
         };
         let tracks = cell("Tracks").unwrap_or_default();
         let reel = REELS.into_iter().find_map(cell);
@@ -92,11 +119,12 @@ pub(super) fn read(text: &str) -> List {
             files,
             folders,
             reel,
+            date: rows::cell(&row, date).map(str::to_owned),
             range: Range::Points(points),
             is_audio: !tracks.is_empty() && !tracks.to_ascii_uppercase().contains('V'),
             ..Cut::default()
         })
     });
     list.cuts = cuts.collect();
-    list
+    Ok(list)
 }

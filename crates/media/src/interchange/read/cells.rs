@@ -13,12 +13,57 @@ pub(super) enum Unit {
 
 /// Parses the in or out point in a cell; `None` if the cell is empty.
 pub(super) fn point(cell: &str, unit: Unit) -> Option<Point> {
-    let text = cell.trim().trim_start_matches('\'').chars().map(ascii);
-    let text: String = text.collect();
+    let text = plain(cell);
     if text.is_empty() || text == "-" {
         return None;
     }
     Some(read(&text, unit).unwrap_or(Point::Unreadable(text)))
+}
+
+/// Parses a whole number of frames in any of a spreadsheet's number formats.
+pub(super) fn frames(cell: &str) -> Option<u64> {
+    let text = plain(cell);
+    // Frame numbers have no decimals, so both `1,250` and `1.250` have a thousands separator.
+    let millionths = decimal(&ungrouped(&text).unwrap_or(text))?;
+    millionths
+        .is_multiple_of(1_000_000)
+        .then_some(millionths / 1_000_000)
+}
+
+fn plain(cell: &str) -> String {
+    let text = cell.trim().trim_start_matches('\'');
+    text.chars().map(ascii).collect()
+}
+
+/// Removes the thousands separators from a whole number; `None` if it has none.
+fn ungrouped(text: &str) -> Option<String> {
+    let separator = text.chars().find(|c| !c.is_ascii_digit())?;
+    let is_separator = separator.is_whitespace() || ",.'’".contains(separator);
+    let (first, rest) = text.split_once(separator).filter(|_| is_separator)?;
+    let is_group = |group: &str| group.len() == 3 && number(group).is_some();
+    let is_first = (1..=3).contains(&first.len()) && !first.starts_with('0');
+    (is_first && rest.split(separator).all(is_group)).then(|| text.replace(separator, ""))
+}
+
+/// Parses a number such as `12,5`, `1,250.5` or `4E-01` into millionths. A single comma or point
+/// is the decimal separator.
+fn decimal(text: &str) -> Option<u64> {
+    let (text, exponent) = match text.split_once(['e', 'E']) {
+        Some((text, exponent)) => (text, exponent.parse::<i8>().ok()?),
+        None => (text, 0),
+    };
+    let (whole, decimals) = text.rsplit_once(['.', ',']).unwrap_or((text, ""));
+    let digits = ungrouped(whole).unwrap_or_else(|| whole.to_owned()) + decimals;
+    // Move the decimal point, and ignore the digits beyond the sixth place.
+    let shift = i64::from(exponent) + 6 - i64::try_from(decimals.len()).ok()?;
+    let length = i64::try_from(digits.len()).ok()? + shift;
+    let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
+    let digits = is_number.then_some(digits)?;
+    let digits = digits.bytes().chain(std::iter::repeat(b'0'));
+    let mut digits = digits.take(usize::try_from(length).unwrap_or(0));
+    digits.try_fold(0_u64, |sum, digit| {
+        sum.checked_mul(10)?.checked_add(u64::from(digit - b'0'))
+    })
 }
 
 /// Converts the full-width digits and punctuation of Chinese and Japanese input methods to ASCII.
@@ -59,11 +104,10 @@ fn read(text: &str, unit: Unit) -> Option<Point> {
         return Some(time(us));
     }
     if !text.bytes().all(|byte| byte.is_ascii_digit()) {
-        let us = seconds(text)?;
-        return Some(match unit {
-            Unit::Frames => Point::Frame(us / 1_000_000),
-            _ => time(us),
-        });
+        return match unit {
+            Unit::Frames => frames(text).map(Point::Frame),
+            _ => decimal(text).map(time),
+        };
     }
     // A timecode without separators, such as `01001005`.
     if text.len() == 8 && unit == Unit::Unknown {
@@ -101,7 +145,7 @@ fn clock(text: &str) -> Option<u64> {
     };
     let whole = hours.checked_mul(60)?.checked_add(minutes)?;
     let whole = whole.checked_mul(60_000_000)?;
-    whole.checked_add(seconds(last)?)
+    whole.checked_add(decimal(last)?)
 }
 
 /// Parses a time such as `1h 2m 3s`, `90s` or `12.5 sec` into microseconds.
@@ -124,28 +168,10 @@ fn with_letters(text: &str) -> Option<u64> {
             "s" | "sec" | "secs" | "sek" => 1,
             _ => return None,
         };
-        us = us.checked_add(seconds(amount)?.checked_mul(each)?)?;
+        us = us.checked_add(decimal(amount)?.checked_mul(each)?)?;
         (rest, is_known) = (after.trim_start(), true);
     }
     is_known.then_some(us)
-}
-
-/// Parses seconds such as `12`, `12.5` or `12,500` into microseconds.
-fn seconds(text: &str) -> Option<u64> {
-    let (whole, decimals) = text.split_once(['.', ',']).unwrap_or((text, ""));
-    let whole = match whole {
-        "" if !decimals.is_empty() => 0,
-        whole => number(whole)?,
-    };
-    let mut us = 0;
-    // Ignore digits beyond microsecond precision.
-    for place in 0..6 {
-        let digit = decimals.as_bytes().get(place).copied().unwrap_or(b'0');
-        us = us * 10 + u64::from(digit.checked_sub(b'0').filter(|digit| *digit < 10)?);
-    }
-    let rest = decimals.bytes().skip(6).all(|byte| byte.is_ascii_digit());
-    let us = rest.then(|| whole.checked_mul(1_000_000)?.checked_add(us));
-    us.flatten()
 }
 
 fn number(text: &str) -> Option<u64> {
@@ -189,6 +215,22 @@ mod tests {
         check("83", Unit::Seconds, Err(83_000));
         check("83", Unit::Unknown, Ok("Some(Number(83))"));
         check("83", Unit::Frames, Ok("Some(Frame(83))"));
+        check("4E-01", Unit::Seconds, Err(400));
+        check("1,248E+01", Unit::Seconds, Err(12_480));
+        check("1,250.5", Unit::Seconds, Err(1_250_500));
+        check("1.250,5", Unit::Seconds, Err(1_250_500));
+        for cell in [
+            "1,250",
+            "1.250",
+            "1\u{a0}250",
+            "1'250",
+            "1250.0",
+            "1.25E+03",
+            "1,250.00",
+        ] {
+            check(cell, Unit::Frames, Ok("Some(Frame(1250))"));
+        }
+        check("12.5", Unit::Frames, Ok("Some(Unreadable(\"12.5\"))"));
         check("soon", Unit::Unknown, Ok("Some(Unreadable(\"soon\"))"));
         check(" ", Unit::Unknown, Ok("None"));
     }

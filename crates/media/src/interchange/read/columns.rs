@@ -3,6 +3,7 @@
 use protocol::name::fold_for_search;
 
 use super::cells::Unit;
+use super::rows::heading;
 
 /// The meaning of a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -10,6 +11,9 @@ pub(super) enum Role {
     File,
     Reel,
     Card,
+    Folder,
+    /// The recording date.
+    Date,
     /// A user-assigned clip name, or the file name.
     Name,
     In,
@@ -36,6 +40,7 @@ enum Word {
     Label,
     Reel,
     Card,
+    Folder,
     In,
     Start,
     Out,
@@ -74,7 +79,11 @@ const WORDS: &[(Word, &str)] = &[
     ),
     (
         Word::Card,
-        "card karte carte tarjeta scheda cartao kaart magazine volume folder ordner dossier carpeta cartella カード 卡 카드",
+        "card karte carte tarjeta scheda cartao kaart magazine カード 卡 카드",
+    ),
+    (
+        Word::Folder,
+        "volume folder ordner dossier carpeta cartella",
     ),
     (
         Word::In,
@@ -119,6 +128,9 @@ const WORDS: &[(Word, &str)] = &[
     ),
 ];
 
+/// Headings of the recording date. A plain `Date` could also be the date of the list.
+const DATES: &str = "shootdate shootingdate shotdate dateshot recordingdate daterecorded drehdatum aufnahmedatum datedetournage fechaderodaje 撮影日 拍摄日期";
+
 /// Identifies the column with the heading `head`; `None` if it is not recognised.
 pub(super) fn column(head: &str) -> Option<Column> {
     /// Longer cells are free text, not headings.
@@ -126,6 +138,26 @@ pub(super) fn column(head: &str) -> Option<Column> {
 
     if head.len() > HEAD_MAX {
         return None;
+    }
+    let whole = heading(head);
+    if DATES.split(' ').any(|date| date == whole) {
+        return Some(Column {
+            role: Role::Date,
+            rank: 0,
+            unit: Unit::Unknown,
+        });
+    }
+    let numbered = match whole.as_str() {
+        "inframenumber" => Some(Role::In),
+        "outframenumber" => Some(Role::Out),
+        _ => None,
+    };
+    if let Some(role) = numbered {
+        return Some(Column {
+            role,
+            rank: 0,
+            unit: Unit::Frames,
+        });
     }
     let mut words = Vec::new();
     for token in tokens(head) {
@@ -155,6 +187,7 @@ pub(super) fn column(head: &str) -> Option<Column> {
         (false, false) if has(Word::Duration) => (Role::Duration, point(false)),
         (false, false) if has(Word::Reel) => (Role::Reel, is_source),
         (false, false) if has(Word::Card) => (Role::Card, 0),
+        (false, false) if has(Word::Folder) => (Role::Folder, 0),
         (false, false) if has(Word::File) => (Role::File, 3 + is_source),
         (false, false) if has(Word::Label) => (Role::Name, 2),
         (false, false) if has(Word::Clip) => (Role::File, 2),

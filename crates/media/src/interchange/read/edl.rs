@@ -1,10 +1,12 @@
 //! Pure: reads edit decision lists: CMX 3600, File 32 and File 129, with the comments that Avid,
 //! Premiere, Resolve and Final Cut Pro 7 write.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use super::names::is_file;
 use super::range::{Points, Range, Speed, fields};
+use super::rows::quoted;
 use super::{ClipMarker, Cut, Kind, List, MarkerPosition, colour, parts};
 
 /// Reel names that mean black or colour bars.
@@ -19,23 +21,55 @@ const RATES: [u32; 6] = [24, 25, 30, 48, 50, 60];
 /// Highest plausible speed, in tenths of a frame per second.
 const SPEED_MAX: i64 = 10_000_000;
 
-pub(super) fn is_one(text: &str) -> bool {
-    text.lines().any(|line| {
-        let line = line.trim();
-        let is_head = |word: &str| {
-            let head = line.get(..word.len());
-            head.is_some_and(|head| head.eq_ignore_ascii_case(word))
-        };
-        is_head("TITLE:") || is_head("FCM:") || Event::parse(line).is_some()
+/// Separators with which a spreadsheet pads all lines to the same number of cells.
+const PADDING: [char; 2] = [',', ';'];
+
+pub(super) fn has_header(text: &str) -> bool {
+    lines(text).any(|line| {
+        after(&line, "TITLE:")
+            .or_else(|| after(&line, "FCM:"))
+            .is_some()
     })
+}
+
+pub(super) fn has_events(text: &str) -> bool {
+    lines(text).any(|line| Event::parse(&line).is_some())
+}
+
+/// The trimmed lines, without the quotation marks and empty cells that a spreadsheet adds.
+pub(super) fn lines(text: &str) -> impl Iterator<Item = Cow<'_, str>> {
+    let is_padded = text.lines().any(|line| {
+        let unpadded = line.trim_end_matches(PADDING);
+        unpadded.len() < line.len() && Event::parse(unpadded.trim_matches('"')).is_some()
+    });
+    text.lines().map(move |line| {
+        let line = line
+            .trim_end_matches(|c| is_padded && PADDING.contains(&c))
+            .trim();
+        match quoted(line) {
+            Some((cell, "")) => Cow::Owned(cell.trim().to_owned()),
+            _ => Cow::Borrowed(line),
+        }
+    })
+}
+
+/// Whether a line has an event number and several timecodes.
+fn is_like_event(line: &str) -> bool {
+    let mut words = line.split_whitespace();
+    words.next().is_some_and(|word| word.parse::<u32>().is_ok())
+        && words.filter(|word| fields(word).is_some()).count() > 1
 }
 
 pub(super) fn read(text: &str) -> List {
     let mut list = List::new(Kind::Edl);
     let mut edits: Vec<Edit> = Vec::new();
     let mut reels: BTreeMap<String, String> = BTreeMap::new();
-    for line in text.lines().map(str::trim) {
+    // The comments of an unreadable event must not be attached to the event before it.
+    let mut is_readable = true;
+    for line in lines(text) {
+        let line = line.as_ref();
         if let Some(event) = Event::parse(line) {
+            is_readable = true;
             match edits.last_mut().filter(|edit| edit.continues_with(&event)) {
                 Some(edit) => edit.events.push(event),
                 None => edits.push(Edit::new(event)),
@@ -48,7 +82,10 @@ pub(super) fn read(text: &str) -> List {
             .and_then(|rest| rest.split_once(" REPLACED BY:"))
         {
             reels.insert(short.trim().to_owned(), full.trim().to_owned());
-        } else if let Some(edit) = edits.last_mut() {
+        } else if is_like_event(line) {
+            is_readable = false;
+            list.left_out.unreadable += 1;
+        } else if let Some(edit) = edits.last_mut().filter(|_| is_readable) {
             edit.remark(line);
         }
     }
@@ -79,6 +116,7 @@ struct Event {
     number: String,
     reel: String,
     is_audio: bool,
+    /// Whether this is the incoming side of a transition, or the foreground of a key.
     is_transition: bool,
     /// In and out point of the source, then of the sequence.
     timecodes: [String; 4],
@@ -88,6 +126,7 @@ struct Event {
     files: Vec<String>,
     folders: Vec<String>,
     subclip: Option<String>,
+    video_id: Option<String>,
     markers: Vec<ClipMarker>,
 }
 
@@ -111,11 +150,12 @@ impl Event {
         let (channels, reel) = head[..kind].split_last()?;
         let timecodes = <&[&str; 4]>::try_from(timecodes).ok()?;
         let channels = channels.to_ascii_uppercase();
+        let is_background = head[kind..].concat().to_ascii_uppercase().starts_with("KB");
         Some(Self {
             number: (*number).to_owned(),
             reel: reel.join(" "),
             is_audio: !channels.contains('V') && channels != "B",
-            is_transition: !head[kind].eq_ignore_ascii_case("C"),
+            is_transition: !head[kind].eq_ignore_ascii_case("C") && !is_background,
             timecodes: timecodes.map(str::to_owned),
             ..Self::default()
         })
@@ -146,6 +186,7 @@ impl Event {
             name: self.subclip,
             files: self.files,
             folders: self.folders,
+            video_id: self.video_id,
             short_reel: full.is_some().then(|| self.reel.clone()),
             reel: full.or_else(|| is_reel.then_some(self.reel)),
             range: Range::Points(points),
@@ -231,11 +272,15 @@ impl Edit {
         if let Some(name) = after(text, "FROM CLIP NAME:") {
             self.names[0] = Some(name);
             self.is_incoming = false;
-        } else if let Some(name) = after(text, "TO CLIP NAME:") {
+        } else if let Some(name) =
+            after(text, "TO CLIP NAME:").or_else(|| after(text, "KEY CLIP NAME:"))
+        {
             self.names[1] = Some(name);
             self.is_incoming = true;
         } else if let Some(name) = after(text, "COMMENT: SUBCLIP ") {
             self.last().subclip = Some(name);
+        } else if let Some(id) = after(text, "COMMENT: VIDEO ID ") {
+            self.last().video_id = Some(id);
         } else if let Some(marker) = after(text, "LOC:") {
             let event = self.last();
             event.markers.extend(locator(&marker, &event.timecodes[2]));
@@ -271,11 +316,12 @@ impl Edit {
         let [from, mut to] = self.names;
         let [of_outgoing, mut of_incoming] = self.files;
         // A fade from black has only one clip name, which some NLEs write as the outgoing clip's.
+        // So does a key or transition whose other side is a separate edit.
         if to.is_none()
             && self
                 .events
                 .first()
-                .is_some_and(|event| is_black(&event.reel))
+                .is_some_and(|event| is_black(&event.reel) || event.is_transition)
         {
             to.clone_from(&from);
             of_incoming.extend(of_outgoing.iter().cloned());

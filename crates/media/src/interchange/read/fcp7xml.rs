@@ -48,7 +48,12 @@ pub(super) fn files<'a>(document: &'a Document<'_>) -> BTreeMap<&'a str, File> {
             reel: reel.map(str::to_owned),
             rate: rate(file),
             frames: number(file, "duration"),
-            timecode: timecode.and_then(|timecode| number(timecode, "frame")),
+            timecode: timecode.and_then(|timecode| {
+                let frame = number(timecode, "frame")?;
+                // Timecode can count at half the frame rate, as in 50 fps files.
+                let rates = rate(timecode).zip(rate(file));
+                Some(rates.map_or(frame, |(from, to)| converted(frame, from, to)))
+            }),
         };
         Some((id, file))
     });
@@ -241,9 +246,9 @@ fn cut(
         media_frames: file.frames.map(here),
         media_timecode: file.timecode.map(here),
         markers: markers.collect(),
-        short_reel: None,
-        is_marker: false,
+        media_rate: file.rate,
         is_audio,
+        ..Cut::default()
     })
 }
 

@@ -6,6 +6,7 @@ use protocol::marker::Colour;
 use protocol::media::{FrameRange, FrameRate};
 use roxmltree::{Document, Node};
 
+use super::conform::{Formats, Speed};
 use super::{CUTS_MAX, ClipMarker, Cut, Error, Kind, List, MarkerPosition, Range, parts};
 
 /// Flicks per second. A frame lasts a whole number of flicks at every common frame rate.
@@ -29,11 +30,13 @@ pub(super) struct Asset {
     reel: Option<String>,
     pub(super) start: u64,
     duration: u64,
+    rate: Option<FrameRate>,
     is_audio: bool,
 }
 
 /// The media files of a document, by id.
 pub(super) fn assets<'a>(document: &'a Document<'_>) -> BTreeMap<&'a str, Asset> {
+    let formats = Formats::of(document);
     let assets = document
         .descendants()
         .filter(|node| node.has_tag_name("asset"));
@@ -53,6 +56,7 @@ pub(super) fn assets<'a>(document: &'a Document<'_>) -> BTreeMap<&'a str, Asset>
             reel: reel.and_then(|reel| attribute(reel, "value")),
             start: time(node, "start").unwrap_or(0),
             duration: time(node, "duration").unwrap_or(0),
+            rate: formats.rate(node),
             is_audio: has("hasAudio") && !has("hasVideo"),
         };
         Some((node.attribute("id")?, asset))
@@ -67,6 +71,7 @@ pub(super) fn read(document: &Document<'_>) -> Result<List, Error> {
         .filter(|node| node.has_tag_name("media"));
     let mut reader = Reader {
         assets: assets(document),
+        formats: Formats::of(document),
         media: media
             .filter_map(|node| Some((node.attribute("id")?, node)))
             .collect(),
@@ -117,6 +122,7 @@ const ALWAYS: Window = (i64::MIN / 4, i64::MAX / 4);
 
 struct Reader<'a, 'input> {
     assets: BTreeMap<&'a str, Asset>,
+    formats: Formats<'a>,
     media: BTreeMap<&'a str, Node<'a, 'input>>,
     list: List,
     items: usize,
@@ -183,11 +189,17 @@ impl<'a, 'input> Reader<'a, 'input> {
             _ => 0,
         };
         let start = own("start").unwrap_or(usual);
+        // An item's offset and duration are in the time of its container, and its start is in its
+        // own.
+        let speed = Speed::of(node, &self.formats);
         let length = own("duration")
+            .map(|length| speed.in_media(length))
             .or_else(|| asset.as_ref().map(|asset| signed(asset.duration)))
             .or_else(|| time(inner?, "duration").map(signed));
         // Convert the window to the item's local time.
-        let around = (window.0 - offset + start, window.1 - offset + start);
+        let around = (window.0 - offset, window.1 - offset);
+        let local = |time| start + speed.in_media(time);
+        let around = (local(around.0), local(around.1));
         let end = length.map_or(around.1, |length| start.saturating_add(length));
         let used = (around.0.max(start), around.1.min(end));
         let is_enabled = node.attribute("enabled") != Some("0");
@@ -216,7 +228,13 @@ impl<'a, 'input> Reader<'a, 'input> {
             .children()
             .filter(|child| child.attribute("lane").is_some())
         {
-            self.item(child, None, around, depth + 1)?;
+            let after = time(child, "offset").map_or(0, signed) - start;
+            self.item(
+                child,
+                Some(offset + speed.on_timeline(after)),
+                window,
+                depth + 1,
+            )?;
         }
         Ok(())
     }
@@ -305,11 +323,10 @@ fn cut(node: Node<'_, '_>, asset: &Asset, used: Window) -> Cut {
         reel: asset.reel.clone(),
         range: placed(start, end),
         media_frames: Some(asset.duration),
-        media_timecode: None,
-        short_reel: None,
-        is_marker: false,
+        media_rate: asset.rate,
         is_audio: is_heard || asset.is_audio,
         markers,
+        ..Cut::default()
     }
 }
 
@@ -365,7 +382,7 @@ pub(super) fn time(node: Node<'_, '_>, name: &str) -> Option<u64> {
 }
 
 /// Converts to a signed time, capped at far more than a day but low enough to add without overflow.
-fn signed(flicks: u64) -> i64 {
+pub(super) fn signed(flicks: u64) -> i64 {
     const MAX: i64 = i64::MAX / 64;
 
     i64::try_from(flicks).unwrap_or(MAX).min(MAX)

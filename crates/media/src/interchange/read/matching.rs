@@ -1,7 +1,7 @@
 //! Pure: matches the events of an imported timeline to their source videos.
 //!
 //! The evidence is the file name, reel, camera card and timecode, and the other events in the same
-//! list.
+//! list. A match is confident only if it has no [`Conflict`].
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,8 +10,9 @@ use protocol::media::FrameRange;
 use protocol::name::folded;
 use protocol::subclip::Clock;
 
+use super::conflict::common_folders;
 use super::names::{self, Names, ReelName, is_file, key, key_of_reel, stem};
-use super::{Cut, Doubt, Placed, Range};
+use super::{Conflict, Cut, Doubt, Origin, Placed, Range};
 use crate::interchange::Reel;
 
 /// Maximum number of videos suggested for an event.
@@ -32,6 +33,7 @@ pub struct Candidate {
     pub card: Option<String>,
     /// Name of its project.
     pub project: String,
+    pub origin: Origin,
 }
 
 /// The indexed videos that events are matched against.
@@ -61,6 +63,7 @@ pub struct Match {
 pub struct Offer {
     /// Index of the candidate.
     pub index: usize,
+    /// Frames of the whole video, also if the candidate is one of its later files.
     pub frames: FrameRange,
     pub doubt: Option<Doubt>,
 }
@@ -107,6 +110,8 @@ struct Evidence {
     weight: u8,
     name: NameMatch,
     reel: ReelMatch,
+    /// Number of the video's folders in the event's path.
+    folders: usize,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -121,8 +126,6 @@ enum NameMatch {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum ReelMatch {
-    /// The video has a different reel.
-    Other,
     Unknown,
     /// The reel is the name of the video's camera card.
     Card,
@@ -177,11 +180,11 @@ impl Library {
         }
     }
 
-    /// A library of one video that the user chose for the whole list.
-    pub fn of_one(candidate: Candidate) -> Self {
+    /// A library of the video that the user chose for the whole list, and any of its later files.
+    pub fn of_chosen(candidates: Vec<Candidate>) -> Self {
         Self {
             is_chosen: true,
-            ..Self::new(vec![candidate], std::iter::empty())
+            ..Self::new(candidates, std::iter::empty())
         }
     }
 
@@ -214,7 +217,7 @@ impl Library {
             return missing(Reason::Unreadable(text.to_owned()));
         }
         let names = Names::of(cut);
-        let known = self.known(&names);
+        let known = self.known(cut, &names);
         if known.is_empty() {
             return missing(self.unknown(cut, &names));
         }
@@ -223,17 +226,33 @@ impl Library {
             let candidate = &self.candidates[index];
             if let Some(Placed { frames, doubt }) = cut.range.on(&candidate.clock, candidate.frames)
             {
+                let conflict = Conflict::between(cut, candidate);
+                let is_estimated = candidate.origin.part.is_some_and(|part| !part.is_exact);
+                let doubt = doubt.or_else(|| is_estimated.then_some(Doubt::Part));
                 let offer = Offer {
                     index,
-                    frames,
-                    doubt,
+                    frames: FrameRange {
+                        start: frames.start + candidate.first_frame(),
+                        end: frames.end + candidate.first_frame(),
+                    },
+                    doubt: conflict.map(Doubt::Conflict).or(doubt),
                 };
                 placed.push((evidence.and_file(cut, candidate), offer));
             }
         }
-        // Rank videos whose frame range is certain first, even if another video's name matches
-        // better.
-        placed.sort_by_key(|(evidence, offer)| (offer.doubt.is_some(), Reverse(*evidence)));
+        // Rank videos without a conflict first, and then those whose frame range is certain, even
+        // if another video's name matches better.
+        placed.sort_by_key(|(evidence, offer)| {
+            let has_conflict = matches!(offer.doubt, Some(Doubt::Conflict(_)));
+            let is_missing = self.candidates[offer.index].origin.is_missing;
+            (
+                has_conflict,
+                offer.doubt.is_some(),
+                Reverse(*evidence),
+                is_missing,
+            )
+        });
+        self.drop_repeats(&mut placed);
         let Some((best, first)) = placed.first() else {
             let (index, _) = (known.iter())
                 .max_by_key(|(index, evidence)| (*evidence, Reverse(*index)))
@@ -270,6 +289,16 @@ impl Library {
         }
     }
 
+    /// Keeps the first offer if a spanned video and one of its files yield the same frames.
+    fn drop_repeats(&self, placed: &mut Vec<(Evidence, Offer)>) {
+        let mut seen = BTreeSet::new();
+        placed.retain(|(_, Offer { index, frames, .. })| {
+            let origin = &self.candidates[*index].origin;
+            let is_spanned = origin.part.is_some() || origin.first_file_frames.is_some();
+            !is_spanned || seen.insert((&origin.video_id, frames.start, frames.end))
+        });
+    }
+
     /// Returns the reason why the only matching video might still be wrong. `is_named` says whether
     /// any video has the file name that the event gives.
     fn doubted(
@@ -285,7 +314,7 @@ impl Library {
             return other.cloned().map(Reason::OtherFile);
         }
         match (evidence.name, evidence.reel) {
-            (NameMatch::Nearly, ReelMatch::Other | ReelMatch::Unknown) => {
+            (NameMatch::Nearly, ReelMatch::Unknown) => {
                 cut.files.first().cloned().map(Reason::Similar)
             }
             (NameMatch::No, reel) => {
@@ -300,7 +329,7 @@ impl Library {
     }
 
     /// The candidates that match any of an event's file or reel names.
-    fn known(&self, names: &Names) -> Vec<(usize, Evidence)> {
+    fn known(&self, cut: &Cut, names: &Names) -> Vec<(usize, Evidence)> {
         let mut found = BTreeSet::new();
         if self.is_chosen {
             found.extend(0..self.candidates.len());
@@ -320,7 +349,7 @@ impl Library {
             found.extend(alike.flat_map(|(_, indices)| indices));
         }
         let known = found.into_iter().map(|index| {
-            let evidence = self.candidates[index].evidence(names);
+            let evidence = self.candidates[index].evidence(cut, names);
             (index, evidence)
         });
         known.collect()
@@ -350,7 +379,10 @@ impl Library {
             let group = self.candidates[offer.index].group();
             lines.get(group).copied().unwrap_or(0)
         };
-        found.offers.sort_by_key(|offer| Reverse(lines_of(offer)));
+        found.offers.sort_by_key(|offer| {
+            let is_missing = self.candidates[offer.index].origin.is_missing;
+            (is_missing, Reverse(lines_of(offer)))
+        });
         found.offers.truncate(OFFERED_MAX);
         let [first, second, ..] = found.offers.as_slice() else {
             return;
@@ -374,6 +406,11 @@ impl Library {
 }
 
 impl Candidate {
+    /// The frame of the video at which this file starts.
+    pub fn first_frame(&self) -> u64 {
+        self.origin.part.map_or(0, |part| part.frame)
+    }
+
     /// The video's camera card, or else its project. The videos in one list tend to share it.
     fn group(&self) -> &str {
         self.card.as_deref().unwrap_or(&self.project)
@@ -384,10 +421,11 @@ impl Candidate {
         names::reels(&self.filename, &self.reel, self.card.as_deref())
     }
 
-    fn evidence(&self, names: &Names) -> Evidence {
+    fn evidence(&self, cut: &Cut, names: &Names) -> Evidence {
         let (full, own_stem) = (folded(&self.filename), stem(&self.filename));
         let named = names.files.iter().map(|name| {
-            if name.full == full || name.full == own_stem {
+            let is_sequence = names::is_same_sequence(&name.full, &self.filename);
+            if name.full == full || name.full == own_stem || is_sequence {
                 NameMatch::Yes
             } else if name.stem == own_stem {
                 NameMatch::Stem
@@ -408,7 +446,7 @@ impl Candidate {
             NameMatch::Stem | NameMatch::Yes => 2,
         };
         let of_reel = match reel {
-            ReelMatch::Other | ReelMatch::Unknown => 0,
+            ReelMatch::Unknown => 0,
             ReelMatch::Card | ReelMatch::Cut => 1,
             ReelMatch::File | ReelMatch::Yes => 2,
         };
@@ -416,6 +454,7 @@ impl Candidate {
             weight: of_name + of_reel + u8::from(is_on_path),
             name,
             reel,
+            folders: common_folders(cut, self),
         }
     }
 
@@ -430,8 +469,6 @@ impl Candidate {
             ReelMatch::Card
         } else if reel.is_cut && self.reels().any(|own| own.starts_with(&reel.key)) {
             ReelMatch::Cut
-        } else if self.reel.of_file().is_some() {
-            ReelMatch::Other
         } else {
             ReelMatch::Unknown
         }

@@ -62,14 +62,20 @@ pub(super) fn merged(mut list: List) -> Result<List, Error> {
     Ok(list)
 }
 
-/// Reel and file name.
-type File = (Option<String>, Option<String>);
+/// Reel, file name, video id and recording date.
+type File = [Option<String>; 4];
 
 fn file(cut: &Cut) -> File {
-    (cut.reel.clone(), cut.files.first().cloned())
+    let name = cut.files.first().cloned();
+    [
+        cut.reel.clone(),
+        name,
+        cut.video_id.clone(),
+        cut.date.clone(),
+    ]
 }
 
-/// All the names that identify an event's media: reel, files and folders.
-fn names(cut: &Cut) -> (Option<String>, Vec<String>, Vec<String>) {
-    (cut.reel.clone(), cut.files.clone(), cut.folders.clone())
+/// All the names that identify an event's media.
+fn names(cut: &Cut) -> (File, Vec<String>, Vec<String>) {
+    (file(cut), cut.files.clone(), cut.folders.clone())
 }

@@ -3,6 +3,8 @@
 mod ale;
 mod cells;
 mod columns;
+mod conflict;
+mod conform;
 mod edl;
 mod fcp7xml;
 mod fcpxml;
@@ -15,13 +17,14 @@ mod range;
 mod rows;
 mod table;
 
+pub use conflict::{Conflict, Origin, PartStart};
 pub use matching::{Candidate, Library, Match, Offer, Reason};
 pub use names::{NameFilter, stem};
 pub use range::{Doubt, Placed, Point, Points, Range};
 
 use percent_encoding::percent_decode_str;
 use protocol::marker::Colour;
-use protocol::media::FrameRange;
+use protocol::media::{FrameRange, FrameRate};
 use protocol::subclip::Clock;
 use roxmltree::{Document, ParsingOptions};
 
@@ -61,6 +64,10 @@ pub struct LeftOut {
     pub sounds: usize,
     /// Timeline markers, as in a marker EDL.
     pub markers: usize,
+    /// Table rows with totals, units or a repeated header.
+    pub rows: usize,
+    /// Event lines of an EDL that could not be parsed.
+    pub unreadable: usize,
 }
 
 /// An event: a range of a media file that a list uses.
@@ -75,6 +82,14 @@ pub struct Cut {
     pub reel: Option<String>,
     /// The abbreviation that this list uses for the reel.
     pub short_reel: Option<String>,
+    /// Name of the camera card.
+    pub card: Option<String>,
+    /// The recording date, in the notation of the list.
+    pub date: Option<String>,
+    /// The id that an export gives to a video whose name is not unique.
+    pub video_id: Option<String>,
+    /// Frame rate of the file.
+    pub media_rate: Option<FrameRate>,
     pub range: Range,
     /// Length of the file, at the frame rate of `range`.
     pub media_frames: Option<u64>,
@@ -115,6 +130,10 @@ pub enum Error {
         "the file format is not supported; use an EDL, FCPXML, Final Cut Pro 7 XML, OTIO, ALE, or a CSV with columns such as File, In and Out"
     )]
     Unknown,
+    #[error("the file is empty")]
+    Empty,
+    #[error("the table has no column for {0}; add a header that names it")]
+    Column(&'static str),
     #[error("the file is {what}; {instead}")]
     Other {
         what: &'static str,
@@ -161,23 +180,23 @@ fn parse_as(bytes: &[u8], legacy: Legacy) -> Result<List, Error> {
         return Err(Error::Other { what, instead });
     }
     let text = text::decode(bytes, legacy)?;
-    // Some applications write a second byte-order mark.
-    let text = text.trim_start_matches(|c: char| c.is_whitespace() || c == '\u{feff}');
-    let list = if text.starts_with('{') {
-        otio::read(text)?
-    } else if text.starts_with('<') {
-        match text::decode_xml(bytes) {
-            Ok(declared) => of_xml(declared.trim_start_matches('\u{feff}'))?,
-            // The file was re-saved in a different encoding than it declares, so use the text that
-            // was already decoded.
-            Err(_) => of_xml(text)?,
-        }
+    let text = text.trim_start_matches(|c: char| c.is_whitespace() && c != '\t');
+    let start = text.trim_start();
+    let list = if start.is_empty() {
+        return Err(Error::Empty);
+    } else if start.starts_with('{') {
+        otio::read(start)?
+    } else if start.starts_with('<') {
+        with_xml(bytes, start, of_xml)??
     } else if ale::is_one(text) {
-        ale::read(text)
-    } else if edl::is_one(text) {
+        ale::read(text)?
+    } else if edl::has_events(text) {
         edl::read(text)
     } else {
-        table::read(text).ok_or(Error::Unknown)?
+        match table::read(text) {
+            Err(Error::Unknown) if edl::has_header(text) => edl::read(text),
+            list => list?,
+        }
     };
     merge::merged(list)
 }
@@ -230,25 +249,32 @@ fn xml(text: &str) -> Result<Document<'_>, Error> {
     document.map_err(|error| Error::Xml(error.to_string()))
 }
 
-fn of_xml(text: &str) -> Result<List, Error> {
-    let repaired;
-    let document = match xml(text) {
-        Ok(document) => document,
-        Err(error) => {
-            repaired = self::repaired(text);
-            xml(&repaired).map_err(|_| error)?
-        }
-    };
+/// Parses the XML in `bytes`, repairing it if necessary, and passes it to `read`. `decoded` is used
+/// if the file was re-saved in a different encoding than it declares.
+fn with_xml<T>(bytes: &[u8], decoded: &str, read: fn(&Document<'_>) -> T) -> Result<T, Error> {
+    let declared = text::decode_xml(bytes);
+    let text = declared.as_deref().unwrap_or(decoded).trim_start();
+    match xml(text) {
+        Ok(document) => Ok(read(&document)),
+        Err(error) => Ok(read(&xml(&repaired(text)).map_err(|_| error)?)),
+    }
+}
+
+fn of_xml(document: &Document<'_>) -> Result<List, Error> {
     match document.root_element().tag_name().name() {
-        "fcpxml" => fcpxml::read(&document),
-        "xmeml" => fcp7xml::read(&document),
+        "fcpxml" => fcpxml::read(document),
+        "xmeml" => fcp7xml::read(document),
         _ => Err(Error::Unknown),
     }
 }
 
 /// The file name at the end of a path or URL, and the folders before it.
 fn parts(path: &str) -> (Option<String>, Vec<String>) {
-    let path = percent_decode_str(path).decode_utf8_lossy();
+    // `%04d` is the frame number of an image sequence, not an encoded control character.
+    let path = (1..=9).fold(path.to_owned(), |path, width| {
+        path.replace(&format!("%0{width}d"), &"#".repeat(width))
+    });
+    let path = percent_decode_str(&path).decode_utf8_lossy();
     let mut parts: Vec<String> = path
         .split(['/', '\\'])
         .map(|part| part.trim().to_owned())
@@ -288,6 +314,8 @@ impl List {
             disabled,
             sounds,
             markers,
+            rows,
+            unreadable,
         } = self.left_out;
         let told = |count: usize, one: &str, several: &str| match count {
             0 => None,
@@ -298,6 +326,16 @@ impl List {
             told(titles, "title or generator", "titles or generators"),
             told(disabled, "disabled clip", "disabled clips"),
             told(sounds, "audio-only clip", "audio-only clips"),
+            told(
+                rows,
+                "row with totals, units or headings",
+                "rows with totals, units or headings",
+            ),
+            told(
+                unreadable,
+                "event that is not valid EDL",
+                "events that are not valid EDL",
+            ),
         ]
         .into_iter()
         .flatten()

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use protocol::name::folded;
 
 use super::Cut;
-use crate::interchange::Reel;
+use crate::interchange::{Reel, sequence};
 
 /// Lengths to which NLEs truncate reel names in an EDL.
 const REELS_CUT_TO: [usize; 5] = [7, 8, 16, 31, 32];
@@ -52,15 +52,13 @@ impl NameFilter {
             lengths: BTreeSet::new(),
         };
         for names in cuts.iter().map(Names::of) {
+            wanted.names.extend(names.keys().cloned());
             for reel in names.reels {
                 if reel.is_cut {
                     wanted.lengths.insert(reel.key.len());
                 }
                 wanted.reels.insert(reel.key);
             }
-            wanted
-                .names
-                .extend(names.files.into_iter().map(|name| name.key));
         }
         wanted
     }
@@ -99,6 +97,8 @@ pub(super) fn reels(
 #[derive(Debug)]
 pub(super) struct Names {
     pub(super) files: Vec<Name>,
+    /// The keys of the image sequences that the files may be frames of.
+    sequences: Vec<String>,
     pub(super) reels: Vec<ReelName>,
     /// The folders in the file's path.
     pub(super) folders: BTreeSet<String>,
@@ -133,20 +133,45 @@ impl Names {
         });
         Self {
             files: files.collect(),
+            sequences: (cut.files.iter())
+                .filter_map(|name| Some(key(&sequence::referred_to(name)?.to_string())))
+                .collect(),
             reels: reels.filter(|reel| !reel.key.is_empty()).collect(),
             folders: cut.folders.iter().map(|folder| folded(folder)).collect(),
         }
     }
 
     pub(super) fn keys(&self) -> impl Iterator<Item = &String> {
-        self.files.iter().map(|name| &name.key)
+        let files = self.files.iter().map(|name| &name.key);
+        files.chain(&self.sequences)
     }
 }
 
-/// Normalises a file name for comparison: no folder, no extension, lower case.
+/// Normalises a file name for comparison: no folder, no extension, no frame range, lower case.
 pub fn stem(path: &str) -> String {
-    let name = path.rsplit(['/', '\\']).next().unwrap_or(path);
-    folded(without_extension(name))
+    let name = without_folder(path);
+    match sequence::pattern(name).filter(|it| !it.shot("").is_empty()) {
+        Some(it) => folded(without_extension(&format!("{}{}", it.shot(""), it.suffix))),
+        None => folded(without_extension(name)),
+    }
+}
+
+fn without_folder(path: &str) -> &str {
+    path.rsplit(['/', '\\']).next().unwrap_or(path)
+}
+
+/// Whether the video `filename` is an image sequence, and `path` names it or one of its frames.
+pub(super) fn is_same_sequence(path: &str, filename: &str) -> bool {
+    sequence::pattern(filename).is_some_and(|own| {
+        sequence::referred_to(without_folder(path)).is_some_and(|it| {
+            folded(&it.prefix) == folded(&own.prefix) && it.suffix.eq_ignore_ascii_case(&own.suffix)
+        })
+    })
+}
+
+/// Whether `path` names the video `filename` or its proxy.
+pub(super) fn is_same_media(path: &str, filename: &str) -> bool {
+    stem(path) == stem(filename) || is_same_sequence(path, filename)
 }
 
 /// Whether `name` has a file extension, unlike a label such as `take 3`.
@@ -164,7 +189,7 @@ pub(super) fn is_audio(name: &str) -> bool {
 }
 
 pub(super) fn is_generated(name: &str) -> bool {
-    GENERATED.contains(&key(name).as_str())
+    !is_file(name) && GENERATED.contains(&key(name).as_str())
 }
 
 /// Removes the file extension, such as `.mov` from `A001.mov`. The `.2` of `take 1.2` is not an
@@ -201,6 +226,24 @@ pub(super) fn key(name: &str) -> String {
 pub(super) fn key_of_reel(reel: &str) -> String {
     let key = letters(&folded(reel));
     if key.is_empty() { folded(reel) } else { key }
+}
+
+/// Whether two names belong to one series of cards or folders, such as `A001` and `B002`, or
+/// `Day 9` and `Day 10`.
+pub(super) fn is_sibling(one: &str, other: &str) -> bool {
+    let series = |name: &str| {
+        let key = key_of_reel(name);
+        let mut letters: Vec<char> = key.chars().collect();
+        // The first letter of a roll such as `A001` is the camera.
+        if let [camera @ 'a'..='z', '0'..='9', '0'..='9', '0'..='9', ..] = letters.as_mut_slice() {
+            *camera = 'a';
+        }
+        letters.retain(|c| !c.is_ascii_digit());
+        // Names without letters, such as dates, must have the same length.
+        let length = letters.is_empty().then_some(key.len());
+        (letters.len() < key.chars().count()).then_some((letters, length))
+    };
+    series(one).is_some_and(|one| Some(one) == series(other))
 }
 
 fn letters(text: &str) -> String {

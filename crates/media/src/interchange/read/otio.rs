@@ -160,7 +160,15 @@ fn cut(clip: &Value, window: Option<Used>, is_audio: bool, list: &mut List) {
         rate: used.1,
         media_start: available.map(|available| available.start),
     };
-    let url = media["target_url"].as_str().map(parts);
+    let frames_url = || {
+        let base = media["target_url_base"].as_str().unwrap_or_default();
+        let (prefix, suffix) = (
+            media["name_prefix"].as_str()?,
+            media["name_suffix"].as_str()?,
+        );
+        Some(parts(&format!("{base}/{prefix}####{suffix}")))
+    };
+    let url = media["target_url"].as_str().map(parts).or_else(frames_url);
     let (file, folders) = url.unwrap_or_default();
     let name = text(&clip["name"]);
     let own_comments = comments(clip);
@@ -203,11 +211,9 @@ fn cut(clip: &Value, window: Option<Used>, is_audio: bool, list: &mut List) {
         reel,
         range: placed(retimed(clip, seen.0)),
         media_frames: available.map(FrameRange::len),
-        media_timecode: None,
         markers: markers.collect(),
-        short_reel: None,
-        is_marker: false,
         is_audio,
+        ..Cut::default()
     });
 }
 

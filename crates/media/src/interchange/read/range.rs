@@ -4,6 +4,7 @@ use protocol::media::timecode::{Error, Timecode};
 use protocol::media::{FrameRange, FrameRate};
 use protocol::subclip::Clock;
 
+use super::Conflict;
 use super::fcpxml::FLICKS;
 
 /// An in point and an out point, in the notation of the imported file.
@@ -30,6 +31,8 @@ pub struct Points {
     pub end: Option<Point>,
     /// Whether `end` is a duration.
     pub is_length: bool,
+    /// Whether the format omits `end` on purpose when an event lasts until the end of the video.
+    pub is_end_optional: bool,
     /// The timecode rate in frames per second, if the list gives it.
     pub per_second: Option<u32>,
     pub speed: Option<Speed>,
@@ -45,7 +48,10 @@ pub enum Point {
     },
     /// A whole number without a unit.
     Number(u64),
+    /// A frame number of an image sequence, or a frame of any other video.
     Frame(u64),
+    /// A frame number from our own `csv`, which can be negative.
+    FrameNumber(i32),
     /// Text that could not be parsed.
     Unreadable(String),
 }
@@ -85,6 +91,16 @@ pub enum Doubt {
     Seconds,
     #[error("the event has no in or out point, so the whole video is used")]
     Whole,
+    #[error("the event has no in point, so it starts at the first frame of the video")]
+    NoIn,
+    #[error("the event has no out point, so it lasts until the end of the video")]
+    NoOut,
+    #[error(
+        "the event uses a later file of a spanned recording, whose position in the video may be off by a few frames"
+    )]
+    Part,
+    #[error(transparent)]
+    Conflict(Conflict),
     #[error("the event plays in reverse, so its source range may be wrong")]
     Backwards,
 }
@@ -226,6 +242,8 @@ impl Points {
     /// frame.
     fn counted_from(&self, is_on_clock: bool, clock: &Clock, length: u64) -> Option<Placed> {
         let mut doubts = Vec::new();
+        doubts.extend(self.start.is_none().then_some(Doubt::NoIn));
+        doubts.extend((self.end.is_none() && !self.is_end_optional).then_some(Doubt::NoOut));
         let mut at = |point: &Point, is_on_clock: bool| {
             let (frame, doubt) = self.frame(point, is_on_clock, clock)?;
             doubts.extend(doubt);
@@ -236,6 +254,7 @@ impl Points {
             None => 0,
         };
         let end = match &self.end {
+            Some(Point::Frame(count)) if self.is_length => start + signed(*count),
             Some(point) if self.is_length => start + at(point, false)?,
             Some(point) => at(point, is_on_clock)?,
             None => signed(length),
@@ -302,13 +321,14 @@ impl Points {
                 Some((time(seconds.checked_mul(1_000_000)?)?, Some(Doubt::Seconds)))
             }
             Point::Frame(frame) => {
-                let origin = if is_on_clock {
-                    clock.start().frame()
-                } else {
-                    0
+                let origin = match clock.first_number() {
+                    Some(first) => first,
+                    None if is_on_clock => i64::from(clock.start().frame()),
+                    None => 0,
                 };
-                Some((signed(*frame) - i64::from(origin), None))
+                Some((signed(*frame) - origin, None))
             }
+            Point::FrameNumber(number) => Some((i64::from(*number) - clock.first_number()?, None)),
             Point::Unreadable(_) => None,
         }
     }
@@ -356,6 +376,7 @@ impl Point {
         match self {
             Self::Timecode(text) | Self::Time { text, .. } | Self::Unreadable(text) => text.clone(),
             Self::Number(number) | Self::Frame(number) => number.to_string(),
+            Self::FrameNumber(number) => number.to_string(),
         }
     }
 }

@@ -10,35 +10,56 @@ use super::cells::{Unit, point};
 use super::columns::{Column, Role, column};
 use super::names::is_file;
 use super::range::{Point, Points, Range};
-use super::rows::{rows, without_apostrophe};
-use super::{ClipMarker, Cut, Kind, List, MarkerPosition, colour, parts};
+use super::rows::{self, Row, TITLES_MAX, filled, is_total, position, rows};
+use super::{ClipMarker, Cut, Error, Kind, List, MarkerPosition, colour, parts};
 
-/// Number of rows searched for the header, which can follow a title.
-const TITLES_MAX: usize = 20;
+const IN: &str = "the in point, such as \"In\" or \"Start\"";
+const OUT: &str = "the out point, such as \"Out\", \"End\" or \"Duration\"";
 
-/// Reads the events of a table; `None` if the text is not such a table.
-pub(super) fn read(text: &str) -> Option<List> {
-    let rows: Vec<Vec<String>> = rows(text)
-        .filter(|row| row.iter().any(|cell| !cell.trim().is_empty()))
-        .collect();
+/// Reads the events of a table.
+pub(super) fn read(text: &str) -> Result<List, Error> {
+    let rows = rows(text);
     let mut list = List::new(Kind::Table);
     let mut heads = rows.iter().take(TITLES_MAX).map(|row| Head::of(row));
     if let Some((index, head)) = heads.by_ref().enumerate().find(|(_, head)| head.is_one()) {
         let title = rows[..index].first().filter(|row| filled(row) == 1);
-        let title = title.map(|row| row[0].trim());
+        let title = title.and_then(|row| rows::cell(row, 0));
         let title = title.filter(|title| title.starts_with(char::is_alphanumeric));
         list.title = title.map(str::to_owned);
         head.read(&rows[index + 1..], &mut list);
     } else {
-        let head = Head::guessed(&rows)?;
+        let head = Head::guessed(&rows);
+        check_no_header(&rows, head.as_ref())?;
+        let head = head.ok_or(Error::Unknown)?;
         head.read(&rows, &mut list);
     }
     with_unit(&mut list.cuts);
-    Some(list)
+    Ok(list)
 }
 
-fn filled(row: &[String]) -> usize {
-    row.iter().filter(|cell| !cell.trim().is_empty()).count()
+/// Rejects a table whose header lacks a point. Its columns must not be guessed, because they could
+/// hold other times, such as `Record In`.
+fn check_no_header(rows: &[Row], guessed: Option<&Head>) -> Result<(), Error> {
+    let above = rows.iter().take(TITLES_MAX);
+    let above = above.take_while(|row| !row.iter().any(|cell| is_point(cell)));
+    for row in above.filter(|row| filled(row) > 1) {
+        let head = Head::of(row);
+        if head.best(Role::In).is_some() {
+            return Err(Error::Column(OUT));
+        }
+        let is_named = |role| rows::cell(row, guessed.and_then(|head| head.index(role))).is_some();
+        if head.best(Role::Out).is_some() || (is_named(Role::In) && is_named(Role::Out)) {
+            return Err(Error::Column(IN));
+        }
+    }
+    Ok(())
+}
+
+fn is_point(cell: &str) -> bool {
+    !matches!(
+        point(cell, Unit::Seconds),
+        None | Some(Point::Unreadable(_))
+    )
 }
 
 /// The roles of a table's columns.
@@ -47,21 +68,23 @@ struct Head {
     roles: Vec<(usize, Column)>,
     /// Columns that only our own `csv` has, by name.
     own: BTreeMap<&'static str, usize>,
+    is_guessed: bool,
 }
 
 impl Head {
     fn of(row: &[String]) -> Self {
+        let own = ["kind", "marker", "colour", "author", "videoid"].into_iter();
+        let own = own.chain(["inframenumber", "outframenumber"]);
+        let own = own.filter_map(|name| Some((name, position(row, name)?)));
+        let own: BTreeMap<_, _> = own.collect();
         let roles = row.iter().enumerate();
-        let own = ["kind", "marker", "colour", "author"].into_iter();
-        let own = own.filter_map(|name| {
-            let index = row.iter().position(|cell| cell.trim() == name)?;
-            Some((name, index))
-        });
+        let roles = roles.filter(|(index, _)| own.get("videoid") != Some(index));
         Self {
             roles: roles
                 .filter_map(|(index, head)| Some((index, column(head)?)))
                 .collect(),
-            own: own.collect(),
+            own,
+            is_guessed: false,
         }
     }
 
@@ -73,7 +96,7 @@ impl Head {
 
     /// Guesses the columns of a table without a header: two for the points, and optionally a label
     /// and a file.
-    fn guessed(rows: &[Vec<String>]) -> Option<Self> {
+    fn guessed(rows: &[Row]) -> Option<Self> {
         let width = rows.iter().map(Vec::len).max()?;
         // A column passes a test if three quarters of its non-empty cells do, because the table may
         // have a title row.
@@ -83,13 +106,19 @@ impl Head {
             let passing = cells.iter().filter(|cell| passes(cell)).count();
             passing > 0 && 4 * passing >= 3 * cells.len()
         };
-        let is_point = |cell: &str| {
-            let point = point(cell, Unit::Seconds);
-            !matches!(point, None | Some(Point::Unreadable(_)))
-        };
-        let mut points = (0..width).filter(|column| all(*column, &is_point));
-        let (start, end) = (points.next()?, points.next()?);
-        let mut others = (0..width).filter(|column| ![start, end].contains(column));
+        let mut points: Vec<usize> = (0..width)
+            .filter(|column| all(*column, &is_point))
+            .collect();
+        // A first column that counts 1, 2, 3 holds row numbers.
+        let numbers = rows.iter().filter_map(|row| rows::cell(row, 0));
+        let mut numbers = numbers.filter(|cell| is_point(cell)).zip(1_u64..);
+        let is_numbered = points.len() > 2
+            && points[0] == 0
+            && numbers.all(|(cell, number)| cell.parse() == Ok(number));
+        let first = usize::from(is_numbered);
+        points.drain(..first);
+        let (start, end) = (*points.first()?, *points.get(1)?);
+        let mut others = (first..width).filter(|column| ![start, end].contains(column));
         let file = others.clone().find(|column| all(*column, &is_file));
         let label = others.find(|column| Some(*column) != file);
         let roles = [
@@ -111,6 +140,7 @@ impl Head {
         Some(Self {
             roles: roles.collect(),
             own: BTreeMap::new(),
+            is_guessed: true,
         })
     }
 
@@ -127,17 +157,39 @@ impl Head {
         Some((index, column.unit))
     }
 
-    fn read(&self, rows: &[Vec<String>], list: &mut List) {
+    fn index(&self, role: Role) -> Option<usize> {
+        self.best(role).map(|(index, _)| index)
+    }
+
+    /// Whether a row holds totals or units, or repeats the header.
+    fn is_annotation(&self, row: &[String]) -> bool {
+        let has_digits = row.iter().any(|cell| cell.contains(char::is_numeric));
+        let has = |role| rows::cell(row, self.index(role)).is_some();
+        let is_units = has(Role::In) && !has(Role::File) && !has(Role::Reel);
+        // Without a header, `Total` could be the label of an event.
+        (!self.is_guessed && is_total(row))
+            || (!has_digits && row.len() > 1 && (is_units || Self::of(row).is_one()))
+    }
+
+    fn read(&self, rows: &[Row], list: &mut List) {
         // Users often write a file name only on the first of its rows.
         let mut above: Option<Cut> = None;
         for row in rows {
+            if self.is_annotation(row) {
+                list.left_out.rows += 1;
+                continue;
+            }
             let Some(mut cut) = self.cut(row) else {
                 continue;
             };
             if cut.files.is_empty() && cut.reel.is_none() {
                 if let Some(above) = &above {
                     cut.files.clone_from(&above.files);
-                    cut.folders.clone_from(&above.folders);
+                    if cut.folders.is_empty() {
+                        cut.folders.clone_from(&above.folders);
+                        cut.card.clone_from(&above.card);
+                    }
+                    cut.date = cut.date.or_else(|| above.date.clone());
                     cut.reel.clone_from(&above.reel);
                 }
             } else {
@@ -147,27 +199,38 @@ impl Head {
         }
     }
 
-    fn cut(&self, row: &[String]) -> Option<Cut> {
-        let cell = |index: usize| {
-            let cell = without_apostrophe(row.get(index)?).trim();
-            (!cell.is_empty()).then_some(cell)
+    /// The in point, out point or duration in a row.
+    fn point(&self, row: &[String], role: Role) -> Option<Point> {
+        let (index, unit) = self.best(role)?;
+        // In our own `csv`, `in_frame` and `out_frame` count from 0 even for an image sequence.
+        let numbers = match (role, unit) {
+            (Role::In, Unit::Frames) => self.own.get("inframenumber"),
+            (Role::Out, Unit::Frames) => self.own.get("outframenumber"),
+            _ => None,
         };
+        match numbers.and_then(|index| rows::cell(row, *index)) {
+            Some(text) => (text.parse().ok().map(Point::FrameNumber)).or_else(|| point(text, unit)),
+            None => point(rows::cell(row, index)?, unit),
+        }
+    }
+
+    fn cut(&self, row: &[String]) -> Option<Cut> {
+        let cell = |index: usize| rows::cell(row, index);
+        let text = |role| rows::cell(row, self.index(role)).map(str::to_owned);
         let own = |name: &str| self.own.get(name).and_then(|index| cell(*index));
-        let is_marker = match own("kind") {
+        let is_marker = match own("kind").map(str::to_lowercase).as_deref() {
             Some("marker") => true,
             Some("verdict") => return None,
             _ => false,
         };
-        let at = |role| {
-            self.best(role)
-                .and_then(|(index, unit)| point(cell(index)?, unit))
-        };
-        let (start, out, length) = (at(Role::In), at(Role::Out), at(Role::Duration));
+        let [start, out, length] =
+            [Role::In, Role::Out, Role::Duration].map(|role| self.point(row, role));
         let is_length = out.is_none() && length.is_some();
         let points = Points {
             start,
             end: out.or(length),
             is_length,
+            is_end_optional: self.is_guessed,
             per_second: self
                 .best(Role::Rate)
                 .and_then(|(index, _)| rate(cell(index)?)),
@@ -180,13 +243,13 @@ impl Head {
             files.extend(name.filter(|name| !files.contains(name)));
             folders.extend(path);
         }
-        let cards = self.all(Role::Card);
-        folders.extend(
-            cards
-                .iter()
-                .filter_map(|(index, _)| cell(*index))
-                .map(str::to_owned),
-        );
+        for (index, _) in [Role::Card, Role::Folder]
+            .map(|role| self.all(role))
+            .concat()
+        {
+            let (last, path) = cell(index).map(parts).unwrap_or_default();
+            folders.extend(path.into_iter().chain(last));
+        }
         let names = self.all(Role::Name);
         let mut names = names.iter();
         let name = names.find_map(|(index, column)| Some((cell(*index)?, column.rank)));
@@ -212,12 +275,14 @@ impl Head {
             colour: colour(own("colour").unwrap_or_default()),
             place: MarkerPosition::In(range.clone()),
         });
-        let reel = self.best(Role::Reel).and_then(|(index, _)| cell(index));
         Some(Cut {
             name: name.map(|(name, _)| name.to_owned()),
             files,
             folders,
-            reel: reel.map(str::to_owned),
+            reel: text(Role::Reel),
+            card: text(Role::Card).and_then(|card| parts(&card).0),
+            date: text(Role::Date),
+            video_id: own("videoid").map(str::to_owned),
             range,
             markers: marker.into_iter().collect(),
             is_marker,

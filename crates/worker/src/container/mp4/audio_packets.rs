@@ -100,12 +100,14 @@ impl Packets {
     }
 
     /// Lists the blocks of a PCM track with `pcm_bytes` bytes per sample of all channels; `None`
-    /// unless the sample table has one entry per sample.
+    /// if an entry of the sample table has no whole number of them.
     pub fn of_pcm(track: &Track<'_>, rate: u32, pcm_bytes: u32) -> Option<Self> {
-        // Old QuickTime files give the size 1, whatever the format is.
-        let size = track.samples.fixed_size()?;
-        if size != 1 && size != pcm_bytes || rate == 0 {
+        if rate == 0 {
             return None;
+        }
+        let size = track.samples.fixed_size();
+        if !track.samples.lacks_sizes() && size != Some(pcm_bytes) {
+            return Self::of_pcm_blocks(track, rate, pcm_bytes);
         }
         let mut left = u32::try_from(track.samples.count()).ok()?;
         let (mut packets, mut start) = (Vec::new(), 0);
@@ -132,6 +134,30 @@ impl Packets {
             rate,
             pcm_bytes: Some(pcm_bytes),
         })
+    }
+
+    /// Like [`Self::of_pcm`], for a sample table in which each entry is a block of samples.
+    fn of_pcm_blocks(track: &Track<'_>, rate: u32, pcm_bytes: u32) -> Option<Self> {
+        if !(1..=MAX_FRAMES).contains(&track.samples.count()) {
+            return None;
+        }
+        let mut end = 0;
+        let packets = track.samples.iter().map(|block| {
+            let (start, samples) = (end, block.size.checked_div(pcm_bytes)?);
+            end += i64::from(samples);
+            (samples * pcm_bytes == block.size).then_some(Packet {
+                start,
+                samples,
+                offset: block.offset,
+                size: block.size,
+                follows_gap: start == 0,
+            })
+        });
+        Some(Self::new(
+            packets.collect::<Option<_>>()?,
+            rate,
+            Some(pcm_bytes),
+        ))
     }
 
     /// Converts a media time from samples to nanoseconds.

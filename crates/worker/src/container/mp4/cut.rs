@@ -91,7 +91,7 @@ pub enum Error {
     Edits,
     #[error("the codec parameters change partway through a track")]
     Descriptions,
-    #[error("an audio track uses a legacy QuickTime layout")]
+    #[error("an audio track does not declare the size of its packets")]
     LegacyAudio,
     #[error("it has too many frames")]
     TooManyFrames,
@@ -611,15 +611,17 @@ fn cut_secondary_track<'a>(
         end = end.min(limit);
     }
     let is_audio = track.kind == Kind::Sound;
-    let settle = if is_audio && track.samples.is_all_sync() && !is_uncompressed(track) {
+    // IMA4 packets are independent, and FFmpeg skips too much if an edit hides several of them.
+    let needs_preroll = !is_uncompressed(track) && &track.codec != b"ima4";
+    let settle = if is_audio && track.samples.is_all_sync() && needs_preroll {
         i64::try_from(u64::from(track.timescale) * PREROLL_MS / 1000).unwrap_or(0)
     } else {
         0
     };
-    if is_audio && is_legacy_audio(track) {
+    if is_audio && track.samples.lacks_sizes() {
         return Err(Error::LegacyAudio);
     }
-    if end <= start {
+    if end <= start || track.samples.count() == 0 {
         // The track has nothing to play in this range.
         return Ok(TrackCut {
             track,
@@ -651,12 +653,4 @@ fn cut_secondary_track<'a>(
 /// Whether the track is uncompressed audio, in which each sample lasts one tick.
 fn is_uncompressed(track: &Track<'_>) -> bool {
     track.samples.iter().next().is_some_and(|s| s.duration == 1)
-}
-
-/// Whether the track is legacy `QuickTime` audio, which declares a sample size of one byte to mean
-/// one sample of all channels.
-fn is_legacy_audio(track: &Track<'_>) -> bool {
-    is_uncompressed(track)
-        && track.samples.iter().next().is_some_and(|s| s.size == 1)
-        && !matches!(&track.codec, b"raw " | b"ulaw" | b"alaw")
 }

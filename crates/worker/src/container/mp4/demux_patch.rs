@@ -10,6 +10,7 @@ use std::borrow::Cow;
 
 use protocol::media::isobmff::{Boxes, Reader, descend};
 
+use super::iso_pcm::IsoPcm;
 use super::movie::{Movie, Track};
 
 /// Bytes to use in place of those at `offset` of the file.
@@ -91,10 +92,16 @@ pub fn patches(moov: &[u8], moov_offset: u64, wanted: Option<&[u32]>) -> Vec<Pat
     patches
 }
 
+/// Whether `track` must be read through the index, because qtdemux can't read it correctly.
+pub fn needs_reader(track: &Track<'_>) -> bool {
+    is_too_long(track) || IsoPcm::of(track).is_some()
+}
+
 /// Whether qtdemux may refuse `track`, because it would need more than 200 MB to list its samples.
 /// That is reached after 68 seconds at 96 kHz.
 pub fn is_too_long(track: &Track<'_>) -> bool {
-    &track.codec == b"lpcm" && track.samples.count() > SAMPLES_MAX as usize
+    matches!(&track.codec, b"lpcm" | b"ipcm" | b"fpcm")
+        && track.samples.count() > SAMPLES_MAX as usize
 }
 
 /// Like [`patches`], for a demuxer that reads only the caps. Tracks that are [`is_too_long`] are

@@ -9,6 +9,7 @@ use protocol::media::probe::{AudioTrack, Colour, Probe};
 use protocol::preset::EditCodec;
 
 use super::channels;
+use super::display_boxes::{clean_aperture, header_tail};
 use super::write::{Body, UNDETERMINED, UPRIGHT, boxed, count, handler};
 
 /// The codec of a video track.
@@ -64,15 +65,10 @@ pub fn index(
 }
 
 fn video_track(description: &VideoDescription<'_>) -> Vec<u8> {
-    let size = shown(description);
     let mut header = Body::full(0, 3);
     header.u32(0).u32(0).u32(1).u32(0).u32(0);
     header.zeros(8).u16(0).u16(0).u16(0).u16(0);
-    let turned = matrix(description.source.video.rotation, size);
-    header
-        .bytes(&turned)
-        .u32(size.width << 16)
-        .u32(size.height << 16);
+    header.bytes(&header_tail(&description.source.video, description.size));
     let mut track = header.boxed(*b"tkhd");
 
     let mut minf = Body::full(0, 1);
@@ -88,47 +84,13 @@ fn video_track(description: &VideoDescription<'_>) -> Vec<u8> {
     boxed(*b"trak", &track)
 }
 
-/// Display size: the coded size corrected for the pixel aspect ratio, before rotation.
-fn shown(description: &VideoDescription<'_>) -> Resolution {
-    // The source's pixel aspect ratio still applies, because both sides are scaled by the same
-    // factor.
-    let (num, den) = description.source.video.pixel_aspect;
-    let width = (u64::from(description.size.width) * u64::from(num) + u64::from(den) / 2)
-        / u64::from(den.max(1));
-    Resolution {
-        width: u32::try_from(width)
-            .unwrap_or(description.size.width)
-            .min(0x7fff),
-        height: description.size.height.min(0x7fff),
-    }
-}
-
-/// The matrix for a clockwise rotation, translated back into the first quadrant.
-fn matrix(degrees: u16, size: Resolution) -> [u8; 36] {
-    const ONE: i32 = 0x1_0000;
-    let side = |side: u32| i32::try_from(side << 16).unwrap_or(0);
-    let (width, height) = (side(size.width), side(size.height));
-    let placed = match degrees {
-        90 => [0, ONE, -ONE, 0, height, 0],
-        180 => [-ONE, 0, 0, -ONE, width, height],
-        270 => [0, -ONE, ONE, 0, 0, width],
-        _ => [ONE, 0, 0, ONE, 0, 0],
-    };
-    let mut matrix = [0; 36];
-    let places = [0, 4, 12, 16, 24, 28].into_iter().zip(placed);
-    for (place, value) in places.chain([(32, 0x4000_0000)]) {
-        matrix[place..place + 4].copy_from_slice(&value.to_be_bytes());
-    }
-    matrix
-}
-
 /// Builds the sample entry of a video track (`QuickTime` File Format, "Video sample description").
 fn visual_entry(description: &VideoDescription<'_>) -> Vec<u8> {
     let (kind, name): (_, &[u8]) = match description.coding {
         Coding::Edit(EditCodec::ProresProxy) => (*b"apco", b"Apple ProRes 422 Proxy"),
         Coding::Edit(EditCodec::ProresLt) => (*b"apcs", b"Apple ProRes 422 LT"),
         Coding::Edit(EditCodec::DnxhrLb) => (*b"AVdh", b"Avid DNxHR LB"),
-        Coding::Avc | Coding::Edit(EditCodec::H264Intra) => (*b"avc1", b"H.264"),
+        Coding::Avc | Coding::Edit(EditCodec::H264Intra | EditCodec::H264) => (*b"avc1", b"H.264"),
         Coding::Hevc => (*b"hvc1", b"HEVC"),
     };
     let mut entry = Body::default();
@@ -181,6 +143,7 @@ fn visual_entry(description: &VideoDescription<'_>) -> Vec<u8> {
     let mut aspect = Body::default();
     aspect.u32(num).u32(den);
     entry.bytes(&aspect.boxed(*b"pasp"));
+    entry.bytes(&clean_aperture(&description.source.video, description.size));
     if description.coding == Coding::Edit(EditCodec::DnxhrLb) {
         // Write the same boxes as Avid's software: the video range and the compression id.
         let mut levels = Body::default();
@@ -304,7 +267,7 @@ fn packed(language: &str) -> Option<u16> {
 
 /// Builds the sample entry of an audio track (`QuickTime` File Format, "Sound sample description").
 fn audio_entry(task: &PcmTrackPlan, track: &AudioTrack) -> Vec<u8> {
-    let bytes: u8 = if task.sample_bits == 24 { 3 } else { 2 };
+    let bytes = u8::try_from(task.sample_bits / 8).unwrap_or(0);
     let mut entry = Body::default();
     entry.zeros(6).u16(1);
     // Version 1 cannot store sample rates above 65535 Hz.
@@ -315,7 +278,11 @@ fn audio_entry(task: &PcmTrackPlan, track: &AudioTrack) -> Vec<u8> {
         let bytes = u32::from(bytes);
         let all_channels = bytes * u32::from(task.channels);
         entry.u32(1).u32(bytes).u32(all_channels).u32(2);
-        if bytes == 3 { *b"in24" } else { *b"sowt" }
+        match bytes {
+            4 => *b"fl32",
+            3 => *b"in24",
+            _ => *b"sowt",
+        }
     } else {
         linear_pcm(&mut entry, task, bytes);
         *b"lpcm"
@@ -331,6 +298,7 @@ fn audio_entry(task: &PcmTrackPlan, track: &AudioTrack) -> Vec<u8> {
 
 /// Writes the fields of a version 2 sample description, which supports any linear PCM.
 fn linear_pcm(entry: &mut Body, task: &PcmTrackPlan, bytes: u8) {
+    const FLOAT: u32 = 1;
     const BIG_ENDIAN: u32 = 2;
     const SIGNED: u32 = 4;
     const PACKED: u32 = 8;
@@ -340,8 +308,12 @@ fn linear_pcm(entry: &mut Body, task: &PcmTrackPlan, bytes: u8) {
         .u32(72)
         .bytes(&f64::from(task.sample_rate).to_be_bytes());
     entry.u32(task.channels.into()).u32(0x7f00_0000);
-    let order = if bytes == 3 { BIG_ENDIAN } else { 0 };
-    entry.u32(u32::from(bytes) * 8).u32(SIGNED | PACKED | order);
+    let format = match bytes {
+        4 => FLOAT | BIG_ENDIAN,
+        3 => SIGNED | BIG_ENDIAN,
+        _ => SIGNED,
+    };
+    entry.u32(u32::from(bytes) * 8).u32(format | PACKED);
     entry
         .u32(u32::from(bytes) * u32::from(task.channels))
         .u32(1);
@@ -383,22 +355,5 @@ mod tests {
         for bad in ["", "xx", "EN1", "engl", "ü"] {
             assert_eq!(packed(bad), None, "{bad}");
         }
-    }
-
-    #[test]
-    fn a_rotated_frame_is_in_the_first_quadrant() {
-        let size = Resolution {
-            width: 960,
-            height: 540,
-        };
-        let moved = |degrees| {
-            let matrix = matrix(degrees, size);
-            let word = |at: usize| i32::from_be_bytes(matrix[at..at + 4].try_into().unwrap()) >> 16;
-            [0, 4, 12, 16, 24, 28].map(word)
-        };
-        assert_eq!(moved(0), [1, 0, 0, 1, 0, 0]);
-        assert_eq!(moved(90), [0, 1, -1, 0, 540, 0]);
-        assert_eq!(moved(180), [-1, 0, 0, -1, 960, 540]);
-        assert_eq!(moved(270), [0, -1, 1, 0, 0, 960]);
     }
 }

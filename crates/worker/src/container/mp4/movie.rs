@@ -6,6 +6,7 @@ use protocol::media::isobmff::{self, Boxes, Reader, descend};
 
 use super::channels;
 use super::samples::Table;
+use crate::container::image_metadata::{Matrix, Orientation};
 
 /// A parsed `moov` box. It borrows the sample tables and anything else that can be large.
 #[derive(Debug, Clone)]
@@ -30,7 +31,9 @@ pub struct Track<'a> {
     pub kind: Kind,
     /// ISO 639-2 code, if the track has one.
     pub language: Option<String>,
-    /// The rotation to apply to the stored frames.
+    /// The display matrix of the track, combined with that of the movie.
+    pub matrix: Matrix,
+    /// The orientation that is nearest to `matrix`.
     pub orientation: Orientation,
     /// The timescale of sample times, in ticks per second.
     pub timescale: u32,
@@ -57,14 +60,6 @@ pub enum Kind {
     Sound,
     Timecode,
     Video,
-}
-
-/// Rotation and mirroring, from the matrix in the track header.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub struct Orientation {
-    /// Clockwise rotation in degrees that makes the frame upright: 0, 90, 180 or 270.
-    pub degrees: u16,
-    pub mirrored: bool,
 }
 
 /// An entry of an edit list (14496-12, 8.6.6).
@@ -112,10 +107,11 @@ impl<'a> Movie<'a> {
             .find(*b"mvhd")
             .ok_or(Error::Malformed("movie header"))?;
         let timescale = header_timescale(mvhd).ok_or(Error::Malformed("movie time scale"))?;
+        let matrix = movie_matrix(mvhd).unwrap_or(Matrix::IDENTITY);
         let tracks = Boxes::new(moov)
             .filter(|(kind, _)| kind == b"trak")
             .take(MAX_TRACKS)
-            .filter_map(|(_, trak)| Track::parse(trak))
+            .filter_map(|(_, trak)| Track::parse(trak, matrix))
             .collect();
         Ok(Self {
             timescale,
@@ -387,10 +383,23 @@ impl<'a> Track<'a> {
 
     /// The content of a box in the first sample entry of a video track.
     pub fn box_of_entry(&self, kind: [u8; 4]) -> Option<&'a [u8]> {
+        self.entry_boxes().next()?.find(kind)
+    }
+
+    /// The boxes in each sample entry of a video track.
+    pub fn entry_boxes(&self) -> impl Iterator<Item = Boxes<'a>> + use<'a> {
         /// Size of the fixed fields before the boxes (14496-12, 12.1.3).
         const FIXED: usize = 78;
-        let (_, entry) = self.entry()?;
-        Boxes::new(entry.get(FIXED..)?).find(kind)
+        let entries = self.stsd().and_then(|stsd| stsd.get(8..));
+        Boxes::new(entries.unwrap_or_default())
+            .map(|(_, entry)| Boxes::new(entry.get(FIXED..).unwrap_or_default()))
+    }
+
+    /// The content of the `uuid` box with Spherical Video V1 metadata.
+    pub fn spherical_xml(&self) -> Option<&'a [u8]> {
+        const UUID: [u8; 16] = 0xffcc_8263_f855_4a93_8814_587a_0252_1fdd_u128.to_be_bytes();
+        let mut boxes = Boxes::new(self.trak).filter(|(kind, _)| kind == b"uuid");
+        boxes.find_map(|(_, content)| content.starts_with(&UUID).then_some(content))
     }
 
     /// Number of sample entries. There are several if the track switches between encodings.
@@ -408,8 +417,9 @@ impl<'a> Track<'a> {
         descend(self.trak, &[*b"mdia", *b"minf", *b"stbl", *b"stsd"])
     }
 
-    fn parse(trak: &'a [u8]) -> Option<Self> {
-        let (id, enabled, orientation) = track_header(Boxes::new(trak).find(*b"tkhd")?)?;
+    fn parse(trak: &'a [u8], movie_matrix: Matrix) -> Option<Self> {
+        let (id, enabled, matrix) = track_header(Boxes::new(trak).find(*b"tkhd")?)?;
+        let matrix = matrix.then(movie_matrix);
         let mdia = Boxes::new(trak).find(*b"mdia")?;
         let mdhd = Boxes::new(mdia).find(*b"mdhd")?;
         let stbl = descend(mdia, &[*b"minf", *b"stbl"])?;
@@ -430,7 +440,8 @@ impl<'a> Track<'a> {
             enabled,
             kind,
             language: language(mdhd),
-            orientation,
+            matrix,
+            orientation: matrix.orientation().0,
             timescale: header_timescale(mdhd)?,
             duration: media_duration(mdhd).unwrap_or(0),
             codec,
@@ -440,7 +451,10 @@ impl<'a> Track<'a> {
             timecode: (kind == Kind::Timecode)
                 .then(|| timecode_entry(entry))
                 .flatten(),
-            samples: Table::parse(stbl),
+            samples: match kind {
+                Kind::Sound => Table::parse(stbl).in_packets(codec, entry),
+                _ => Table::parse(stbl),
+            },
             trak,
         })
     }
@@ -470,35 +484,22 @@ fn media_duration(mdhd: &[u8]) -> Option<u64> {
     (duration != unknown).then_some(duration)
 }
 
-fn track_header(tkhd: &[u8]) -> Option<(u32, bool, Orientation)> {
+fn track_header(tkhd: &[u8]) -> Option<(u32, bool, Matrix)> {
     let mut reader = Reader::new(tkhd);
     let (version, flags) = reader.version_flags()?;
     reader.skip(if version == 1 { 16 } else { 8 })?;
     let id = reader.u32()?;
     // Skip the duration, layer, alternate group, volume and the reserved fields around them.
     reader.skip(if version == 1 { 12 } else { 8 } + 16)?;
-    let (a, b) = (reader.i32()?, reader.i32()?);
-    reader.skip(4)?;
-    let (c, d) = (reader.i32()?, reader.i32()?);
-    Some((id, flags & 1 == 1, Orientation::from_matrix(a, b, c, d)))
+    Some((id, flags & 1 == 1, Matrix::read(&mut reader)?))
 }
 
-impl Orientation {
-    /// Derives the rotation from the upper-left 2×2 part of a transformation matrix, row by row. A
-    /// stored point `(x, y)` is displayed at `(ax + cy, bx + dy)`, with y pointing down.
-    fn from_matrix(a: i32, b: i32, c: i32, d: i32) -> Self {
-        let (degrees, mirrored) = match (a.signum(), b.signum(), c.signum(), d.signum()) {
-            (0, 1, -1, 0) => (90, false),
-            (-1, 0, 0, -1) => (180, false),
-            (0, -1, 1, 0) => (270, false),
-            (-1, 0, 0, 1) => (0, true),
-            (1, 0, 0, -1) => (180, true),
-            (0, 1, 1, 0) => (90, true),
-            (0, -1, -1, 0) => (270, true),
-            _ => (0, false),
-        };
-        Self { degrees, mirrored }
-    }
+fn movie_matrix(mvhd: &[u8]) -> Option<Matrix> {
+    let mut reader = Reader::new(mvhd);
+    let (version, _) = reader.version_flags()?;
+    // Skip the times, timescale and duration, then the rate, volume and reserved fields.
+    reader.skip(if version == 1 { 28 } else { 16 } + 16)?;
+    Matrix::read(&mut reader)
 }
 
 /// The language in `mdhd`: three letters packed in 15 bits, or one of Apple's old numbers
@@ -576,26 +577,6 @@ fn timecode_entry(entry: &[u8]) -> Option<TimecodeEntry> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_turn_is_read_from_the_matrix() {
-        let one = 0x1_0000;
-        for (matrix, degrees, mirrored) in [
-            ((one, 0, 0, one), 0, false),
-            ((0, one, -one, 0), 90, false),
-            ((-one, 0, 0, -one), 180, false),
-            ((0, -one, one, 0), 270, false),
-            ((-one, 0, 0, one), 0, true),
-            ((7, 7, 7, 7), 0, false),
-        ] {
-            let (a, b, c, d) = matrix;
-            let orientation = Orientation::from_matrix(a, b, c, d);
-            assert_eq!(
-                (orientation.degrees, orientation.mirrored),
-                (degrees, mirrored)
-            );
-        }
-    }
 
     #[test]
     fn a_handler_may_carry_a_label() {

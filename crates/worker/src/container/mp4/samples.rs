@@ -5,6 +5,7 @@ use std::ops::Range;
 use protocol::media::FrameRange;
 use protocol::media::isobmff::{Boxes, Reader};
 
+use super::legacy_audio::Packing;
 use super::movie::{Error, Track};
 
 /// The raw sample tables of one track.
@@ -19,6 +20,8 @@ pub struct Table<'a> {
     chunks: &'a [u8],
     /// Size of an entry of `chunks` in bytes.
     chunk_width: usize,
+    /// Set for legacy audio, for which each sample that this type reports is one packet.
+    packing: Option<Packing>,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -149,7 +152,34 @@ impl<'a> Table<'a> {
             } else {
                 8
             },
+            packing: None,
         }
+    }
+
+    /// Makes the tables of legacy audio list packets. `codec` and `entry` are the type and content
+    /// of its sample entry. Other tables stay unchanged.
+    pub(super) fn in_packets(mut self, codec: [u8; 4], entry: &[u8]) -> Self {
+        if let Sizes::Fixed { count, .. } = self.sizes
+            && self.lacks_sizes()
+            && let Some(packing) = Packing::of(codec, entry)
+        {
+            self.sizes = Sizes::Fixed {
+                size: packing.bytes,
+                count: count / packing.samples,
+            };
+            self.packing = Some(packing);
+        }
+        self
+    }
+
+    /// The packets of legacy audio.
+    pub const fn packing(&self) -> Option<Packing> {
+        self.packing
+    }
+
+    /// Whether these are the tables of legacy audio whose packet size is unknown.
+    pub fn lacks_sizes(&self) -> bool {
+        self.packing.is_none() && self.fixed_size() == Some(1) && word(self.times, 1) == Some(1)
     }
 
     /// Number of samples according to the size table.
@@ -175,7 +205,7 @@ impl<'a> Table<'a> {
     pub fn data_end(&self) -> u64 {
         let mut end = 0;
         let mut index = 0_u64;
-        let mut runs = ChunkRuns::new(self.chunk_runs);
+        let mut runs = ChunkRuns::of(self);
         for chunk in 0..self.chunks.len() / self.chunk_width.max(1) {
             let left = (self.count() as u64).saturating_sub(index);
             let samples = u64::from(runs.samples_of(chunk)).min(left);
@@ -204,7 +234,7 @@ impl<'a> Table<'a> {
             chunk: 0,
             left_in_chunk: 0,
             offset: 0,
-            runs: ChunkRuns::new(self.chunk_runs),
+            runs: ChunkRuns::of(self),
             time: 0,
             durations: Steps::new(self.times),
             shifts: self.offsets.map(Steps::new),
@@ -222,7 +252,7 @@ impl<'a> Table<'a> {
 
     /// Iterates over the offset of each chunk and the number of samples in it.
     pub fn chunks(&self) -> impl Iterator<Item = (u64, u32)> + use<'a> {
-        let (table, mut runs) = (*self, ChunkRuns::new(self.chunk_runs));
+        let (table, mut runs) = (*self, ChunkRuns::of(self));
         (0..).map_while(move |chunk| Some((table.chunk_offset(chunk)?, runs.samples_of(chunk))))
     }
 
@@ -279,13 +309,16 @@ fn word(words: &[u8], index: usize) -> Option<u32> {
 struct ChunkRuns<'a> {
     rest: &'a [u8],
     samples: u32,
+    /// Number of listed samples that count as one.
+    per_packet: u32,
 }
 
 impl<'a> ChunkRuns<'a> {
-    const fn new(bytes: &'a [u8]) -> Self {
+    fn of(table: &Table<'a>) -> Self {
         Self {
-            rest: bytes,
+            rest: table.chunk_runs,
             samples: 0,
+            per_packet: table.packing.map_or(1, |packing| packing.samples),
         }
     }
 
@@ -295,7 +328,7 @@ impl<'a> ChunkRuns<'a> {
             if u64::from(first) > chunk as u64 + 1 {
                 break;
             }
-            self.samples = samples;
+            self.samples = samples / self.per_packet;
             self.rest = self.rest.get(12..).unwrap_or_default();
         }
         self.samples
@@ -355,7 +388,10 @@ impl Iterator for Samples<'_> {
             self.chunk += 1;
         }
         let size = self.table.sizes.of(self.index)?;
-        let duration = self.durations.next()?;
+        let duration = match self.table.packing {
+            Some(packing) => packing.samples,
+            None => self.durations.next()?,
+        };
         let shift = match &mut self.shifts {
             // Offsets are signed in version 1, and in practice also in version 0.
             Some(shifts) => shifts.next().unwrap_or(0).cast_signed(),

@@ -11,6 +11,7 @@ use protocol::media::timecode::Timecode;
 
 use super::cut::{Cut, Error, TrackCut};
 use super::movie::{Kind, language_code};
+use crate::container::image_metadata::Matrix;
 
 /// The layout of a file to write: `head`, followed by the bytes at `extents`.
 #[derive(Debug, PartialEq, Eq)]
@@ -88,14 +89,15 @@ impl FileLayout {
         };
         // The size of the index depends only on whether offsets need 64 bits, not on where the
         // media starts.
-        let small = index(0, false)?;
-        let reach = ftyp.len() + small.len() + header.len();
-        let large = media.saturating_add(reach as u64) > u64::from(u32::MAX);
-        let length = if large {
-            index(0, true)?.len()
-        } else {
-            small.len()
+        let is_large = |index_bytes: usize| {
+            let reach = ftyp.len() + index_bytes + header.len();
+            media.saturating_add(reach as u64) > u64::from(u32::MAX)
         };
+        let mut large = is_large(0);
+        let mut length = index(0, large)?.len();
+        if !large && is_large(length) {
+            (large, length) = (true, index(0, true)?.len());
+        }
         if length > INDEX_MAX {
             return Err(Error::TooManyFrames);
         }
@@ -180,7 +182,14 @@ impl Layout<'_> {
     ) -> Result<Vec<u8>, Error> {
         let trak = cut.track.trak;
         let find = |path: &[[u8; 4]]| descend(trak, path).ok_or(Error::Damaged);
-        let mut track = track_header(find(&[*b"tkhd"])?, id, self.cut.duration)?;
+        let mut track = track_header(find(&[*b"tkhd"])?, id, self.cut.duration, cut.track.matrix)?;
+        if let Some(xml) = cut
+            .track
+            .spherical_xml()
+            .filter(|xml| xml.len() <= LABELS_MAX)
+        {
+            track.extend(boxed(*b"uuid", xml));
+        }
         for kind in [*b"tapt", *b"udta"] {
             if let Some(content) = Boxes::new(trak).find(kind)
                 && content.len() <= LABELS_MAX
@@ -218,7 +227,11 @@ impl Layout<'_> {
 
     fn tables(&self, cut: &TrackCut<'_>, offsets: &[u64]) -> Result<Vec<u8>, Error> {
         let spans = || cut.spans();
-        let durations = spans().map(|span| (span.count, span.duration));
+        let packed = legacy_samples(cut);
+        let durations = spans().map(|span| match packed {
+            Some(samples) => (span.count.saturating_mul(samples), 1),
+            None => (span.count, span.duration),
+        });
         let mut tables = runs(durations).full(*b"stts", 0);
         let delayed = spans().any(|span| span.composition.saturating_add(cut.shift) != 0);
         if delayed {
@@ -248,8 +261,8 @@ impl Layout<'_> {
             }
             tables.extend(body.boxed(*b"stss"));
         }
-        tables.extend(sizes(cut));
-        tables.extend(chunk_runs(cut));
+        tables.extend(sizes(cut, packed));
+        tables.extend(chunk_runs(cut, packed));
         tables.extend(self.chunk_offsets(offsets));
         Ok(tables)
     }
@@ -384,9 +397,9 @@ fn media_header(bytes: u64) -> Vec<u8> {
     [&1_u32.to_be_bytes()[..], b"mdat", &size[..]].concat()
 }
 
-/// Copies the source's track header with a new id and duration. Flags, volume, rotation and size
-/// are kept.
-fn track_header(tkhd: &[u8], id: u32, duration: u64) -> Result<Vec<u8>, Error> {
+/// Copies the source's track header with a new id and duration. Flags, volume and size are kept.
+/// `matrix` includes the source's movie matrix, which is not copied.
+fn track_header(tkhd: &[u8], id: u32, duration: u64, matrix: Matrix) -> Result<Vec<u8>, Error> {
     /// Size of the fields after the duration, which is the same in both versions.
     const TAIL: usize = 60;
     let (_, flags) = Reader::new(tkhd).version_flags().ok_or(Error::Damaged)?;
@@ -394,7 +407,10 @@ fn track_header(tkhd: &[u8], id: u32, duration: u64) -> Result<Vec<u8>, Error> {
     let from = if version == 1 { 36 } else { 24 };
     let tail = tkhd.get(from..from + TAIL).ok_or(Error::Damaged)?;
     let mut body = Body::full(1, flags);
-    body.u64(0).u64(0).u32(id).u32(0).u64(duration).bytes(tail);
+    body.u64(0).u64(0).u32(id).u32(0).u64(duration);
+    body.bytes(&tail[..16])
+        .bytes(&matrix.to_bytes())
+        .bytes(&tail[52..]);
     Ok(body.boxed(*b"tkhd"))
 }
 
@@ -475,12 +491,21 @@ fn descriptions(stsd: &[u8], parameter_sets: Option<&[u8]>) -> Result<Vec<u8>, E
     Ok(body.boxed(*b"stsd"))
 }
 
-fn sizes(cut: &TrackCut<'_>) -> Vec<u8> {
+/// The number of samples in each packet, if the track is compressed legacy audio. Its sample entry
+/// is copied, so its tables must count uncompressed samples again. They can't if it has a gap.
+fn legacy_samples(cut: &TrackCut<'_>) -> Option<u32> {
+    let samples = cut.track.samples.packing()?.samples;
+    (samples > 1 && cut.spans().all(|span| span.duration == samples)).then_some(samples)
+}
+
+fn sizes(cut: &TrackCut<'_>, packed: Option<u32>) -> Vec<u8> {
     let mut spans = cut.spans();
     let samples = (cut.spans()).fold(0_u32, |sum, span| sum.saturating_add(span.count));
     let mut body = Body::full(0, 0);
     let first = spans.next().map_or(0, |span| span.size);
-    if first > 0 && spans.all(|span| span.size == first) {
+    if let Some(packed) = packed {
+        body.u32(1).u32(samples.saturating_mul(packed));
+    } else if first > 0 && spans.all(|span| span.size == first) {
         body.u32(first).u32(samples);
     } else {
         body.u32(0).u32(samples);
@@ -493,10 +518,10 @@ fn sizes(cut: &TrackCut<'_>) -> Vec<u8> {
     body.boxed(*b"stsz")
 }
 
-fn chunk_runs(cut: &TrackCut<'_>) -> Vec<u8> {
+fn chunk_runs(cut: &TrackCut<'_>, packed: Option<u32>) -> Vec<u8> {
     let mut entries: Vec<(u32, u32)> = Vec::new();
     for (chunk, number) in cut.chunks.iter().zip(1..) {
-        let samples = chunk.samples();
+        let samples = chunk.samples().saturating_mul(packed.unwrap_or(1));
         if entries.last().is_none_or(|(_, last)| *last != samples) {
             entries.push((number, samples));
         }

@@ -8,6 +8,7 @@ pub mod mxf;
 pub mod mxf_tables;
 pub mod ts;
 mod ts_audio;
+pub mod ts_end;
 
 use std::io::{self, Read, Seek, SeekFrom};
 use std::ops::Range;

@@ -79,6 +79,8 @@ pub fn window(
         regular!((key.starts_with(&LABEL) && value.end <= range.end).then_some(()));
         let number = track_number(&key);
         if number == Some(tracks.video_number) {
+            // An empty element stands for a dropped frame.
+            regular!((!value.is_empty()).then_some(()));
             let header = regular!(frame_header(file, &value, &mut parser)?);
             regular!(window.push(&header, value.clone(), 0));
             orders.push(header.order);

@@ -9,10 +9,10 @@ use std::ops::Range;
 
 use super::ts_audio::AudioStream;
 use super::{Window, regular};
-use crate::container::frame_header::{FrameHeader, Parser};
+use crate::container::frame_header::{Entry, FrameHeader, Parser};
 
 /// Size of a packet. AVCHD and Blu-ray put an arrival time of four bytes before each.
-const PACKET_BYTES: usize = 188;
+pub(super) const PACKET_BYTES: usize = 188;
 const SYNC: u8 = 0x47;
 /// Number of packets that are read at once. They fit into the CPU's cache.
 const BLOCK_PACKETS: usize = 1024;
@@ -21,6 +21,9 @@ const HEAD_MAX_BYTES: usize = 1 << 20;
 /// Maximum difference between the timestamps of consecutive frames. A larger one is a
 /// discontinuity, or the wrap of the 33-bit clock.
 const STEP_MAX_TICKS: u64 = 20 * 90_000;
+/// The tables of all programmes appear within this many frames. A later one belongs to another
+/// recording.
+const TABLES_FRAMES_MAX: usize = 32;
 
 /// The streams to locate.
 #[derive(Debug)]
@@ -46,7 +49,8 @@ pub const fn nanoseconds(ticks: i64) -> i64 {
     ticks * 100_000 / 9
 }
 
-/// Parses the packets in `range`, which starts at a frame or at the start of the file.
+/// Parses the packets in `range`, which starts at a frame or at the start of the file. Undecodable
+/// frames at the start of the file are left out.
 pub fn window(
     file: &mut (impl Read + Seek),
     range: Range<u64>,
@@ -58,11 +62,17 @@ pub fn window(
     let mut scanner = Scanner {
         video_pid: streams.video_pid,
         parser: Parser::new(streams.video_codec, None),
+        start: match range.start {
+            0 => Start::BeforeKeyframe,
+            _ => Start::Passed,
+        },
+        needs_references: streams.video_codec == "h264",
         counter: None,
         pes: None,
         head: Vec::new(),
         audio: audio.collect(),
         tables: BTreeMap::new(),
+        is_from_start: range.start == 0,
         window: Window::default(),
     };
     let mut block = vec![0; size * BLOCK_PACKETS];
@@ -110,7 +120,7 @@ pub(super) struct Packet<'a> {
 
 impl<'a> Packet<'a> {
     #[inline]
-    fn parse(bytes: &'a [u8]) -> Option<Self> {
+    pub(super) fn parse(bytes: &'a [u8]) -> Option<Self> {
         let [SYNC, high, low, flags, rest @ ..] = bytes.last_chunk::<PACKET_BYTES>()? else {
             return None;
         };
@@ -154,14 +164,29 @@ pub(super) fn pes(payload: &[u8]) -> Option<(Option<i64>, &[u8])> {
 struct Scanner {
     video_pid: u32,
     parser: Parser,
+    start: Start,
+    /// Whether the decoder needs all reference frames, even if they are undecodable.
+    needs_references: bool,
     counter: Option<u8>,
     /// The current PES packet of the video, and its data up to the first slice header.
     pes: Option<Pes>,
     head: Vec<u8>,
     audio: Vec<AudioStream>,
-    /// The version of each program map table, by PID and program number.
-    tables: BTreeMap<(u32, [u8; 2]), u8>,
+    /// The first packet of each program map table, by PID and program number.
+    tables: BTreeMap<(u32, [u8; 2]), Vec<u8>>,
+    is_from_start: bool,
     window: Window,
+}
+
+/// The position in a stream that can start in the middle of a GOP.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Start {
+    BeforeKeyframe,
+    /// After an open first keyframe with this timestamp.
+    Keyframe(i64),
+    /// After one of its leading frames.
+    Leading(i64),
+    Passed,
 }
 
 struct Pes {
@@ -194,7 +219,9 @@ impl Scanner {
                 due_bytes: 128,
             });
         }
-        let pes = self.pes.as_mut()?;
+        let Some(pes) = self.pes.as_mut() else {
+            return (self.start == Start::BeforeKeyframe).then_some(());
+        };
         if pes.header.is_none() {
             self.head.extend_from_slice(payload);
             if self.head.len() >= pes.due_bytes {
@@ -209,11 +236,18 @@ impl Scanner {
         if let Some(audio) = self.audio.iter_mut().find(|it| it.pid == packet.pid) {
             audio.push(packet, &mut self.window.audio_bytes);
         } else if packet.is_start
-            && let [0, 2, _, _, high, low, version, ..] = *payload
+            && let [0, 2, _, _, high, low, ..] = *payload
         {
-            // A new version of the table can add streams or change their codecs.
+            // A new table can add streams, move them or change their codecs. Joined recordings can
+            // have different tables with the same version.
+            let is_late = self.is_from_start && self.window.samples.len() > TABLES_FRAMES_MAX;
+            if is_late && !self.tables.contains_key(&(packet.pid, [high, low])) {
+                return None;
+            }
+            let size = 4 + (usize::from(payload[2] & 15) << 8 | usize::from(payload[3]));
+            let table = payload.get(..size).unwrap_or(payload);
             let known = self.tables.entry((packet.pid, [high, low]));
-            return (*known.or_insert(version) == version).then_some(());
+            return (known.or_insert_with(|| table.to_vec()) == table).then_some(());
         }
         Some(())
     }
@@ -223,6 +257,9 @@ impl Scanner {
             return Some(());
         };
         let header = pes.header.or_else(|| self.parser.parse(&self.head))?;
+        if self.skips(&header, pes.pts)? {
+            return Some(());
+        }
         if header.is_second_field {
             let frame = self.window.samples.last_mut()?;
             frame.size = u32::try_from(end - frame.offset).ok()?;
@@ -239,6 +276,26 @@ impl Scanner {
             self.window.skew_ns = self.window.skew_ns.max(skew_ns);
         }
         self.window.push(&header, pes.offset..end, pts)
+    }
+
+    /// Whether the next frame or field is undecodable; `None` if it can't be left out.
+    fn skips(&mut self, header: &FrameHeader, pts: Option<i64>) -> Option<bool> {
+        self.start = match (self.start, header.entry) {
+            (start, _) if header.is_second_field => start,
+            (Start::BeforeKeyframe, Entry::No) => Start::BeforeKeyframe,
+            (Start::BeforeKeyframe, Entry::Open) => Start::Keyframe(pts?),
+            (Start::Keyframe(key) | Start::Leading(key), _) if pts? < key => {
+                if self.needs_references && !header.is_disposable {
+                    return None;
+                }
+                Start::Leading(key)
+            }
+            _ => Start::Passed,
+        };
+        Some(matches!(
+            self.start,
+            Start::BeforeKeyframe | Start::Leading(_)
+        ))
     }
 
     fn finish(mut self, end: u64) -> Option<Window> {

@@ -1,5 +1,7 @@
 //! Makes poster images from the first frame that is not blank.
 
+mod after_seek;
+mod padding;
 pub mod pipeline;
 
 use std::path::Path;
@@ -7,8 +9,11 @@ use std::time::{Duration, Instant};
 
 use gst::prelude::*;
 use gst_video::prelude::*;
+use image::ExtendedColorType;
+use image::codecs::webp::WebPEncoder;
 use protocol::failure::{Failure, FailureClass};
 use protocol::media::manifest::{Manifest, Still};
+use protocol::media::poster::POSITIONS_PERMILLE;
 use protocol::media::{FrameRange, Resolution};
 use protocol::worker::StillsTask;
 
@@ -16,9 +21,6 @@ use crate::input::Input;
 use crate::output::Output;
 use crate::pipeline::{Pipeline, Running, internal};
 
-/// Candidate positions for the poster frame, in thousandths of the duration. The first frame that
-/// is not blank is used.
-const POSITIONS_PERMILLE: [u64; 6] = [100, 200, 350, 500, 700, 50];
 /// Number of consecutive frames (ten seconds) to decode if all keyframes are blank or the file is
 /// not seekable.
 const SEARCH_FRAMES: usize = 250;
@@ -44,13 +46,20 @@ impl Format {
         }
     }
 
+    /// Whether `webpenc` can't encode `size`, so that [`lossless_webp`] must.
+    fn needs_lossless_webp(self, size: Resolution) -> bool {
+        let is_supported = |side| (16..=16_383).contains(side);
+        matches!(self, Self::WebP(_)) && ![size.width, size.height].iter().all(is_supported)
+    }
+
     /// Caps and encoder. JFIF has one colour space, full-range BT.601; WebP has limited-range
     /// BT.601 (RFC 9649, 2.5).
     fn element(self) -> String {
         match self {
-            Self::Jpeg(quality) => {
-                format!("video/x-raw,format=I420,colorimetry=1:4:7:1 ! jpegenc quality={quality}")
-            }
+            Self::Jpeg(quality) => format!(
+                "video/x-raw,format=I420,colorimetry=1:4:7:1 ! jpegenc name={} quality={quality}",
+                Pipeline::encoder(0),
+            ),
             Self::WebP(quality) => format!(
                 "video/x-raw,format=I420,colorimetry=2:4:7:1 ! webpenc quality={quality} speed=2"
             ),
@@ -70,7 +79,7 @@ pub(crate) fn run(
     let total = (task.widths.len() * FORMATS.len()) as u64;
     let mut stills = Vec::new();
     for &width in &task.widths {
-        let resolution = fit_width(size, width);
+        let resolution = fit_width(size, protocol::media::poster::width_limit(size, width));
         for format in FORMATS {
             let image = encode(&frame, resolution, format)?;
             let stem = format!("thumb-{width}");
@@ -194,15 +203,21 @@ fn next_frame(running: &Running, sink: &gst_app::AppSink) -> Result<Option<gst::
 fn choose_by_seeking(input: Input<'_>, description: &Pipeline) -> Result<gst::Sample, Failure> {
     let running = input.open_video(description, None)?;
     let sink = running.sink(0)?;
+    ignore_gaps(&sink)?;
+    after_seek::start_at_keyframe(&running, &input.probe.video.codec)?;
     // The demuxer must have read the headers before a seek.
     running.pause()?;
     let mut best: Option<(u64, gst::Sample)> = None;
     let first = preroll(&running, &sink)?;
     // mxfdemux 1.22 sometimes aborts the process on a seek (`find_edit_entry`).
     let mut seekable = input.probe.container != "mxf";
+    // tsdemux seeks by the clock, which the rewrite can slow down.
+    seekable &= *input.probe.found.programme != protocol::media::programme::Programme::Rewritten;
     let mut found = false;
     for position in POSITIONS_PERMILLE.into_iter().filter(|_| seekable) {
-        let at = input.probe.video.duration_ns / 1000 * position;
+        let at = (input.probe.video.frame_rate).frame_to_ns(input.probe.frames_before_hold())
+            / 1000
+            * position;
         let flags = gst::SeekFlags::FLUSH | gst::SeekFlags::KEY_UNIT | gst::SeekFlags::SNAP_BEFORE;
         if running
             .seek(flags, gst::ClockTime::from_nseconds(at))
@@ -235,6 +250,20 @@ fn choose_by_seeking(input: Input<'_>, description: &Pipeline) -> Result<gst::Sa
     match (best, first) {
         (Some((_, sample)), _) | (None, sample) => Ok(sample),
     }
+}
+
+/// Keeps gap events from `sink`. A demuxer sends them between the frames of a slide show, and the
+/// sink would preroll on one instead of on a frame.
+fn ignore_gaps(sink: &gst_app::AppSink) -> Result<(), Failure> {
+    let pad = sink.static_pad("sink");
+    let pad = pad.ok_or_else(|| internal("the sink has no pad"))?;
+    pad.add_probe(gst::PadProbeType::EVENT_DOWNSTREAM, |_, info| {
+        match info.event().map(|event| event.type_()) {
+            Some(gst::EventType::Gap) => gst::PadProbeReturn::Handled,
+            _ => gst::PadProbeReturn::Ok,
+        }
+    });
+    Ok(())
 }
 
 /// Keeps the better frame; returns whether the new one is not blank.
@@ -328,19 +357,34 @@ pub(crate) fn encode(
     resolution: Resolution,
     format: Format,
 ) -> Result<Vec<u8>, Failure> {
+    let is_lossless = format.needs_lossless_webp(resolution);
+    let encoder = if is_lossless {
+        "video/x-raw,format=RGBA".to_owned()
+    } else {
+        format.element()
+    };
+    let is_jpeg = matches!(format, Format::Jpeg(_));
+    let detour = if is_jpeg && is_limited_bt601(frame) {
+        super::THROUGH_RGB
+    } else {
+        ""
+    };
     // Scaling first leaves fewer pixels to convert.
     let description = Pipeline {
         text: format!(
-            "appsrc name={} format=time ! {} ! video/x-raw,width={},height={},pixel-aspect-ratio=1/1 ! videoconvert ! {} ! appsink name={} sync=false async=false",
+            "appsrc name={} format=time ! {} ! video/x-raw,width={},height={},pixel-aspect-ratio=1/1 ! {detour}videoconvert ! {} ! appsink name={} sync=false async=false",
             Pipeline::SOURCE,
             Pipeline::SCALE,
             resolution.width,
             resolution.height,
-            format.element(),
+            encoder,
             Pipeline::sink(0),
         ),
     };
     let running = Running::build(&description)?;
+    if is_jpeg {
+        padding::install(&running)?;
+    }
     let source = running
         .element(Pipeline::SOURCE)?
         .downcast::<gst_app::AppSrc>()
@@ -366,7 +410,27 @@ pub(crate) fn encode(
     let image = buffer
         .map_readable()
         .map_err(|error| internal(&error.to_string()))?;
+    if is_lossless {
+        return lossless_webp(&image, resolution);
+    }
     Ok(image.to_vec())
+}
+
+fn is_limited_bt601(frame: &gst::Sample) -> bool {
+    let info = frame.caps().map(gst_video::VideoInfo::from_caps);
+    info.and_then(Result::ok).is_some_and(|info| {
+        let colours = info.colorimetry();
+        colours.matrix() == gst_video::VideoColorMatrix::Bt601
+            && colours.range() != gst_video::VideoColorRange::Range0_255
+    })
+}
+
+fn lossless_webp(rgba: &[u8], size: Resolution) -> Result<Vec<u8>, Failure> {
+    let mut file = Vec::new();
+    WebPEncoder::new_lossless(&mut file)
+        .encode(rgba, size.width, size.height, ExtendedColorType::Rgba8)
+        .map_err(|error| internal(&error.to_string()))?;
+    Ok(file)
 }
 
 #[cfg(test)]

@@ -8,10 +8,10 @@
 
 use protocol::media::probe::Probe;
 
-use crate::elements::{Error, entry, source, upright, video_decoder};
+use crate::elements::{Error, crop, entry, source, upright, video_decoder};
 use crate::ladder::pipeline as ladder;
 use crate::pipeline::Pipeline;
-use crate::video::colour;
+use crate::video::{colour, rgb_to_yuv};
 
 /// Decodes upright frames with square pixels, one at a time, to sink 0.
 ///
@@ -34,14 +34,16 @@ pub(crate) fn describe(probe: &Probe) -> Result<Pipeline, Error> {
     };
     let raw = ladder::raw_caps(video);
     let colours = colour::normalised(video);
+    let converter = rgb_to_yuv::converter(video);
     source(&probe.container)?;
     let text = format!(
-        "{} ! {} ! identity name={} silent=true ! {colours} ! videoconvert ! {raw} ! {sdr_first}{deinterlace}{}videoscale add-borders=false ! video/x-raw,width={},height={},pixel-aspect-ratio=1/1 ! {sdr_last}appsink name={} sync=false max-buffers=1 wait-on-eos=false",
+        "{} ! {} ! identity name={} silent=true ! {colours} ! {converter} ! {raw} ! {sdr_first}{deinterlace}{}{}videoscale add-borders=false ! video/x-raw,width={},height={},pixel-aspect-ratio=1/1 ! {sdr_last}appsink name={} sync=false max-buffers=1 wait-on-eos=false",
         entry(),
         // One thread gives the first frame soonest; frame threads would fill their queue first.
-        video_decoder(&video.codec, 1)?,
+        video_decoder(video, 1)?,
         Pipeline::GATE,
-        upright(video.rotation),
+        crop(video),
+        upright(video),
         size.width,
         size.height,
         Pipeline::sink(0),
@@ -64,6 +66,7 @@ mod tests {
             "queue name=entry max-size-buffers=0 max-size-bytes=8388608 max-size-time=0 ! \
              vp9parse ! avdec_vp9 max-threads=1 output-corrupt=true ! \
              identity name=decoded silent=true ! \
+             reelmeshconform width=1920 height=1080 par-n=1 par-d=1 ! \
              identity name=gate silent=true ! \
              capssetter caps=\"video/x-raw,framerate=30000/1001,colorimetry=(string)2:3:5:1\" ! videoconvert ! \
              capsfilter caps=\"video/x-raw,format=I420,colorimetry=(string){bt709,bt601,2:4:5:2,2:4:16:2,2:4:16:3,smpte240m}\" ! \

@@ -13,7 +13,7 @@ use protocol::worker::Cells;
 
 use super::poster;
 use crate::output::Output;
-use crate::pipeline::{FailureSlot, Pipeline, Running, internal, sample_time};
+use crate::pipeline::{Pipeline, Running, internal, sample_time};
 
 /// Maximum number of columns, and of thumbnails on a sheet. A full sheet takes 3 MB of memory, and
 /// a player that needs one thumbnail downloads few others.
@@ -36,6 +36,8 @@ struct State {
     /// The captured thumbnails, as packed I420 without padding.
     thumbnails: Vec<(Cell, Vec<u8>)>,
     sheets: Vec<Sheet>,
+    /// Ends the capture, but not the ladder.
+    failure: Option<Failure>,
 }
 
 impl SpriteCapture {
@@ -71,18 +73,19 @@ impl SpriteCapture {
                 gst::PadProbeReturn::Handled
             }
         });
-        capture.attach(&running.sink(index)?, running.failure_slot());
+        capture.attach(&running.sink(index)?);
         Ok(capture)
     }
 
-    fn attach(self: &Arc<Self>, sink: &gst_app::AppSink, failure_slot: FailureSlot) {
+    fn attach(self: &Arc<Self>, sink: &gst_app::AppSink) {
         let capture = Arc::clone(self);
         let callbacks = gst_app::AppSinkCallbacks::builder()
             .new_sample(move |sink| {
                 let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
-                capture
-                    .take(&sample)
-                    .map_err(|failure| failure_slot.set(failure))?;
+                let has_failed = capture.lock().failure.is_some();
+                if !has_failed && let Err(failure) = capture.take(&sample) {
+                    capture.lock().failure = Some(failure);
+                }
                 Ok(gst::FlowSuccess::Ok)
             })
             .build();
@@ -109,6 +112,7 @@ impl SpriteCapture {
     /// Writes the last sheet, and returns all sheets.
     pub(crate) fn finish(&self) -> Result<Vec<Sheet>, Failure> {
         let mut state = self.lock();
+        state.failure.take().map_or(Ok(()), Err)?;
         self.close(&mut state)?;
         Ok(std::mem::take(&mut state.sheets))
     }

@@ -14,6 +14,7 @@ use protocol::media::probe::Probe;
 use protocol::worker::Cells;
 
 use crate::pipeline::Pipeline;
+use crate::thumbnails::THROUGH_RGB;
 
 /// Longer side of a thumbnail in pixels.
 const LONG_SIDE: u32 = 192;
@@ -65,7 +66,7 @@ pub(crate) fn branch(renditions: usize, cells: &Cells) -> String {
 /// Frames are converted to full-range BT.601, the only colour space of JPEG (JFIF).
 pub(crate) fn branch_from(tee: &str, download: &str, sink: usize, cells: &Cells) -> String {
     format!(
-        " {tee}. ! identity name={} silent=true ! queue max-size-buffers=4 max-size-bytes=0 max-size-time=0 ! {download}videoscale add-borders=false ! video/x-raw,width={},height={},pixel-aspect-ratio=1/1 ! videoconvert ! video/x-raw,format=I420,colorimetry=1:4:7:1 ! appsink name={} sync=false async=false max-buffers=4",
+        " {tee}. ! identity name={} silent=true ! queue max-size-buffers=4 max-size-bytes=0 max-size-time=0 ! {download}videoscale add-borders=false ! video/x-raw,width={},height={},pixel-aspect-ratio=1/1 ! {THROUGH_RGB}videoconvert ! video/x-raw,format=I420,colorimetry=1:4:7:1 ! appsink name={} sync=false async=false max-buffers=4",
         Pipeline::CELLS,
         cells.size.width,
         cells.size.height,

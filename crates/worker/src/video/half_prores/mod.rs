@@ -14,7 +14,7 @@ use std::sync::OnceLock;
 use gst::prelude::*;
 use protocol::failure::Failure;
 use protocol::media::Resolution;
-use protocol::media::probe::VideoTrack;
+use protocol::media::probe::{Alpha, VideoTrack};
 
 use crate::pipeline::internal;
 
@@ -45,6 +45,9 @@ pub(crate) fn decoded_size(video: &VideoTrack, largest: Resolution) -> Option<Re
     };
     let is_supported = video.codec == "prores"
         && video.field_order == "progressive"
+        // The element drops alpha, and a crop is counted in full-size pixels.
+        && *video.alpha != Alpha::Straight
+        && video.geometry.crop.is_empty()
         && matches!(video.chroma.as_str(), "4:2:2" | "4:4:4")
         // Half of an odd size would include padding, and shift the image.
         && width % 2 == 0

@@ -24,8 +24,9 @@ use crate::pipeline::internal;
 
 /// Whether to skip the filter if no output is larger than the upright size `largest`.
 pub(crate) fn applies(video: &VideoTrack, largest: Resolution) -> bool {
-    let (coded, largest) = (video.coded, turned(largest, video.rotation));
-    let is_halved = largest.width <= coded.width / 2 && largest.height <= coded.height / 2;
+    let visible = video.geometry.crop.apply(video.coded);
+    let largest = turned(largest, video.rotation);
+    let is_halved = largest.width <= visible.width / 2 && largest.height <= visible.height / 2;
     // A field has only half the rows, so downscaling wouldn't hide its block edges.
     video.codec == "hevc" && is_halved && is_progressive(video)
 }

@@ -26,6 +26,7 @@ fn clips_are_read_by_an_installed_element() {
     std::fs::write(&clip, "raw").expect("writable");
     let facts = worker::probe::run(&Request {
         input: clip.to_str().expect("a plain path").to_owned(),
+        parts: Vec::new(),
         filename: "A001_C001.BRAW".to_owned(),
         output: String::new(),
         task: Task::Probe,

@@ -59,8 +59,8 @@ pub(crate) enum Change {
     /// Replaces every occurrence of a four-character code.
     Replace([u8; 4], [u8; 4]),
     /// Adds an edit list, so that track 1 displays `duration` ticks of the movie timescale,
-    /// starting at media time `from`.
-    EditList { from: u32, duration: u32 },
+    /// starting at media time `from`. The audio is trimmed to the same duration.
+    EditList { duration: u32, from: u32 },
     /// Transformation matrix of track 1.
     Matrix([i32; 4]),
 }
@@ -287,6 +287,9 @@ fn with_edit(mut bytes: Vec<u8>, from: u32, duration: u32) -> Vec<u8> {
         bytes[start..start + 4].copy_from_slice(&size.to_be_bytes());
     }
     bytes.splice(mdia..mdia, edit);
+    let audio = bytes.windows(4).rposition(|window| window == b"elst");
+    let at = audio.expect("the last track has an edit list") + 12;
+    bytes[at..at + 4].copy_from_slice(&duration.to_be_bytes());
     bytes
 }
 

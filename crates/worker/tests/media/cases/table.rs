@@ -437,7 +437,7 @@ fn variable_rates() -> Vec<Case> {
     // The MP4 muxer's edit list ends before the last two frames.
     for (name, muxer, rate, frames) in [
         ("variable.mp4", "mp4mux", (30, 1), 55),
-        ("variable.mkv", "matroskamux", (30000, 1001), 60),
+        ("variable.mkv", "matroskamux", (30, 1), 60),
     ] {
         let text = muxed(
             &raw_video(60, (30, 1), ""),
@@ -498,8 +498,8 @@ fn derived() -> Vec<Case> {
             // Both timescales are 2500, which is 100 ticks for a frame. The video is delayed by two
             // frames, so these are frames 10 to 30.
             Change::EditList {
-                from: 1200,
                 duration: 2000,
+                from: 1200,
             },
             probe(Facts {
                 audio,
@@ -577,14 +577,11 @@ fn refused() -> Vec<Case> {
         refuse(
             "huge.png",
             Recipe::Bytes(png(20_000, 20_000)),
-            "still_picture",
+            "picture_too_large",
         ),
         refuse(
-            "still.jpg",
-            pipeline(format!(
-                "{} ! jpegenc ! identity name=mux",
-                raw_video(1, PAL, "")
-            )),
+            "still.psd",
+            Recipe::Bytes(b"8BPS\0\x01\0\0\0\0\0\0\0\x03".to_vec()),
             "still_picture",
         ),
         refuse(

@@ -1,4 +1,5 @@
-//! Runs every render task on a video and compares the results with ffmpeg's decode.
+//! Runs every render task on a video and compares the results with ffmpeg's decode, or with the
+//! generated content.
 
 use std::path::{Path, PathBuf};
 
@@ -13,20 +14,30 @@ use protocol::worker::{AudioTask, LadderTask, Request, StillsTask, Task, Urgency
 use tempfile::TempDir;
 
 use super::compare::{
-    COARSE_DIFFERENCE_MAX, DIFFERENCE_MAX, frequency, same_audio, same_frames, same_tones, side,
+    COARSE_DIFFERENCE_MAX, DIFFERENCE_MAX, POSTER_DIFFERENCE_MAX, frequency, limited, same_audio,
+    same_frames, same_tones, side,
 };
 use super::facts::{self, option};
+use super::irregular::truth::Truth;
 use super::reference::{self, Decoded, Streams};
 use crate::acceptance::proxy;
 use crate::probe::probe;
 use crate::subclips::cut;
+
+/// The short side of a rendition or poster is not reduced below this, so that it has several pixels
+/// for each cell of the comparison grid.
+const SHORT_SIDE_MIN: u32 = 64;
 
 /// Probes and renders `path`, and returns the errors found.
 pub(super) fn check(path: &Path, expect: &str) -> Vec<String> {
     let found = match (probe(path), option(expect, "refused")) {
         (Ok(found), None) => found,
         (Ok(_), Some(code)) => return vec![format!("taken, and not refused as {code}")],
-        (Err(failure), Some(code)) if failure.code == code => return Vec::new(),
+        (Err(failure), Some(code)) if failure.code == code => {
+            let reason = option(expect, "because").unwrap_or_default();
+            let is_given = failure.message.contains(&reason.replace('_', " "));
+            return Vec::from_iter((!is_given).then(|| format!("refused: {}", failure.message)));
+        }
         (Err(failure), _) => {
             return vec![format!("refused: {} {}", failure.code, failure.detail)];
         }
@@ -35,7 +46,12 @@ pub(super) fn check(path: &Path, expect: &str) -> Vec<String> {
         return vec![what];
     }
     let mut complaints = facts::compare(&found, expect);
+    let truth = Truth::of(path);
+    if let Some(truth) = &truth {
+        complaints.extend(truth.compare(found.video.frames, found.audio.len()));
+    }
     let video = Rendered {
+        truth: truth.as_ref(),
         path,
         found: &found,
         expect,
@@ -67,6 +83,7 @@ struct Rendered<'a> {
     path: &'a Path,
     found: &'a Probe,
     expect: &'a str,
+    truth: Option<&'a Truth>,
 }
 
 /// Results of one task that are still to be compared.
@@ -84,21 +101,30 @@ impl<'a> Rendered<'a> {
     fn compare(self, parts: Vec<(&str, Part<'a>)>) -> Result<Vec<String>, String> {
         let images = option(self.expect, "pictures_of") != Some("none") && !self.found.video.hdr;
         let tracks = (0..self.found.audio.len()).filter(|number| self.is_compared(*number));
-        let source = Streams::of_source(self.path, tracks.collect())?;
+        let source = match self.truth {
+            Some(truth) => truth.streams(),
+            None => Streams::of_source(self.path, tracks.collect())?,
+        };
         let results = parts.iter().flat_map(|(_, part)| &part.files);
         let files: Vec<Streams> = std::iter::once(&source).chain(results).cloned().collect();
-        let mut decoded = reference::decode(&files)?;
+        let mut decoded = reference::decode(&files, self.found.video.display)?;
         if !images {
             decoded[0].pictures.clear();
         }
-        let (source, mut results) = decoded.split_first().expect("the source is the first file");
+        let (source, results) = decoded
+            .split_first_mut()
+            .expect("the source is the first file");
+        let mut results = &*results;
         let mut complaints = Vec::new();
         let frames = source.pictures.len() as u64;
-        if images && frames != self.found.pictures() {
-            complaints.push(format!(
-                "frames by ffmpeg: {} instead of {frames}",
-                self.found.pictures()
-            ));
+        if let Some(truth) = self.truth {
+            truth.arrange(source);
+        } else if images && frames != self.found.pictures() {
+            let found = self.found.pictures();
+            complaints.push(format!("frames by ffmpeg: {found} instead of {frames}"));
+        } else if let Some(last) = source.pictures.last().cloned() {
+            let held = (0..*self.found.video.held_frames).map(|_| last.clone());
+            source.pictures.extend(held);
         }
         for (name, part) in parts {
             let (own, others) = results.split_at(part.files.len());
@@ -108,6 +134,14 @@ impl<'a> Rendered<'a> {
             }
         }
         Ok(complaints)
+    }
+
+    /// The source frame of each rendered frame. The [`Truth`] is in the order of the output already.
+    fn map(self, manifest: &Manifest) -> Option<&[u32]> {
+        manifest
+            .frame_map
+            .as_deref()
+            .filter(|_| self.truth.is_none())
     }
 
     /// Whether audio track `number` must match the source. Tracks with more than two channels are
@@ -131,7 +165,7 @@ impl<'a> Rendered<'a> {
             compare: Box::new(move |source, results| {
                 let shown = &results[0].pictures;
                 counts(shown.len(), self.found.video.frames)?;
-                let source_frame = shows(manifest.frame_map.as_deref());
+                let source_frame = shows(self.map(&manifest));
                 let frames = &source.pictures;
                 same_frames(self.found, frames, shown, DIFFERENCE_MAX, source_frame)
             }),
@@ -159,7 +193,7 @@ impl<'a> Rendered<'a> {
                 let shown = &results[0].pictures;
                 counts(shown.len(), range.len())?;
                 let start = usize::try_from(start).expect("small");
-                let map = manifest.frame_map.as_deref();
+                let map = self.map(&manifest);
                 let source_frame =
                     |frame: usize| map.map_or(start + frame, |map| map[frame] as usize);
                 let frames = &source.pictures;
@@ -177,7 +211,9 @@ impl<'a> Rendered<'a> {
     ) -> Result<(TempDir, PathBuf, Manifest), String> {
         let video = &self.found.video;
         let display = video.display;
-        let part = (display.height.max(display.width) / 640).max(1);
+        let part = (display.height.max(display.width) / 640)
+            .min(display.height.min(display.width) / SHORT_SIDE_MIN)
+            .max(1);
         let gop_frames = u32::try_from(video.frame_rate.frames_in_ms(500)).expect("small");
         let task = Task::Ladder(LadderTask {
             probe: self.found.clone(),
@@ -245,7 +281,9 @@ impl<'a> Rendered<'a> {
             compare: Box::new(move |source, results| {
                 let heard: Vec<&[f32]> = results.iter().map(|file| &*file.sounds[&0]).collect();
                 for (position, heard) in positions.into_iter().zip(&heard) {
-                    self.same_track(position, source, heard)?;
+                    let track = &self.found.audio[position];
+                    let is_limited = track.codec.contains("pcm") && track.sample_bits >= 32;
+                    self.same_track(position, source, heard, is_limited)?;
                 }
                 let sides: String = heard.iter().map(|heard| side(heard)).collect();
                 if let Some(wanted) = option(self.expect, "sides")
@@ -260,12 +298,29 @@ impl<'a> Rendered<'a> {
     }
 
     fn stills(self) -> Result<Option<Part<'a>>, String> {
+        let Resolution { width, height } = self.found.video.display;
         let task = Task::Stills(StillsTask {
             probe: self.found.clone(),
-            widths: vec![320],
+            widths: vec![(width * SHORT_SIDE_MIN / height).min(width).max(320)],
         });
-        self.render(&task)?;
-        Ok(None)
+        let (folder, manifest) = self.render(&task)?;
+        let poster = manifest.stills.first().ok_or("no poster")?;
+        let file = folder.path().join(&poster.object.name);
+        keep(&file);
+        Ok(self.truth.map(|_| Part {
+            files: vec![Streams::of_result(file, true, 0)],
+            compare: Box::new(move |source, results| {
+                let (frames, poster) = (&source.pictures, &results[0].pictures);
+                let shows = |frame| {
+                    same_frames(self.found, frames, poster, POSTER_DIFFERENCE_MAX, |_| frame)
+                };
+                let first = shows(0);
+                (1..frames.len()).fold(first, |found, frame| {
+                    found.or_else(|error| shows(frame).map_err(|_| error))
+                })
+            }),
+            _folder: folder,
+        }))
     }
 
     fn edit_proxy(self) -> Result<Option<Part<'a>>, String> {
@@ -278,7 +333,9 @@ impl<'a> Rendered<'a> {
         let presets = presets.filter(|preset| preset.size(&found.video).is_ok());
         let presets: Vec<Preset> = presets.collect();
         let chosen = expect.len() + found.video.codec.len() + found.container.len();
-        let preset = presets[chosen % presets.len()].clone();
+        let Some(preset) = presets.get(chosen % presets.len().max(1)).cloned() else {
+            return Ok(None);
+        };
         let (folder, file, made) = proxy(self.path, found, &preset)?;
         keep(&file);
         let start = |probe: &Probe| Clock::of(probe).map(|clock| clock.start().to_string());
@@ -289,17 +346,18 @@ impl<'a> Rendered<'a> {
         let tracks = tracks.filter(|(_, track)| worker::elements::is_audio_decodable(&track.codec));
         let tracks: Vec<usize> = tracks.map(|(number, _)| number).collect();
         Ok(Some(Part {
-            files: vec![Streams::of_result(file, true, tracks.len())],
+            files: vec![Streams::of_result(file, true, tracks.len()).cropped()],
             compare: Box::new(move |source, results| {
                 let shown = &results[0].pictures;
                 counts(shown.len(), found.video.frames)?;
-                let source_frame = shows(made.frame_map.as_deref());
+                let source_frame =
+                    shows(made.frame_map.as_deref().filter(|_| self.truth.is_none()));
                 let allowed = COARSE_DIFFERENCE_MAX;
                 same_frames(found, &source.pictures, shown, allowed, source_frame)
                     .map_err(|what| format!("{}: {what}", preset.name))?;
                 let heard: Vec<&[f32]> = results[0].sounds.values().map(Vec::as_slice).collect();
                 for (number, heard) in tracks.into_iter().zip(&heard) {
-                    self.same_track(number, source, heard)?;
+                    self.same_track(number, source, heard, false)?;
                 }
                 self.same_tones(&heard)
             }),
@@ -325,7 +383,7 @@ impl<'a> Rendered<'a> {
             compare: Box::new(move |source, results| {
                 let shown = &results[0].pictures;
                 counts(shown.len(), range.len())?;
-                if self.found.video.variable_frame_rate {
+                if self.found.video.variable_frame_rate && self.truth.is_none() {
                     return Ok(());
                 }
                 let start = usize::try_from(range.start).expect("small");
@@ -342,6 +400,7 @@ impl<'a> Rendered<'a> {
         let text = |path: &Path| path.to_str().expect("a plain path").to_owned();
         let request = Request {
             input: text(self.path),
+            parts: Vec::new(),
             filename: "holiday.mov".to_owned(),
             output: text(folder.path()),
             task: task.clone(),
@@ -353,10 +412,18 @@ impl<'a> Rendered<'a> {
         Ok((folder, manifest))
     }
 
-    fn same_track(self, number: usize, source: &Decoded, heard: &[f32]) -> Result<(), String> {
+    fn same_track(
+        self,
+        number: usize,
+        source: &Decoded,
+        heard: &[f32],
+        is_limited: bool,
+    ) -> Result<(), String> {
         let Some(wanted) = source.sounds.get(&number) else {
             return Ok(());
         };
+        let limited = is_limited.then(|| limited(wanted));
+        let wanted = limited.as_ref().unwrap_or(wanted);
         same_audio(self.found, wanted, heard).map_err(|what| format!("track {number}: {what}"))
     }
 

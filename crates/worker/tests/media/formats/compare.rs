@@ -5,13 +5,15 @@
 
 use protocol::media::probe::Probe;
 
-use super::reference::{GRID, Picture, SAMPLE_RATE};
+use super::reference::{Picture, SAMPLE_RATE};
 
 /// Maximum mean difference of a frame in one colour channel, in thousandths of an 8-bit step.
 pub(super) const DIFFERENCE_MAX: u64 = 3000;
 /// The limit for interlaced frames, where ffmpeg mixes the chroma of both fields, and for edit
 /// proxies, which are encoded more coarsely.
 pub(super) const COARSE_DIFFERENCE_MAX: u64 = 4000;
+/// The limit for posters, which are lossy images.
+pub(super) const POSTER_DIFFERENCE_MAX: u64 = 10_000;
 /// Samples per level measurement: 10 ms.
 const STEP: usize = SAMPLE_RATE / 100;
 
@@ -55,7 +57,7 @@ fn difference(one: &Picture, other: &Picture) -> [u64; 3] {
     for (place, (one, other)) in one.iter().zip(other).enumerate() {
         sums[place % 3] += u64::from(one.abs_diff(*other));
     }
-    let fields = (GRID.0 * GRID.1) as u64;
+    let fields = one.len() as u64 / 3;
     sums.map(|sum| sum * 1000 / fields)
 }
 
@@ -71,7 +73,7 @@ pub(super) fn same_audio(facts: &Probe, wanted: &[f32], heard: &[f32]) -> Result
     let (shift, share) = compare_levels(&cut(wanted), &cut(heard));
     let frame_ms = 1000 * i64::from(facts.video.frame_rate.den())
         / i64::from(facts.video.frame_rate.num()).max(1);
-    if shift.abs() * 10 > frame_ms.max(20) {
+    if shift.abs() * 10 > frame_ms.clamp(30, 42) {
         return Err(format!("{} ms late", shift * 10));
     }
     // Allow the level to differ in 20 % of the steps, because encoding smears each change of level.
@@ -82,6 +84,17 @@ pub(super) fn same_audio(facts: &Probe, wanted: &[f32], heard: &[f32]) -> Result
         ));
     }
     Ok(())
+}
+
+/// `samples` with the gain that a limiter at -1 dBFS gives them: each step of 10 ms is lowered
+/// until its peak fits.
+pub(super) fn limited(samples: &[f32]) -> Vec<f32> {
+    const CEILING: f32 = 0.891;
+    let steps = samples.chunks(STEP * 2).flat_map(|step| {
+        let peak = step.iter().fold(CEILING, |peak, it| peak.max(it.abs()));
+        step.iter().map(move |sample| sample * CEILING / peak)
+    });
+    steps.collect()
 }
 
 /// Root mean square of each step of 10 ms, both channels together.

@@ -124,7 +124,8 @@ impl CodecTable {
 fn the_manual_lists_the_tested_formats() {
     let (mut video, mut audio) = (CodecTable::default(), CodecTable::default());
     for file in table::films() {
-        if option(&file.expect, "refused").is_some() {
+        // The commands of reported files share a prelude that names codecs which they don't use.
+        if option(&file.expect, "refused").is_some() || file.name.starts_with("reported-") {
             continue;
         }
         let default = file.make.contains("$AVC").then_some("H.264");

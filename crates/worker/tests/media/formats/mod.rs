@@ -5,9 +5,11 @@
 
 #![expect(clippy::print_stdout, reason = "the results are a table for people")]
 
+mod aperture;
 mod check;
 mod compare;
 mod facts;
+mod irregular;
 mod manual;
 mod random;
 mod reference;
@@ -17,6 +19,7 @@ mod table;
 
 use std::path::PathBuf;
 
+use self::random::SplitMix64;
 use self::sample::TestVideo;
 use self::subprocess::{Check, check_all, check_file_in_subprocess, check_in_subprocess};
 
@@ -38,19 +41,30 @@ fn all_films_are_rendered_as_ffmpeg_reads_them() {
 }
 
 /// Random combinations: a few in every `make test`, thousands in `make long-test ONLY=formats SEEDS=0..2000`.
+/// Three in four have the irregularities of real recordings.
 #[test]
 fn random_films_are_rendered_as_ffmpeg_reads_them() {
-    let seeds = std::env::var("REELMESH_SEEDS").unwrap_or_else(|_| "0..4".to_owned());
+    let seeds = std::env::var("REELMESH_SEEDS").unwrap_or_else(|_| "0..16".to_owned());
     let (from, to) = seeds.split_once("..").expect("FROM..TO");
     let seeds = from.parse::<u64>().expect("a number")..to.parse().expect("a number");
-    run(seeds.map(random::film).collect(), |video| {
-        let complaints = check_in_subprocess(video);
-        // Thousands of videos would fill the disk, so keep only the failing ones for inspection.
-        if complaints.is_empty() {
-            video.remove();
-        }
-        complaints
+    let checks = seeds.map(|seed| {
+        let check: Check = Box::new(move || check_seed(seed));
+        (format!("seed {seed}"), check)
     });
+    assert_eq!(check_all(&checks.collect::<Vec<_>>()), 0, "videos differ");
+}
+
+fn check_seed(seed: u64) -> Vec<String> {
+    if !seed.is_multiple_of(4) {
+        return irregular::check(&mut SplitMix64(seed));
+    }
+    let video = random::film(seed);
+    let complaints = check_in_subprocess(&video);
+    // Thousands of videos would fill the disk, so keep only the failing ones for inspection.
+    if complaints.is_empty() {
+        video.remove();
+    }
+    complaints
 }
 
 /// Checks your own files: `make long-test ONLY=formats FOLDER=path`.

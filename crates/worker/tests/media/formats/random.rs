@@ -7,10 +7,10 @@ use std::fmt::Write as _;
 use super::sample::TestVideo;
 
 /// A seeded pseudo-random number generator (splitmix64).
-struct SplitMix64(u64);
+pub(super) struct SplitMix64(pub(super) u64);
 
 impl SplitMix64 {
-    fn below(&mut self, limit: usize) -> usize {
+    pub(super) fn below(&mut self, limit: usize) -> usize {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = self.0;
         mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -19,11 +19,11 @@ impl SplitMix64 {
         usize::try_from(mixed % limit as u64).expect("below a usize")
     }
 
-    fn pick<T: Copy>(&mut self, from: &[T]) -> T {
+    pub(super) fn pick<T: Copy>(&mut self, from: &[T]) -> T {
         from[self.below(from.len())]
     }
 
-    fn once_in(&mut self, times: usize) -> bool {
+    pub(super) fn once_in(&mut self, times: usize) -> bool {
         self.below(times) == 0
     }
 }
@@ -64,7 +64,7 @@ type Container = (
     bool,
 );
 
-const CONTAINERS: [Container; 6] = [
+pub(super) const CONTAINERS: [Container; 6] = [
     (
         "mov",
         &[AVC, AVC_LONG, AVC_10, HEVC, PRORES, DNXHR, JPEG, MPEG4],
@@ -101,7 +101,7 @@ const CONTAINERS: [Container; 6] = [
 ];
 
 /// Frame rates that all of these codecs support.
-const RATES: [(u32, u32); 8] = [
+pub(super) const RATES: [(u32, u32); 8] = [
     (24000, 1001),
     (24, 1),
     (25, 1),

@@ -7,10 +7,19 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use protocol::media::Resolution;
 use serde_json::Value;
 
 /// Size of the grid on which frames are compared.
-pub(super) const GRID: (usize, usize) = (32, 18);
+const GRID: (usize, usize) = (32, 18);
+/// Small frames get fewer cells, of at least this many pixels per side. Cells smaller than a
+/// transform block don't average out encoding artefacts.
+const CELL_MIN: usize = 8;
+/// Taller cells are averaged in two steps. In one step, swscale's vertical filter is off by several
+/// levels for YUV frames.
+const CELL_ROWS_MAX: usize = 64;
+/// The fewest cells per side.
+const CELLS_MIN: usize = 4;
 /// Sample rate for comparing audio.
 pub(super) const SAMPLE_RATE: usize = 48_000;
 
@@ -24,6 +33,8 @@ pub(super) struct Streams {
     /// The video's ffmpeg stream specifier, and a colour matrix option for files where ffmpeg would
     /// assume the wrong matrix.
     video: Option<(String, String)>,
+    /// A filter that ends with a comma, or is empty.
+    crop: String,
     /// Indices of the audio streams to decode.
     sounds: Vec<usize>,
     /// Indices of the audio streams that have no packets. Mapping one would make ffmpeg decode
@@ -48,18 +59,20 @@ impl Streams {
     pub(super) fn of_source(path: &Path, sounds: Vec<usize>) -> Result<Self, String> {
         let probe = Probe::of(path)?;
         let video = probe.video().ok_or("ffprobe finds no video")?;
+        let start = probe.start(path, video)?;
         #[allow(
             clippy::cast_possible_truncation,
             clippy::cast_sign_loss,
             clippy::cast_precision_loss
         )]
-        let skipped = (probe.start(video).max(0.0) * SAMPLE_RATE as f64).round() as usize;
+        let skipped = (start.max(0.0) * SAMPLE_RATE as f64).round() as usize;
         let (silent, sounds) = sounds
             .into_iter()
             .partition(|&number| probe.is_empty(number));
         Ok(Self {
             path: path.to_owned(),
             video: Some((video["index"].to_string(), matrix(path, video)?)),
+            crop: String::new(),
             sounds,
             silent,
             skipped,
@@ -73,15 +86,22 @@ impl Streams {
         Self {
             path,
             video: frames.then(|| ("v:0".to_owned(), String::new())),
+            crop: String::new(),
             sounds: (0..audio_tracks).collect(),
             silent: Vec::new(),
             skipped: 0,
         }
     }
+
+    /// Shows only the clean aperture of a MOV file, as an NLE does.
+    pub(super) fn cropped(self) -> Self {
+        let crop = super::aperture::crop_filter(&self.path);
+        Self { crop, ..self }
+    }
 }
 
-/// Decodes all of `files`.
-pub(super) fn decode(files: &[Streams]) -> Result<Vec<Decoded>, String> {
+/// Decodes all of `files`, whose source is displayed at `size`.
+pub(super) fn decode(files: &[Streams], size: Resolution) -> Result<Vec<Decoded>, String> {
     let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
     let pictures = |file: usize| folder.path().join(format!("{file}.rgb"));
     let sound = |file: usize, number: usize| folder.path().join(format!("{file}-{number}.f32"));
@@ -90,12 +110,20 @@ pub(super) fn decode(files: &[Streams]) -> Result<Vec<Decoded>, String> {
     for file in files {
         command.arg("-i").arg(&file.path);
     }
-    let (width, height) = GRID;
+    let cells = |side: u32, most: usize| (side as usize / CELL_MIN).clamp(CELLS_MIN, most);
+    let (width, height) = (cells(size.width, GRID.0), cells(size.height, GRID.1));
     for (at, file) in files.iter().enumerate() {
         if let Some((stream, matrix)) = &file.video {
-            let filter = format!(
-                "scale={width}:{height}:flags=area+accurate_rnd+full_chroma_int+full_chroma_inp{matrix},format=rgb24"
-            );
+            let crop = &file.crop;
+            let scale = |rows, matrix: &str| {
+                let flags = "area+accurate_rnd+full_chroma_int+full_chroma_inp";
+                format!("scale={width}:{rows}:flags={flags}{matrix},format=rgb24")
+            };
+            let filter = if size.height as usize > height * CELL_ROWS_MAX {
+                format!("{crop}{},{}", scale(height * 8, matrix), scale(height, ""))
+            } else {
+                format!("{crop}{}", scale(height, matrix))
+            };
             command.args(["-map", &format!("{at}:{stream}"), "-vf", &filter]);
             command.args(["-f", "rawvideo"]).arg(pictures(at));
         }
@@ -169,6 +197,7 @@ fn matrix(path: &Path, video: &Value) -> Result<String, String> {
 struct Probe {
     streams: Vec<Value>,
     format: Value,
+    frames: Value,
 }
 
 impl Probe {
@@ -193,6 +222,7 @@ impl Probe {
         Ok(Self {
             streams,
             format: found["format"].take(),
+            frames: found["frames"].take(),
         })
     }
 
@@ -200,7 +230,7 @@ impl Probe {
     /// there is a tie.
     fn video(&self) -> Option<&Value> {
         let frames = |stream: &Value| -> u64 {
-            let text = stream["nb_read_packets"].as_str().unwrap_or("2");
+            let text = stream["nb_read_packets"].as_str().unwrap_or("0");
             text.parse().unwrap_or(2)
         };
         let streams = self.streams.iter();
@@ -220,12 +250,17 @@ impl Probe {
         stream.is_some_and(|stream| stream["nb_read_packets"].as_str().is_none())
     }
 
-    /// Start of a stream in seconds from the start of the file.
-    fn start(&self, stream: &Value) -> f64 {
-        let seconds = |value: &Value| -> f64 {
-            let text = value["start_time"].as_str().unwrap_or("0");
-            text.parse().unwrap_or(0.0)
-        };
-        seconds(stream) - seconds(&self.format)
+    /// Time of the first decoded frame of `video`, in seconds from the start of the file. This is
+    /// after the stream's start time if the file begins in the middle of a GOP.
+    fn start(&self, path: &Path, video: &Value) -> Result<f64, String> {
+        let seconds = |value: &Value| value.as_str()?.parse::<f64>().ok();
+        let index = video["index"].to_string();
+        let options = ["-select_streams", &index, "-show_entries", "frame=pts_time"];
+        let options = [&options[..], &["-read_intervals", "%+#300"]].concat();
+        let first = seconds(&Self::with(path, &options)?.frames[0]["pts_time"]);
+        // AVI has no presentation times; ffmpeg makes them up from the decoder's delay.
+        let first = first.filter(|_| self.format["format_name"] != "avi");
+        let start = first.or_else(|| seconds(&video["start_time"]));
+        Ok(start.unwrap_or(0.0) - seconds(&self.format["start_time"]).unwrap_or(0.0))
     }
 }

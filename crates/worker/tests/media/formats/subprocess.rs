@@ -86,7 +86,7 @@ pub(super) fn check_all(videos: &[(String, Check)]) -> usize {
                 while let Some((name, check)) = videos.get(next.fetch_add(1, Ordering::Relaxed)) {
                     let complaints = check();
                     if complaints.is_empty() {
-                        println!("| {name} | as ffmpeg |");
+                        println!("| {name} | correct |");
                     } else {
                         failed.fetch_add(1, Ordering::Relaxed);
                         println!("| {name} | {} |", complaints.join("; "));

@@ -101,6 +101,7 @@ impl Machine {
             .keep();
         let request = Request {
             input: input.display().to_string(),
+            parts: Vec::new(),
             filename: "source.mov".to_owned(),
             output: folder.display().to_string(),
             task: task.clone(),

@@ -1,5 +1,6 @@
 //! Exports subclips and markers to an NLE (`/api/v1/export`, `/api/v1/videos/{id}/export`).
 
+pub(crate) mod delivered;
 pub(crate) mod model;
 
 use axum::extract::State;
@@ -12,6 +13,7 @@ use protocol::http::problem::Problem;
 use protocol::id::VideoId;
 use serde::Deserialize;
 
+use self::delivered::Fallback;
 use self::model::{Exported, MediaFiles};
 use crate::access::permissions::Access;
 use crate::error::Error;
@@ -90,7 +92,7 @@ pub(crate) async fn of_one(
     Id(id): Id<VideoId>,
     Query(wanted): Query<ExportQuery>,
 ) -> Result<Response, Error> {
-    export(&api, &wanted, &[id])
+    export(&api, &wanted, &[id]).await
 }
 
 /// Export the subclips and markers of several videos to an NLE
@@ -130,16 +132,17 @@ pub(crate) async fn of_many(
         media_folder: wanted.media_folder,
         bom: wanted.bom,
     };
-    export(&api, &wanted, &ids)
+    export(&api, &wanted, &ids).await
 }
 
-fn export(api: &Api, wanted: &ExportQuery, ids: &[VideoId]) -> Result<Response, Error> {
+async fn export(api: &Api, wanted: &ExportQuery, ids: &[VideoId]) -> Result<Response, Error> {
     let format = format(&wanted.format)?;
     let folder = folder(wanted.media_folder.as_deref())?;
-    let exported: Vec<Exported> = api.catalog.read(|catalog| {
+    let mut exported: Vec<Exported> = api.catalog.read(|catalog| {
         let exported = |id: &VideoId| model::exported(catalog, wanted.media, folder, *id);
         ids.iter().map(exported).collect::<Result<_, _>>()
     })?;
+    delivered::locate(api, folder, Fallback::FileName, &mut exported).await;
     let title = model::title(&exported).to_owned();
     let bom = wanted.bom && format == Format::Csv;
     document(format, &title, wanted.media, exported, bom)

@@ -12,8 +12,8 @@ use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
 use catalog::library::video::Video;
 use media::interchange::read::markers::KnownComments;
 use media::interchange::{
-    self, Approval, Document, Format, FrameFormat, Location, Marker, Recording, Reel, Source,
-    Subclip, TimecodeOrigin,
+    self, Approval, AudioFile, Document, Format, FrameFormat, Location, Marker, Recording, Reel,
+    Sequence, Source, Subclip, TimecodeOrigin,
 };
 use protocol::id::{MarkerId, VideoId};
 use protocol::media::probe::Probe;
@@ -39,10 +39,13 @@ pub(crate) enum MediaFiles {
 
 /// A video prepared for export.
 pub(crate) struct Exported {
+    pub(crate) video: VideoId,
     pub(crate) source: Source,
     /// File name of the original.
     original: String,
     pub(crate) is_proxy: bool,
+    /// Number of files that the video is rendered from.
+    files: usize,
 }
 
 /// The title of a document: the file name of its only video without the extension, or [`TITLE`].
@@ -63,6 +66,7 @@ pub(crate) fn write(
     media: MediaFiles,
     exported: Vec<Exported>,
 ) -> Result<Document, interchange::Error> {
+    let spanned = spanned_remark(format, &exported);
     let (sources, without): (Vec<Source>, Vec<Option<String>>) = exported
         .into_iter()
         .map(|one| {
@@ -78,7 +82,23 @@ pub(crate) fn write(
             without.join(", ")
         ));
     }
+    document.remarks.extend(spanned);
     Ok(document)
+}
+
+/// Says what an NLE needs to play the originals of spanned recordings.
+fn spanned_remark(format: Format, exported: &[Exported]) -> Option<String> {
+    let spanned = exported.iter().filter(|one| one.files > 1 && !one.is_proxy);
+    let names: Vec<String> = spanned
+        .map(|one| format!("{} ({} files)", one.original, one.files))
+        .collect();
+    let has_media = !format.as_str().ends_with("-markers");
+    (has_media && !names.is_empty()).then(|| {
+        format!(
+            "These videos were recorded in several files, and the export names only the first: {}. Import the whole card into the NLE so that it joins the files. If it doesn't, as with GoPro chapters, export with edit proxies instead.",
+            names.join(", ")
+        )
+    })
 }
 
 /// Collects a video with its subclips and markers, referring to the original by file name only.
@@ -112,9 +132,14 @@ pub(crate) fn exported(
     // If the camera recorded a raw file alongside a proxy, the NLE should link to the raw file.
     let raw = catalog.raw_original_of(video).filter(|_| proxy.is_none());
     let original = raw.map_or(video, |(_, raw)| raw);
+    let sequence = probe.sequence().map(|found| Sequence {
+        first: found.first,
+        pattern: (video.sequence().filter(|_| proxy.is_none())).map(|it| it.pattern.clone()),
+    });
+    let frame_files = (sequence.as_ref()).and_then(|it| it.filename(probe.video.frames));
     let filename = match proxy {
-        None => original.filename.clone(),
-        Some(_) => view::proxy_name(&video.filename),
+        None => frame_files.unwrap_or_else(|| original.filename.clone()),
+        Some(proxy) => view::proxy_file_name(video, proxy),
     };
     // Keep the user's order, so that the NLE shows the same order.
     let clips: Vec<Subclip> = catalog
@@ -132,6 +157,7 @@ pub(crate) fn exported(
         clock,
         timecode: timecode_origin(probe, proxy.is_some()),
         frames: probe.video.frames,
+        sequence,
         picture: FrameFormat::of(&probe.video, size.unwrap_or(probe.video.coded)),
         audio: probe.audio.iter().map(|track| track.channels).collect(),
         sample_rate: probe.audio.first().map_or(0, |track| track.sample_rate),
@@ -141,9 +167,11 @@ pub(crate) fn exported(
         verdicts: verdicts(catalog, id),
     };
     Ok(Exported {
+        video: id,
         source,
-        original: video.filename.clone(),
+        original: video.plain_filename(),
         is_proxy: proxy.is_some(),
+        files: 1 + video.span().parts.len(),
     })
 }
 
@@ -154,10 +182,16 @@ fn recording(catalog: &Catalog, folder: &str, video: VideoId) -> Option<Recordin
     let probe = sound.probe.as_deref()?;
     let sample_rate = probe.audio.first()?.sample_rate;
     let samples = u128::from(probe.audio.first()?.duration_ns) * u128::from(sample_rate);
+    let files = catalog.take_files(pair).into_iter().filter_map(|file| {
+        let tracks = file.probe.as_deref()?.audio.iter();
+        Some(AudioFile {
+            location: location(catalog, folder, file, &file.filename),
+            filename: file.filename.clone(),
+            audio: tracks.map(|track| track.channels).collect(),
+        })
+    });
     Some(Recording {
-        location: location(catalog, folder, sound, &sound.filename),
-        filename: sound.filename.clone(),
-        audio: probe.audio.iter().map(|track| track.channels).collect(),
+        files: files.collect(),
         sample_rate,
         samples: u64::try_from((samples + 500_000_000) / 1_000_000_000).unwrap_or(u64::MAX),
         first_sample: probe.found.recording.first_sample.unwrap_or(0),
@@ -168,6 +202,7 @@ fn recording(catalog: &Catalog, folder: &str, video: VideoId) -> Option<Recordin
 pub(crate) fn newest_proxy(catalog: &Catalog, video: VideoId) -> Option<&Proxy> {
     let finished = catalog
         .proxies_of_video(video)
+        .filter(|proxy| proxy.preset.is_for_editing())
         .filter(|proxy| catalog.status_of_proxy(proxy) == Status::Ready);
     finished.last().map(AsRef::as_ref)
 }
@@ -182,6 +217,9 @@ fn location(catalog: &Catalog, folder: &str, video: &Video, filename: &str) -> L
         Some((folder, _)) => format!("{folder}/{filename}"),
         None => filename.to_owned(),
     };
+    if let Some(sequence) = video.sequence().filter(|it| it.storage().is_some()) {
+        return Location::within(folder, None, &beside(&sequence.path()));
+    }
     let Some(slot) = video.slots.first() else {
         let place = video.in_place.as_deref();
         let inside = place.map_or_else(|| filename.to_owned(), |place| beside(&place.path));

@@ -6,12 +6,16 @@
     clippy::iter_over_hash_type
 )]
 
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
 use catalog::Catalog;
 use catalog::access::users::{LIBRARY_NAME, Permission, Permissions};
 use catalog::library::video::Video;
 use media::interchange::Reel;
-use media::interchange::read::{Candidate, Cut, Library, NameFilter};
+use media::interchange::read::{Candidate, Cut, Library, NameFilter, Origin, PartStart};
 use protocol::id::{ProjectId, VideoId};
+use protocol::media::probe::Probe;
 use protocol::subclip::Clock;
 
 use crate::editing::error::EditError;
@@ -35,21 +39,27 @@ impl CandidateVideos {
         chosen: Option<VideoId>,
         cuts: &[Cut],
     ) -> Result<Self, EditError> {
+        let wanted = NameFilter::of(cuts);
         if let Some(id) = chosen {
             let video = catalog.video(id).ok_or(EditError::VideoNotFound(id))?;
             let found = candidate(catalog, video).ok_or(EditError::VideoNotProbed(id))?;
+            let parts = parts(catalog, &wanted, video);
+            let candidates: Vec<Candidate> = std::iter::once(found).chain(parts).collect();
             return Ok(Self {
-                ids: vec![(id, *video.project)],
-                library: Library::of_one(found),
+                ids: vec![(id, *video.project); candidates.len()],
+                library: Library::of_chosen(candidates),
             });
         }
-        let wanted = NameFilter::of(cuts);
         let videos = catalog.videos();
         let videos = videos.filter(|video| !video.is_kept);
         let videos = videos.filter(|video| catalog.permits(permissions, act, *video.project));
         let (mut ids, mut candidates, mut unprobed) = (Vec::new(), Vec::new(), Vec::new());
         for video in videos {
-            let is_named = wanted.has_name(&video.filename);
+            for part in parts(catalog, &wanted, video) {
+                ids.push((video.id, *video.project));
+                candidates.push(part);
+            }
+            let is_named = wanted.has_name(&media_name(video));
             if !is_named && !has_reel(catalog, &wanted, video) {
                 continue;
             }
@@ -69,6 +79,42 @@ impl CandidateVideos {
     }
 }
 
+/// The later files of a spanned `video` that the timeline names, as a file or as a reel.
+fn parts(catalog: &Catalog, wanted: &NameFilter, video: &Video) -> Vec<Candidate> {
+    let part = |id: &VideoId| {
+        let file = catalog.video(*id)?;
+        let timing = file.span().timing.as_ref()?;
+        let unnamed = Reel::None {
+            filename: file.filename.clone(),
+            namesake: String::new(),
+        };
+        if !wanted.has_name(&file.filename) && !wanted.has_reel(&file.filename, &unnamed, None) {
+            return None;
+        }
+        let (frame, is_exact) = catalog.start_of_part(video, *id)?;
+        let whole = candidate(catalog, video)?;
+        let start = timing.start_timecode.as_deref().unwrap_or("00:00:00:00");
+        Some(Candidate {
+            filename: file.filename.clone(),
+            reel: match whole.reel {
+                Reel::None { .. } => unnamed,
+                reel @ Reel::OfFile(_) => reel,
+            },
+            clock: Clock::starting(whole.clock.rate(), start).ok()?,
+            frames: timing.frames.min(whole.frames.saturating_sub(frame)),
+            origin: Origin {
+                first_file_frames: None,
+                part: Some(PartStart { frame, is_exact }),
+                // A recording can run past midnight.
+                recorded_on: None,
+                ..whole.origin
+            },
+            ..whole
+        })
+    };
+    video.span().parts.iter().filter_map(part).collect()
+}
+
 fn has_reel(catalog: &Catalog, wanted: &NameFilter, video: &Video) -> bool {
     let reel = video.probe.as_ref().and_then(|probe| probe.reel.clone());
     let reel = reel.map_or_else(
@@ -81,12 +127,20 @@ fn has_reel(catalog: &Catalog, wanted: &NameFilter, video: &Video) -> bool {
     wanted.has_reel(&video.filename, &reel, card(catalog, video))
 }
 
+/// The name that NLEs know. The frames of a sequence keep theirs when the video is renamed.
+fn media_name(video: &Video) -> Cow<'_, str> {
+    match video.sequence() {
+        Some(sequence) => sequence.pattern.to_string().into(),
+        None => video.filename.as_str().into(),
+    }
+}
+
 /// Returns `None` if the video has not been probed, or if its frame rate has no timecode.
 fn candidate(catalog: &Catalog, video: &Video) -> Option<Candidate> {
     let probe = video.probe.as_deref()?;
     let project = catalog.project(*video.project);
     Some(Candidate {
-        filename: video.filename.clone(),
+        filename: media_name(video).into_owned(),
         reel: model::reel(catalog, video, probe),
         clock: Clock::of(probe)?,
         frames: probe.video.frames,
@@ -94,7 +148,34 @@ fn candidate(catalog: &Catalog, video: &Video) -> Option<Candidate> {
         project: project
             .map_or(LIBRARY_NAME, |project| &project.name)
             .to_owned(),
+        origin: origin(catalog, video, probe),
     })
+}
+
+fn origin(catalog: &Catalog, video: &Video, probe: &Probe) -> Origin {
+    let place = video.in_place.as_deref();
+    let paths = video.slots.iter().map(|slot| slot.path.as_str());
+    let paths = paths.chain(place.map(|place| place.path.as_str()));
+    // The last part of a path is the file name.
+    let folders = paths.flat_map(|path| path.rsplit('/').skip(1));
+    let cards = video
+        .slots
+        .iter()
+        .filter_map(|slot| catalog.card(slot.card));
+    let folders = folders.chain(cards.map(|card| card.name.as_str()));
+    let of_frames = video.sequence().into_iter();
+    let of_frames = of_frames.flat_map(|it| it.folder.split(['/', '\\']));
+    let folders = folders.chain(of_frames.filter(|name| !name.is_empty()));
+    let folders: BTreeSet<&str> = folders.collect();
+    let recorded_at = probe.found.recording.at.as_deref();
+    Origin {
+        video_id: video.id.to_string(),
+        folders: folders.into_iter().map(str::to_owned).collect(),
+        recorded_on: recorded_at.and_then(|at| at.get(..10)).map(str::to_owned),
+        is_missing: place.is_some_and(|place| place.missing.is_some()),
+        first_file_frames: video.span().timing.as_ref().map(|own| own.frames),
+        part: None,
+    }
 }
 
 fn card<'a>(catalog: &'a Catalog, video: &Video) -> Option<&'a str> {

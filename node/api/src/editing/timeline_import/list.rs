@@ -4,15 +4,15 @@ use axum::extract::State;
 use axum::response::Response;
 use catalog::access::users::Permission;
 use media::interchange::Location;
-use node_base::runtime::blocking;
 use protocol::http::editing::timeline_import::ImportCuts;
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
 use serde::Deserialize;
 
-use super::{delivered, sequence};
+use super::sequence;
 use crate::access::permissions::Access;
 use crate::editing::export;
+use crate::editing::export::delivered::{self, Fallback};
 use crate::editing::export::model::MediaFiles;
 use crate::error::Error;
 use crate::server::extract::{Json, Query};
@@ -81,16 +81,7 @@ pub(crate) async fn write(
             }
         }
     }
-    if wanted.media == MediaFiles::Proxies && folder.is_empty() {
-        let folders = api.delivery_folders.clone();
-        let ids = order.iter().copied().collect();
-        let paths = blocking(move || delivered::proxies(&folders, &ids)).await;
-        for (id, one) in order.iter().zip(&mut exported) {
-            if let Some(path) = paths.get(id).filter(|_| one.is_proxy) {
-                one.source.location = Location::Path(path.clone());
-            }
-        }
-    }
+    delivered::locate(&api, folder, Fallback::LocalPath, &mut exported).await;
     let title = cuts.title.as_deref().map_or("", str::trim);
     let title = if title.is_empty() { TITLE } else { title };
     export::document(format, title, wanted.media, exported, wanted.bom)

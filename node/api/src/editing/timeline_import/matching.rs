@@ -14,11 +14,13 @@ use protocol::http::editing::timeline_import::{
     Import, ImportCandidate, ImportCut, ImportLine, ImportMarker, ImportMatch,
 };
 use protocol::media::FrameRange;
+use protocol::subclip::Clock;
 
 use super::find::CandidateVideos;
 use super::plan;
 use crate::editing::source::checked_name;
 use crate::error::sentence;
+use crate::view::frame_number;
 
 /// A parsed timeline with the matches for each of its events.
 pub(super) struct MatchedTimeline {
@@ -128,15 +130,24 @@ fn candidate(
     let candidate = videos.library.candidate(offer.index);
     let (video_id, project_id) = videos.ids[offer.index];
     let name = given_name(cut, Some(candidate));
+    // The candidate may be a later file of the video, with its own name and timecode.
+    let video = catalog.video(video_id);
+    let probe = video.and_then(|video| video.probe.as_deref());
+    let clock = probe.and_then(Clock::of);
+    let clock = clock.as_ref().unwrap_or(&candidate.clock);
     ImportCandidate {
         video_id,
-        filename: candidate.filename.clone(),
+        filename: video
+            .map_or(&candidate.filename, |video| &video.filename)
+            .clone(),
         card: candidate.card.clone(),
         project_id,
         in_frame: offer.frames.start,
         out_frame: offer.frames.end,
-        start: candidate.clock.at(offer.frames.start).to_string(),
-        end: candidate.clock.at(offer.frames.end).to_string(),
+        in_frame_number: frame_number(probe, offer.frames.start),
+        out_frame_number: frame_number(probe, offer.frames.end),
+        start: clock.at(offer.frames.start).to_string(),
+        end: clock.at(offer.frames.end).to_string(),
         reason: offer.doubt.as_ref().map(|doubt| sentence(doubt)),
         clip_id: plan::known(catalog, video_id, offer.frames, name),
     }
@@ -158,10 +169,11 @@ fn given_name<'a>(cut: &'a Cut, video: Option<&Candidate>) -> Option<&'a str> {
 /// Maps an event's markers onto `video`, in which the event covers `frames`.
 fn markers(cut: &Cut, video: &Candidate, frames: FrameRange) -> impl Iterator<Item = ImportMarker> {
     cut.markers.iter().filter_map(move |marker: &ClipMarker| {
-        let frames = marker.on(&video.clock, frames.start, video.frames)?;
+        let first = video.first_frame();
+        let frames = marker.on(&video.clock, frames.start - first, video.frames)?;
         Some(ImportMarker {
-            in_frame: frames.start,
-            out_frame: frames.end,
+            in_frame: first + frames.start,
+            out_frame: first + frames.end,
             colour: marker.colour,
             text: marker.text.clone(),
             author: marker.author.trim().to_owned(),

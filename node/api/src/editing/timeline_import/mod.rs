@@ -1,6 +1,5 @@
 //! Serves `/api/v1/imports`: previews a timeline import by matching its events to videos.
 
-mod delivered;
 mod find;
 pub(crate) mod list;
 pub(crate) mod make;

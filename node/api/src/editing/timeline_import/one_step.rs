@@ -22,6 +22,7 @@ use crate::error::Error;
 use crate::server::extract::Query;
 use crate::server::idempotency::new_id;
 use crate::state::Api;
+use crate::view::frame_number;
 
 /// Maximum size of the timeline file.
 pub(crate) const LIST_MAX_BYTES: usize = 32 << 20;
@@ -89,7 +90,7 @@ fn add(
     matched: &Match,
 ) -> Result<Cut, EditError> {
     let media = cut.media().to_owned();
-    let Some(confirmed) = timeline.confirm(cut, matched) else {
+    let Some(mut confirmed) = timeline.confirm(cut, matched) else {
         let reason = matched.reason.as_ref().map(ToString::to_string);
         return Ok(Cut {
             media,
@@ -100,11 +101,16 @@ fn add(
             name: cut.name.clone(),
             in_frame: None,
             out_frame: None,
+            in_frame_number: None,
+            out_frame_number: None,
             new_markers: 0,
         });
     };
+    confirmed.markers_only |= super::plan::only_carries_comments(catalog, &confirmed);
     let source = Source::in_catalog(catalog, confirmed.video_id)?;
     let event = plan.add_event(catalog, &source, &confirmed, 0, Mode::default())?;
+    let video = catalog.video(confirmed.video_id);
+    let probe = video.and_then(|video| video.probe.as_deref());
     let start = confirmed.in_frame;
     let name = confirmed.name.unwrap_or_else(|| source.name_at(start));
     Ok(Cut {
@@ -117,9 +123,11 @@ fn add(
         reason: None,
         video_id: Some(confirmed.video_id),
         filename: Some(source.filename().to_owned()),
-        name: (!cut.is_marker).then_some(name),
+        name: event.clip.is_some().then_some(name),
         in_frame: Some(start),
         out_frame: Some(confirmed.out_frame),
+        in_frame_number: frame_number(probe, start),
+        out_frame_number: frame_number(probe, confirmed.out_frame),
         new_markers: event.new_markers,
     })
 }

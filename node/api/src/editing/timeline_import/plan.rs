@@ -12,14 +12,19 @@ use catalog::command::CreateClip;
 use catalog::editing::bulk_add::Addition;
 use catalog::review::comment::CreateMarker;
 use catalog::{Catalog, Command};
+use media::interchange::Marker;
+use media::interchange::read::markers::KnownComments;
 use protocol::cluster::format_level::{Only, Since};
 use protocol::http::editing::timeline_import::{ImportCut, ImportMarker, ImportOutcome};
 use protocol::id::{ClipId, MarkerId, VideoId};
 use protocol::media::FrameRange;
+use protocol::media::probe::Probe;
+use protocol::name::is_same as is_same_name;
 use protocol::subclip::Mode;
 use uuid::Uuid;
 
 use crate::editing::error::EditError;
+use crate::editing::export::model;
 use crate::editing::source::{Source, checked_name};
 use crate::review::comment;
 
@@ -27,6 +32,8 @@ use crate::review::comment;
 #[derive(Debug)]
 pub(super) struct Plan {
     additions: BTreeMap<VideoId, Vec<Addition>>,
+    /// The stored and planned comments of each video for which the import has markers.
+    comments: BTreeMap<VideoId, KnownComments>,
     new_id: fn() -> Uuid,
 }
 
@@ -44,6 +51,7 @@ impl Plan {
     pub(super) fn new(new_id: fn() -> Uuid) -> Self {
         Self {
             additions: BTreeMap::new(),
+            comments: BTreeMap::new(),
             new_id,
         }
     }
@@ -59,7 +67,10 @@ impl Plan {
     ) -> Result<PlannedEvent, EditError> {
         let frames = source.with_handles(frames_of(cut), handles)?;
         let new_markers = self.add_markers(catalog, cut.video_id, source, &cut.markers)?;
-        let (clip, outcome) = if cut.markers_only {
+        // A still has no subclips, and must not fail the import of the other events.
+        let video = catalog.video(cut.video_id);
+        let probe = video.and_then(|video| video.probe.as_deref());
+        let (clip, outcome) = if cut.markers_only || probe.is_some_and(Probe::is_still) {
             (None, ImportOutcome::Marker)
         } else {
             let name = cut.name.as_deref().map(checked_name).transpose()?;
@@ -91,7 +102,10 @@ impl Plan {
     ) -> (ClipId, ImportOutcome) {
         let planned = self.additions.entry(video).or_default();
         let is_same = |other_frames: FrameRange, other_name: &str| {
-            other_frames == frames && name.as_ref().is_none_or(|name| other_name == name.trim())
+            other_frames == frames
+                && name
+                    .as_ref()
+                    .is_none_or(|name| is_same_name(other_name, name.trim()))
         };
         let stored = known(catalog, video, frames, name.as_deref());
         let known = stored.or_else(|| {
@@ -130,24 +144,27 @@ impl Plan {
                 end: new.out_frame,
             })?;
             let text = comment::text(&new.text);
-            let is_same = |other: FrameRange, other_text: &str| {
-                other.start == frames.start && other_text == text
-            };
-            let is_stored = catalog
-                .markers_of_video(video)
-                .any(|marker| is_same(marker.frames, &marker.text));
-            let is_planned = |one: &Addition| matches!(one, Addition::Marker(new, _) if is_same(new.frames, &new.text));
-            if is_stored || planned.iter().any(is_planned) {
+            let known = self.comments.entry(video);
+            let known = known.or_insert_with(|| model::known(catalog, video));
+            if known.has(frames.start, &text) {
                 continue;
             }
+            let marker = Marker {
+                frames,
+                colour: new.colour,
+                text,
+                author: new.author.trim().to_owned(),
+                resolved: false,
+            };
+            known.add(&marker, &[]);
             count += 1;
             let create = CreateMarker {
                 marker: MarkerId::from_uuid((self.new_id)()),
                 video,
                 frames,
                 colour: new.colour,
-                text,
-                author: new.author.trim().to_owned(),
+                text: marker.text,
+                author: marker.author,
                 is_shared: Since(false),
                 carried: Since(None),
             };
@@ -155,6 +172,20 @@ impl Plan {
         }
         Ok(count)
     }
+}
+
+/// Whether an event is how an export represents a video that has comments but no subclips: it is
+/// unnamed, covers the whole video, and has only markers that the video already has.
+pub(super) fn only_carries_comments(catalog: &Catalog, cut: &ImportCut) -> bool {
+    let video = catalog.video(cut.video_id);
+    let frames = video.and_then(|video| Some(video.probe.as_deref()?.video.frames));
+    let is_whole = cut.in_frame == 0 && Some(cut.out_frame) == frames;
+    let has_clips = catalog.clips_of_video(cut.video_id).next().is_some();
+    if !is_whole || has_clips || cut.name.is_some() || cut.markers.is_empty() {
+        return false;
+    }
+    let known = model::known(catalog, cut.video_id);
+    (cut.markers.iter()).all(|marker| known.has(marker.in_frame, &comment::text(&marker.text)))
 }
 
 /// The frames of an event, without handles.
@@ -173,7 +204,8 @@ pub(super) fn known(
     name: Option<&str>,
 ) -> Option<ClipId> {
     let mut clips = catalog.clips_of_video(video);
-    let known = clips
-        .find(|clip| clip.frames == frames && name.is_none_or(|name| clip.name == name.trim()));
+    let known = clips.find(|clip| {
+        clip.frames == frames && name.is_none_or(|name| is_same_name(&clip.name, name.trim()))
+    });
     known.map(|clip| clip.id)
 }

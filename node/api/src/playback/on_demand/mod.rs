@@ -67,6 +67,13 @@ pub(crate) fn is_active(catalog: &Catalog, generation: &Generation) -> bool {
         }
 }
 
+/// Whether the full playlists of `generation` and their segments are served. An image sequence lists
+/// them only during its first render, but players that started then keep using them.
+fn has_full_playlists(catalog: &Catalog, generation: &Generation) -> bool {
+    catalog.renders_on_demand(generation)
+        || (generation.update.is_some() && node_core::playlists::is_finished(catalog, generation))
+}
+
 /// Whether `name` is a rendition that is rendered only on demand.
 pub(crate) fn is_lazy_rendition(generation: &Generation, name: &str) -> bool {
     let has = |rungs: &[protocol::media::Rendition]| rungs.iter().any(|rung| rung.name == name);

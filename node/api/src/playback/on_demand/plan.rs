@@ -17,14 +17,18 @@ use crate::state::Api;
 
 /// The plan of `generation`, which never changes. Fails if it has no full playlists.
 pub(super) fn of(api: &Api, generation: &Generation) -> Result<Arc<Plan>, Error> {
-    let video = api.catalog.read(|catalog| {
-        let video = catalog.video(generation.video).cloned();
-        video.filter(|_| catalog.renders_on_demand(generation))
-    });
-    let probe = video.as_ref().and_then(|video| video.probe.as_deref());
-    let probe = probe.ok_or_else(Error::object_not_found)?;
+    if !api
+        .catalog
+        .read(|it| super::has_full_playlists(it, generation))
+    {
+        return Err(Error::object_not_found());
+    }
     let plans = &api.transient.on_demand.plans;
-    plans.get_or_insert_with(&generation.id, || Ok(Arc::new(build(generation, probe))))
+    plans.get_or_insert_with(&generation.id, || {
+        let probe = api.catalog.read(|it| it.probe_of(generation).cloned());
+        let probe = probe.ok_or_else(Error::object_not_found)?;
+        Ok(Arc::new(build(generation, &probe)))
+    })
 }
 
 /// The stream that contains the rendition `name`.

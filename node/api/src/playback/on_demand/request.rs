@@ -34,7 +34,10 @@ pub(super) fn obstacle(api: &Api, video: VideoId) -> Option<String> {
 /// Proposes `request` without waiting, unless it would change nothing or can't be rendered.
 pub(super) fn in_background(api: &Api, video: VideoId, request: RequestSegment) {
     let changes = |catalog: &Catalog| {
-        catalog.request_changes(&request) && adopted_unit(catalog, &request).is_none()
+        let generation = catalog.generation(request.generation);
+        generation.is_some_and(|it| catalog.renders_on_demand(it))
+            && catalog.request_changes(&request)
+            && adopted_unit(catalog, &request).is_none()
     };
     if !api.catalog.read(changes) || obstacle(api, video).is_some() {
         return;
@@ -56,7 +59,7 @@ pub(super) fn in_background(api: &Api, video: VideoId, request: RequestSegment) 
 fn adopted_unit(catalog: &Catalog, request: &RequestSegment) -> Option<Unit> {
     let generation = catalog.generation(request.generation);
     let generation = generation.filter(|it| it.rendered_offline_on.is_some())?;
-    let probe = catalog.video(generation.video)?.probe.as_deref()?;
+    let probe = catalog.probe_of(generation)?;
     let segments = on_demand::segments(generation, probe, request.stream);
     let frame = segments.get(usize::try_from(request.segment).ok()?)?.start;
     let (ranges, unit): (_, fn(u32) -> Unit) = match request.stream {

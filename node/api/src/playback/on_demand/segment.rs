@@ -227,7 +227,7 @@ impl<'a> Fetch<'a> {
 
     fn look_up(&self, catalog: &Catalog) -> Result<Lookup, Error> {
         let parent = catalog.generation(self.generation);
-        let parent = parent.filter(|parent| catalog.renders_on_demand(parent));
+        let parent = parent.filter(|parent| super::has_full_playlists(catalog, parent));
         let parent = &with_adopted_units(parent.ok_or_else(Error::object_not_found)?);
         let frames = self.segment.map(|number| span(self.timeline, number));
         let frames = frames.transpose()?.map(|span| span.frames);

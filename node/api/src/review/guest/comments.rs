@@ -14,7 +14,7 @@ use protocol::media::FrameRange;
 
 use super::link::Guest;
 use super::view;
-use crate::editing::subclip::Source;
+use crate::editing::subclip::{Point, Source};
 use crate::error::Error;
 use crate::review::comment::text;
 use crate::review::drawing;
@@ -32,11 +32,16 @@ pub(super) async fn create(
     Json(new): Json<NewNote>,
 ) -> Result<(StatusCode, axum::Json<ReviewNote>), Error> {
     let video = guest.video(&api)?;
-    let frames = Source::of(&api, video)?.checked(FrameRange {
-        start: new.in_frame,
-        end: new
-            .out_frame
-            .unwrap_or_else(|| new.in_frame.saturating_add(1)),
+    let source = Source::of(&api, video)?;
+    let start = source.point(Point::In, new.in_frame, new.in_frame_number, None)?;
+    let start = start.ok_or_else(|| {
+        let detail = "A comment needs `in_frame` or `in_frame_number`.";
+        Error::bad_request("marker_point_missing", detail)
+    })?;
+    let end = source.point(Point::Out, new.out_frame, new.out_frame_number, None)?;
+    let frames = source.checked(FrameRange {
+        start,
+        end: end.unwrap_or_else(|| start.saturating_add(1)),
     })?;
     if new.text.trim().is_empty() && new.strokes.is_empty() {
         let detail = "A comment needs text or a drawing.";

@@ -13,6 +13,7 @@ use protocol::review_link::Download;
 use super::link::Guest;
 use crate::editing::{colour_transform, proxy, subclip};
 use crate::error::{Blocked, Error};
+use crate::library::sequence::is_sequence;
 use crate::library::{original, thumbnail};
 use crate::server::extract::Id;
 use crate::state::Api;
@@ -57,20 +58,26 @@ pub(super) async fn original(
     guest: Guest,
     headers: HeaderMap,
 ) -> Result<Response, Error> {
-    let video = guest.video(&api)?;
+    let file: VideoId = guest.named("video")?;
+    let video = guest.video_with_part(&api, file).unwrap_or(file);
+    guest.check(&api, video)?;
     guest.check_download(&api, Download::Original, video)?;
     if original::needs_entry(&api, guest.who(), video, &headers) {
         let note = Command::AuditCommand(Only(AuditCommand::Original { video }));
         let noted = guest.propose(&api, note).await;
         noted.map_err(|error| error.during(Blocked::Download))?;
     }
-    original::send(&api, video, &headers).await
+    let sent = original::send(&api, file, &headers).await;
+    if is_sequence(&api, file) {
+        return sent.map_err(super::sequence::without_details);
+    }
+    sent
 }
 
 /// Download an edit proxy
 #[utoipa::path(get, path = "/r/{link}/files/proxy/{proxy}", tag = "guests",
     params(("link" = String, Path), ("proxy" = ProxyId, Path)),
-    responses((status = 200, content_type = "video/quicktime"), (status = 404, body = Problem)))]
+    responses((status = 200, content(("video/quicktime"), ("video/mp4"))), (status = 404, body = Problem)))]
 pub(super) async fn proxy(
     State(api): State<Api>,
     guest: Guest,
@@ -106,8 +113,24 @@ pub(super) async fn subclip(
 }
 
 impl Guest {
+    /// The spanned recording that the link shares in full, and that has `file` as a later part.
+    fn video_with_part(&self, api: &Api, file: VideoId) -> Option<VideoId> {
+        api.catalog.read(|catalog| {
+            let mut shared = catalog.shared(&self.share).into_iter();
+            shared.find_map(|(id, clip)| {
+                let has_part = catalog.video(id)?.span().parts.contains(&file);
+                (has_part && clip.is_none()).then_some(id)
+            })
+        })
+    }
+
     /// Checks that the link shares the whole video and allows this kind of download.
-    fn check_download(&self, api: &Api, kind: Download, video: VideoId) -> Result<(), Error> {
+    pub(super) fn check_download(
+        &self,
+        api: &Api,
+        kind: Download,
+        video: VideoId,
+    ) -> Result<(), Error> {
         let is_whole = api.catalog.read(|catalog| {
             let mut shared = catalog.shared(&self.share).into_iter();
             shared.any(|(id, clip)| id == video && clip.is_none())

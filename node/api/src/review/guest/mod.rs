@@ -8,6 +8,7 @@ mod events;
 mod files;
 pub(crate) mod link;
 mod page;
+mod sequence;
 mod view;
 mod visits;
 
@@ -65,6 +66,8 @@ pub(crate) fn routes() -> Vec<Route> {
         route!(files::thumbnail, ReviewLink, Safe),
         route!(files::lut, ReviewLink, Safe),
         route!(files::original, ReviewLink, Safe),
+        route!(sequence::frame_status, ReviewLink, Safe),
+        route!(sequence::frame, ReviewLink, Safe),
         route!(files::proxy, ReviewLink, Safe),
         route!(files::subclip, ReviewLink, Safe),
     ]

@@ -10,6 +10,7 @@ use catalog::review::comment::Marker;
 use catalog::review::review_link::Leading;
 use media::hls::names;
 use node_core::playlists::has_waveform;
+use protocol::http::library::sequence::Sequence;
 use protocol::http::library::video::Thumbnail;
 use protocol::http::review::review_link as body;
 use protocol::id::{ClipId, GenerationId, VideoId};
@@ -112,6 +113,11 @@ fn video(
         log: (probe.filter(|probe| !probe.video.hdr))
             .and_then(|probe| probe.found.recording.log.clone()),
         look: colour_transform::shown(catalog, video),
+        sequence: view::sequence(catalog, video).map(|sequence| Sequence {
+            folder: String::new(),
+            ..sequence
+        }),
+        generation: video.published,
         hls_url: plays.and_then(hls).map(url),
         seekable,
         sprites_url: stored.map(|generation| url(names::sprites_url(id, generation))),
@@ -151,7 +157,8 @@ fn thumbnails(catalog: &Catalog, guest: &Guest, video: &Video) -> Vec<Thumbnail>
 
 pub(super) fn note(catalog: &Catalog, guest: &Guest, marker: &Marker) -> body::ReviewNote {
     let video = catalog.video(marker.video);
-    let clock = video.and_then(|video| Clock::of(video.probe.as_deref()?));
+    let probe = video.and_then(|video| video.probe.as_deref());
+    let clock = probe.and_then(Clock::of);
     let timecode = |frame| clock.map(|clock| clock.at(frame).to_string());
     let is_guest = |by: Option<AuthorId>| matches!(by, Some(AuthorId::Guest(_)));
     let is_mine = |by: Option<AuthorId>| by == Some(AuthorId::Guest(guest.id));
@@ -162,6 +169,8 @@ pub(super) fn note(catalog: &Catalog, guest: &Guest, marker: &Marker) -> body::R
         id: marker.id,
         in_frame: marker.frames.start,
         out_frame: marker.frames.end,
+        in_frame_number: view::frame_number(probe, marker.frames.start),
+        out_frame_number: view::frame_number(probe, marker.frames.end),
         in_timecode: timecode(marker.frames.start),
         out_timecode: timecode(marker.frames.end),
         colour: marker.colour,
@@ -257,7 +266,7 @@ fn files(
         files.extend(proxies.filter_map(|proxy| {
             let rendered = catalog.generation(proxy.rendered?)?;
             let size_bytes = view::size_bytes(rendered);
-            let name = view::proxy_name(&video.filename);
+            let name = view::proxy_file_name(video, proxy);
             Some(file(
                 Download::Proxy,
                 proxy.id.to_string(),
@@ -267,8 +276,15 @@ fn files(
         }));
     }
     if allows(Download::Original) && video.blob.is_some() {
-        let (id, name) = (video.id.to_string(), video.filename.clone());
-        files.push(file(Download::Original, id, name, video.size_bytes));
+        // A spanned recording has several files.
+        for original in std::iter::once(video).chain(catalog.sources(video).skip(1)) {
+            let name = match original.sequence() {
+                Some(_) => format!("{}.zip", original.stem()),
+                None => original.filename.clone(),
+            };
+            let id = original.id.to_string();
+            files.push(file(Download::Original, id, name, original.media_bytes()));
+        }
     }
     files
 }

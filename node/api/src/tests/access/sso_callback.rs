@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use catalog::access::users::{Identity, SignIn, SsoSignIn, UserCommand};
-use node_base::config::{Oidc, WebOrigin};
+use node_base::config::{Oidc, PublicUrl};
 use node_core::auth::oidc::{Account, Flow, Groups, Provider};
 use protocol::api_token::Secret;
 use protocol::id::PersonId;
@@ -41,7 +41,7 @@ async fn provider() -> Provider {
 /// A test studio with single sign-on, and the web UI at `public`.
 async fn company(public: Option<&str>) -> Node {
     let (node, _) = Node::studio().await;
-    let public = public.map(|public| WebOrigin::try_from(public.to_owned()).unwrap());
+    let public = public.map(|public| PublicUrl::try_from(public.to_owned()).unwrap());
     let api = Api {
         oidc: Some(provider().await),
         pages: Pages::new([]).behind(public),
@@ -124,6 +124,32 @@ async fn a_sign_in_begins_at_the_public_address() {
     let text = String::from_utf8_lossy(&sent.body).into_owned();
     let there = "https://reels.example/api/v1/invitation?code=a%26b";
     assert!(text.contains(there), "{text}");
+}
+
+#[tokio::test]
+async fn a_sign_in_stays_under_the_base_path() {
+    let node = company(Some("https://studio.example/reels")).await;
+    let host = [("host", "studio.example")];
+    let begun = node.get_with("/reels/api/v1/sign-in/oidc", &host).await;
+    let url = reqwest::Url::parse(begun.header("location")).unwrap();
+    let mut query = url.query_pairs();
+    let (_, back) = query.find(|(name, _)| name == "redirect_uri").unwrap();
+    let callback = "/reels/api/v1/sign-in/oidc/callback";
+    assert_eq!(back, format!("https://studio.example{callback}"));
+    let mut attributes = begun.header("set-cookie").split("; ");
+    let scope = attributes
+        .find_map(|one| one.strip_prefix("Path="))
+        .unwrap();
+    assert!(
+        scope.starts_with("/reels/") && callback.starts_with(scope),
+        "{scope}"
+    );
+
+    let path = format!("{callback}?error=told&state={}", state(&begun));
+    let cookie = cookie(&begun);
+    let answer = node.get_with(&path, &[host[0], ("cookie", &cookie)]).await;
+    let text = String::from_utf8_lossy(&answer.body).into_owned();
+    assert!(text.contains("rejected the sign-in: told"), "{text}");
 }
 
 fn account(subject: &str) -> Account {

@@ -146,7 +146,9 @@ impl Walk {
                 for (name, property) in schema["properties"].as_object().into_iter().flatten() {
                     // Hashing a password is slow, and positions are given as frames instead of
                     // timecodes.
-                    let is_left_out = name.contains("pass") || name.contains("timecode");
+                    let is_left_out = name.contains("pass")
+                        || name.contains("timecode")
+                        || name.ends_with("_frame_number");
                     let is_needed = required.contains(&json!(name)) || name.ends_with("_frame");
                     if is_needed || (!is_left_out && self.below(3) == 0) {
                         object[name] = self.value(property, name);
@@ -166,6 +168,7 @@ impl Walk {
             }),
             _ if schema["format"] == "date-time" => json!("1970-02-01T00:00:00Z"),
             _ if name == "url" => json!("https://hooks.example/"),
+            _ if name == "pattern" => json!("sh010.####.exr"),
             _ if name == "preset" => json!("prores-proxy"),
             _ => json!(
                 self.id(name)

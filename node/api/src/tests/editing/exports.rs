@@ -24,8 +24,7 @@ async fn exports_include_media_paths_and_warnings() {
     };
     let (remarks, list) = export("format=edl").await;
     assert!(remarks.starts_with("1 comment is outside the subclips"));
-    // The reel name is too long for an EDL, so a comment line records its replacement.
-    assert!(list.contains("FINAL CUT PRO REEL: Reel é REPLACED BY: REE"));
+    assert!(list.contains("001  AX  ") && !list.contains("REPLACED BY"));
     let (remarks, document) = export("format=fcp7xml&media_folder=/Volumes/SAN/%7Bcard%7D").await;
     assert!(document.contains("<pathurl>file://localhost/Volumes/SAN/Reel%20%C3%A9.mov</pathurl>"));
     assert!(!document.contains("<reel>") && !remarks.contains("proxy"));
@@ -45,10 +44,9 @@ async fn exports_include_media_paths_and_warnings() {
 
 /// Every camera card has a C0001.
 #[tokio::test]
-async fn two_videos_of_one_name_have_different_reels() {
+async fn an_export_identifies_a_video_whose_name_is_not_unique() {
     let node = Node::new().await;
-    let mut reels = Vec::new();
-    for (number, expected) in [(1, Some("C0001")), (2, None)] {
+    for (number, has_id) in [(1, false), (2, true)] {
         let original = format!("original {number}");
         let (video, _) =
             fixture::probed(&node.catalog, number, "C0001.mov", original.as_bytes()).await;
@@ -57,11 +55,17 @@ async fn two_videos_of_one_name_have_different_reels() {
         node.json(Method::POST, &format!("{at}/clips"), clip).await;
         let list = node.get(&format!("{at}/export?format=edl")).await.body;
         let list = String::from_utf8(list.to_vec()).unwrap();
-        let line = list.lines().find(|line| line.starts_with("001 ")).unwrap();
-        let reel = line.split_whitespace().nth(1).unwrap().to_owned();
-        assert_eq!(expected.unwrap_or(&reel), reel);
-        assert!(!reels.contains(&reel));
-        reels.push(reel);
+        assert!(list.contains("001  AX  "), "{list}");
+        let comment = format!("* COMMENT: VIDEO ID {video}\r\n");
+        assert_eq!(list.contains(&comment), has_id, "{list}");
+        let answer = node
+            .call(Method::POST, "/api/v1/clips/import", &[], list.as_str())
+            .await;
+        let import: CutList = answer.json();
+        assert_eq!(
+            (import.cuts[0].video_id, import.new_clips),
+            (Some(video), 0)
+        );
     }
 }
 

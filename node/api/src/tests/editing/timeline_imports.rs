@@ -1,7 +1,7 @@
 //! Tests of timeline imports that a user previews and confirms.
 
 use protocol::http::Page;
-use protocol::http::editing::subclip::{Clip, ClipStatus};
+use protocol::http::editing::subclip::{Clip, ClipStatus, CutList, CutOutcome};
 use protocol::http::editing::timeline_import::{Import, ImportMatch, ImportOutcome, ImportedClips};
 use protocol::http::library::video::Video;
 use protocol::http::review::Marker;
@@ -239,5 +239,52 @@ async fn imports_respect_permissions() {
             role != "outsider",
             "{role}"
         );
+    }
+}
+
+#[tokio::test]
+async fn importing_an_export_of_comments_creates_no_subclip() {
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let at = format!("/api/v1/videos/{video}");
+    let body = r#"{"in_frame":20,"text":"too dark"}"#;
+    node.json(Method::POST, &format!("{at}/markers"), body)
+        .await;
+    for format in ["fcpxml", "fcp7xml", "otio"] {
+        let list = node.get(&format!("{at}/export?format={format}")).await.body;
+        let list = String::from_utf8(list.to_vec()).unwrap();
+        let answer = node
+            .call(Method::POST, "/api/v1/clips/import", &[], list.as_str())
+            .await;
+        let import: CutList = answer.json();
+        assert_eq!(import.cuts[0].outcome, CutOutcome::Marker, "{format}");
+        assert_eq!((import.new_clips, import.new_markers), (0, 0), "{format}");
+    }
+}
+
+#[tokio::test]
+async fn importing_an_export_creates_nothing() {
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    let at = format!("/api/v1/videos/{video}");
+    let clip = r#"{"name":"take 3","in_frame":10,"out_frame":40}"#;
+    node.json(Method::POST, &format!("{at}/clips"), clip).await;
+    let markers = format!("{at}/markers");
+    let body = r#"{"in_frame":15,"text":"two\nlines"}"#;
+    node.json(Method::POST, &markers, body).await;
+    let body = r#"{"in_frame":20,"text":"too dark"}"#;
+    let marker: Marker = node.json(Method::POST, &markers, body).await.json();
+    let replies = format!("/api/v1/markers/{}/comments", marker.id);
+    let reply = node.json(Method::POST, &replies, r#"{"text":"yes"}"#).await;
+    assert!(reply.status.is_success(), "{:?}", reply.body);
+    for format in ["edl", "fcpxml", "fcpxml-resolve", "fcp7xml", "otio", "csv"] {
+        let list = node.get(&format!("{at}/export?format={format}")).await.body;
+        let list = String::from_utf8(list.to_vec()).unwrap();
+        let answer = node
+            .call(Method::POST, "/api/v1/clips/import", &[], list.as_str())
+            .await;
+        let import: CutList = answer.json();
+        assert_eq!(import.cuts[0].outcome, CutOutcome::Known, "{format}");
+        assert_eq!((import.new_clips, import.new_markers), (0, 0), "{format}");
     }
 }

@@ -1,7 +1,9 @@
 //! Tests of videos, and how they are found, organised and deleted.
 
+mod fields;
 pub(crate) mod held_uploads;
 pub(crate) mod originals;
 mod safety;
+mod sequences;
 pub(crate) mod videos;
 pub(crate) mod zip_downloads;

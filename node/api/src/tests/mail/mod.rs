@@ -3,7 +3,7 @@
 mod server;
 
 use catalog::access::users::{ChangeUser, Member, SetMember, UserCommand};
-use node_base::config::{Mail, MailTls, WebOrigin};
+use node_base::config::{Mail, MailTls, PublicUrl};
 use node_notify::Mailer;
 use node_notify::mail::Service;
 use protocol::http::access::users::{Invitation, Me};
@@ -33,7 +33,7 @@ fn mailer(port: u16, password: &str) -> Mailer {
         tls: MailTls::None,
         ..Mail::default()
     };
-    let page = WebOrigin::try_from("https://reels.example".to_owned()).unwrap();
+    let page = PublicUrl::try_from("https://reels.example".to_owned()).unwrap();
     Mailer::new(&settings, Some(password.to_owned()), Some(&page)).unwrap()
 }
 
@@ -172,6 +172,11 @@ async fn email_stays_queued_until_smtp_authentication_succeeds() {
     assert!(error.contains("wrong password"), "{error}");
     let mut service = Service::new(studio.node.catalog.clone(), Some(wrong));
     assert!(service.send_due(DUE).await.is_err());
+    let warnings = service.warnings().borrow().concat();
+    assert!(
+        warnings.contains("wrong password. Emails stay queued"),
+        "{warnings}"
+    );
     mailer(studio.server.port, PASSWORD).check().await.unwrap();
     assert_eq!(studio.sent_at(DUE).await.len(), 1);
 }

@@ -135,6 +135,7 @@ pub(super) async fn render(
             objects: u32::try_from(manifest.objects().count()).unwrap(),
             size_bytes: manifest.size_bytes(),
             frames: manifest.frames.map_or(0, FrameRange::len),
+            bad_frames: protocol::cluster::format_level::Since(0),
         };
         let command = Command::FinishJob(FinishJob {
             job,

@@ -71,6 +71,7 @@ async fn disconnected() -> (Node, Item, Generation) {
             objects: u32::try_from(manifest.objects().count()).unwrap(),
             size_bytes: manifest.size_bytes(),
             frames: manifest.frames.map_or(0, FrameRange::len),
+            bad_frames: protocol::cluster::format_level::Since(0),
         };
         render.finished.insert(unit, totals);
     }

@@ -451,3 +451,97 @@ async fn a_link_to_a_subclip_plays_nothing_once_the_render_is_cancelled() {
     node.catalog.propose(Caller::Node, cancel).await.unwrap();
     assert_eq!(guest.review().await.videos[0].hls_url, None);
 }
+
+/// Uploads the two chapters of a recording, and probes them until they are joined.
+async fn spanned_recording(node: &Node) -> [VideoId; 2] {
+    use catalog::access::caller::Caller;
+    use catalog::command::{AssignJob, CompleteUpload, FinishJob, JobResult};
+    use catalog::render::job::{Kind, State};
+    use catalog::upload::OpenUpload;
+    use catalog::upload::card::{AddFile, CardCommand};
+    use protocol::cluster::format_level::Since;
+    use protocol::id::{BlobHash, NodeId};
+    use testkit::world::{at_ms, card_id, probe, upload_id, video_id};
+
+    let propose = async |command: catalog::Command| {
+        node.catalog.propose(Caller::Node, command).await.unwrap();
+    };
+    for (number, name) in [(71, "GX010007.MP4"), (72, "GX020007.MP4")] {
+        let (upload, video) = (upload_id(number), video_id(number));
+        let (blob, spool) = (BlobHash::of(name.as_bytes()), node.data.path().join(name));
+        std::fs::write(&spool, name).unwrap();
+        node.api.blobs.adopt(&spool, &blob).unwrap();
+        let open = OpenUpload {
+            upload,
+            video,
+            filename: name.to_owned(),
+            size_bytes: name.len() as u64,
+            node: NodeId(1),
+            sequence: Since(None),
+        };
+        propose(catalog::Command::OpenUpload(open)).await;
+        let place = protocol::upload::card::Place {
+            files: Since(None),
+            expected: Since::default(),
+            card: card_id(1),
+            name: "A001".to_owned(),
+            path: name.to_owned(),
+        };
+        let video = Some(video);
+        propose(catalog::Command::Card(CardCommand::File(AddFile {
+            video,
+            place,
+        })))
+        .await;
+        let complete = CompleteUpload {
+            upload,
+            blob,
+            node: NodeId(1),
+        };
+        propose(catalog::Command::CompleteUpload(complete)).await;
+    }
+    while let Some((job, epoch, inputs)) = node.catalog.read(|all| {
+        let mut jobs = all.jobs();
+        let job = jobs.find(|job| job.kind == Kind::Probe && job.state == State::Waiting)?;
+        Some((job.id, job.epoch + 1, all.inputs_of(job).count()))
+    }) {
+        let mut found = probe(320, 180, 100 * inputs as u64, true);
+        found.found.ends = Since((inputs == 1).then(protocol::media::probe::Ends::default));
+        found.found.parts = Since(u32::try_from(inputs - 1).unwrap());
+        let assign = AssignJob::new(job, NodeId(1), at_ms(15_000));
+        propose(catalog::Command::AssignJob(assign)).await;
+        let result = JobResult::Probe(Box::new(found));
+        let finish = FinishJob {
+            job,
+            epoch,
+            node: NodeId(1),
+            result,
+        };
+        propose(catalog::Command::FinishJob(finish)).await;
+    }
+    [71, 72].map(video_id)
+}
+
+#[tokio::test]
+async fn a_link_offers_every_file_of_a_spanned_recording() {
+    let (node, other) = Node::studio().await;
+    let [video, part] = spanned_recording(&node).await;
+    let share = async |video: VideoId, download: &[&str]| {
+        let body = serde_json::json!({ "items": [{ "video": video }], "download": download });
+        let body = body.to_string();
+        let answer = node.by("admin", "POST", "/api/v1/shares", &body).await;
+        Browser::new(&node, &answer.json::<Share>())
+    };
+    let guest = share(video, &["original"]).await;
+    let files = guest.review().await.videos.remove(0).files;
+    let names: Vec<&str> = files.iter().map(|file| file.name.as_str()).collect();
+    assert_eq!(names, ["GX010007.MP4", "GX020007.MP4"]);
+    for file in &files {
+        let answer = guest.get(file.url.strip_prefix(&guest.link).unwrap()).await;
+        assert_eq!(String::from_utf8_lossy(&answer.body), file.name);
+    }
+    for guest in [share(video, &[]).await, share(other, &["original"]).await] {
+        let answer = guest.get(&format!("/files/original/{part}")).await;
+        answer.check_problem(404, "video_not_found");
+    }
+}

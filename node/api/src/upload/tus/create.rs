@@ -39,7 +39,7 @@ pub(super) fn caller(
     Ok(caller.in_project(handle.catalogue().node(), project))
 }
 
-/// Resolves the project named in the metadata, by id or name.
+/// Resolves the project named in the metadata, by id or name. A pack has its sequence's project.
 fn project(
     handle: &Handle,
     metadata: &Metadata,
@@ -51,6 +51,11 @@ fn project(
         .cloned()
         .unwrap_or_default();
     let catalogue = handle.catalogue();
+    if let Ok(Some(sequence)) = metadata.sequence()
+        && let Some(project) = catalogue.read(|all| Some(*all.video(sequence)?.project))
+    {
+        return access.project(catalogue, Some(project));
+    }
     let wanted = metadata.project().map(|text| {
         let named = catalogue.read(|all| all.project_called(text).map(|project| project.id));
         let id = text.parse().ok().or(named);
@@ -72,6 +77,7 @@ async fn create_in(
         metadata: metadata.raw.clone(),
         owner: handlers::owner(&request),
         place: metadata.place(),
+        sequence: metadata.sequence()?,
         ..Begin::default()
     };
     let (length, is_part) = match creation {

@@ -350,7 +350,7 @@ impl Check for ChecksumVerifier {
 
 /// Adds the headers of a complete upload: its video, and where that is stored.
 pub(super) fn video(handle: &Handle, video: VideoId, answer: &mut HeaderMap) {
-    let id = HeaderValue::try_from(video.to_string());
+    let id = HeaderValue::try_from(handle.listed_video(video).to_string());
     answer.insert(VIDEO_ID, id.expect("an id is plain text"));
     if let Some(storage) = handle.storage(video) {
         let storage = HeaderValue::try_from(storage.header());

@@ -14,7 +14,7 @@ use base64::prelude::BASE64_STANDARD;
 use media::checksum::Algorithm;
 use node_ingest::upload::shape::PARTS_MAX;
 use protocol::cluster::format_level::Since;
-use protocol::id::UploadId;
+use protocol::id::{UploadId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::card::Place;
 
@@ -86,6 +86,8 @@ pub enum Error {
     Metadata,
     #[error("The Upload-Metadata header is longer than {METADATA_BYTES_MAX} bytes.")]
     MetadataTooLong,
+    #[error("The `sequence` key of the Upload-Metadata header must be the ID of a video.")]
+    Sequence,
     #[error("The Upload-Defer-Length header must be 1.")]
     DeferLength,
     #[error("The {0} and {1} headers cannot be combined.")]
@@ -354,6 +356,17 @@ impl Metadata {
     pub fn project(&self) -> Option<&str> {
         let value = self.values.get("project").map(String::as_str);
         value.filter(|value| !value.is_empty())
+    }
+
+    /// The image sequence that the file is a pack of frames for.
+    ///
+    /// # Errors
+    /// The value is not an ID.
+    pub fn sequence(&self) -> Result<Option<VideoId>, Error> {
+        let value = self.values.get("sequence").filter(|it| !it.is_empty());
+        value
+            .map(|it| it.parse().map_err(|_| Error::Sequence))
+            .transpose()
     }
 
     /// The file's location on a camera card. `card` is a key shared by all files of the card,

@@ -280,11 +280,13 @@ fn bucket_and_prefix(rest: &str) -> Result<(String, String), Error> {
     }
     let prefix = prefix.trim_matches('/');
     let part = |part: &str| {
-        !part.is_empty() && !part.starts_with('.') && part.chars().all(|c| name(c) || c == '=')
+        // `?` and `#` would start a query or a fragment, which can contain a signature.
+        let is_reserved = |c: char| c.is_control() || matches!(c, '?' | '#' | '\\');
+        !part.is_empty() && !part.starts_with('.') && !part.contains(is_reserved)
     };
     if !prefix.is_empty() && !prefix.split('/').all(part) {
         return invalid(format!(
-            "{:?} is not a valid prefix; use letters, digits, '-', '_' and '.', with '/' between folders and no '.' at the start of a folder name",
+            "{:?} is not a valid prefix; put one '/' between folders, don't start a folder name with '.', and don't use '?', '#' or a backslash",
             redacted(prefix)
         ));
     }

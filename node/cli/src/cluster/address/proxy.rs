@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use node_base::config::{Config, Node, WebOrigin};
+use node_base::config::{Config, Node, PublicUrl};
 
 use super::template::Values;
 use super::{machine, serving_nodes, site_values};
@@ -78,7 +78,8 @@ fn common<'a>(config: &'a Config, site: Option<&str>) -> Result<(Values, Vec<Ser
     values.keep("node-tls", own.is_some());
     values.keep("changes", public.is_https() || own.is_some());
     values.set("scheme", [if own.is_some() { "https" } else { "http" }]);
-    values.set("url", [public.as_str()]);
+    values.set("url", [public.origin()]);
+    values.set("base", [public.path()]);
     values.set("name", [name]);
     values.set("port", [port]);
     // A proxy on the same machine as a node can use that node's certificate.
@@ -144,7 +145,7 @@ fn host(node: &Node) -> String {
 }
 
 /// Host name and port of the address that browsers use.
-pub(super) fn host_and_port(public: &WebOrigin) -> (&str, &str) {
+pub(super) fn host_and_port(public: &PublicUrl) -> (&str, &str) {
     let authority = public.authority();
     match authority.rsplit_once(':') {
         // A colon inside a bracketed IPv6 address does not start a port.

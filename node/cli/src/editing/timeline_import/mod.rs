@@ -6,7 +6,8 @@ pub(crate) mod one_step;
 use std::path::{Path, PathBuf};
 
 use protocol::http::editing::timeline_import::{
-    Import, ImportCut, ImportCuts, ImportLine, ImportMatch, ImportOutcome, ImportedClips,
+    Import, ImportCandidate, ImportCut, ImportCuts, ImportLine, ImportMatch, ImportOutcome,
+    ImportedClips,
 };
 use serde_json::json;
 
@@ -243,6 +244,14 @@ async fn write(
     output::write(file, &document, args.force)
 }
 
+/// The in and out points: frame numbers for an image sequence, and otherwise timecodes.
+fn points(video: &ImportCandidate) -> [String; 2] {
+    match (video.in_frame_number, video.out_frame_number) {
+        (Some(start), Some(end)) => [start.to_string(), end.to_string()],
+        _ => [video.start.clone(), video.end.clone()],
+    }
+}
+
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 fn show(args: &Args, import: &Import) {
     let is_shown = |line: &&ImportLine| !args.sure_only || line.matched == ImportMatch::Sure;
@@ -254,17 +263,14 @@ fn show(args: &Args, import: &Import) {
             ImportMatch::Marker => "marker",
         };
         let video = line.candidates.first();
-        let of_video =
-            |text: fn(&protocol::http::editing::timeline_import::ImportCandidate) -> &String| {
-                video.map_or_else(String::new, |video| text(video).clone())
-            };
+        let [start, end] = video.map(points).unwrap_or_default();
         [
             line.line.to_string(),
             line.media.clone(),
             matched.to_owned(),
-            of_video(|video| &video.filename),
-            of_video(|video| &video.start),
-            of_video(|video| &video.end),
+            video.map_or_else(String::new, |video| video.filename.clone()),
+            start,
+            end,
         ]
     };
     let rows: Vec<_> = import.lines.iter().filter(is_shown).map(row).collect();
@@ -277,9 +283,10 @@ fn show(args: &Args, import: &Import) {
         for video in &line.candidates {
             let card = video.card.as_ref();
             let card = card.map_or_else(String::new, |card| format!(" on {card}"));
+            let [start, end] = points(video);
             println!(
-                "    {} {}{card}, {} to {}",
-                video.video_id, video.filename, video.start, video.end
+                "    {} {}{card}, {start} to {end}",
+                video.video_id, video.filename
             );
         }
     }
@@ -355,7 +362,7 @@ fn print_summary(
 
 #[cfg(test)]
 mod tests {
-    use protocol::http::editing::timeline_import::{ImportCandidate, ImportMarker};
+    use protocol::http::editing::timeline_import::ImportMarker;
     use protocol::id::{ProjectId, VideoId};
     use protocol::marker::Colour;
 
@@ -378,6 +385,8 @@ mod tests {
                 project_id: ProjectId::LIBRARY,
                 in_frame: 5,
                 out_frame: 9,
+                in_frame_number: None,
+                out_frame_number: None,
                 start: String::new(),
                 end: String::new(),
                 reason: None,

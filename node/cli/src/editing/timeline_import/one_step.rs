@@ -56,13 +56,16 @@ fn show(shared: &Shared, args: &ImportArgs, result: &CutList) {
             CutOutcome::Marker => "marker",
             CutOutcome::Missed => table::term("skipped", "missed"),
         };
-        let frame = |frame: Option<u64>| frame.map_or_else(String::new, |frame| frame.to_string());
+        let frame = |number: Option<i64>, index: Option<u64>| match number {
+            Some(number) => number.to_string(),
+            None => index.map_or_else(String::new, |index| index.to_string()),
+        };
         let said = cut.reason.clone().or_else(|| cut.name.clone());
         [
             outcome.to_owned(),
             cut.filename.clone().unwrap_or_else(|| cut.media.clone()),
-            frame(cut.in_frame),
-            frame(cut.out_frame),
+            frame(cut.in_frame_number, cut.in_frame),
+            frame(cut.out_frame_number, cut.out_frame),
             said.unwrap_or_default(),
         ]
     };

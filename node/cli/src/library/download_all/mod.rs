@@ -1,7 +1,8 @@
 //! `reelmesh download --all`: downloads a project or the whole library to a folder, resumably.
 //!
 //! Originals go to `originals/PROJECT/NAME` or `originals/PROJECT/CARD/PATH`, and each video's
-//! metadata to the same path below `metadata`. Videos are processed one page at a time.
+//! metadata to the same path below `metadata`. Videos are processed one page at a time. The frames
+//! of an image sequence go to `originals/PROJECT/SHOT`.
 
 mod metadata;
 mod report;
@@ -14,6 +15,7 @@ use futures::future::join_all;
 use media::archive::paths::{portable, portable_name};
 use protocol::http::Page;
 use protocol::http::access::users::Project;
+use protocol::http::library::sequence::Sequence;
 use protocol::http::library::video::{Video, VideoStatus};
 use protocol::http::upload::card::{Card, CardContents};
 use protocol::id::{BinId, CardId, ProjectId, VideoId};
@@ -21,6 +23,7 @@ use protocol::name::fitted;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 
+use super::sequence::{frames, shot_name};
 use crate::client::Client;
 use crate::output::mirror::{Expected, Mirror};
 use crate::progress::{Bars, Progress};
@@ -47,7 +50,7 @@ struct Download<'a> {
     only: Option<ProjectId>,
     projects: BTreeMap<ProjectId, String>,
     bins: BTreeMap<BinId, Bin>,
-    /// The card files that have been handled.
+    /// The card files and parts that have been handled.
     seen: BTreeSet<VideoId>,
     /// For each card with a file in the download, the project that gets its empty files.
     cards: BTreeMap<CardId, ProjectId>,
@@ -118,6 +121,7 @@ impl Download<'_> {
                 let reviews = join_all(reviews).await;
                 for ((video, fields), review) in videos.iter().zip(chunk).zip(reviews) {
                     self.video(video, fields, Some(review)).await?;
+                    Box::pin(self.parts(video)).await?;
                     self.report.bars.one_more();
                 }
             }
@@ -126,6 +130,23 @@ impl Download<'_> {
                 return Ok(());
             }
         }
+    }
+
+    /// Downloads the later files of a spanned recording. No list has them once their card is gone.
+    async fn parts(&mut self, video: &Video) -> Result<(), Error> {
+        for part in &video.parts {
+            if !self.seen.insert(part.id) {
+                continue;
+            }
+            let path = format!("/videos/{}", part.id);
+            let fields = self.client.fetch_with_retry::<Fields>(&path, &[]).await;
+            let fields = fields.map_err(Failure::from);
+            if let Some(fields) = self.report.check(&part.filename, Some(part.id), fields)? {
+                let file: Video = parse(&fields)?;
+                self.video(&file, &fields, None).await?;
+            }
+        }
+        Ok(())
     }
 
     /// Downloads the card files that are not in the list of videos.
@@ -186,6 +207,7 @@ impl Download<'_> {
             if self.only.is_none_or(|only| only == video.project) {
                 let review = match video.status {
                     VideoStatus::Kept => None,
+                    _ if video.part_of.is_some() => None,
                     _ => Some(Review::fetch(self.client, &video).await),
                 };
                 self.video(&video, &fields, review).await?;
@@ -225,7 +247,10 @@ impl Download<'_> {
         }
         let mut files = Vec::new();
         for place in &places {
-            let result = self.file(video.project, Some(video), *place).await;
+            let result = match &video.sequence {
+                Some(sequence) => Box::pin(self.frames(video, sequence)).await,
+                None => self.file(video.project, Some(video), *place).await,
+            };
             let name = place.map_or_else(
                 || video.filename.clone(),
                 |(_, card, path)| format!("{card}/{path}"),
@@ -281,7 +306,47 @@ impl Download<'_> {
         };
         let name = video.map_or("", |video| video.filename.as_str());
         let preferred = self.preferred_path(project, name, place)?;
-        let location = self.mirror.locate(&key, &preferred, expected).await?;
+        let source = format!("/videos/{id}/original");
+        self.save(&key, &preferred, &source, expected).await
+    }
+
+    /// Downloads the frames of an image sequence, and returns the path of their folder.
+    async fn frames(&mut self, video: &Video, sequence: &Sequence) -> Result<String, Failure> {
+        let id = video.id;
+        let files = match frames::list(self.client, id, None).await {
+            Ok(files) => files,
+            Err(error) => {
+                self.client.fail_over().await.map_err(Failure::Fatal)?;
+                let again = frames::list(self.client, id, None).await;
+                again.map_err(|_| Failure::Item(error.to_string()))?
+            }
+        };
+        let parent = self.project_folder(video.project)?;
+        let key = format!("sequence {id} {}", video.project);
+        let folder = self.mirror.folder(&key, &parent, &shot_name(sequence))?;
+        for file in &files {
+            let expected = Expected {
+                size_bytes: file.size_bytes,
+                blake3: file.blake3.as_deref(),
+            };
+            let key = format!("frame {id} {}", file.number);
+            let preferred = format!("{folder}/{}", portable_name(&file.filename));
+            let source = format!("/videos/{id}/frames/{}", file.number);
+            let result = self.save(&key, &preferred, &source, expected).await;
+            self.report.check(&file.filename, Some(id), result)?;
+        }
+        Ok(folder)
+    }
+
+    /// Downloads the API path `source` unless the file is present, and returns the file's path.
+    async fn save(
+        &mut self,
+        key: &str,
+        preferred: &str,
+        source: &str,
+        expected: Expected<'_>,
+    ) -> Result<String, Failure> {
+        let location = self.mirror.locate(key, preferred, expected).await?;
         let path = location.path;
         if let Some(changed) = location.changed {
             self.report.notice(&format!(
@@ -291,14 +356,15 @@ impl Download<'_> {
         if location.is_present {
             self.report.totals.present += 1;
         } else {
-            let mut partial = self.mirror.partial(&key).await?;
+            let mut partial = self.mirror.partial(key).await?;
             let bars = &self.report.bars;
             let progress = Progress::new(bars, Path::new(&path), &path, expected.size_bytes);
-            let received = transfer::download(self.client, id, expected, &mut partial, &progress);
+            let received =
+                transfer::download(self.client, source, expected, &mut partial, &progress);
             let received = Box::pin(received).await;
             progress.clear();
             received?;
-            self.mirror.place(&key, &path, partial)?;
+            self.mirror.place(key, &path, partial)?;
             progress.event("downloaded", json!({ "size_bytes": expected.size_bytes }));
             self.report.totals.downloaded += 1;
             self.report.totals.downloaded_bytes += expected.size_bytes;
@@ -314,6 +380,11 @@ impl Download<'_> {
         Ok(path)
     }
 
+    fn project_folder(&mut self, project: ProjectId) -> Result<String, Failure> {
+        let title = project_name(&self.projects, project);
+        Ok((self.mirror).folder(&format!("project {project}"), ORIGINALS, &title)?)
+    }
+
     /// The path that a file gets unless it is taken.
     fn preferred_path(
         &mut self,
@@ -321,11 +392,7 @@ impl Download<'_> {
         name: &str,
         place: Option<OnCard<'_>>,
     ) -> Result<String, Failure> {
-        let (key, title) = (
-            format!("project {project}"),
-            project_name(&self.projects, project),
-        );
-        let folder = self.mirror.folder(&key, ORIGINALS, &title)?;
+        let folder = self.project_folder(project)?;
         let Some((card, title, path)) = place else {
             return Ok(format!("{folder}/{}", portable_name(name)));
         };

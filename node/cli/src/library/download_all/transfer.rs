@@ -3,7 +3,6 @@
 use std::io::{self, ErrorKind};
 use std::time::Duration;
 
-use protocol::id::VideoId;
 use reqwest::StatusCode;
 use tokio::time::timeout;
 
@@ -51,15 +50,14 @@ pub(super) fn cannot_write(error: &io::Error) -> Error {
     Error::new(Kind::Failed, message)
 }
 
-/// Completes `partial`, and verifies it.
+/// Completes `partial` from the API path `path`, and verifies it.
 pub(super) async fn download(
     client: &Client,
-    video: VideoId,
+    path: &str,
     expected: Expected<'_>,
     partial: &mut Partial,
     progress: &Progress,
 ) -> Result<(), Failure> {
-    let path = format!("/videos/{video}/original");
     let (mut attempts, mut best_bytes, mut has_mismatched) = (0, partial.size_bytes(), false);
     loop {
         // Without a hash, parts from different attempts can't be verified to belong together.
@@ -68,7 +66,7 @@ pub(super) async fn download(
         }
         progress.resumed(partial.size_bytes());
         let interruption = if partial.size_bytes() < expected.size_bytes {
-            receive(client, &path, expected, partial, progress).await?
+            receive(client, path, expected, partial, progress).await?
         } else {
             None
         };
@@ -200,7 +198,7 @@ mod tests {
             blake3: Some(blake3.as_str()),
         };
         let progress = Progress::new(&Bars::new(&shared), Path::new("a"), "a", 6);
-        let downloaded = download(&client, VideoId::LEAST, expected, &mut partial, &progress);
+        let downloaded = download(&client, "/original", expected, &mut partial, &progress);
         downloaded.await.unwrap();
         assert!(partial.matches(expected));
         assert_eq!(node.join().unwrap(), ["range: bytes=2-", "range: bytes=3-"]);

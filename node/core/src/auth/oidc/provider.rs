@@ -275,7 +275,7 @@ impl Provider {
             problem,
         };
         let file = path.clone();
-        let text = runtime::blocking(move || std::fs::read_to_string(file)).await;
+        let text = runtime::blocking(move || node_base::text_file::read(file)).await;
         let text = text.map_err(|error| wrong(format!("cannot read {path}: {error}")))?;
         match text.trim() {
             "" => Err(wrong(format!("{path} is empty"))),

@@ -4,6 +4,7 @@
 //! list only files whose name is a hash.
 
 pub mod named_folder;
+pub mod sequences;
 pub mod service;
 #[cfg(test)]
 mod tests;
@@ -13,6 +14,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use catalog::Catalog;
+use catalog::library::video::Video;
+use catalog::sequence::pack::PackState;
 use protocol::id::{BlobHash, CardId, ClusterId, ProjectId, VideoId};
 use serde::{Deserialize, Serialize};
 
@@ -32,6 +35,18 @@ pub struct Entry {
     pub card: Option<CardPlace>,
     /// The cluster that wrote the entry. A restore creates a new cluster.
     pub cluster: ClusterId,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sequence: Option<SequencePart>,
+}
+
+/// The image sequence that a pack or a frame list belongs to.
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct SequencePart {
+    pub id: VideoId,
+    pub pattern: String,
+    pub folder: String,
+    /// The frames of a higher number win. `None` for the frame list.
+    pub pack: Option<u64>,
 }
 
 /// The location of a file on a camera card.
@@ -92,6 +107,34 @@ impl Entry {
     }
 }
 
+/// The packs of a sequence sort by name in the order in which they must be extracted.
+fn name_of(catalog: &Catalog, video: &Video) -> String {
+    if video.sequence().is_some() {
+        return format!("{}.framelist", video.filename);
+    }
+    let pack = video.pack().and_then(|pack| {
+        let sequence = catalog.original(pack.sequence)?;
+        Some(format!("{}.{:08}.tar", sequence.filename, pack.number))
+    });
+    pack.unwrap_or_else(|| video.filename.clone())
+}
+
+/// `None` for ordinary files, and for refused packs, whose files never became frames.
+fn sequence_part(catalog: &Catalog, video: &Video) -> Option<SequencePart> {
+    let (whole, pack) = match video.pack() {
+        Some(pack) if matches!(pack.state, PackState::Refused { .. }) => return None,
+        Some(pack) => (catalog.original(pack.sequence)?, Some(pack.number)),
+        None => (video, None),
+    };
+    let sequence = whole.sequence()?;
+    Some(SequencePart {
+        id: whole.id,
+        pattern: sequence.pattern.to_string(),
+        folder: sequence.folder.clone(),
+        pack,
+    })
+}
+
 /// Lists the uses of an original in the catalogue, including those in the trash.
 fn entries(catalog: &Catalog, cluster: ClusterId, hash: &BlobHash) -> Vec<Entry> {
     let mut entries = Vec::new();
@@ -103,11 +146,12 @@ fn entries(catalog: &Catalog, cluster: ClusterId, hash: &BlobHash) -> Vec<Entry>
             None => (*video.project).to_string(),
         };
         let entry = |card| Entry {
-            name: video.filename.clone(),
+            name: name_of(catalog, video),
             id: video.id,
             project: project.clone(),
             card,
             cluster,
+            sequence: sequence_part(catalog, video),
         };
         if video.slots.is_empty() {
             entries.push(entry(None));

@@ -4,7 +4,7 @@
 //! never replaced: a different file with the same name gets a number.
 
 use std::fs::{self, File};
-use std::io::{self, ErrorKind, Write as _};
+use std::io::{self, ErrorKind, Read, Write as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
@@ -12,11 +12,11 @@ use media::archive::paths::numbered;
 use protocol::id::BlobHash;
 use protocol::name::fitted;
 
-use super::{CardPlace, Entry, Label};
+use super::{Entry, Label};
 use crate::blob::file_hash::hash_file;
 use crate::blob::store::{self, Error};
 
-/// Records which folder belongs to which card, because cameras give many cards the same name.
+/// Records which folder belongs to which card or image sequence, because many have the same name.
 const CARDS: &str = ".cards";
 
 /// How an original gets into the folder.
@@ -46,11 +46,16 @@ pub fn extract(
     root: &Path,
     method: Method,
 ) -> io::Result<Vec<PathBuf>> {
+    verify(blob, hash)?;
+    add(blob, hash, root, method)
+}
+
+pub(super) fn verify(blob: &Path, hash: &BlobHash) -> io::Result<()> {
     if !has_hash(blob, hash)? {
         let problem = "the original is damaged: it does not match its hash";
         return Err(io::Error::new(ErrorKind::InvalidData, problem));
     }
-    add(blob, hash, root, method)
+    Ok(())
 }
 
 /// Durably adds the original at `blob` to `root` under each of its names, or under its hash if it
@@ -81,7 +86,7 @@ fn target(root: &Path, entry: &Entry) -> io::Result<(PathBuf, String)> {
     let Some(card) = &entry.card else {
         return Ok((project, component(&entry.name)));
     };
-    let mut folder = card_folder(root, &project, card)?;
+    let mut folder = own_folder(root, &project, &card.id.to_string(), card.name.as_deref())?;
     let (parents, name) = card.path.rsplit_once('/').unwrap_or(("", &card.path));
     for parent in parents.split('/').filter(|parent| !parent.is_empty()) {
         folder = subfolder(&folder, &component(parent))?;
@@ -89,17 +94,23 @@ fn target(root: &Path, entry: &Entry) -> io::Result<(PathBuf, String)> {
     Ok((folder, component(name)))
 }
 
-fn card_folder(root: &Path, project: &Path, card: &CardPlace) -> io::Result<PathBuf> {
+/// Opens or creates the folder of the card or image sequence `id`.
+pub(super) fn own_folder(
+    root: &Path,
+    project: &Path,
+    id: &str,
+    name: Option<&str>,
+) -> io::Result<PathBuf> {
     let records = subfolder(root, CARDS)?;
     let project_name = project.file_name().unwrap_or_default();
     let project_key = BlobHash::of(project_name.as_encoded_bytes()).short();
-    let record = records.join(format!("{}-{project_key}", card.id));
+    let record = records.join(format!("{id}-{project_key}"));
     match fs::read_to_string(&record) {
         Ok(name) if !name.is_empty() => return subfolder(project, &component(&name)),
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
         _ => {}
     }
-    let name = (card.name.as_deref()).map_or_else(|| card.id.to_string(), component);
+    let name = component(name.unwrap_or(id));
     let name = first_free(&name, |name| match fs::create_dir(project.join(name)) {
         Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(false),
         created => created.map(|()| true),
@@ -113,7 +124,7 @@ fn card_folder(root: &Path, project: &Path, card: &CardPlace) -> io::Result<Path
 }
 
 /// Opens or creates a subfolder. It gets a number if a file or a symbolic link has its name.
-fn subfolder(parent: &Path, name: &str) -> io::Result<PathBuf> {
+pub(super) fn subfolder(parent: &Path, name: &str) -> io::Result<PathBuf> {
     let name = first_free(name, |name| match fs::create_dir(parent.join(name)) {
         Ok(()) => sync(parent).map(|()| true),
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {
@@ -141,7 +152,7 @@ fn add_as(
             }
             Err(error) if error.kind() == ErrorKind::NotFound => {
                 if method == Method::Copy || fs::hard_link(blob, &path).is_err() {
-                    copy(blob, hash, folder, &path)?;
+                    copy(File::open(blob)?, hash, folder, &path)?;
                 }
                 Ok(true)
             }
@@ -152,12 +163,17 @@ fn add_as(
     Ok(folder.join(name))
 }
 
-fn copy(blob: &Path, hash: &BlobHash, folder: &Path, path: &Path) -> io::Result<()> {
+pub(super) fn copy(
+    mut source: impl Read,
+    hash: &BlobHash,
+    folder: &Path,
+    path: &Path,
+) -> io::Result<()> {
     // A fixed name, so that the next attempt replaces the file that an interrupted one left.
     let temporary = folder.join(format!(".reelmesh-{hash}.part"));
-    let write = || {
+    let mut write = || {
         let mut file = File::create(&temporary)?;
-        io::copy(&mut File::open(blob)?, &mut file)?;
+        io::copy(&mut source, &mut file)?;
         file.sync_all()?;
         if !has_hash(&temporary, hash)? {
             let problem = "the copy does not match the hash of the original";
@@ -169,7 +185,10 @@ fn copy(blob: &Path, hash: &BlobHash, folder: &Path, path: &Path) -> io::Result<
 }
 
 /// Returns the first of `name`, `name-2` and so on that `accept` takes.
-fn first_free(name: &str, mut accept: impl FnMut(&str) -> io::Result<bool>) -> io::Result<String> {
+pub(super) fn first_free(
+    name: &str,
+    mut accept: impl FnMut(&str) -> io::Result<bool>,
+) -> io::Result<String> {
     let mut number = 1;
     loop {
         let name = numbered(name, number);
@@ -182,7 +201,7 @@ fn first_free(name: &str, mut accept: impl FnMut(&str) -> io::Result<bool>) -> i
 
 /// Turns a user's text into one path component, changing as little as possible. A leading dot is
 /// replaced because uploads skip hidden files.
-fn component(text: &str) -> String {
+pub(super) fn component(text: &str) -> String {
     let text = text.replace(|c: char| c.is_control() || c == '/' || c == '\\', "_");
     let text = match text.strip_prefix('.') {
         Some(rest) => format!("_{rest}"),
@@ -195,11 +214,11 @@ fn component(text: &str) -> String {
     }
 }
 
-fn has_hash(path: &Path, hash: &BlobHash) -> io::Result<bool> {
+pub(super) fn has_hash(path: &Path, hash: &BlobHash) -> io::Result<bool> {
     Ok(hash_file(&mut File::open(path)?)?.0 == *hash)
 }
 
-fn create_folder(folder: &Path) -> io::Result<()> {
+pub(super) fn create_folder(folder: &Path) -> io::Result<()> {
     if folder.is_dir() {
         return Ok(());
     }
@@ -207,6 +226,6 @@ fn create_folder(folder: &Path) -> io::Result<()> {
     sync(&folder.join(".."))
 }
 
-fn sync(folder: &Path) -> io::Result<()> {
+pub(super) fn sync(folder: &Path) -> io::Result<()> {
     File::open(folder)?.sync_all()
 }

@@ -99,6 +99,7 @@ fn labelled(
             path: name.to_owned(),
         }),
         cluster: OLD,
+        sequence: None,
     };
     let label = Label { files: vec![entry] };
     store.write_label(&hash, &label).unwrap();

@@ -93,6 +93,8 @@ struct Entry {
     since: Timestamp,
     failures: u32,
     retry_at: Timestamp,
+    /// The original of the last task.
+    attempted: Option<BlobHash>,
     queued: Option<Position>,
     /// The survey during which it was last evaluated.
     survey: u64,
@@ -193,6 +195,8 @@ impl Tracker {
                     && self.queue.remove(&position)
                 {
                     self.running.insert(task.video, lane);
+                    let entry = self.entries.entry(task.video);
+                    entry.and_modify(|entry| entry.attempted = Some(task.blob));
                     tasks.push(task);
                 }
             }
@@ -230,6 +234,11 @@ impl Tracker {
             bytes_out: decision.bytes_out,
             ..old.unwrap_or_default()
         };
+        // A growing image sequence has a new original every second, which must not inherit the
+        // backoff of the previous one.
+        if entry.attempted.is_some() && entry.attempted != video.blob {
+            (entry.failures, entry.retry_at) = (0, Timestamp::default());
+        }
         let due_at = self.due_at(&entry);
         if !matches!(entry.start, Start::IfStuck { .. }) && due_at > view.now {
             self.timers.insert((due_at, id));

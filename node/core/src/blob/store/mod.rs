@@ -27,11 +27,13 @@ use tracing::error;
 use super::bucket::Object;
 use super::damage::Damage;
 use super::file_hash::{FileHasher, hash_file};
+use super::frame_lists::{FrameLists, is_frame_list};
 use super::hash_lists::ChunkHashStore;
 use super::in_place::InPlace;
 use super::labels::Label;
 use super::labels::named_folder::{self, Method};
 use crate::mount::Mount;
+use crate::origin::Origin;
 
 /// Bytes read at once when a file is verified: enough for BLAKE3 to use wide instructions.
 const READ_BYTES: usize = 256 << 10;
@@ -84,6 +86,7 @@ pub struct Store {
     entrance: Arc<Mutex<()>>,
     lists: ChunkHashStore,
     damage: Damage,
+    frame_lists: FrameLists,
     /// Locates in-place media on external storage. Unset until the catalogue is open.
     in_place: Arc<OnceLock<(InPlace, Vec<Mount>)>>,
     /// Unset on workers without a replica, which write no labels.
@@ -122,6 +125,7 @@ impl Store {
             entrance: Arc::default(),
             lists: ChunkHashStore::new(beside),
             damage,
+            frame_lists: FrameLists::default(),
             in_place: Arc::default(),
             labelling: Arc::default(),
             unlabelled: Arc::default(),
@@ -157,6 +161,9 @@ impl Store {
         file.set_permissions(Permissions::from_mode(0o444))
             .map_err(Error::io("cannot set the permissions of", from))?;
         file.sync_all().map_err(Error::io("cannot sync", from))?;
+        if is_frame_list(&file) {
+            self.frame_lists.record(*hash);
+        }
         drop(file);
         if !folder.exists() {
             fs::create_dir_all(folder).map_err(Error::io("cannot create", folder))?;
@@ -347,8 +354,24 @@ impl Store {
 
     /// Takes the lock that blocks adding blobs. The garbage collector holds it from checking a blob
     /// until it has removed it.
-    pub(super) fn entrance(&self) -> MutexGuard<'_, ()> {
+    pub(crate) fn entrance(&self) -> MutexGuard<'_, ()> {
         self.entrance.lock().expect("no holder panics")
+    }
+
+    pub(crate) const fn frame_lists(&self) -> &FrameLists {
+        &self.frame_lists
+    }
+
+    /// The mount of the in-place folder called `name`, if this node has it.
+    pub(crate) fn mount(&self, name: &str) -> Option<&Mount> {
+        let (in_place, mounts) = self.in_place.get()?;
+        let path = in_place.folders.get(name)?;
+        mounts.iter().find(|mount| mount.path() == path)
+    }
+
+    /// The in-place bucket called `name`, if this node has access to it.
+    pub(crate) fn bucket(&self, name: &str) -> Option<&Origin> {
+        self.in_place.get()?.0.buckets.get(name)
     }
 
     pub fn root(&self) -> &Path {
@@ -479,6 +502,7 @@ impl Store {
     pub fn remove(&self, hash: &BlobHash) -> Result<(), Error> {
         let path = self.path(hash);
         self.lists.remove(hash);
+        self.frame_lists.forget(hash);
         self.unlabelled().remove(hash);
         self.damage.note(hash, false);
         // The label goes first: after a crash, a label without a blob would never be found.

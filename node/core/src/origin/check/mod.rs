@@ -49,6 +49,10 @@ pub async fn run(
             return report;
         }
     };
+    if let Some(finding) = bucket_in_endpoint(section) {
+        report.add("settings", began, finding);
+        return report;
+    }
     let settings = Finding::ok(settings(section, &origin));
     report.add("settings", began, settings);
     let check = Check {
@@ -94,11 +98,26 @@ pub async fn run(
         delete_missing,
         versions
     );
-    // Delete any objects that failed checks left behind.
-    if let Ok(left) = check.origin.list(&check.folder).await {
-        drop(check.origin.delete_all(left.into_keys()).await);
-    }
+    check.clean_up().await;
     report
+}
+
+/// Detects an endpoint that ends in the bucket's name. Objects would be written to a folder of that
+/// name, where they can be neither listed nor deleted.
+fn bucket_in_endpoint(section: &config::Origin) -> Option<Finding> {
+    let bucket = match section.store().ok()? {
+        config::Store::S3(s3) => s3.bucket,
+        config::Store::Gcs { bucket, .. } => bucket,
+        _ => return None,
+    };
+    let (server, last) = section.endpoint.trim_end_matches('/').rsplit_once('/')?;
+    // In `http://films`, the last part is the host.
+    (last == bucket && !server.ends_with('/')).then(|| {
+        Finding::failed(
+            format!("the endpoint includes the bucket name {bucket:?}"),
+            format!("remove the bucket name: set endpoint = {server:?} in [origin]"),
+        )
+    })
 }
 
 /// The cluster of the node in `data_dir`, unless it has never been started and so has no marker.

@@ -291,6 +291,21 @@ impl Check {
         })
     }
 
+    /// Deletes any objects that failed checks left behind.
+    pub(super) async fn clean_up(&self) {
+        if let Ok(left) = self.origin.list(&self.folder).await {
+            drop(self.origin.delete_all(left.into_keys()).await);
+        }
+        // The listing may have failed or been incomplete.
+        let keys = ["once", "update", "large.mp4", "given-up.mp4"].map(|name| self.key(name));
+        for key in keys.into_iter().chain([self.segment()]) {
+            // Deleting a missing object would add a delete marker to a bucket with versioning.
+            if !matches!(self.origin.head(&key).await, Ok(None)) {
+                drop(self.origin.delete(&key).await);
+            }
+        }
+    }
+
     pub(super) async fn delete_missing(&self) -> CheckResult {
         self.origin.delete(&self.key("never-was")).await?;
         Ok(Finding::ok("deleting a missing object succeeds"))

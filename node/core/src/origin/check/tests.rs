@@ -70,3 +70,22 @@ async fn a_node_of_an_existing_cluster_is_warned_about_a_missing_marker() {
     origin.accept(identity.cluster()).await.unwrap();
     assert_eq!(checked(url, "auto", data.path()).await.warnings(), 0);
 }
+
+#[tokio::test]
+async fn nothing_is_written_if_the_endpoint_includes_the_bucket() {
+    let data = tempfile::tempdir().unwrap();
+    let store = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    store.set_nonblocking(true).unwrap();
+    let server = format!("http://{}", store.local_addr().unwrap());
+    for (url, path) in [("s3://films", "/films"), ("s3://films/reels", "/films/")] {
+        let report = checked(url, &format!("{server}{path}"), data.path()).await;
+        assert_eq!(
+            (report.steps.len(), report.failures()),
+            (1, 1),
+            "{report:#?}"
+        );
+        let fix = report.steps[0].mend.as_deref().unwrap_or_default();
+        assert!(fix.contains(&format!("endpoint = {server:?}")), "{fix}");
+    }
+    assert!(store.accept().is_err(), "the store was contacted");
+}

@@ -127,6 +127,7 @@ async fn file_video(
         filename: video.filename.clone(),
         size_bytes: video.size_bytes,
         node,
+        sequence: protocol::cluster::format_level::Since(None),
     };
     let blob = video.blob.ok_or(NO_MAJORITY)?;
     let is_stored = store_duplicate(catalog, blobs, caller, open, blob, Some(place)).await?;

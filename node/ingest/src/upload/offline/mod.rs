@@ -190,6 +190,9 @@ impl Handle {
         if catalog.read(|all| all.upload(meta.upload).is_some()) {
             return Ok(());
         }
+        if meta.sequence.is_some() {
+            return Err(Error::FramesWhileDisconnected);
+        }
         let is_free = |key: &_| catalog.read(|all| all.upload_by_key(key).is_none());
         let file = File {
             token: meta.owner,
@@ -203,7 +206,9 @@ impl Handle {
     pub(super) async fn claim_offline(&self, upload: UploadId) -> Result<(), Error> {
         let catalog = self.catalogue();
         let file = catalog.read(|all| continued(all, upload, catalog.node()));
-        store_new(catalog, file.ok_or(Error::NotFound(upload))?).await
+        let file = file.ok_or(Error::NotFound(upload))?;
+        self.check_not_pack(file.video)?;
+        store_new(catalog, file).await
     }
 
     /// Completes an upload as a pending item. Its original must be in the blob store.
@@ -222,6 +227,7 @@ impl Handle {
         if self.item(video).map_or(stored, |file| file.blob) == Some(blob) {
             return Ok(());
         }
+        self.check_not_pack(video)?;
         let complete = |old: Option<&Item>| {
             let own = old.and_then(Item::as_file).filter(|file| file.node == node);
             let file = own.cloned().or(open)?;

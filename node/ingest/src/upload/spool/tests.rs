@@ -24,6 +24,7 @@ fn meta(size_bytes: u64) -> Meta {
         owner: None,
         deferred_place: Since(None),
         is_terminated: Since(false),
+        sequence: Since(None),
     }
 }
 

@@ -29,6 +29,7 @@ use super::{Begin, Handle, Options, Service, quic, writer};
 mod cards;
 mod drain;
 mod offline;
+mod packs;
 mod roam;
 mod users;
 

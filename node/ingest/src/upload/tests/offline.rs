@@ -198,6 +198,7 @@ async fn an_upload_on_an_unreachable_node_starts_again_here_under_the_same_id() 
         filename: "reel.mov".to_owned(),
         size_bytes: 100,
         node: NodeId(2),
+        sequence: Since(None),
     };
     let (video, key) = (open.video, Source::open(&path).unwrap().unwrap().key());
     let open = open.into_command(Some(key), None);

@@ -4,11 +4,12 @@ use protocol::marker::Colour;
 use protocol::media::{FrameRange, FrameRate};
 use roxmltree::{Document, Node};
 
-use super::super::fcpxml::{FLICKS, assets, attribute, time};
+use super::super::conform::{Formats, Speed};
+use super::super::fcpxml::{FLICKS, assets, attribute, signed, time};
 use super::{List, Marker, MarkerPosition, Span};
 
 pub(super) fn read(document: &Document<'_>) -> List {
-    let assets = assets(document);
+    let (assets, formats) = (assets(document), Formats::of(document));
     let markers = document.descendants().filter_map(|node| {
         if !matches!(node.tag_name().name(), "marker" | "chapter-marker") {
             return None;
@@ -22,7 +23,7 @@ pub(super) fn read(document: &Document<'_>) -> List {
             video.attribute("ref")
         });
         let asset = media.and_then(|id| assets.get(id));
-        let on_timeline = on_timeline(clip, start).map(|start| span(start, length));
+        let on_timeline = on_timeline(clip, start, &formats).map(|start| span(start, length));
         let at = match (asset, on_timeline) {
             (Some(asset), on_timeline) => MarkerPosition::Media {
                 files: asset.names.clone(),
@@ -65,7 +66,7 @@ pub(super) fn read(document: &Document<'_>) -> List {
 }
 
 /// Maps time `at` of a clip to the project's timeline; `None` if the timeline does not use it.
-fn on_timeline(clip: Node<'_, '_>, mut at: u64) -> Option<u64> {
+fn on_timeline(clip: Node<'_, '_>, mut at: u64, formats: &Formats<'_>) -> Option<u64> {
     for node in clip.ancestors() {
         if is_of_project(node) {
             return Some(at);
@@ -78,6 +79,7 @@ fn on_timeline(clip: Node<'_, '_>, mut at: u64) -> Option<u64> {
             return None;
         };
         let inside = at.checked_sub(time(node, "start").unwrap_or(0))?;
+        let inside = u64::try_from(Speed::of(node, formats).on_timeline(signed(inside))).ok()?;
         if time(node, "duration").is_some_and(|duration| inside >= duration) {
             return None;
         }

@@ -42,7 +42,7 @@ impl KnownComments {
         }
         let is_first = frame.together[0].is_empty();
         // A marker without text is exported or named as "Marker".
-        if text.is_empty() {
+        if plain(&marker.text).is_empty() {
             frame.texts.push(plain("Marker"));
         }
         for (number, together) in frame.together.iter_mut().enumerate() {
@@ -64,6 +64,6 @@ impl KnownComments {
 /// Normalises a text by folding it and removing the whitespace and punctuation that exports change.
 fn plain(text: &str) -> String {
     let mut text = folded(text);
-    text.retain(|letter| !letter.is_whitespace() && !"|/():".contains(letter));
+    text.retain(|letter| !letter.is_whitespace() && !"|/():\"'".contains(letter));
     text
 }

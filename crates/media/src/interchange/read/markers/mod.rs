@@ -16,8 +16,10 @@ pub use place::{Missed, Placed, Video};
 
 use protocol::marker::Colour;
 use protocol::media::{FrameRange, FrameRate};
+use roxmltree::Document;
 
-use super::xml;
+use super::rows::{self, Row};
+use super::{other, with_xml};
 use crate::text::{self, Legacy};
 
 /// Maximum number of markers in a list. The limit on a video's comments is lower.
@@ -55,6 +57,8 @@ enum MarkerPosition {
         in_file: Span,
         on_timeline: Option<Span>,
     },
+    /// A position that applies only to the video with this file name.
+    InFile(String, Box<Self>),
     /// A range on the timeline, in frames since midnight like the timeline's start.
     Timeline(Span),
 }
@@ -65,6 +69,8 @@ enum Length {
     Frames(u64),
     /// The marker lasts until this timecode.
     Until(String),
+    /// The duration as a timecode.
+    Timecode(String),
 }
 
 /// A frame range at a rate that can differ from the video's.
@@ -86,6 +92,16 @@ pub enum Error {
         "the file has no markers in a supported format; use a Resolve marker EDL, an Avid marker text file, a Premiere Pro marker CSV, FCPXML, Final Cut Pro 7 XML, or a CSV exported from Reelmesh"
     )]
     Unknown,
+    #[error("the file is empty")]
+    Empty,
+    #[error("the file is {0}; export the markers again, or save the sheet as CSV")]
+    Other(&'static str),
+    #[error("the table has no column for {0}; add a header that names it")]
+    Column(&'static str),
+    #[error(
+        "the marker at {0} doesn't have Media Composer's columns: author, timecode, track, colour and text; export the markers again"
+    )]
+    AvidColumns(String),
     #[error("the file is not valid XML: {0}")]
     Xml(String),
     #[error("the file has more than {MARKERS_MAX} markers")]
@@ -105,16 +121,24 @@ pub enum Error {
 /// # Errors
 /// The input is not text, or has no markers in a supported format.
 pub fn parse(bytes: &[u8]) -> Result<List, Error> {
+    if let Some((what, _)) = other(bytes) {
+        return Err(Error::Other(what));
+    }
     let text = text::decode(bytes, Legacy::Windows1252)?;
-    let list = if text.trim_start().starts_with('<') {
-        of_xml(&text::decode_xml(bytes)?)?
-    } else if text.contains("|M:") {
+    let list = if text.trim().is_empty() {
+        return Err(Error::Empty);
+    } else if text.trim_start().starts_with('<') {
+        with_xml(bytes, &text, of_xml).map_err(|error| match error {
+            super::Error::Xml(why) => Error::Xml(why),
+            _ => Error::Unknown,
+        })??
+    } else if text.contains("|M:") && super::edl::has_events(&text) {
         resolve::read(&text)
+    } else if super::ale::is_one(&text) {
+        return Err(Error::Unknown);
     } else {
-        let markers = [avid::read, table::read].into_iter();
-        let markers = markers.map(|read| read(&text));
         List {
-            markers: markers.max_by_key(Vec::len).unwrap_or_default(),
+            markers: of_table(&text)?,
             ..List::default()
         }
     };
@@ -125,11 +149,34 @@ pub fn parse(bytes: &[u8]) -> Result<List, Error> {
     }
 }
 
-fn of_xml(text: &str) -> Result<List, Error> {
-    let document = xml(text).map_err(|error| Error::Xml(error.to_string()))?;
+/// Reads a table with whichever separator and quoting gives the most markers.
+fn of_table(text: &str) -> Result<Vec<Marker>, Error> {
+    let read = |rows: Vec<Row>| {
+        let markers = table::read(&rows).or_else(|| avid::read(&rows));
+        markers.unwrap_or_else(|| table::read_without_header(&rows))
+    };
+    // In an NLE's own output, quotation marks are literal text even if they come in pairs. Later
+    // results win a tie.
+    let literal = read(rows::split_at_tabs(text));
+    let quoted = rows::SEPARATORS.map(|separator| read(rows::split(text, separator)));
+    let results = [literal].into_iter().chain(quoted);
+    let best = results.max_by_key(|result| match result {
+        Ok(markers) => {
+            let is_valid = |marker: &&Marker| match &marker.at {
+                MarkerPosition::Timecode { start, .. } => is_timecode(start),
+                _ => true,
+            };
+            (markers.iter().filter(is_valid).count(), false)
+        }
+        Err(_) => (0, true),
+    });
+    best.expect("there are several separators")
+}
+
+fn of_xml(document: &Document<'_>) -> Result<List, Error> {
     match document.root_element().tag_name().name() {
-        "fcpxml" => Ok(fcpxml::read(&document)),
-        "xmeml" => Ok(fcp7xml::read(&document)),
+        "fcpxml" => Ok(fcpxml::read(document)),
+        "xmeml" => Ok(fcp7xml::read(document)),
         _ => Err(Error::Unknown),
     }
 }

@@ -4,9 +4,9 @@ use protocol::media::timecode::{self, Counting, Timecode};
 use protocol::media::{FrameRange, FrameRate};
 use protocol::subclip::Clock;
 
+use super::super::names::is_same_media;
 use super::super::range::converted;
-use super::super::stem;
-use super::{Error, Length, List, Marker, MarkerPosition, Span};
+use super::{Error, Length, List, MarkerPosition, Span};
 
 /// The video that the markers are imported onto.
 #[derive(Debug, Clone, Copy)]
@@ -65,7 +65,7 @@ impl List {
         let found = self
             .markers
             .iter()
-            .map(|marker| marker.find(video, counting));
+            .map(|marker| marker.at.find(video, counting));
         let found: Vec<ResolvedPosition> = found.collect::<Result<_, _>>()?;
         let on_timeline = found.iter().filter_map(|found| match found {
             ResolvedPosition::Timeline { at, .. } => Some(*at),
@@ -128,7 +128,7 @@ impl List {
     }
 }
 
-impl Marker {
+impl MarkerPosition {
     fn find(&self, video: &Video<'_>, counting: Counting) -> Result<ResolvedPosition, Error> {
         let rate = video.clock.rate();
         let on_timeline = |span: &Span| {
@@ -138,15 +138,18 @@ impl Marker {
                 length: frames.len(),
             }
         };
-        Ok(match &self.at {
-            MarkerPosition::Timeline(span) => on_timeline(span),
-            MarkerPosition::Media {
+        Ok(match self {
+            Self::InFile(file, at) if file.is_empty() || is_same_media(file, video.filename) => {
+                at.find(video, counting)?
+            }
+            Self::InFile(file, _) => ResolvedPosition::Missed(Missed::OtherFile(file.clone())),
+            Self::Timeline(span) => on_timeline(span),
+            Self::Media {
                 files,
                 in_file,
                 on_timeline: seen,
             } => {
-                let own = stem(video.filename);
-                let is_own = files.iter().any(|file| stem(file) == own);
+                let is_own = files.iter().any(|file| is_same_media(file, video.filename));
                 match (is_own, seen) {
                     (true, _) => {
                         let frames = here(in_file, rate);
@@ -163,7 +166,7 @@ impl Marker {
                     }
                 }
             }
-            MarkerPosition::Timecode { start, length } => {
+            Self::Timecode { start, length } => {
                 let at = match parse(start, counting, rate) {
                     Ok(at) => at,
                     // An out-of-range frame number means a different rate, so all other timecodes
@@ -180,6 +183,9 @@ impl Marker {
                 };
                 let length = match length {
                     Length::Frames(frames) => *frames,
+                    Length::Timecode(length) => {
+                        parse(length, counting, rate).map_or(1, |length| length.frame().into())
+                    }
                     Length::Until(end) => {
                         let end = parse(end, counting, rate);
                         end.map_or(1, |end| after(at, end))

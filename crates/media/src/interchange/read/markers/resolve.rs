@@ -3,14 +3,15 @@
 //! Each marker's timecodes are followed by `text |C:ResolveColorRed |M:name |D:1`. The text is
 //! optional and can span several lines.
 
-use super::super::colour;
+use super::super::{colour, edl};
 use super::{Length, List, Marker, MarkerPosition, is_timecode, joined};
 
 pub(super) fn read(text: &str) -> List {
     let mut list = List::default();
     let mut start = None;
     let mut note: Vec<&str> = Vec::new();
-    for line in text.lines().map(str::trim) {
+    let lines: Vec<_> = edl::lines(text).collect();
+    for line in lines.iter().map(AsRef::<str>::as_ref) {
         if let Some(counting) = line.strip_prefix("FCM:") {
             list.is_drop_frame = counting.trim() == "DROP FRAME";
         } else if let Some(record) = record_in(line) {

@@ -1,101 +1,207 @@
-//! Pure: reads markers from Premiere's Markers panel export and from our own CSV.
+//! Pure: reads markers from tables: Premiere's Markers panel export, our own CSV, and spreadsheets.
 //!
-//! Premiere's "CSV" is tab-separated and unquoted, and its headings are localised. Its columns are
-//! therefore identified by position: name, description, in, out, duration, type.
+//! Columns are identified by their headings. If the header is missing or in an unknown language,
+//! the table is read only if its contents prove that it has Premiere's order of columns.
 
 use protocol::media::{FrameRange, FrameRate};
 
-use super::super::colour;
-use super::super::rows::{rows, without_apostrophe};
-use super::{Length, Marker, MarkerPosition, Span, is_timecode, joined};
+use super::super::columns::{Role, column};
+use super::super::range::fields;
+use super::super::rows::{Row, TITLES_MAX, cell, filled, heading, is_total, position};
+use super::super::{cells, colour};
+use super::{Error, Length, Marker, MarkerPosition, Span, is_timecode, joined};
 
-/// The columns that identify our own CSV export.
-const NEEDED: [&str; 5] = ["video", "subclip", "in", "out", "kind"];
+const IN: &str = "the marker's timecode, such as \"In\"";
+const TEXT: &str = "the marker's text, such as \"Marker Name\" or \"Description\"";
 
-pub(super) fn read(text: &str) -> Vec<Marker> {
-    if is_own(text) {
-        return own(text);
-    }
-    let quoted = premiere(rows(text));
-    // Also try without quoting: in Premiere's own output, a leading quotation mark is literal text.
-    let plain = text.lines().map(|line| {
-        let cells = line.split('\t');
-        cells.map(str::to_owned).collect::<Vec<_>>()
-    });
-    let plain = premiere(plain);
-    if plain.len() > quoted.len() {
-        plain
-    } else {
-        quoted
-    }
-}
+// Parts of normalised headings, in the languages of Premiere.
+const NAMES: &str = "name nom titel title label имя 名 이름";
+const DESCRIPTIONS: &str =
+    "descri beschreibung comment kommentar note text описание 説明 描述 说明 설명";
+const AUTHORS: &str = "author autor auteur commenter user";
+const COLOURS: &str = "colo farbe couleur";
 
-/// Whether the first line has the column headings of our own CSV export.
-fn is_own(text: &str) -> bool {
-    let head = rows(text).next().unwrap_or_default();
-    NEEDED
-        .iter()
-        .all(|name| head.iter().any(|cell| cell == name))
-}
-
-fn premiere(rows: impl Iterator<Item = Vec<String>>) -> Vec<Marker> {
-    let markers = rows.filter_map(|row| {
-        let [name, description, start, end, ..] = row.as_slice() else {
-            return None;
-        };
-        if !is_timecode(start) {
-            return None;
+/// Reads a table with a header; `None` if it has no header that is understood.
+pub(super) fn read(rows: &[Row]) -> Option<Result<Vec<Marker>, Error>> {
+    let above = rows.iter().take(TITLES_MAX).enumerate();
+    let mut above = above.take_while(|(_, row)| !row.iter().any(|cell| is_timecode(cell)));
+    above.find_map(|(index, header)| {
+        let rows = &rows[index + 1..];
+        if ["kind", "video"]
+            .iter()
+            .all(|name| position(header, name).is_some())
+        {
+            return Some(own(header, rows));
         }
-        Some(Marker {
-            text: joined(without_apostrophe(name), without_apostrophe(description)),
-            author: String::new(),
-            colour: colour(row.get(6).map_or("", |cell| cell.trim())),
-            at: MarkerPosition::Timecode {
-                start: start.trim().to_owned(),
-                length: Length::Until(end.trim().to_owned()),
+        Some(Ok(Columns::of(header)?.read(rows)))
+    })
+}
+
+/// Reads a table in Premiere's order: name, description, in, out, duration, type.
+pub(super) fn read_without_header(rows: &[Row]) -> Result<Vec<Marker>, Error> {
+    let has_timecode = |row: &Row| filled(row) > 1 && row.iter().any(|cell| is_timecode(cell));
+    let Some(first) = rows.iter().position(has_timecode) else {
+        return Ok(Vec::new());
+    };
+    let is_premiere = |row: &Row| {
+        let seconds = |index: usize| {
+            let [hours, minutes, seconds, _] = fields(cell(row, index)?)?.numbers;
+            Some((hours * 60 + minutes) * 60 + seconds)
+        };
+        matches!([0, 1, 2, 3, 4].map(seconds), [None, None, Some(start), Some(end), Some(length)]
+            if start <= end && (end - start).abs_diff(length) <= 1)
+    };
+    if !rows.iter().filter(|row| has_timecode(row)).all(is_premiere) {
+        let mut headings = rows[..first].iter().take(TITLES_MAX);
+        let has_start = headings.any(|header| start(header).is_some());
+        return Err(Error::Column(if has_start { TEXT } else { IN }));
+    }
+    let columns = Columns {
+        name: Some(0),
+        description: Some(1),
+        start: 2,
+        end: Some(3),
+        duration: Some(4),
+        author: None,
+        colour: Some(6),
+    };
+    Ok(columns.read(&rows[first..]))
+}
+
+/// The indices of a table's columns.
+#[derive(Debug)]
+struct Columns {
+    name: Option<usize>,
+    description: Option<usize>,
+    start: usize,
+    end: Option<usize>,
+    duration: Option<usize>,
+    author: Option<usize>,
+    colour: Option<usize>,
+}
+
+/// The best column with a role.
+fn with_role(header: &[String], role: Role) -> Option<usize> {
+    let columns = header.iter().enumerate().rev();
+    let columns = columns.filter_map(|(index, name)| Some((index, column(name)?)));
+    let columns = columns.filter(|(_, column)| column.role == role);
+    columns
+        .max_by_key(|(_, column)| column.rank)
+        .map(|(index, _)| index)
+}
+
+/// The column with the marker's position on the timeline.
+fn start(header: &[String]) -> Option<usize> {
+    position(header, "recordin")
+        .or_else(|| with_role(header, Role::In))
+        .or_else(|| position(header, "timecode"))
+        .or_else(|| position(header, "tc"))
+}
+
+impl Columns {
+    /// Returns `None` unless the header names a timecode and a text.
+    fn of(header: &[String]) -> Option<Self> {
+        let start = start(header)?;
+        let with_word = |words: &str, taken: &[Option<usize>]| {
+            let mut free = (0..header.len()).filter(|index| !taken.contains(&Some(*index)));
+            free.find(|index| {
+                // `Clip Name` and `Reel Name` are not the name of the marker.
+                let is_free = column(&header[*index]).is_none_or(|found| found.role == Role::Name);
+                let name = heading(&header[*index]);
+                is_free && words.split(' ').any(|word| name.contains(word))
+            })
+        };
+        let author = with_word(AUTHORS, &[]);
+        let description = with_word(DESCRIPTIONS, &[author]);
+        let name = with_word(NAMES, &[author, description]).or_else(|| position(header, "marker"));
+        name.or(description)?;
+        let is_record = position(header, "recordin").is_some();
+        Some(Self {
+            name,
+            description,
+            start,
+            end: if is_record {
+                position(header, "recordout")
+            } else {
+                with_role(header, Role::Out)
             },
+            duration: with_role(header, Role::Duration),
+            author,
+            // Premiere's seventh column has no heading.
+            colour: with_word(COLOURS, &[]).or_else(|| cell(header, 6).is_none().then_some(6)),
         })
-    });
-    markers.collect()
+    }
+
+    fn read(&self, rows: &[Row]) -> Vec<Marker> {
+        let markers = rows.iter().filter_map(|row| {
+            let text = |index: Option<usize>| cell(row, index).unwrap_or_default();
+            let start = text(Some(self.start));
+            let marker = joined(text(self.name), text(self.description));
+            // Keep markers with an invalid timecode, so that they are reported. Skip totals, units
+            // and repeated headers.
+            let is_invalid =
+                start.contains(char::is_numeric) || (start.is_empty() && !marker.is_empty());
+            if !is_timecode(start) && (!is_invalid || row.len() < 2 || is_total(row)) {
+                return None;
+            }
+            let length = match (cell(row, self.end), text(self.duration)) {
+                (Some(end), _) => Length::Until(end.to_owned()),
+                (None, length) if is_timecode(length) => Length::Timecode(length.to_owned()),
+                (None, length) => Length::Frames(cells::frames(length).unwrap_or(1)),
+            };
+            Some(Marker {
+                text: marker,
+                author: text(self.author).to_owned(),
+                colour: colour(text(self.colour)),
+                at: MarkerPosition::Timecode {
+                    start: start.to_owned(),
+                    length,
+                },
+            })
+        });
+        markers.collect()
+    }
 }
 
 /// Reads our own CSV export, which gives each marker's video and frame numbers.
-fn own(text: &str) -> Vec<Marker> {
-    let mut rows = rows(text);
-    let head = rows.next().unwrap_or_default();
-    let markers = rows.filter_map(|row| {
-        let cell = |name: &str| {
-            let column = head.iter().position(|cell| cell == name)?;
-            Some(without_apostrophe(row.get(column)?).trim())
-        };
-        if cell("kind")? != "marker" {
+fn own(header: &[String], rows: &[Row]) -> Result<Vec<Marker>, Error> {
+    let header: Row = header.iter().map(|name| heading(name)).collect();
+    let index = |name: &str| header.iter().position(|heading| heading == name);
+    index("marker").ok_or(Error::Column("the marker's text, \"marker\""))?;
+    index("in")
+        .or_else(|| index("inframe"))
+        .ok_or(Error::Column(IN))?;
+    let markers = rows.iter().filter_map(|row| {
+        let text = |name: &str| cell(row, index(name)).unwrap_or_default();
+        if !text("kind").eq_ignore_ascii_case("marker") {
             return None;
         }
-        let text = cell("marker").unwrap_or_default().to_owned();
-        let frame = |name: &str| cell(name)?.parse::<u64>().ok();
-        let frames = frame("in_frame").zip(frame("out_frame"));
-        let at = match frames.zip(cell("frame_rate").and_then(rate)) {
-            Some(((start, end), rate)) => MarkerPosition::Media {
-                files: vec![cell("video")?.to_owned()],
+        let frames = cells::frames(text("inframe")).zip(cells::frames(text("outframe")));
+        let file = text("video").to_owned();
+        let at = if let Some(((start, end), rate)) = frames.zip(rate(text("framerate"))) {
+            MarkerPosition::Media {
+                files: vec![file],
                 in_file: Span {
                     frames: FrameRange { start, end },
                     rate,
                 },
                 on_timeline: None,
-            },
-            None => MarkerPosition::Timecode {
-                start: cell("in")?.to_owned(),
-                length: Length::Until(cell("out").unwrap_or_default().to_owned()),
-            },
+            }
+        } else {
+            let at = MarkerPosition::Timecode {
+                start: text("in").to_owned(),
+                length: Length::Until(text("out").to_owned()),
+            };
+            MarkerPosition::InFile(file, Box::new(at))
         };
         Some(Marker {
-            text,
-            author: cell("author").unwrap_or_default().to_owned(),
-            colour: colour(cell("colour").unwrap_or_default()),
+            text: text("marker").to_owned(),
+            author: text("author").to_owned(),
+            colour: colour(text("colour")),
             at,
         })
     });
-    markers.collect()
+    Ok(markers.collect())
 }
 
 /// Parses a frame rate such as `25` or `30000/1001`.

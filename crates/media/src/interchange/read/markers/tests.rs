@@ -77,7 +77,7 @@ fn markers_of_avid_have_an_author() {
 }
 
 #[test]
-fn markers_of_premiere_are_known_by_the_order_of_their_columns() {
+fn markers_of_premiere_have_a_name_and_a_description() {
     let rows = "colour\tToo green, \"sick\"\t00:00:01:00\t00:00:01:00\t00:00:00:00\tComment\n\
         \t\"Cut here\t00:00:02:00\t00:00:04:00\t00:00:02:00\tKapitel\n";
     let expected = [
@@ -95,6 +95,79 @@ fn markers_of_premiere_are_known_by_the_order_of_their_columns() {
         ;\"a; \"\"b\"\"\";00:00:01:00;00:00:01:00;00:00:00:00;Comment\n";
     let expected = [(25, 1, "a; \"b\"", "")];
     check(saved_again, &video(PAL, "00:00:00:00", 250), &expected);
+}
+
+#[test]
+fn columns_are_found_by_their_header() {
+    let video = video(PAL, "03:00:00:00", 250);
+    for table in [
+        "Marker Name,In,Out,Duration\nFocus,03:00:00:10,03:00:01:05,00:00:00:20\n",
+        "Out;Marker Type;In;Description\n03:00:01:05;Comment;03:00:00:10;Focus\nTotal;;;\n",
+        "Notes, day 1\n\nMarker Name, Duration, In\n\"Focus\", 00:00:00:20, 03:00:00:10\n",
+        "Source In,Record In,Record Out,Notes\n09:00:00:00,03:00:00:10,03:00:01:05,Focus\n",
+        "マーカー名\t説明\tイン\tアウト\nFocus\t\t03:00:00:10\t03:00:01:05\n",
+        "Nimi\tKuvaus\tAlku\tLoppu\tKesto\nFocus\t\t03:00:00:10\t03:00:01:05\t00:00:00:20\n",
+        "Day 1\nKind,Video,Marker,In Frame,Out Frame,Frame Rate\nmarker,cut_v3.mov,Focus,10.0,3E+01,25\n",
+    ] {
+        check(table, &video, &[(10, 20, "Focus", "")]);
+    }
+    let table = b"video,kind,marker,in,out\nother.mov,marker,x,03:00:00:10,03:00:01:05\n";
+    let placed = parse(table).unwrap().on(&video, None).unwrap();
+    assert_eq!(
+        placed.frames,
+        [Err(Missed::OtherFile("other.mov".to_owned()))]
+    );
+    let table = b"Name,In\na,03:00:00:10\nb,\nc,3:10\n";
+    let placed = parse(table).unwrap().on(&video, None).unwrap();
+    let invalid = |text: &str| Err(Missed::NoTimecode(text.to_owned()));
+    assert_eq!(placed.frames[1..], [invalid(""), invalid("3:10")]);
+}
+
+#[test]
+fn a_table_with_unknown_columns_is_refused() {
+    for (table, cause) in [
+        (
+            "Marker Name,Description,Out\nFocus,soft,03:00:01:05\n",
+            "the marker's timecode",
+        ),
+        ("In,Out\n03:00:00:10,03:00:01:05\n", "the marker's text"),
+        (
+            "Focus\t03:00:00:10\t03:00:01:05\t00:00:00:20\tComment\n",
+            "the marker's timecode",
+        ),
+        ("Ana\t03:00:00:10\tred\tsoft\t1\n", "the marker's timecode"),
+        (
+            "a\t03:00:00:10\tV1\tred\tx\t1\na\t03:00:01:10\tV1\ty\t1\n",
+            "at 03:00:01:10",
+        ),
+        ("PK\u{3}\u{4}xl/workbook.xml", "a spreadsheet workbook"),
+    ] {
+        let error = parse(table.as_bytes()).unwrap_err().to_string();
+        assert!(error.contains(cause), "{table}: {error}");
+    }
+}
+
+#[test]
+fn avid_markers_survive_a_spreadsheet() {
+    for list in [
+        "Ana;03:00:00:10;V1;red;\"5\"\" screen; soft\";20,0\n;;;;;\n",
+        "\"Ana\",\"03:00:00:10\",\"V1\",\"red\",\"5\"\" screen; soft\",\"20\"\n",
+        "Comment,User,Timecode,Duration\n\"5\"\" screen; soft\",Ana,03:00:00:10,20\n",
+    ] {
+        let expected = [(10, 20, "5\" screen; soft", "Ana")];
+        check(list, &video(PAL, "03:00:00:00", 250), &expected);
+    }
+}
+
+#[test]
+fn a_marker_on_a_conformed_clip_follows_its_speed() {
+    let list = r#"<fcpxml><resources><format id="f" frameDuration="1/25s"/>
+        <asset id="a" name="A001" start="0s" duration="20s"/></resources>
+        <project><sequence format="f" tcStart="0s" duration="10s"><spine>
+        <asset-clip ref="a" offset="0s" duration="10s"><conform-rate srcFrameRate="24"/>
+        <marker start="120/24s" duration="1/24s" value="x"/></asset-clip>
+        </spine></sequence></project></fcpxml>"#;
+    check(list, &video(PAL, "00:00:00:00", 250), &[(120, 1, "x", "")]);
 }
 
 /// Drop-frame and non-drop-frame timecode differ by 108 frames per hour.
@@ -292,13 +365,14 @@ fn comments_of_another_video_are_not_imported() {
 
 #[test]
 fn what_has_no_markers_is_refused() {
+    assert_eq!(parse(b"\r\n"), Err(Error::Empty));
     for text in [
-        "",
         "nonsense",
         "{}",
         "Marker Name\tDescription\tIn\tOut\tDuration\tMarker Type\n",
         "<fcpxml version=\"1.9\"/>",
         "<html/>",
+        "Heading\nColumn\nName\tStart\tEnd\nData\na\t01:00:00:00\t01:00:01:00\n",
         "TITLE: x\n001  A V C 01:00:00:00 01:00:01:00 01:00:00:00 01:00:01:00\n",
     ] {
         assert_eq!(parse(text.as_bytes()), Err(Error::Unknown), "{text}");

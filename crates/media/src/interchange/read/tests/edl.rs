@@ -156,3 +156,28 @@ fn markers_of_a_timeline_are_no_cuts() {
     assert_eq!((list.cuts.len(), list.left_out.markers), (0, 1));
     assert!(list.remarks()[1].contains("import them as comments"));
 }
+
+#[test]
+fn both_sides_of_a_key_have_their_name() {
+    let background = "001 AX V K B 01:00:00:05 01:00:01:05 01:00:00:00 01:00:01:00";
+    let key = "001 AX V K 000 00:00:02:00 00:00:03:00 01:00:00:00 01:00:01:00";
+    let from = "* FROM CLIP NAME: A001C003.mov";
+    let joined = background.replace("K B", "KB");
+    for list in [
+        format!("{background}\n{key}\n{from}\n* KEY CLIP NAME: Café.mov"),
+        format!("{joined}\n{key}\n{from}\n* TO CLIP NAME: Café.mov"),
+        format!("{background}\n{from}\n{key}\n* FROM CLIP NAME: Café.mov"),
+    ] {
+        let expected = [(None, 0, (5, 30), vec![]), (None, 2, (50, 75), vec![])];
+        assert_eq!(found(&list), expected, "{list}");
+    }
+}
+
+#[test]
+fn an_unreadable_event_is_reported_and_does_not_rename_another() {
+    let list = "001 AX V C 01:00:00:05 01:00:01:05 01:00:00:00 01:00:01:00\n* FROM CLIP NAME: A001C003.mov\n\
+        002 AX V C 01:00:00:05 01:00:01:05 01:00:01:00\n* FROM CLIP NAME: B002C001.mov";
+    check(list, &[(5, 30)]);
+    let remarks = parse(list).unwrap().remarks();
+    assert_eq!(remarks, ["Skipped 1 event that is not valid EDL."]);
+}

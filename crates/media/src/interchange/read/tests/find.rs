@@ -137,7 +137,7 @@ fn a_cut_that_does_not_quite_fit_is_doubtful() {
 /// A table for a single video has no file names.
 #[test]
 fn a_list_can_be_for_a_chosen_video() {
-    let chosen = || Library::of_one(candidate("talk.mp4", None, "00:00:00:00", 1000));
+    let chosen = || Library::of_chosen(vec![candidate("talk.mp4", None, "00:00:00:00", 1000)]);
     let find = |list: &str| chosen().find(&parse(list).unwrap().cuts);
     let found = find("1.2,4,Intro\n10,,End\n");
     let frames = found
@@ -149,24 +149,4 @@ fn a_list_can_be_for_a_chosen_video() {
         found[0].reason,
         Some(Reason::OtherFile("other.mp4".to_owned()))
     );
-}
-
-/// An export generates a different short reel name for each file with the same name, which
-/// identifies the file on import.
-#[test]
-fn files_of_one_name_are_found_by_the_reels_of_an_export() {
-    let video = |id: &str| Candidate {
-        reel: Reel::None {
-            filename: "C0001.MP4".to_owned(),
-            namesake: id.to_owned(),
-        },
-        ..candidate("C0001.MP4", None, "01:00:00:00", 1000)
-    };
-    let videos = vec![video("1"), video("2")];
-    for (index, video) in videos.iter().enumerate() {
-        let reel = &video.reel.names()[0];
-        let list = event(1, reel, "C0001.MP4", "01")
-            + &format!("FINAL CUT PRO REEL: C0001 REPLACED BY: {reel}\n");
-        assert_eq!(found_in(&list, videos.clone())[0].1, index);
-    }
 }

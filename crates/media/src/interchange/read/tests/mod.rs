@@ -1,7 +1,10 @@
 //! Tests of timeline import with lists as NLEs, users and Reelmesh write them.
 
+mod conflicts;
 mod edl;
+mod exports;
 mod find;
+mod spans;
 mod table;
 mod timelines;
 
@@ -25,6 +28,7 @@ fn candidate(filename: &str, reel: Option<&str>, start: &str, frames: u64) -> Ca
         frames,
         card: None,
         project: "Library".to_owned(),
+        origin: Origin::default(),
     }
 }
 
@@ -101,6 +105,7 @@ fn what_is_exported_is_found_again() {
             frames: source.frames,
             card: None,
             project: "Library".to_owned(),
+            origin: Origin::default(),
         };
         let document = interchange::write(format, "t", std::slice::from_ref(&source)).unwrap();
         let cuts = parse(document.text).unwrap().cuts;
@@ -132,7 +137,8 @@ fn what_is_exported_is_found_again() {
 
 #[test]
 fn what_is_no_list_says_what_it_is() {
-    for text in ["", "nonsense", "{}", "a,b\n1,c\n"] {
+    assert_eq!(parse(" \n"), Err(Error::Empty));
+    for text in ["nonsense", "{}", "a,b\n1,c\n"] {
         assert_eq!(parse(text), Err(Error::Unknown), "{text}");
     }
     assert!(matches!(parse("{"), Err(Error::Json(_))));
@@ -182,6 +188,12 @@ fn a_list_is_the_same_however_it_was_saved() {
         utf16(&format!("\u{feff}{list}"), u16::to_le_bytes),
         utf16(list, u16::to_be_bytes),
         latin,
+        format!("{list}\u{1a}\u{1a}\0\0\0").into_bytes(),
+        list.replace('\n', ",,\r\n").into_bytes(),
+        list.lines()
+            .flat_map(|line| ["\"", line, "\"\r\n"])
+            .collect::<String>()
+            .into_bytes(),
     ] {
         assert_eq!(parse(&bytes).unwrap(), parse(list).unwrap());
     }

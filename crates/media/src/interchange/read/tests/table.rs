@@ -98,3 +98,100 @@ fn a_log_exchange_file_is_read_with_its_rate() {
         [(Some("take 3".to_owned()), 0, (25, 50), vec![])]
     );
 }
+
+#[test]
+fn a_row_without_a_point_is_doubtful() {
+    let told = told("File,In,Out\nCafé.mov,,0:04\nCafé.mov,0:02,\n", videos());
+    assert_eq!(
+        (told[0].0, told[1].0),
+        (Some((2, 0, 100)), Some((2, 50, 500)))
+    );
+    assert!(told[0].1.contains("no in point") && told[1].1.contains("no out point"));
+}
+
+#[test]
+fn totals_units_and_repeated_headers_are_skipped() {
+    let head = "File,Start (s),End (s),Name";
+    let table =
+        format!("Title: Day 1\n{head}\n,s,s,\nCafé.mov,4E-01,2,Total\n{head}\nTotal,0.4,2,\n");
+    check(&table, &[(2, 10, 50)]);
+    let remarks = parse(table).unwrap().remarks();
+    assert_eq!(remarks, ["Skipped 3 rows with totals, units or headings."]);
+}
+
+#[test]
+fn a_header_without_both_points_is_refused() {
+    for (head, cause) in [
+        ("File,In,Record Out", "the out point"),
+        ("File,Record In,Out", "the in point"),
+        ("File,Record In,Record Out", "the in point"),
+    ] {
+        let table = format!("{head}\n{}", "Café.mov,0:02,0:04\n".repeat(4));
+        let error = parse(table).unwrap_err().to_string();
+        assert!(error.contains(cause), "{head}: {error}");
+    }
+    let error = parse("Heading\nFPS\t25\nName\tStart\tEnd\n").unwrap_err();
+    assert!(error.to_string().contains("\"Column\""));
+}
+
+#[test]
+fn row_numbers_and_empty_first_cells_do_not_shift_columns() {
+    check(
+        "1,Café.mov,2.0,4.0\n2,Café.mov,5.0,6.0\n",
+        &[(2, 50, 100), (2, 125, 150)],
+    );
+    check(
+        "\tFile\tIn\tOut\n1\tCafé.mov\t0:02\t0:04\n",
+        &[(2, 50, 100)],
+    );
+}
+
+#[test]
+fn quoted_cells_of_a_log_exchange_file_stay_whole() {
+    let list = "sep=,\nHeading,,,\nFPS,25,,\n,,,\nColumn,,,\nDay 1,,,\nEnd,name,Start,source_file\nData,,,\n\
+        01:00:02:00,\"wide, 5\"\" lens\",01:00:01:00,A001C003.mov\n";
+    let name = Some("wide, 5\" lens".to_owned());
+    assert_eq!(found(list), [(name, 0, (25, 50), vec![])]);
+}
+
+#[test]
+fn frame_columns_are_frame_numbers_for_a_sequence() {
+    let shot = || {
+        let mut shot = candidate("sh010.####.exr", None, "00:00:40:01", 5000);
+        shot.clock = shot.clock.numbered_from(1001);
+        vec![shot]
+    };
+    for table in [
+        "File,Start Frame,End Frame\nsh010.####.exr,1001,1010\n",
+        "File,Start Frame,Duration Frames\nsh010.####.exr,1001,9\n",
+        "File,in_frame_number,out_frame_number\nsh010.####.exr,1001,1010\n",
+    ] {
+        assert_eq!(found_in(table, shot())[0].2, (0, 9), "{table}");
+    }
+    let before = "File,Start Frame,End Frame\nsh010.####.exr,0,10\n";
+    assert_eq!(told(before, shot())[0].0, None);
+}
+
+#[test]
+fn the_csv_export_of_a_sequence_is_read_with_or_without_its_timecodes() {
+    for first in [1001, -5] {
+        let mut source = interchange::tests::source(25, 1, false);
+        source.sequence = Some(interchange::Sequence {
+            first,
+            pattern: None,
+        });
+        let shot = || Candidate {
+            reel: source.reel.clone(),
+            clock: source.clock.numbered_from(first),
+            ..candidate(&source.filename, None, "00:00:00:00", source.frames)
+        };
+        let document = interchange::write(Format::Csv, "t", std::slice::from_ref(&source));
+        let text = document.unwrap().text;
+        let expected = found_in(&text, vec![shot()]);
+        let frames = source.clips[0].frames;
+        assert_eq!(expected[0].2, (frames.start, frames.end));
+        let without = text.replacen(",in,out,", ",x,y,", 1);
+        assert_ne!(without, text);
+        assert_eq!(found_in(&without, vec![shot()]), expected);
+    }
+}

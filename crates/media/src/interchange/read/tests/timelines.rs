@@ -278,3 +278,37 @@ fn huge_frame_numbers_in_fcp7_markers_do_not_overflow() {
     let list = markers::parse(xml.as_bytes()).unwrap();
     assert_eq!(list.markers.len(), 2);
 }
+
+#[test]
+fn a_conformed_clip_uses_one_frame_per_frame_of_the_timeline() {
+    let frames = |timeline: &str, duration: &str, conform: &str| {
+        let list = format!(
+            r#"<fcpxml><resources><format id="t" frameDuration="{timeline}s"/>
+            <asset id="a" name="Café" start="0s" duration="20s"/></resources>
+            <project><sequence format="t"><spine>
+            <asset-clip ref="a" offset="0s" start="10/25s" duration="{duration}s">
+            <conform-rate srcFrameRate="25" {conform}/></asset-clip>
+            </spine></sequence></project></fcpxml>"#
+        );
+        found(&list)[0].2
+    };
+    assert_eq!(frames("1/24", "96/24", ""), (10, 106));
+    assert_eq!(frames("1001/24000", "96096/24000", ""), (10, 106));
+    // These play at normal speed.
+    assert_eq!(frames("1/24", "96/24", "scaleEnabled=\"0\""), (10, 110));
+    assert_eq!(frames("1/30", "120/30", ""), (10, 110));
+}
+
+#[test]
+fn an_ntsc_clip_is_conformed_to_the_next_whole_rate() {
+    for rate in [24, 30, 50, 60] {
+        let list = format!(
+            r#"<fcpxml><resources><format id="t" frameDuration="1/{rate}s"/>
+            <asset id="a" name="A001" start="0s" duration="200s"/></resources>
+            <project><sequence format="t"><spine><asset-clip ref="a" offset="0s" duration="100s">
+            <conform-rate srcFrameRate="23.98"/></asset-clip></spine></sequence></project></fcpxml>"#
+        );
+        let range = parse(list).unwrap().cuts[0].range.told();
+        assert_eq!(range, ["0.000 s", "100.100 s"], "{rate}");
+    }
+}

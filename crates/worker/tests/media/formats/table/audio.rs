@@ -95,6 +95,12 @@ pub(super) const SOUNDS: &[Row] = &[
     ),
     (
         false,
+        "ima-adpcm.avi",
+        "out $MOVING $TONE -c:v mjpeg -ac 2 -c:a adpcm_ima_wav",
+        "tones=440",
+    ),
+    (
+        false,
         "eight-bits.mov",
         "out $MOVING -f lavfi -i sine=r=22050:d=4 $AVC -c:a pcm_u8",
         "tones=440",
@@ -133,7 +139,7 @@ pub(super) const SOUNDS: &[Row] = &[
         true,
         "sound-without-a-frame.mkv",
         "out -f lavfi -i testsrc2=s=320x240:r=25:d=0.12 $TONE $AVC -c:a flac -bsf:a noise=drop=1",
-        "audio=flac/1 frames=3",
+        "audio= frames=3",
     ),
     (
         false,

@@ -67,7 +67,7 @@ pub(super) const TRACKS: &[Row] = &[
         false,
         "short-pictures-long-sound.mov",
         "out -f lavfi -i testsrc2=s=640x360:r=25:d=1 -f lavfi -i sine=d=20 $AVC -c:a aac",
-        "frames=25",
+        "pictures=25 frames=500",
     ),
 ];
 
@@ -100,7 +100,7 @@ pub(super) const EDITS: &[Row] = &[
         false,
         "late-sound.mkv",
         "out $FLASH -itsoffset 1.96 $BEEP $AVC -c:a ac3",
-        "frames=100",
+        "pictures=100 frames=149",
     ),
     (
         // The first block in the file is a frame that is shown after the audio starts.
@@ -113,7 +113,7 @@ pub(super) const EDITS: &[Row] = &[
         false,
         "late-sound.mov",
         "out $FLASH -itsoffset 1 $BEEP $AVC -c:a aac",
-        "frames=100",
+        "pictures=100 frames=125",
     ),
     (
         false,

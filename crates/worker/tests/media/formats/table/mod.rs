@@ -5,17 +5,20 @@
 
 mod audio;
 mod containers;
+mod reports;
 mod video;
 
 use self::audio::SOUNDS;
 use self::containers::{CONTAINERS, EDITS, RECORDINGS, TIMECODES, TRACKS};
+use self::reports::{BROADCASTS, EXPORTS, RECORDERS};
 use self::video::{CODECS, COLOURS, RATES, SHAPES};
 use super::sample::TestVideo;
 
 /// All test videos, grouped by the feature they cover.
 pub(crate) fn films() -> Vec<TestVideo> {
-    let groups: [&[Row]; 10] = [
+    let groups: [&[Row]; 13] = [
         COLOURS, TRACKS, EDITS, TIMECODES, RECORDINGS, SOUNDS, CODECS, CONTAINERS, RATES, SHAPES,
+        BROADCASTS, RECORDERS, EXPORTS,
     ];
     let rows = groups.into_iter().flatten();
     rows.map(|(core, name, make, expect)| TestVideo {

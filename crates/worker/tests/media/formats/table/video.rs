@@ -287,7 +287,7 @@ pub(super) const CODECS: &[Row] = &[
         false,
         "gif.gif",
         "out -f lavfi -i testsrc2=s=320x240:r=10:d=2",
-        "refused=still_picture",
+        "codec=image",
     ),
     (
         false,

@@ -778,6 +778,7 @@ async fn an_administrator_who_revokes_a_token_cancels_its_uploads() {
         filename: "reel.mov".to_owned(),
         size_bytes: 10,
         node: node.catalog.node(),
+        sequence: Since(None),
     };
     for command in [
         Command::Access(create),

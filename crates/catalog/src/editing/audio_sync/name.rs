@@ -1,0 +1,71 @@
+//! Pure: the audio of an image sequence, which is paired by its name and starts at the first frame.
+
+use protocol::cluster::format_level::Since;
+use protocol::id::VideoId;
+use protocol::media::probe::Probe;
+
+use super::{FoundBy, SyncState, SyncedSound};
+use crate::Catalog;
+use crate::context::Context;
+
+impl SyncedSound {
+    /// Whether the recording was paired by its name, and no user has decided on it.
+    pub fn is_by_name(&self) -> bool {
+        self.found_by == FoundBy::Person && *self.is_automatic
+    }
+}
+
+impl Catalog {
+    /// Makes a sequence play with `recording`, unless a user has chosen its audio.
+    pub(crate) fn pair_by_name(
+        &mut self,
+        context: &mut Context,
+        video: VideoId,
+        recording: VideoId,
+    ) {
+        let others: Vec<SyncedSound> = self.synced_sound.of_video(video).copied().collect();
+        let is_decided = |pair: &SyncedSound| {
+            !*pair.is_automatic && (pair.state == SyncState::Right || pair.recording == recording)
+        };
+        if others.iter().any(is_decided) || self.check_offset(video, recording, 0).is_err() {
+            return;
+        }
+        let before = self.active_recording(video).copied();
+        for other in others {
+            self.synced_sound.put(SyncedSound {
+                is_used: false,
+                ..other
+            });
+        }
+        let pair = SyncedSound {
+            video,
+            recording,
+            start_ns: 0,
+            // Like an offset that a user has set, this one is never replaced by a search.
+            found_by: FoundBy::Person,
+            state: SyncState::Right,
+            is_used: true,
+            is_automatic: Since(true),
+            conflict: Since(None),
+        };
+        self.put_audio_match(context, pair, before);
+    }
+
+    /// Keeps the other recordings of a sequence on their frames, whose indexes grow by `offset`.
+    pub(crate) fn shift_audio(&mut self, video: VideoId, old: &Probe, new: &Probe, offset: i64) {
+        let (old, new) = (old.video.frame_rate, new.video.frame_rate);
+        if offset == 0 && old == new {
+            return;
+        }
+        let pairs = self.synced_sound.of_video(video);
+        let pairs: Vec<_> = pairs.filter(|pair| !pair.is_by_name()).copied().collect();
+        for mut pair in pairs {
+            let nanoframes = i128::from(pair.start_ns) * i128::from(old.num())
+                / i128::from(old.den())
+                + i128::from(offset) * 1_000_000_000;
+            let start_ns = nanoframes * i128::from(new.den()) / i128::from(new.num());
+            pair.start_ns = i64::try_from(start_ns).unwrap_or(pair.start_ns);
+            self.synced_sound.put(pair);
+        }
+    }
+}

@@ -1,0 +1,96 @@
+//! Pure: decides which of a video's automatic matches it plays with (format level 3).
+
+use protocol::cluster::format_level::Since;
+use protocol::id::VideoId;
+
+use super::conflict::Conflict;
+use super::{AudioMatch, FoundBy, SyncState, SyncedSound};
+use crate::Catalog;
+use crate::context::Context;
+use crate::outcome::Effect;
+
+impl Catalog {
+    /// Stores an automatic match. A waveform match takes precedence over timecode matches, in
+    /// whichever order they arrive. Confirmed matches are never changed or displaced.
+    pub(super) fn rank_audio_match(
+        &mut self,
+        context: &mut Context,
+        recording: VideoId,
+        found: AudioMatch,
+    ) {
+        let video = found.video;
+        let known = self.synced_sound(video, recording).copied();
+        if known.as_ref().is_some_and(is_confirmed) {
+            return;
+        }
+        let before = self.active_recording(video).copied();
+        let others = self.synced_sound.of_video(video);
+        let others = others.filter(|pair| pair.recording != recording);
+        let mut others: Vec<SyncedSound> = others.copied().collect();
+        let mut new = SyncedSound {
+            video,
+            recording,
+            start_ns: found.start_ns,
+            found_by: found.found_by,
+            state: if found.is_sure {
+                SyncState::Right
+            } else {
+                SyncState::Doubtful
+            },
+            is_used: false,
+            is_automatic: Since(true),
+            conflict: found.conflict,
+        };
+        if others.iter().any(|other| self.outranks(other, &new)) {
+            new = outranked(new);
+        }
+        let mut changed = Vec::new();
+        for other in &mut others {
+            if self.outranks(&new, other) {
+                *other = outranked(*other);
+                changed.push(*other);
+            } else if other.is_used && is_more_exact(&new, other) {
+                // Another track of the same take: the match stays sure.
+                other.is_used = false;
+                changed.push(*other);
+            }
+        }
+        // A confirmed match that isn't used means that a user chose the camera's audio.
+        let is_taken = others
+            .iter()
+            .any(|other| other.is_used || is_confirmed(other));
+        new.is_used = new.state == SyncState::Right && !is_taken;
+        for other in changed {
+            self.synced_sound.put(other);
+            context.wake(Effect::VideoChanged(other.recording));
+        }
+        self.put_audio_match(context, new, before);
+    }
+
+    /// Whether `one` matches by waveform, and `other` is another take that matches only by timecode.
+    fn outranks(&self, one: &SyncedSound, other: &SyncedSound) -> bool {
+        is_more_exact(one, other)
+            && self.is_offered(one)
+            && !self.are_one_take(one.recording, other.recording)
+    }
+}
+
+/// Whether `one` is a sure waveform match, and `other` a sure, automatic timecode match.
+fn is_more_exact(one: &SyncedSound, other: &SyncedSound) -> bool {
+    let is_sure = |pair: &SyncedSound, by| pair.state == SyncState::Right && pair.found_by == by;
+    is_sure(one, FoundBy::Listening) && is_sure(other, FoundBy::Timecode) && *other.is_automatic
+}
+
+/// Whether a user has confirmed the match, or may have done so before format level 3.
+fn is_confirmed(pair: &SyncedSound) -> bool {
+    pair.state == SyncState::Right && !*pair.is_automatic
+}
+
+fn outranked(pair: SyncedSound) -> SyncedSound {
+    SyncedSound {
+        state: SyncState::Doubtful,
+        is_used: false,
+        conflict: Since(Some(Conflict::OtherRecording)),
+        ..pair
+    }
+}

@@ -1,0 +1,64 @@
+//! Pure: decides where new frames go after a sequence was moved or restored.
+
+use protocol::id::ProjectId;
+use protocol::sequence::name::Pattern;
+
+use super::index::{self, Scope};
+use crate::Catalog;
+use crate::access::caller::Caller;
+use crate::access::users::Permission;
+use crate::library::video::Video;
+
+impl Catalog {
+    /// The project in which `caller` opens a sequence. That is the caller's own, unless the
+    /// sequence or another version of it was moved to a project that the caller can edit.
+    /// `storage` is `None` unless the frames are in place.
+    pub fn project_for_frames(
+        &self,
+        caller: Caller,
+        storage: Option<&str>,
+        folder: &str,
+        pattern: &Pattern,
+    ) -> ProjectId {
+        let own = caller.project();
+        let rights = self.rights_of(caller.by());
+        let open = self.projects().filter(|it| !it.is_closed).map(|it| it.id);
+        let editable: Vec<ProjectId> = open
+            .chain([ProjectId::LIBRARY])
+            .filter(|id| self.permits(&rights, Permission::Edit, *id))
+            .collect();
+        let choose = |shots: Vec<&Video>| {
+            if shots.iter().any(|shot| *shot.project == own) {
+                return Some(own);
+            }
+            // A shot that was never moved belongs to another upload, even if it has the same path.
+            let moved = shots.iter().filter(|it| self.moved.contains_key(&it.id));
+            moved.max_by_key(|it| it.id).map(|it| *it.project)
+        };
+        let has_storage = |shot: &&Video| shot.sequence().is_some_and(|it| it.storage() == storage);
+        let same = editable
+            .iter()
+            .filter_map(|id| self.find_sequence(*id, folder, pattern))
+            .filter(has_storage);
+        let versions = || {
+            let key = pattern.version(folder)?.key;
+            let shots = editable
+                .iter()
+                .flat_map(|id| index::named(&self.index.sequences.versions, *id, &key))
+                .filter_map(|id| self.video(id).map(AsRef::as_ref))
+                .filter(has_storage);
+            let shots: Vec<&Video> = shots.collect();
+            choose(shots)
+        };
+        choose(same.collect()).or_else(versions).unwrap_or(own)
+    }
+
+    /// Whether a newer sequence has the same identity as `video`, and therefore gets its frames.
+    pub fn has_newer_sequence(&self, video: &Video) -> bool {
+        let newest = video.sequence().and_then(|it| {
+            let scope = Scope::of(it.storage(), *video.project);
+            self.sequence_at(scope, &it.folder, &it.pattern)
+        });
+        newest.is_some_and(|it| it.id != video.id)
+    }
+}

@@ -1,0 +1,128 @@
+//! Pure: links a sequence to its audio and to its other versions, by their names.
+
+use protocol::id::{MarkerId, StackId, VideoId};
+use protocol::media::FrameRange;
+use protocol::media::probe::Probe;
+use protocol::sequence::name::Pattern;
+
+use super::update::numbers_of;
+use super::{index, ranges};
+use crate::Catalog;
+use crate::context::Context;
+use crate::library::video::Video;
+use crate::review::carry_comments::{CarriedComment, CarryComments};
+use crate::review::version::AddVersion;
+
+/// The path that stands for all frames of an in-place sequence.
+pub(super) fn path(folder: &str, pattern: &Pattern) -> String {
+    format!("{folder}/{pattern}")
+}
+
+/// The name of a playable WAV file, in lower case and without the extension.
+pub(super) fn wav_name(file: &Video) -> Option<String> {
+    let is_audio = file.published.is_some() && file.probe.as_deref().is_some_and(Probe::is_audio);
+    let name = is_audio.then(|| file.filename.to_lowercase())?;
+    Some(name.strip_suffix(".wav")?.to_owned())
+}
+
+impl Catalog {
+    /// Links a video whose renditions have just been published. `is_first` is false for an update.
+    pub(crate) fn link_by_name(&mut self, context: &mut Context, id: VideoId, is_first: bool) {
+        let Some(video) = self.video(id).cloned() else {
+            return;
+        };
+        if video.sequence.is_some() {
+            if is_first {
+                self.pair_audio(context, id);
+                self.stack_by_name(context, &video);
+            }
+            self.carry_by_number(context, id);
+        } else if let Some(name) = wav_name(&video).filter(|name| is_first && !name.is_empty()) {
+            let shots = index::starting_with(&self.index.sequences.shots, *video.project, &name);
+            let shots: Vec<VideoId> = shots.map(|(_, id)| id).collect();
+            for shot in shots {
+                if self.best_audio(shot) == Some(id) {
+                    self.pair_audio(context, shot);
+                }
+            }
+        }
+    }
+
+    fn pair_audio(&mut self, context: &mut Context, id: VideoId) {
+        if let Some(recording) = self.best_audio(id) {
+            self.pair_by_name(context, id, recording);
+        }
+    }
+
+    /// The newest of the WAV files whose name matches the longest part of the shot's.
+    fn best_audio(&self, id: VideoId) -> Option<VideoId> {
+        let video = self.video(id).filter(|video| video.published.is_some())?;
+        let sequence = video.sequence()?;
+        let (folder, pattern) = (&sequence.folder, &sequence.pattern);
+        let shot = pattern.shot(folder).to_lowercase();
+        let mut names = (1..=shot.len()).rev().filter_map(|end| shot.get(..end));
+        names.find_map(|name| {
+            pattern.audio_match(folder, &format!("{name}.wav"))?;
+            index::named(&self.index.sequences.audio, *video.project, name).last()
+        })
+    }
+
+    /// Puts a sequence among the playable versions of its shot, unless a user has stacked it.
+    fn stack_by_name(&mut self, context: &mut Context, video: &Video) {
+        let version_of = |video: &Video| {
+            let sequence = video.sequence().filter(|_| video.published.is_some())?;
+            sequence.pattern.version(&sequence.folder)
+        };
+        let Some(own) = version_of(video).filter(|_| !self.has_versions(video.id)) else {
+            return;
+        };
+        let others = index::named(&self.index.sequences.versions, *video.project, &own.key);
+        let others = others.filter_map(|id| Some((version_of(self.video(id)?)?.number, id)));
+        let (older, newer): (Vec<_>, Vec<_>) = others
+            .filter(|(_, id)| *id != video.id)
+            .partition(|(number, _)| *number <= own.number);
+        let (index, position) = context.next_position();
+        let stack = StackId::derived(context.at, index, position);
+        if let Some(&(_, onto)) = older.iter().max() {
+            let video = video.id;
+            // If the stack is full, the sequence stays a separate video.
+            drop(self.add_version(context, AddVersion { video, onto, stack }));
+        } else if let Some(&(_, next)) = newer.iter().min() {
+            self.add_older_version(context, video.id, next, stack);
+        }
+    }
+
+    /// Carries the previous version's comments to the same frame numbers. A shot fills in over
+    /// time, so those whose frames are not there yet are tried again at each update.
+    fn carry_by_number(&mut self, context: &mut Context, to: VideoId) {
+        let numbers = |id| numbers_of(self.video(id)?.probe.as_deref()?);
+        let Some(carry) = self.carry(to).cloned() else {
+            return;
+        };
+        let Some((old, new)) = numbers(carry.from).zip(numbers(to)) else {
+            return;
+        };
+        let is_first = carry.carried_at.is_none();
+        let comments = self.markers_of_video(carry.from);
+        let comments = comments.filter(|it| is_first || carry.gone.contains(&it.id));
+        let notes = comments.map(|comment| {
+            let on = ranges::numbers(old.first, comment.frames);
+            let frames = (new.first <= on.first && on.last <= new.last).then(|| FrameRange {
+                start: on.first.abs_diff(new.first),
+                end: on.last.abs_diff(new.first) + 1,
+            });
+            let (index, position) = context.next_position();
+            CarriedComment {
+                from: comment.id,
+                marker: MarkerId::derived(context.at, index, position),
+                frames,
+                is_sure: true,
+            }
+        });
+        let notes: Vec<_> = notes.collect();
+        if is_first || notes.iter().any(|note| note.frames.is_some()) {
+            let from = carry.from;
+            self.carry_again(context, CarryComments { from, to, notes });
+        }
+    }
+}

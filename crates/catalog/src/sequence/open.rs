@@ -1,0 +1,141 @@
+//! Pure: finds or creates a sequence, and removes those that never get frames.
+
+use protocol::id::ProjectId;
+use protocol::sequence::{FRAMES_MAX, NumberRange};
+use protocol::time::Span;
+
+use super::command::OpenSequence;
+use super::index::Scope;
+use super::{Origin, Sequence, ranges, refusal};
+use crate::Catalog;
+use crate::context::Context;
+use crate::library::video::Video;
+use crate::limits;
+use crate::outcome::{Rejection, Reply};
+
+/// How long a sequence without frames is kept after it was last opened.
+const EMPTY_KEPT_FOR: Span = Span::from_secs(24 * 3600);
+const FOLDER_CHARS: usize = 1024;
+
+impl OpenSequence {
+    /// Whether the command changes an existing sequence.
+    pub(crate) fn changes(&self, sequence: &Sequence) -> bool {
+        self.expected.or(sequence.expected) != sequence.expected
+            || self.settings.or(&sequence.settings) != sequence.settings
+    }
+}
+
+impl Catalog {
+    /// The existing sequence that `open` refers to, for a caller in `project`.
+    pub(crate) fn opened_by(&self, open: &OpenSequence, project: ProjectId) -> Option<&Video> {
+        let scope = match &open.origin {
+            Origin::InPlace { storage } => Scope::Storage(storage.clone()),
+            Origin::Uploaded | Origin::Watched => Scope::Project(project),
+        };
+        self.sequence_at(scope, &open.folder, &open.pattern)
+    }
+
+    pub(super) fn open_sequence(
+        &mut self,
+        context: &mut Context,
+        open: &OpenSequence,
+    ) -> Result<Reply, Rejection> {
+        let (video, mut sequence) = match self.opened_by(open, context.project()) {
+            Some(known) => self.sequence_or_refuse(known.id)?,
+            None => self.new_sequence(context, open)?,
+        };
+        if open.changes(&sequence) {
+            let settings = open.settings.or(&sequence.settings);
+            self.check_own_settings(&video, &sequence, &settings)?;
+            sequence.settings = settings;
+            sequence.expected = open.expected.or(sequence.expected);
+            if sequence.expected.is_some_and(|it| it.first > it.last) {
+                return Err(Rejection::WrongState {
+                    what: "the frame range".to_owned(),
+                    state: "reversed".to_owned(),
+                });
+            }
+            check_length(sequence.numbers())?;
+            sequence.is_outdated |= sequence.probed.is_some();
+        } else if sequence.contents.is_some() {
+            return Ok(Reply::UploadCompleted { video: video.id });
+        }
+        if sequence.contents.is_none() {
+            sequence.changed_at = context.at;
+        }
+        let id = video.id;
+        self.put_sequence(context, video, sequence);
+        Ok(Reply::UploadCompleted { video: id })
+    }
+
+    fn new_sequence(
+        &self,
+        context: &Context,
+        open: &OpenSequence,
+    ) -> Result<(Video, Sequence), Rejection> {
+        if self.original(open.video).is_some() {
+            return Err(Rejection::Exists {
+                what: format!("video {}", open.video),
+            });
+        }
+        let (project, filename) = (context.project(), open.pattern.to_string());
+        if project != ProjectId::LIBRARY {
+            self.project_or_refuse(project)?;
+        }
+        limits::check_filename(&filename, &self.settings)?;
+        check_folder(&open.folder)?;
+        if open.pattern.format().is_none() {
+            let state = "not an EXR, DPX, PNG, TIFF or JPEG sequence";
+            return Err(refusal(&filename, state));
+        }
+        if let Origin::InPlace { storage } = &open.origin {
+            self.folder_or_refuse(storage)?;
+        }
+        let sequence = Sequence {
+            pattern: open.pattern.clone(),
+            folder: open.folder.clone(),
+            origin: open.origin.clone(),
+            settings: protocol::sequence::Settings::default(),
+            expected: None,
+            contents: None,
+            is_missing: false,
+            changed_at: context.at,
+            defaults: self.sequence_defaults(project),
+            probed: None,
+            dirty: Vec::new(),
+            is_outdated: false,
+            renders_all: false,
+            earlier_lists: Vec::new(),
+        };
+        let video = Video::new(open.video, filename, project, context.at);
+        Ok((video, sequence))
+    }
+
+    /// Deletes the oldest sequence that has had no frames for too long. One that has a pack, or
+    /// that a user has worked on, is kept for another period.
+    pub(super) fn expire_empty_sequence(&mut self, context: &mut Context) {
+        let oldest = self.index.sequences.empty.first();
+        let oldest = oldest.filter(|(at, _)| context.at.since(*at) > EMPTY_KEPT_FOR);
+        let Some(id) = oldest.map(|(_, id)| *id) else {
+            return;
+        };
+        if self.packs_of(id).next().is_none() && !self.has_user_work(id) {
+            self.erase_video(context, id);
+        } else if let Ok((video, mut sequence)) = self.sequence_or_refuse(id) {
+            sequence.changed_at = context.at;
+            self.put_sequence(context, video, sequence);
+        }
+    }
+}
+
+pub(super) fn check_folder(folder: &str) -> Result<(), Rejection> {
+    if folder.is_empty() {
+        return Ok(());
+    }
+    limits::check_line("the folder", folder, FOLDER_CHARS)
+}
+
+pub(super) fn check_length(numbers: Option<NumberRange>) -> Result<(), Rejection> {
+    let length = numbers.map_or(0, ranges::length);
+    limits::at_most("the sequence's number of frames", length, FRAMES_MAX)
+}

@@ -1,0 +1,157 @@
+//! In-place files whose metadata is edited, or that are archived.
+
+use catalog::command::{AssignJob, FinishJob, JobResult};
+use catalog::library::in_place::{FileState, FoundFile, HashedFile, InPlaceCommand, Mount};
+use catalog::library::relink::{Fingerprint, NewFile, NewFiles};
+use catalog::library::video::Video;
+use catalog::render::job::{Job, Kind, State};
+use catalog::{Catalog, Command};
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::id::NodeId;
+use protocol::media::probe::Probe;
+use testkit::world::{World, at_ms, blob, node, probe, video_id};
+
+struct Storage(World);
+
+impl Storage {
+    fn new() -> Self {
+        let mut storage = Self(World {
+            catalog: Catalog::at_level(FormatLevel::THIRD),
+            log: Vec::new(),
+        });
+        let node = Box::new(node(1));
+        storage.apply(Command::AnnounceNode { node });
+        storage.change(InPlaceCommand::Mount(Mount {
+            folder: "san".to_owned(),
+            node: NodeId(1),
+            is_mounted: true,
+        }));
+        storage
+    }
+
+    /// A video that is being rendered, and whose file has since been edited.
+    fn edited() -> Self {
+        let mut storage = Self::new();
+        storage.write(1, true);
+        let videos = vec![video_id(1)];
+        storage.change(InPlaceCommand::Render { videos });
+        storage.finish_probe(probe(1920, 1080, 100, true));
+        storage.write(2, true);
+        storage
+    }
+
+    fn apply(&mut self, command: Command) {
+        self.0.apply(at_ms(1000), command).reply.expect("accepted");
+        self.0.assert_invariants();
+    }
+
+    fn change(&mut self, command: InPlaceCommand) {
+        self.apply(Command::InPlace(Only(command)));
+    }
+
+    /// Reports a revision of the file. All revisions have the same essence.
+    fn write(&mut self, revision: u64, is_read: bool) {
+        let file = FoundFile {
+            video: video_id(revision),
+            path: "a.mov".to_owned(),
+            state: state(revision),
+        };
+        let fingerprint = is_read.then(|| Fingerprint {
+            hash: blob(revision),
+            essence: blob(9),
+            essence_end: 1,
+            prefix: None,
+        });
+        self.change(InPlaceCommand::Added(Only(NewFiles {
+            folder: "san".to_owned(),
+            files: vec![NewFile { file, fingerprint }],
+        })));
+    }
+
+    fn queued_probe(&self) -> Job {
+        let mut jobs = self.0.catalog.jobs();
+        let job = jobs.find(|job| job.kind == Kind::Probe && job.state == State::Waiting);
+        (**job.expect("a queued probe")).clone()
+    }
+
+    fn finish_probe(&mut self, found: Probe) {
+        let job = self.queued_probe();
+        let assign = AssignJob::new(job.id, NodeId(1), at_ms(60_000));
+        self.apply(Command::AssignJob(assign));
+        self.apply(Command::FinishJob(FinishJob {
+            job: job.id,
+            epoch: job.epoch + 1,
+            node: NodeId(1),
+            result: JobResult::Probe(Box::new(found)),
+        }));
+    }
+
+    fn video(&self) -> Video {
+        (**self.0.catalog.video(video_id(1)).expect("exists")).clone()
+    }
+}
+
+const fn state(size_bytes: u64) -> FileState {
+    FileState {
+        size_bytes,
+        modified_ns: 0,
+    }
+}
+
+fn with_reel(frames: u64) -> Probe {
+    Probe {
+        reel: Some("R002".to_owned()),
+        ..probe(1920, 1080, frames, true)
+    }
+}
+
+#[test]
+fn an_edited_reel_is_adopted_without_rendering() {
+    let mut storage = Storage::edited();
+    let building = storage.video().building;
+    storage.finish_probe(with_reel(100));
+    let video = storage.video();
+    assert_eq!(video.building, building);
+    assert_eq!(video.probe.unwrap().reel.as_deref(), Some("R002"));
+}
+
+#[test]
+fn edited_colour_tags_render_the_video_again() {
+    let mut storage = Storage::edited();
+    let building = storage.video().building;
+    let mut found = with_reel(100);
+    found.video.hdr = true;
+    storage.finish_probe(found);
+    let video = storage.video();
+    assert_ne!(video.building, building);
+    assert!(video.probe.unwrap().video.hdr);
+}
+
+#[test]
+fn a_probe_with_other_frames_or_without_a_result_changes_nothing() {
+    let mut storage = Storage::edited();
+    let before = storage.video();
+    storage.finish_probe(with_reel(101));
+    assert_eq!(storage.video(), before);
+
+    let mut storage = Storage::edited();
+    let (before, job) = (storage.video(), storage.queued_probe().id);
+    storage.apply(Command::CancelJob { job });
+    assert_eq!(storage.video(), before);
+}
+
+#[test]
+fn an_object_is_archived_until_it_is_read() {
+    let mut storage = Storage::new();
+    storage.write(1, false);
+    storage.change(InPlaceCommand::Archived(Only(video_id(1))));
+    assert!(storage.video().is_archived());
+    let files = vec![HashedFile {
+        video: video_id(1),
+        state: state(1),
+        hash: blob(1),
+        essence: Since(None),
+    }];
+    storage.change(InPlaceCommand::Hashed { files });
+    assert!(!storage.video().is_archived());
+}

@@ -1,0 +1,102 @@
+//! Groups the channels of an EXR file into layers that can be shown.
+
+use std::collections::BTreeMap;
+
+use exr::meta::header::Header;
+
+/// The name of the channels without a prefix, if their part has no name either.
+const UNNAMED: &str = "rgba";
+/// What renderers call the finished image.
+const BEAUTY: [&str; 5] = ["rgba", "rgb", "beauty", "combined", "finalimage"];
+
+#[derive(Debug)]
+pub(super) struct Layer {
+    pub(super) name: String,
+    pub(super) part: usize,
+    /// The positions in the part's channel list of what is shown as red, green and blue.
+    pub(super) channels: [Option<usize>; 3],
+    rank: Rank,
+}
+
+/// How likely a layer is the main image, best first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    NamedRgba,
+    Unnamed,
+    Beauty,
+    Colour,
+    Luminance,
+    Depth,
+    Other,
+}
+
+/// The layers of all flat parts, the default one first. Of two stereo views, the file's default
+/// view comes first.
+pub(super) fn of(headers: &[Header]) -> Vec<Layer> {
+    let mut layers: Vec<Layer> = Vec::new();
+    for (part, header) in headers.iter().enumerate().filter(|(_, it)| !it.deep) {
+        let part_name = header.own_attributes.layer_name.as_ref();
+        let part_name = part_name.map(|name| String::from_utf8_lossy(name.as_slice()));
+        let part_name = part_name.as_deref().filter(|name| !name.is_empty());
+        let mut groups: BTreeMap<String, Vec<(String, usize)>> = BTreeMap::new();
+        for (position, channel) in header.channels.list.iter().enumerate() {
+            let name = String::from_utf8_lossy(channel.name.as_slice());
+            let (prefix, suffix) = name.rsplit_once('.').unwrap_or(("", &name));
+            let group = groups.entry(prefix.to_owned()).or_default();
+            group.push((suffix.to_ascii_lowercase(), position));
+        }
+        for (prefix, channels) in groups {
+            let is_unnamed = prefix.is_empty();
+            let mut name = if is_unnamed {
+                part_name.unwrap_or(UNNAMED).to_owned()
+            } else {
+                prefix
+            };
+            let (channels, mut rank) = choose(&channels);
+            if rank == Rank::Colour {
+                let is_beauty = |word: &str| BEAUTY.iter().any(|it| it.eq_ignore_ascii_case(word));
+                if name.eq_ignore_ascii_case(UNNAMED) {
+                    rank = Rank::NamedRgba;
+                } else if is_unnamed && part == 0 {
+                    rank = Rank::Unnamed;
+                } else if name.split(['.', '_']).any(is_beauty) {
+                    rank = Rank::Beauty;
+                }
+            }
+            if layers.iter().any(|layer| layer.name == name) {
+                name = format!("{}.{name}", part_name.unwrap_or(UNNAMED));
+            }
+            layers.push(Layer {
+                name,
+                part,
+                channels,
+                rank,
+            });
+        }
+    }
+    layers.sort_by_key(|layer| layer.rank);
+    layers
+}
+
+/// Picks the channels to show from those of one layer, given by their lower-case suffixes.
+fn choose(channels: &[(String, usize)]) -> ([Option<usize>; 3], Rank) {
+    let find = |names: &[&str]| {
+        let found = channels.iter().find(|(name, _)| names.contains(&&**name));
+        found.map(|(_, position)| *position)
+    };
+    let count = |found: [Option<usize>; 3]| found.iter().flatten().count();
+    let rgb = [["r", "red"], ["g", "green"], ["b", "blue"]].map(|names| find(&names));
+    let vector = [["x", "u"], ["y", "v"], ["z", "w"]].map(|names| find(&names));
+    match (count(rgb), count(vector), find(&["y"]), find(&["z"])) {
+        (3, ..) => (rgb, Rank::Colour),
+        (2, ..) => (rgb, Rank::Other),
+        (_, _, Some(y), _) if vector[0].is_none() => ([Some(y); 3], Rank::Luminance),
+        (_, 2.., ..) => (vector, Rank::Other),
+        (0, _, _, Some(z)) => ([Some(z); 3], Rank::Depth),
+        _ => {
+            let only = rgb.into_iter().flatten().next();
+            let first = channels.first().map(|(_, position)| *position);
+            ([only.or(first); 3], Rank::Other)
+        }
+    }
+}

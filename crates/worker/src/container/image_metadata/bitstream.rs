@@ -1,0 +1,163 @@
+//! Reads the image metadata in the first coded frames of a video stream.
+
+use super::{Feature, ImageMetadata, Orientation};
+
+/// SEI payload types (ITU-T H.264 and H.265, annex D).
+const REGISTERED_DATA: usize = 4;
+const FRAME_PACKING: usize = 45;
+const DISPLAY_ORIENTATION: usize = 47;
+const ALPHA_CHANNEL: usize = 165;
+/// The ITU-T T.35 header of SMPTE ST 2094-40 metadata.
+const HDR10_PLUS: [u8; 6] = [0xb5, 0x00, 0x3c, 0x00, 0x01, 0x04];
+
+impl ImageMetadata {
+    /// Parses `data`, the start of a stream of `codec`. `record` is its `avcC` or `hvcC` record,
+    /// which an Annex B stream doesn't have.
+    pub fn of_bitstream(codec: &str, record: Option<&[u8]>, data: &[u8]) -> Self {
+        let mut metadata = Self::default();
+        match codec {
+            "h264" | "hevc" => {
+                let is_hevc = codec == "hevc";
+                let length = record.and_then(|it| it.get(if is_hevc { 21 } else { 4 }));
+                let units = match length {
+                    Some(byte) => length_prefixed(data, usize::from(byte & 3) + 1),
+                    None => annex_b(data),
+                };
+                for unit in units {
+                    metadata.add_nal_unit(unit, is_hevc);
+                }
+            }
+            // libavcodec doesn't decode the alpha channel that this bit of the header signals.
+            "dnxhd" if data.get(7).is_some_and(|flags| flags & 1 == 1) => {
+                metadata.features.insert(Feature::UndecodedAlpha);
+            }
+            _ => {}
+        }
+        metadata
+    }
+
+    fn add_nal_unit(&mut self, unit: &[u8], is_hevc: bool) {
+        let &[first, second, ..] = unit else { return };
+        let kind = if is_hevc { first >> 1 & 63 } else { first & 31 };
+        let has_layer_id = first & 1 != 0 || second >> 3 != 0;
+        let feature = match (is_hevc, kind) {
+            (false, 6) | (true, 39) => return self.add_sei(&unit[1 + usize::from(is_hevc)..]),
+            (true, 62) => Feature::DolbyVision,
+            (true, 0..=31) if has_layer_id => Feature::LayeredStereo,
+            // Without `svc_extension_flag`, the slice belongs to another view.
+            (false, 20) if second & 0x80 == 0 => Feature::LayeredStereo,
+            _ => return,
+        };
+        self.features.insert(feature);
+    }
+
+    fn add_sei(&mut self, escaped: &[u8]) {
+        let is_escape = |at: usize| at >= 2 && escaped[at - 2..=at] == [0, 0, 3];
+        let kept = (0..escaped.len()).filter(|at| !is_escape(*at));
+        let bytes: Vec<u8> = kept.map(|at| escaped[at]).collect();
+        let mut rest = bytes.as_slice();
+        while let Some((kind, payload)) = sei_message(&mut rest) {
+            let feature = match (kind, payload) {
+                (REGISTERED_DATA, _) if payload.starts_with(&HDR10_PLUS) => Feature::Hdr10Plus,
+                // The arrangement has id 0, is not cancelled, and has a type other than 2D.
+                (FRAME_PACKING, &[a, b, ..]) if a >> 6 == 2 && (a << 1 | b >> 7) & 127 != 6 => {
+                    Feature::PackedStereo
+                }
+                (ALPHA_CHANNEL, [flags, ..]) if flags & 0x80 == 0 => Feature::UndecodedAlpha,
+                (DISPLAY_ORIENTATION, &[a, b, c, ..]) if a & 0x80 == 0 => {
+                    let (orientation, is_exact) = display_orientation([a, b, c]);
+                    self.orientation = orientation;
+                    if is_exact {
+                        continue;
+                    }
+                    Feature::ArbitraryRotation
+                }
+                _ => continue,
+            };
+            self.features.insert(feature);
+        }
+    }
+}
+
+/// Parses a cancel flag, two flip flags and an anticlockwise angle in 1/65536 of a turn.
+fn display_orientation([a, b, c]: [u8; 3]) -> (Orientation, bool) {
+    let (is_horizontal, is_vertical) = (a & 0x40 != 0, a & 0x20 != 0);
+    let angle = i32::from_be_bytes([0, a, b, c]) >> 5 & 0xffff;
+    let anticlockwise = (angle * 360 + 0x8000) >> 16;
+    // A vertical flip is a horizontal one followed by a half turn.
+    let clockwise = 180 * i32::from(is_vertical) - anticlockwise;
+    Orientation::nearest(clockwise, is_horizontal != is_vertical)
+}
+
+/// Takes the type and payload of the next message from `rest`.
+fn sei_message<'a>(rest: &mut &'a [u8]) -> Option<(usize, &'a [u8])> {
+    let mut number = || {
+        let extensions = rest.iter().position(|byte| *byte != 0xff)?;
+        let last = rest[extensions];
+        *rest = &rest[extensions + 1..];
+        Some(extensions * 255 + usize::from(last))
+    };
+    let (kind, size) = (number()?, number()?);
+    Some((kind, rest.split_off(..size)?))
+}
+
+fn length_prefixed(mut data: &[u8], length_bytes: usize) -> Vec<&[u8]> {
+    let next = || {
+        let length = data.split_off(..length_bytes)?.iter();
+        let length = length.fold(0, |sum, byte| sum << 8 | usize::from(*byte));
+        data.split_off(..length.min(data.len()))
+    };
+    std::iter::from_fn(next).collect()
+}
+
+fn annex_b(data: &[u8]) -> Vec<&[u8]> {
+    let codes = data.windows(3).enumerate();
+    let codes = codes.filter_map(|(at, bytes)| (bytes == [0, 0, 1]).then_some(at));
+    let bounds: Vec<usize> = codes.chain([data.len()]).collect();
+    let units = bounds.windows(2).map(|pair| &data[pair[0] + 3..pair[1]]);
+    units.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    #[test]
+    fn features_are_found_in_nal_units() {
+        let cases: [(&str, &[u8], Option<Feature>); 7] = [
+            (
+                "hevc",
+                &[0x4e, 1, 4, 6, 0xb5, 0, 0x3c, 0, 1, 4, 0x80],
+                Some(Feature::Hdr10Plus),
+            ),
+            (
+                "hevc",
+                &[0x4e, 1, 165, 1, 0, 0x80],
+                Some(Feature::UndecodedAlpha),
+            ),
+            ("hevc", &[0x7c, 1, 0x19], Some(Feature::DolbyVision)),
+            ("hevc", &[0x26, 9, 0xaf], Some(Feature::LayeredStereo)),
+            ("hevc", &[0x26, 1, 0xaf], None),
+            ("h264", &[0x74, 0x40, 1], Some(Feature::LayeredStereo)),
+            ("h264", &[0x74, 0xc0, 1], None),
+        ];
+        for (codec, unit, feature) in cases {
+            let found = ImageMetadata::of_bitstream(codec, None, &[&[0, 0, 1], unit].concat());
+            assert_eq!(found.features, feature.into_iter().collect(), "{unit:x?}");
+        }
+    }
+
+    proptest! {
+        #[test]
+        fn no_input_causes_a_panic(
+            data in prop::collection::vec(prop::sample::select(&[0, 1, 3, 6, 47, 0x4e, 0xff][..]), 0..64),
+        ) {
+            for codec in ["h264", "hevc", "dnxhd"] {
+                ImageMetadata::of_bitstream(codec, None, &data);
+                ImageMetadata::of_bitstream(codec, Some(&data), &data);
+            }
+        }
+    }
+}

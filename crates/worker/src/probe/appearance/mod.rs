@@ -1,0 +1,123 @@
+//! Determines how a video's frames are displayed, and warns about features that are not rendered.
+
+mod alpha;
+mod geometry;
+mod unsupported;
+
+use std::io::Read as _;
+use std::path::Path;
+
+use protocol::failure::Failure;
+use protocol::media::probe::{Alpha, VideoTrack};
+
+use self::geometry::ReportedAspect;
+use super::codec::Container;
+use super::first_frame::FirstFrame;
+use super::index::Index;
+use super::remarks::Remarks;
+use super::scan::{Scan, Stream};
+use super::video_format::field_fraction;
+use crate::codec::VideoCodec;
+use crate::container::image_metadata::{Feature, ImageMetadata, Orientation};
+use crate::input::check::Refusal;
+use crate::input::original::Original;
+
+/// Number of bytes at the start of a Matroska or MXF file that are searched for its video track.
+const HEAD_BYTES: u64 = 1 << 20;
+
+/// A file, and the results of the earlier steps of its probe.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Source<'a> {
+    pub(super) path: &'a Path,
+    pub(super) container: Container,
+    pub(super) index: Option<&'a Index>,
+    pub(super) scan: &'a Scan,
+    pub(super) stream: &'a Stream,
+    pub(super) first_frame: &'a FirstFrame,
+}
+
+impl Source<'_> {
+    /// Completes `video` with its display size, pixel aspect ratio, rotation, geometry and alpha.
+    pub(super) fn apply(
+        self,
+        mut video: VideoTrack,
+        remarks: &mut Remarks,
+    ) -> Result<VideoTrack, Failure> {
+        let mut metadata = self.metadata()?;
+        let ignored = geometry::decide(&mut video, &metadata, self.reported_aspect());
+        metadata.features.extend(ignored);
+        if unsupported::is_unconverted(video.colour) {
+            metadata.features.insert(Feature::ColourSpace);
+        }
+        let first = self.first_frame;
+        let codec = VideoCodec::named(&video.codec);
+        if first.has_alpha_stream {
+            if codec.is_some_and(VideoCodec::can_decode_alpha_stream) {
+                *video.alpha = Alpha::Straight;
+                // Only the demuxer reads the block additions that contain the alpha stream.
+                video.random_access = false;
+            } else {
+                metadata.features.insert(Feature::UndecodedAlpha);
+            }
+        } else if let Some(codec) = codec
+            && alpha::is_in_frames(self.path, self.container, codec, first)?
+        {
+            *video.alpha = if metadata.is_premultiplied {
+                Alpha::Premultiplied
+            } else {
+                Alpha::Straight
+            };
+        }
+        unsupported::warnings(metadata.features).for_each(|text| remarks.warn(text));
+        Ok(video)
+    }
+
+    /// The container's metadata, completed with that of the tags and the stream.
+    fn metadata(self) -> Result<ImageMetadata, Failure> {
+        let metadata = match (self.index, self.container.name) {
+            (Some(index), _) => Some(index.image.clone()),
+            (None, "mkv" | "webm") => ImageMetadata::of_matroska(&self.head()?),
+            (None, "mxf") => ImageMetadata::of_mxf(&self.head()?),
+            (None, _) => None,
+        };
+        let mut metadata = metadata.unwrap_or_default();
+        let in_stream = &self.first_frame.metadata;
+        metadata.features.extend(&in_stream.features);
+        // qtdemux makes its tag from the matrices, which have been read already.
+        let tagged = self.tagged_orientation().filter(|_| self.index.is_none());
+        let candidates = [
+            Some(metadata.orientation),
+            tagged,
+            Some(in_stream.orientation),
+        ];
+        let mut candidates = candidates.into_iter().flatten();
+        let orientation = candidates.find(|it| *it != Orientation::default());
+        metadata.orientation = orientation.unwrap_or_default();
+        Ok(metadata)
+    }
+
+    fn head(self) -> Result<Vec<u8>, Failure> {
+        let mut head = Vec::new();
+        Original::open(self.path)
+            .and_then(|file| file.take(HEAD_BYTES).read_to_end(&mut head))
+            .map_err(|error| Refusal::Unreadable.with_detail(error.to_string()))?;
+        Ok(head)
+    }
+
+    fn tagged_orientation(self) -> Option<Orientation> {
+        let mut tags = self.stream.tags.iter().chain(&self.scan.tags);
+        let tag = tags.find_map(|tags| tags.get::<gst::tags::ImageOrientation>())?;
+        Some(Orientation::of_tag(tag.get()))
+    }
+
+    fn reported_aspect(self) -> ReportedAspect {
+        let mut caps = self.stream.parsed.iter().chain([&self.stream.caps]);
+        let ratio = caps.find_map(|caps| field_fraction(caps, "pixel-aspect-ratio"));
+        let ratio = ratio.map(|ratio| (ratio.num(), ratio.den()));
+        ReportedAspect {
+            caps: ratio.filter(|ratio| *ratio != (1, 1)),
+            decoder: self.first_frame.pixel_aspect,
+            is_left_to_stream: matches!(self.container.name, "avi" | "dv" | "ps" | "ts"),
+        }
+    }
+}

@@ -1,0 +1,206 @@
+//! Reads a file's headers and indexes with our own parsers, before GStreamer opens it.
+
+use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::ops::Range;
+use std::path::Path;
+
+use protocol::failure::Failure;
+
+use super::codec::Container;
+use super::index::Index;
+use super::remarks::Remarks;
+use super::scan::{self, Depth, Kind, Scan, Stream};
+use super::seeking::Located;
+use super::{recording, typefind};
+use crate::container::matroska;
+use crate::container::mp4::random_access::FrameIndex;
+use crate::container::mxf;
+use crate::container::mxf_op_atom::Atom;
+use crate::container::pcm_file::{self, PcmFile};
+use crate::container::seek::ts_end;
+use crate::container::timing::Timing;
+use crate::input::check::Refusal;
+use crate::input::original::Original;
+
+/// The metadata that our own parsers read before GStreamer opens the file.
+pub(super) struct Headers {
+    pub(super) container: Container,
+    /// The index of an MP4 or MOV file.
+    pub(super) index: Option<Index>,
+    pub(super) mxf: mxf::HeaderMetadata,
+    /// The video track of an OP-Atom MXF file.
+    pub(super) atom: Option<Atom>,
+    /// The header of a WAV or AIFF file.
+    pub(super) pcm: Option<PcmFile>,
+    /// The frames of a Matroska or WebM file.
+    pub(super) blocks: Option<FrameIndex>,
+    /// The frames of a regular MXF file or transport stream, once it has been scanned.
+    pub(super) located: Option<Located>,
+    /// The undecodable last frame of a transport stream, once it has been scanned.
+    pub(super) cut_off_bytes: Option<Range<u64>>,
+}
+
+impl Headers {
+    pub(super) fn read(path: &Path, remarks: &mut Remarks) -> Result<Self, Failure> {
+        let mut file = Original::open(path).map_err(unreadable)?;
+        let size_bytes = file.size_bytes();
+        if size_bytes == 0 {
+            return Err(Refusal::Empty.into());
+        }
+        let mut headers = Self {
+            container: typefind::container(path, &mut file)?,
+            index: None,
+            mxf: mxf::HeaderMetadata::default(),
+            atom: None,
+            pcm: None,
+            blocks: None,
+            located: None,
+            cut_off_bytes: None,
+        };
+        if matches!(headers.container.name, "wav" | "aiff") {
+            let pcm = PcmFile::read(&mut file, size_bytes);
+            let pcm = pcm.map_err(|error| match error {
+                pcm_file::Error::Io(error) => unreadable(error),
+                error @ pcm_file::Error::Malformed(_) => {
+                    Refusal::Damaged.with_detail(error.to_string())
+                }
+            })?;
+            headers.pcm = Some(pcm);
+        }
+        if headers.container.demuxer == "qtdemux" {
+            let index = Index::read(&mut file, size_bytes, remarks)?;
+            headers.container.name = index.container;
+            headers.index = Some(index);
+        }
+        if headers.container.demuxer == "matroskademux" {
+            headers.blocks = matroska::frames(&mut file, size_bytes).unwrap_or_default();
+        }
+        if headers.container.name == "mxf" {
+            headers.atom = Atom::read(&mut file, size_bytes).map_err(unreadable)?;
+            headers.mxf = recording::mxf_facts(&mut file);
+        }
+        Ok(headers)
+    }
+
+    pub(super) fn scan(&mut self, path: &Path) -> Result<Scan, Failure> {
+        if let Some(atom) = &self.atom {
+            return Ok(Scan::of_video(atom.caps));
+        }
+        if self.container.name == "ts" || self.mxf.essence.is_some() {
+            return self.scan_and_locate(path);
+        }
+        // The index of an MP4 file contains all timestamps; other files must be read to the end.
+        let (depth, patches) = match &self.index {
+            Some(index) if index.locates_samples() => (Depth::Headers, index.patches.clone()),
+            _ => (Depth::Everything, Vec::new()),
+        };
+        let mut scan = scan::scan(path, self.container, depth, patches)?;
+        let video = scan.streams.iter_mut().find(|it| it.kind == Kind::Video);
+        // matroskademux 1.22 loses the timestamps of ProRes frames.
+        if let Some((video, blocks)) = video.zip(self.blocks.as_ref())
+            && video.codec.is_some_and(|codec| codec.name == "prores")
+            && video.starts.is_empty()
+            && video.shown == blocks.runs().frames()
+        {
+            video.starts = blocks.starts();
+            video.key_starts = blocks.starts();
+        }
+        Ok(scan)
+    }
+
+    /// Scans the start of an MXF file or transport stream, and locates its frames with our own
+    /// parser. The demuxer reads the rest only if that leaves something unknown.
+    fn scan_and_locate(&mut self, path: &Path) -> Result<Scan, Failure> {
+        let mut scan = scan::scan(path, self.container, Depth::Start, Vec::new())?;
+        if self.container.name == "ts" {
+            self.cut_off_bytes = cut_off_frame(path, &scan).map_err(unreadable)?;
+        }
+        if let Some(bytes) = &self.cut_off_bytes {
+            let patches = vec![ts_end::hide(bytes)];
+            return scan::scan(path, self.container, Depth::Everything, patches);
+        }
+        let located = Located::read(path, self.container, self.mxf.essence.as_ref(), &scan);
+        let located = located.map_err(unreadable)?;
+        let located = located.filter(|it| it.index.encode().is_some());
+        // Uneven timestamps can also mean that some packets hold several frames.
+        let is_certain = located.as_ref().is_some_and(|it| !it.timing.variable);
+        // Only the full scan follows changes of the programme table.
+        let may_change = self.container.name == "ts" && (located.is_none() || scan.is_at_end);
+        if may_change || !is_certain && !scan.is_at_end && scan.error.is_none() {
+            scan = scan::scan(path, self.container, Depth::Everything, Vec::new())?;
+        }
+        let video = scan.of_kind(Kind::Video).next();
+        self.located = located.filter(|located| {
+            let is_counted =
+                |video: &Stream| !scan.is_at_end || video.shown == located.frames.runs().frames();
+            scan.error.is_none()
+                && video.is_some_and(|video| located.agrees_with(video) && is_counted(video))
+        });
+        Ok(scan)
+    }
+
+    /// Whether the file has an index with the offset and time of each frame.
+    pub(super) fn has_index(&self) -> bool {
+        let index = self.index.as_ref();
+        index.is_some_and(|index| index.access.is_some())
+    }
+
+    /// Locates the samples of the video.
+    pub(super) fn access(&mut self) -> Option<FrameIndex> {
+        let access = self.index.as_mut().and_then(|index| index.access.take());
+        access.or_else(|| Some(self.atom.as_ref()?.frames.clone()))
+    }
+
+    /// The frames of an MXF file or transport stream, if they have a constant rate.
+    fn constant(&self) -> Option<(&FrameIndex, Timing)> {
+        let atom = self
+            .atom
+            .as_ref()
+            .map(|atom| (&atom.frames, atom.timing().1));
+        let located = self.located.as_ref().filter(|it| !it.timing.variable);
+        atom.or_else(|| located.map(|it| (&it.frames, it.timing)))
+    }
+
+    /// The number of frames and their timing, unless only the demuxer can determine them.
+    pub(super) fn timing(&self) -> Option<(u64, Timing)> {
+        let indexed = self.index.as_ref().and_then(|index| index.timing);
+        indexed.or_else(|| {
+            self.constant()
+                .map(|(all, timing)| (all.runs().frames(), timing))
+        })
+    }
+
+    /// The keyframes, unless only the demuxer can determine them.
+    pub(super) fn keys(&self) -> Option<Vec<u32>> {
+        let index = self.index.as_ref().filter(|index| index.timing.is_some());
+        let indexed = index.map(|index| index.keys.clone());
+        indexed.or_else(|| Some(self.constant()?.0.keys()))
+    }
+
+    pub(super) fn longest_gop(&self) -> Option<u64> {
+        let indexed = self.index.as_ref().and_then(|index| index.longest_gop);
+        let atom = self.atom.as_ref().map(|atom| &atom.frames);
+        let frames = atom.or_else(|| Some(&self.located.as_ref()?.frames));
+        indexed.or_else(|| Some(frames?.longest_gop() as u64))
+    }
+}
+
+#[expect(clippy::needless_pass_by_value, reason = "it is passed to `map_err`")]
+fn unreadable(error: io::Error) -> Failure {
+    Refusal::Unreadable.with_detail(error.to_string())
+}
+
+/// Calls [`ts_end::cut_off_frame`] for the transport stream whose start is described by `scan`.
+fn cut_off_frame(path: &Path, scan: &Scan) -> io::Result<Option<Range<u64>>> {
+    let video = scan.of_kind(Kind::Video).next();
+    let Some((pid, codec)) = video.and_then(|video| video.number.zip(video.codec)) else {
+        return Ok(None);
+    };
+    let mut file = Original::open(path)?;
+    let start = file.size_bytes().saturating_sub(ts_end::TAIL_BYTES);
+    let mut tail = Vec::new();
+    file.seek(SeekFrom::Start(start))?;
+    file.read_to_end(&mut tail)?;
+    let frame = ts_end::cut_off_frame(&tail, pid, codec.name);
+    Ok(frame.map(|frame| start + frame.start as u64..start + frame.end as u64))
+}

@@ -1,0 +1,98 @@
+//! Probes image files: photos, graphics and animations.
+//!
+//! The video track describes the decoded frames, which are already upright, opaque and in sRGB.
+
+use std::io::Read as _;
+
+use protocol::cluster::format_level::Since;
+use protocol::failure::Failure;
+use protocol::media::probe::{Colour, Found, Keyframes, Probe, VideoTrack, Web};
+use protocol::worker::Request;
+
+use super::remarks::Remarks;
+use crate::image::file::{ImageFile, frame_size};
+use crate::image::format::{self, Format};
+use crate::image::timeline;
+use crate::input::check::{Refusal, check_time};
+use crate::input::original::Original;
+
+/// Probes the input of `request`; `None` if it is not an image file.
+pub(super) fn run(request: &Request) -> Result<Option<Probe>, Failure> {
+    let mut head = Vec::new();
+    Original::open(&request.input)
+        .and_then(|file| file.take(Format::HEAD_BYTES).read_to_end(&mut head))
+        .map_err(|error| Refusal::Unreadable.with_detail(error.to_string()))?;
+    if let Some(name) = format::unsupported(&head, &request.filename) {
+        let name = name.to_owned();
+        return Err(Refusal::UnsupportedImage { name }.into());
+    }
+    if Format::of(&head).is_none() {
+        return Ok(None);
+    }
+    probe(&ImageFile::read(&request.input)?).map(Some)
+}
+
+fn probe(file: &ImageFile) -> Result<Probe, Failure> {
+    let delays_ns = file.delays_ns();
+    let rate = timeline::rate(delays_ns);
+    let frames = timeline::spans(delays_ns, rate).last();
+    let frames = frames.map_or(0, |span| span.end);
+    let duration_ns = rate.frame_to_ns(frames);
+    check_time(rate, duration_ns)?;
+    let mut decoding = file.decode()?;
+    let first = decoding.frames.next().ok_or(Refusal::NoFrames)??;
+    let (stored, size) = (decoding.size, frame_size(decoding.size));
+
+    let mut remarks = Remarks::default();
+    file.warnings().for_each(|text| remarks.warn(text));
+    if first.is_profile_ignored {
+        remarks.warn("The image's ICC profile can't be applied, so its colours may be wrong.");
+    }
+    if first.had_transparency {
+        remarks.note("Transparent areas are shown over black.");
+    }
+    if size.width < stored.width || size.height < stored.height {
+        remarks.note(format!(
+            "The image has {stored} pixels, and is reduced to {size} for viewing."
+        ));
+    }
+    if frames > delays_ns.len().max(1) as u64 {
+        remarks.note(format!(
+            "To keep the animation's timing, its {} frames are converted to {frames} at a constant {rate} fps.",
+            delays_ns.len()
+        ));
+    }
+    Ok(Probe {
+        container: file.format.container().to_owned(),
+        web: Web::default(),
+        video: VideoTrack {
+            codec: "image".to_owned(),
+            coded: size,
+            display: size,
+            frames,
+            duration_ns,
+            chroma: "rgb".to_owned(),
+            colorimetry: "sRGB".to_owned(),
+            colour: Colour {
+                primaries: 1,
+                transfer: 13,
+                // RGB has no matrix. This selects BT.709 for the outputs, whatever the frame size.
+                matrix: 1,
+                full_range: true,
+            },
+            random_access: false,
+            ..VideoTrack::plain(rate, duration_ns)
+        },
+        audio: Vec::new(),
+        timecode: None,
+        reel: None,
+        found: Found {
+            key_pictures: Keyframes::of(vec![0], frames),
+            recording: Since(decoding.recording),
+            ..Found::default()
+        },
+        remarks: remarks.all,
+        warnings: Since(remarks.warnings),
+        subtitles: Vec::new(),
+    })
+}

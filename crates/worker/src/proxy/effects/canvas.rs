@@ -1,0 +1,201 @@
+//! Paints into planar Y′CbCr frames, in the coordinates of the image that players show.
+
+use gst_video::prelude::*;
+use protocol::media::Resolution;
+
+use super::TextArea;
+
+/// Y′, Cb and Cr in limited range.
+pub(super) type Yuv = [u8; 3];
+
+pub(super) const BLACK: Yuv = grey(16);
+pub(super) const WHITE: Yuv = grey(235);
+
+pub(super) const fn grey(luma: u8) -> Yuv {
+    [luma, 128, 128]
+}
+
+/// Scales `full` by `percent`.
+pub(super) fn scaled(full: u8, percent: u8) -> u8 {
+    u8::try_from(u16::from(full) * u16::from(percent) / 100).unwrap_or(u8::MAX)
+}
+
+/// A rectangle in displayed pixels.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Rect {
+    pub(super) x: usize,
+    pub(super) y: usize,
+    pub(super) width: usize,
+    pub(super) height: usize,
+}
+
+/// Maps the displayed image, which is upright and has square pixels, to a stored frame.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Viewport {
+    /// Displayed size.
+    pub(super) width: usize,
+    pub(super) height: usize,
+    /// Number of stored pixels across the displayed width. Lines are never scaled.
+    columns: usize,
+    /// The visible part of the stored frame: left, top, width and height.
+    stored: [usize; 4],
+    area: TextArea,
+}
+
+impl Viewport {
+    pub(super) fn new(area: TextArea, size: Resolution) -> Self {
+        let stored = area.rectangle(size.width, size.height);
+        let (across, down) = (area.pixel_aspect.0 as usize, area.pixel_aspect.1 as usize);
+        let (columns, height, across, down) = if area.rotation % 180 == 90 {
+            (stored[3], stored[2], down, across)
+        } else {
+            (stored[2], stored[3], across, down)
+        };
+        let (columns, height) = (columns.max(1), height.max(1));
+        Self {
+            // The limit bounds the size of rasterised text for absurd pixel aspect ratios.
+            width: (columns * across / down.max(1)).clamp(1, 4 * columns),
+            height,
+            columns,
+            stored,
+            area,
+        }
+    }
+
+    pub(super) const fn whole(&self) -> Rect {
+        Rect {
+            x: 0,
+            y: 0,
+            width: self.width,
+            height: self.height,
+        }
+    }
+
+    /// The position in the stored frame of a pixel of the upright image.
+    fn locate(&self, column: usize, y: usize) -> (usize, usize) {
+        let [left, top, width, height] = self.stored;
+        let flip = |at: usize, side: usize| side.saturating_sub(at + 1);
+        let (x, y) = match self.area.rotation {
+            90 => (y, flip(column, height)),
+            180 => (flip(column, width), flip(y, height)),
+            270 => (flip(y, width), column),
+            _ => (column, y),
+        };
+        let is_mirrored = self.area.geometry.mirrored;
+        (left + if is_mirrored { flip(x, width) } else { x }, top + y)
+    }
+}
+
+/// One component of a frame.
+struct Plane<'a> {
+    data: &'a mut [u8],
+    stride: usize,
+    /// Subsampling, as powers of two.
+    shift: (u32, u32),
+}
+
+/// A frame with 8 or 10 bits per sample.
+pub(super) struct Canvas<'a> {
+    pub(super) viewport: Viewport,
+    planes: Vec<Plane<'a>>,
+    is_10_bit: bool,
+}
+
+impl<'a> Canvas<'a> {
+    pub(super) fn new(
+        viewport: Viewport,
+        frame: &'a mut gst_video::VideoFrameRef<&mut gst::BufferRef>,
+    ) -> Self {
+        let format = frame.format_info();
+        let strides = frame.plane_stride().to_vec();
+        let shifts = format.w_sub().iter().zip(format.h_sub());
+        let planes = frame.planes_data_mut().into_iter().zip(strides).zip(shifts);
+        let planes = planes.take(3).map(|((data, stride), (x, y))| Plane {
+            data,
+            stride: usize::try_from(stride).unwrap_or(0),
+            shift: (*x, *y),
+        });
+        Self {
+            viewport,
+            planes: planes.collect(),
+            is_10_bit: format.depth().first().is_some_and(|depth| *depth > 8),
+        }
+    }
+
+    pub(super) fn fill(&mut self, rect: Rect, colour: Yuv, alpha: u8) {
+        self.paint(rect, |_, _| (colour, alpha));
+    }
+
+    /// Blends an image over `rect`, clipped to the viewport. `pixel` returns the colour and alpha at
+    /// a position within `rect`.
+    pub(super) fn paint(&mut self, rect: Rect, pixel: impl Fn(usize, usize) -> (Yuv, u8)) {
+        let view = self.viewport;
+        let column = |x: usize| (x.min(view.width) * view.columns).div_ceil(view.width);
+        let columns = column(rect.x)..column(rect.x + rect.width);
+        let columns: Vec<_> = columns
+            .map(|column| (column, column * view.width / view.columns - rect.x))
+            .collect();
+        for y in rect.y..(rect.y + rect.height).min(view.height) {
+            for &(column, x) in &columns {
+                let (colour, alpha) = pixel(x, y - rect.y);
+                if alpha > 0 {
+                    self.blend(view.locate(column, y), colour, alpha.into());
+                }
+            }
+        }
+    }
+
+    fn blend(&mut self, (x, y): (usize, usize), colour: Yuv, alpha: u32) {
+        let mix = |old: u32, new: u32| (old * (255 - alpha) + new * alpha + 127) / 255;
+        for (plane, new) in self.planes.iter_mut().zip(colour) {
+            let (sub_x, sub_y) = (x >> plane.shift.0, y >> plane.shift.1);
+            // Blend each chroma sample once, with the first of the pixels that share it.
+            if (sub_x << plane.shift.0, sub_y << plane.shift.1) != (x, y) {
+                return;
+            }
+            let line = plane.data.get_mut(sub_y * plane.stride..);
+            let line = line.unwrap_or_default();
+            if !self.is_10_bit {
+                if let Some(byte) = line.get_mut(sub_x) {
+                    *byte = mix((*byte).into(), new.into()).to_le_bytes()[0];
+                }
+            } else if let Some(word) = line.as_chunks_mut().0.get_mut(sub_x) {
+                let mixed = mix(u16::from_le_bytes(*word).into(), u32::from(new) << 2);
+                let [low, high, ..] = mixed.to_le_bytes();
+                *word = [low, high];
+            }
+        }
+    }
+
+    /// Returns the image, reduced to `width` by `height` pixels with a box filter.
+    pub(super) fn thumbnail(&self, width: usize, height: usize) -> Vec<Yuv> {
+        let view = self.viewport;
+        let span = |at: usize, small: usize, large: usize| {
+            at * large / small..((at + 1) * large).div_ceil(small)
+        };
+        let pixel = |index: usize| {
+            let columns = span(index % width, width, view.columns);
+            let lines = span(index / width, height, view.height);
+            let count = columns.len() * lines.len();
+            [0, 1, 2].map(|plane| {
+                let points = (lines.clone())
+                    .flat_map(|y| columns.clone().map(move |column| view.locate(column, y)));
+                let sum: usize = points.filter_map(|at| self.sample(plane, at)).sum();
+                u8::try_from(sum / count).unwrap_or(u8::MAX)
+            })
+        };
+        (0..width * height).map(pixel).collect()
+    }
+
+    /// A sample of the stored frame, reduced to 8 bits.
+    fn sample(&self, plane: usize, (x, y): (usize, usize)) -> Option<usize> {
+        let plane = self.planes.get(plane)?;
+        let line = plane.data.get((y >> plane.shift.1) * plane.stride..)?;
+        let x = x >> plane.shift.0;
+        Some(if self.is_10_bit {
+            usize::from(u16::from_le_bytes(*line.as_chunks().0.get(x)?) >> 2)
+        } else {
+            usize::from(*line.get(x)?)
+        })
+    }
+}

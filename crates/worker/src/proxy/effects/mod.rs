@@ -1,0 +1,297 @@
+//! Applies a LUT to raw frames, and draws burn-ins, the mask, the logo and the slate on them.
+
+mod burn_in;
+mod canvas;
+mod logo;
+mod overlays;
+mod placeholders;
+mod slate;
+mod text;
+
+use gst_video::prelude::*;
+use protocol::media::Resolution;
+use protocol::media::probe::{Geometry, VideoTrack};
+use protocol::preset::Lut;
+use protocol::subclip::Clock;
+
+pub(super) use self::overlays::Painter;
+
+/// Applies `lut` with trilinear interpolation to `frame`, which is 16-bit ARGB.
+pub(super) fn apply_lut(lut: &Lut, frame: &mut gst_video::VideoFrameRef<&mut gst::BufferRef>) {
+    let (width, height) = (frame.width() as usize, frame.height() as usize);
+    let Some(stride) = frame
+        .plane_stride()
+        .first()
+        .and_then(|stride| usize::try_from(*stride).ok())
+    else {
+        return;
+    };
+    let Ok(data) = frame.plane_data_mut(0) else {
+        return;
+    };
+    for line in data.chunks_mut(stride).take(height) {
+        for pixel in line.chunks_exact_mut(8).take(width) {
+            let word = |at: usize| u16::from_le_bytes([pixel[at], pixel[at + 1]]);
+            let result = interpolate(lut, [word(2), word(4), word(6)]);
+            for (number, value) in result.into_iter().enumerate() {
+                let at = 2 + 2 * number;
+                pixel[at..at + 2].copy_from_slice(&value.to_le_bytes());
+            }
+        }
+    }
+}
+
+/// Looks up `rgb` in `lut`, interpolating between the eight surrounding grid points.
+fn interpolate(lut: &Lut, rgb: [u16; 3]) -> [u16; 3] {
+    let last = u32::from(lut.size) - 1;
+    // The point below, and the distance towards the next one in units of 1/65536.
+    let grid_position = |value: u16| {
+        let scaled = u64::from(value) * u64::from(last) * 0x1_0000 / 0xffff;
+        let below = u32::try_from(scaled >> 16)
+            .unwrap_or(last)
+            .min(last.saturating_sub(1));
+        let part = u32::try_from(scaled - (u64::from(below) << 16)).unwrap_or(0x1_0000);
+        (below as usize, u64::from(part.min(0x1_0000)))
+    };
+    let [red, green, blue] = rgb.map(grid_position);
+    let size = usize::from(lut.size);
+    let point = |r: usize, g: usize, b: usize| {
+        let at = 3 * (r + size * (g + size * b));
+        lut.table.get(at..at + 3).unwrap_or(&[0, 0, 0])
+    };
+    let mut result = [0_u64; 3];
+    for corner in 0..8_usize {
+        let side = |(below, part): (usize, u64), bit: usize| {
+            if corner >> bit & 1 == 1 {
+                (below + 1, part)
+            } else {
+                (below, 0x1_0000 - part)
+            }
+        };
+        let ((r, wr), (g, wg), (b, wb)) = (side(red, 0), side(green, 1), side(blue, 2));
+        // The eight weights add up to 1 << 48, so the sums cannot overflow.
+        let weight = wr * wg * wb;
+        if weight > 0 {
+            for (sum, value) in result.iter_mut().zip(point(r, g, b)) {
+                *sum += u64::from(*value) * weight;
+            }
+        }
+    }
+    result.map(|sum| u16::try_from(sum >> 48).unwrap_or(u16::MAX))
+}
+
+/// The part of a proxy's frames that players show. A proxy keeps the source's crop and mirroring as
+/// metadata, so burned-in text must be inside the crop, and mirrored in advance.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct TextArea {
+    coded: Resolution,
+    geometry: Geometry,
+    rotation: u16,
+    pixel_aspect: (u32, u32),
+}
+
+impl TextArea {
+    pub(super) fn of(video: &VideoTrack) -> Self {
+        Self {
+            coded: video.coded,
+            geometry: *video.geometry,
+            rotation: video.rotation % 360,
+            pixel_aspect: video.pixel_aspect,
+        }
+    }
+
+    /// Left edge, top edge, width and height of the area in frames of the given size.
+    fn rectangle(self, width: u32, height: u32) -> [usize; 4] {
+        let (crop, coded) = (self.geometry.crop, self.coded);
+        let visible = crop.apply(coded);
+        let x = |pixels: u32| pixels as usize * width as usize / coded.width.max(1) as usize;
+        let y = |pixels: u32| pixels as usize * height as usize / coded.height.max(1) as usize;
+        [
+            x(crop.left),
+            y(crop.top),
+            x(visible.width),
+            y(visible.height),
+        ]
+    }
+}
+
+/// Burns the timecode of `frame_number` into the lower edge of `area` in a planar frame.
+pub(super) fn burn_timecode(
+    area: TextArea,
+    clock: Option<&Clock>,
+    frame_number: u64,
+    frame: &mut gst_video::VideoFrameRef<&mut gst::BufferRef>,
+) {
+    let text = match clock {
+        Some(clock) => clock.at(frame_number).to_string(),
+        None => frame_number.to_string(),
+    };
+    let [left, top, width, height] = area.rectangle(frame.width(), frame.height());
+    // A fifteenth of the height, or less if the text would not fit.
+    let dot = (height / (15 * (ROWS + 2)))
+        .min(width / ((COLUMNS + 1) * text.len() + 1))
+        .max(1);
+    let (box_width, box_height) = (((COLUMNS + 1) * text.len() + 1) * dot, (ROWS + 2) * dot);
+    let left = left + width.saturating_sub(box_width) / 2;
+    let top = top + height.saturating_sub(box_height + height / 20);
+    let format = frame.format_info();
+    let wide = format.depth().first().is_some_and(|depth| *depth > 8);
+    let strides: Vec<usize> = (frame.plane_stride().iter())
+        .map(|stride| usize::try_from(*stride).unwrap_or(0))
+        .collect();
+    let is_lit = |x: usize, y: usize| {
+        let x = if area.geometry.mirrored {
+            box_width - 1 - x
+        } else {
+            x
+        };
+        let (column, row) = (x / dot, y / dot);
+        let letter = column
+            .checked_sub(1)
+            .map(|column| (column / (COLUMNS + 1), column % (COLUMNS + 1)));
+        match (letter, row.checked_sub(1)) {
+            (Some((letter, column)), Some(row)) if column < COLUMNS && row < ROWS => {
+                let glyph = text
+                    .as_bytes()
+                    .get(letter)
+                    .map_or([0; ROWS], |byte| glyph(*byte));
+                glyph[row] >> (COLUMNS - 1 - column) & 1 == 1
+            }
+            _ => false,
+        }
+    };
+    for plane in 0..format.n_planes().min(3) {
+        let component = plane as usize;
+        let (sub_x, sub_y) = (
+            format.w_sub().get(component).copied().unwrap_or(0),
+            format.h_sub().get(component).copied().unwrap_or(0),
+        );
+        let stride = strides.get(component).copied().unwrap_or(0);
+        let Ok(data) = frame.plane_data_mut(plane) else {
+            return;
+        };
+        for y in (top >> sub_y)..((top + box_height) >> sub_y) {
+            for x in (left >> sub_x)..((left + box_width) >> sub_x) {
+                let value: u16 = match component {
+                    0 if is_lit(x - left, y - top) => 235,
+                    0 => 16,
+                    _ => 128,
+                };
+                if wide {
+                    let at = y * stride + 2 * x;
+                    if let Some(word) = data.get_mut(at..at + 2) {
+                        word.copy_from_slice(&(value << 2).to_le_bytes());
+                    }
+                } else if let Some(byte) = data.get_mut(y * stride + x) {
+                    *byte = u8::try_from(value).unwrap_or(0);
+                }
+            }
+        }
+    }
+}
+
+const COLUMNS: usize = 5;
+const ROWS: usize = 7;
+
+/// Bitmaps of digits and separators, five by seven dots.
+const fn glyph(byte: u8) -> [u8; ROWS] {
+    match byte {
+        b'0' => [0x0e, 0x11, 0x13, 0x15, 0x19, 0x11, 0x0e],
+        b'1' => [0x04, 0x0c, 0x04, 0x04, 0x04, 0x04, 0x0e],
+        b'2' => [0x0e, 0x11, 0x01, 0x02, 0x04, 0x08, 0x1f],
+        b'3' => [0x1f, 0x02, 0x04, 0x02, 0x01, 0x11, 0x0e],
+        b'4' => [0x02, 0x06, 0x0a, 0x12, 0x1f, 0x02, 0x02],
+        b'5' => [0x1f, 0x10, 0x1e, 0x01, 0x01, 0x11, 0x0e],
+        b'6' => [0x06, 0x08, 0x10, 0x1e, 0x11, 0x11, 0x0e],
+        b'7' => [0x1f, 0x01, 0x02, 0x04, 0x08, 0x08, 0x08],
+        b'8' => [0x0e, 0x11, 0x11, 0x0e, 0x11, 0x11, 0x0e],
+        b'9' => [0x0e, 0x11, 0x11, 0x0f, 0x01, 0x02, 0x0c],
+        b':' => [0x00, 0x0c, 0x0c, 0x00, 0x0c, 0x0c, 0x00],
+        b';' => [0x00, 0x0c, 0x0c, 0x00, 0x0c, 0x04, 0x08],
+        _ => [0; ROWS],
+    }
+}
+
+/// SVG with a line of text at the upper edge of `area`, for frames of `size`.
+pub(super) fn text_overlay(area: TextArea, size: Resolution, text: &str) -> String {
+    let letters = text.chars().filter(|letter| !letter.is_control());
+    let plain = text::escaped(&letters.take(200).collect::<String>());
+    let [left, top, width, height] = area.rectangle(size.width, size.height);
+    let centre = left + width / 2;
+    // In thousandths. The text has its nominal size in a frame of 960x540 pixels.
+    let scale = (width * 1000 / 960).min(height * 1000 / 180);
+    let sign = if area.geometry.mirrored { "-" } else { "" };
+    let Resolution { width, height } = size;
+    format!(
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\">\
+         <text transform=\"matrix({sign}{scale}e-3 0 0 {scale}e-3 {centre} {top})\" y=\"36\" \
+         text-anchor=\"middle\" font-family=\"DejaVu Sans\" font-size=\"22\" \
+         fill=\"#ebebeb\" stroke=\"#101010\" stroke-width=\"4\" paint-order=\"stroke\">{plain}</text></svg>"
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn lut(size: u8, of: impl Fn([u64; 3]) -> [u64; 3]) -> Lut {
+        let last = u64::from(size) - 1;
+        let mut table = Vec::new();
+        for number in 0..u64::from(size).pow(3) {
+            let grid_position = [
+                number % u64::from(size),
+                number / u64::from(size) % u64::from(size),
+                number / u64::from(size).pow(2),
+            ];
+            let result = of(grid_position.map(|step| step * 65_535 / last));
+            table.extend(result.map(|value| u16::try_from(value).unwrap()));
+        }
+        Lut {
+            name: "test".to_owned(),
+            size,
+            table,
+        }
+    }
+
+    #[test]
+    fn an_identity_lut_changes_nothing() {
+        for size in [2, 17, 33] {
+            let same = lut(size, |rgb| rgb);
+            for value in (0..=u16::MAX).step_by(257) {
+                let result = interpolate(&same, [value, 65_535 - value, 12_345]);
+                for (result, wanted) in result.into_iter().zip([value, 65_535 - value, 12_345]) {
+                    assert!(result.abs_diff(wanted) <= 4, "{result} instead of {wanted}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn a_lut_can_swap_and_scale_channels() {
+        let swapped = lut(2, |[red, green, blue]| [blue, red, green / 2]);
+        let [red, green, blue] = interpolate(&swapped, [65_535, 32_768, 0]);
+        assert!(red <= 1 && green >= 65_533, "{red} {green}");
+        assert!(blue.abs_diff(16_383) <= 4, "{blue}");
+    }
+
+    #[test]
+    fn markup_in_a_file_name_is_escaped() {
+        let video = crate::ladder::pipeline::tests::probe().video;
+        let text = text_overlay(
+            TextArea::of(&video),
+            video.coded,
+            "a</text><script>&\u{7}\"",
+        );
+        assert!(
+            text.contains("a&lt;/text&gt;&lt;script&gt;&amp;&quot;</text>"),
+            "{text}"
+        );
+    }
+
+    #[test]
+    fn all_glyphs_differ() {
+        let glyphs: std::collections::BTreeSet<_> =
+            b"0123456789:;".iter().map(|byte| glyph(*byte)).collect();
+        assert_eq!(glyphs.len(), 12);
+    }
+}

@@ -1,0 +1,118 @@
+//! Prepares a preset's mask, logo, text and slate, and draws them on frames.
+
+use protocol::failure::Failure;
+use protocol::preset::overlays::{self, Mask};
+
+use super::TextArea;
+use super::burn_in::{BurnIns, place};
+use super::canvas::{BLACK, Canvas, Rect, Viewport, scaled};
+use super::logo::Logo;
+use super::placeholders::{self, Counters};
+use super::slate::Slate;
+use crate::pipeline::internal;
+use crate::proxy::pipeline::{Plan, colour_codes};
+
+type Frame<'a> = gst_video::VideoFrameRef<&'a mut gst::BufferRef>;
+
+/// Overlays that are ready to be blended.
+#[derive(Debug)]
+pub(in crate::proxy) struct Painter {
+    viewport: Viewport,
+    mask: Option<Mask>,
+    /// The logo, its place, and its opacity in percent.
+    logo: Option<(Logo, Rect, u8)>,
+    text: BurnIns,
+    slate: Option<Slate>,
+}
+
+impl Painter {
+    pub(in crate::proxy) fn new(
+        task: &Plan,
+        overlays: &overlays::Overlays,
+    ) -> Result<Self, Failure> {
+        let view = Viewport::new(TextArea::of(&task.format), task.size);
+        let values = placeholders::complete(task.values.clone(), &task.probe);
+        let text = BurnIns::new(&overlays.text, &values, Counters::of(&task.probe), &view)?;
+        let logo = overlays.logo.map(|settings| {
+            let png = task.logo.as_deref();
+            let png = png.ok_or_else(|| internal("the preset's logo is missing from the task"))?;
+            let matrix = colour_codes(&task.format, task.preset.codec).matrix;
+            let logo = Logo::new(png, matrix, &view)?;
+            let (position, size) = (settings.position, (logo.width, logo.height));
+            let rect = place(&view, position, size, text.height_at(position));
+            Ok::<_, Failure>((logo, rect, settings.opacity_percent))
+        });
+        let logo = logo.transpose()?;
+        let slate = overlays.slate.as_ref().map(|slate| {
+            let logo = logo.as_ref().map(|(logo, ..)| logo.clone());
+            Slate::new(slate, &values, logo, &view)
+        });
+        Ok(Self {
+            viewport: view,
+            mask: overlays.mask,
+            slate: slate.transpose()?,
+            logo,
+            text,
+        })
+    }
+
+    /// Draws the mask, the logo and the text on the frame at `index`.
+    pub(in crate::proxy) fn draw(&self, frame: &mut Frame<'_>, index: u64) {
+        let mut canvas = Canvas::new(self.viewport, frame);
+        if let Some(mask) = self.mask {
+            for bar in bars(mask, self.viewport.whole()) {
+                canvas.fill(bar, BLACK, scaled(u8::MAX, mask.opacity_percent));
+            }
+        }
+        if let Some((logo, rect, opacity_percent)) = &self.logo {
+            logo.draw(&mut canvas, *rect, *opacity_percent);
+        }
+        self.text.draw(&mut canvas, index);
+    }
+
+    /// Turns a copy of the first frame into the slate.
+    pub(in crate::proxy) fn draw_slate(&self, frame: &mut Frame<'_>) {
+        if let Some(slate) = &self.slate {
+            slate.draw(&mut Canvas::new(self.viewport, frame));
+        }
+    }
+}
+
+/// The two bars of a letterbox or pillarbox. Their size is even, so that they end on chroma samples.
+fn bars(mask: Mask, whole: Rect) -> [Rect; 2] {
+    let (across, down) = (usize::from(mask.width), usize::from(mask.height));
+    let bar = |side: usize, inner: usize| (side.saturating_sub(inner) + 1) / 4 * 2;
+    let height = bar(whole.height, whole.width * down / across.max(1));
+    if height > 0 {
+        return [0, whole.height - height].map(|y| Rect { y, height, ..whole });
+    }
+    let width = bar(whole.width, whole.height * across / down.max(1));
+    [0, whole.width - width].map(|x| Rect { x, width, ..whole })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_mask_is_a_letterbox_or_a_pillarbox() {
+        let second_bar = |width, height| {
+            let mask = Mask {
+                width,
+                height,
+                opacity_percent: 100,
+            };
+            let whole = Rect {
+                x: 0,
+                y: 0,
+                width: 1920,
+                height: 1080,
+            };
+            let [_, bar] = bars(mask, whole);
+            [bar.x, bar.y, bar.width, bar.height]
+        };
+        assert_eq!(second_bar(239, 100), [0, 942, 1920, 138]);
+        assert_eq!(second_bar(4, 3), [1680, 0, 240, 1080]);
+        assert_eq!(second_bar(16, 9), [1920, 0, 0, 1080]);
+    }
+}

@@ -1,0 +1,252 @@
+//! Rasterises lines of text with librsvg, once, so that each frame only has to blend them.
+
+use std::fmt::Write as _;
+
+use gst::prelude::*;
+use protocol::failure::Failure;
+
+use super::canvas::{Canvas, Rect, Yuv};
+use crate::pipeline::{Pipeline, Running, internal};
+
+/// Maximum width of a line in pixels. Cairo's limit is 32,767.
+const WIDTH_MAX: usize = 16_384;
+
+/// The coverage of each pixel of a line of text, from 0 to 255.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Raster {
+    pub(super) width: usize,
+    height: usize,
+    coverage: Vec<u8>,
+}
+
+impl Raster {
+    pub(super) fn draw(&self, canvas: &mut Canvas<'_>, x: usize, y: usize, colour: Yuv) {
+        let (width, height) = (self.width, self.height);
+        let rect = Rect {
+            x,
+            y,
+            width,
+            height,
+        };
+        canvas.paint(rect, |x, y| (colour, self.coverage[y * width + x]));
+    }
+
+    /// The column after the last one that has ink.
+    fn ink_end(&self) -> usize {
+        let lines = self.coverage.chunks(self.width.max(1));
+        let ends = lines.filter_map(|line| line.iter().rposition(|coverage| *coverage > 64));
+        ends.max().map_or(0, |last| last + 1)
+    }
+
+    fn cropped(&self, width: usize) -> Self {
+        let lines = self.coverage.chunks(self.width.max(1));
+        Self {
+            width,
+            height: self.height,
+            coverage: lines.flat_map(|line| &line[..width]).copied().collect(),
+        }
+    }
+}
+
+/// `DejaVu Sans` at one size. All its digits have the same width, so counters don't jitter.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Font {
+    /// The em size in pixels.
+    pub(super) size: usize,
+    is_bold: bool,
+    /// The distance from the origin of a `|` to the end of its ink.
+    bar_end: usize,
+}
+
+impl Font {
+    pub(super) fn new(size: usize, is_bold: bool) -> Result<Self, Failure> {
+        let mut font = Self {
+            size,
+            is_bold,
+            bar_end: 0,
+        };
+        font.bar_end = font.rasterise("|", size)?.ink_end();
+        Ok(font)
+    }
+
+    pub(super) const fn line_height(self) -> usize {
+        self.size * 3 / 2
+    }
+
+    /// Rasterises `text`. If it is wider than `width`, its middle is replaced with an ellipsis.
+    pub(super) fn line(self, text: &str, width: usize) -> Result<Raster, Failure> {
+        let letters = printable(text);
+        if letters.is_empty() {
+            return Ok(Raster::default());
+        }
+        if let Some(whole) = self.within(&String::from_iter(&letters), width)? {
+            return Ok(whole);
+        }
+        // Binary search for the number of letters to keep.
+        let (mut best, mut kept) = (Raster::default(), 0..letters.len());
+        while !kept.is_empty() {
+            let count = usize::midpoint(kept.start, kept.end);
+            let (head, tail) = (count - count / 3, letters.len() - count / 3);
+            let shortened = [&letters[..head], &['…'], &letters[tail..]].concat();
+            match self.within(&String::from_iter(shortened), width)? {
+                Some(raster) => (best, kept.start) = (raster, count + 1),
+                None => kept.end = count,
+            }
+        }
+        Ok(best)
+    }
+
+    /// Breaks `text` at spaces into at most `lines` lines. The last one is shortened to fit.
+    pub(super) fn paragraph(
+        self,
+        text: &str,
+        width: usize,
+        lines: usize,
+    ) -> Result<Vec<Raster>, Failure> {
+        let text = String::from_iter(printable(text));
+        let words: Vec<&str> = text.split_whitespace().collect();
+        let (mut rest, mut rasters) = (&words[..], Vec::new());
+        while !rest.is_empty() {
+            // Binary search for the number of words that fit. A line has at least one.
+            let (mut fitting, mut most) = (1, rest.len());
+            if rasters.len() + 1 >= lines {
+                fitting = most;
+            }
+            while fitting < most {
+                let count = (fitting + most).div_ceil(2);
+                match self.within(&rest[..count].join(" "), width)? {
+                    Some(_) => fitting = count,
+                    None => most = count - 1,
+                }
+            }
+            let (line, after) = rest.split_at(fitting);
+            rasters.push(self.line(&line.join(" "), width)?);
+            rest = after;
+        }
+        Ok(rasters)
+    }
+
+    /// Rasterises `text` if it is at most `width` pixels wide.
+    fn within(self, text: &str, width: usize) -> Result<Option<Raster>, Failure> {
+        // librsvg reports no metrics here, so a bar after the text marks where the text ends. The
+        // margin is wider than any gap between letters, so text that is too long always reaches it.
+        let width = width.min(WIDTH_MAX);
+        let most = width.min(2 * self.size * text.chars().count());
+        let raster = self.rasterise(&format!("{text}|"), most + 3 * self.size)?;
+        let advance = raster.ink_end().saturating_sub(self.bar_end);
+        Ok((advance <= width).then(|| raster.cropped(advance)))
+    }
+
+    fn rasterise(self, text: &str, width: usize) -> Result<Raster, Failure> {
+        let (size, height) = (self.size, self.line_height());
+        let weight = if self.is_bold { "bold" } else { "normal" };
+        let svg = format!(
+            "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {width} {height}\">\
+             <text xml:space=\"preserve\" y=\"{}\" font-family=\"DejaVu Sans\" font-size=\"{size}\" \
+             font-weight=\"{weight}\" fill=\"#fff\">{}</text></svg>",
+            size * 11 / 10,
+            escaped(text),
+        );
+        let text = format!(
+            "appsrc name={} format=time caps=video/x-raw,format=BGRA,width={width},height={height},framerate=1/1 ! rsvgoverlay name={} ! appsink name={} sync=false async=false wait-on-eos=false",
+            Pipeline::SOURCE,
+            Pipeline::NAME_OVERLAY,
+            Pipeline::sink(0),
+        );
+        let running = Running::build(&Pipeline { text })?;
+        let overlay = running.element(Pipeline::NAME_OVERLAY)?;
+        overlay.set_property("data", svg);
+        let source = running.element(Pipeline::SOURCE)?.downcast();
+        let source: gst_app::AppSrc = source.map_err(|_| internal("the text has no appsrc"))?;
+        running.play()?;
+        let transparent = gst::Buffer::from_mut_slice(vec![0_u8; 4 * width * height]);
+        (source.push_buffer(transparent))
+            .and_then(|_| source.end_of_stream())
+            .map_err(|error| internal(&format!("text cannot be drawn: {error}")))?;
+        running.run(|| true)?;
+        let sample = running.sink(0)?.try_pull_sample(gst::ClockTime::ZERO);
+        let buffer = sample.as_ref().and_then(|sample| sample.buffer());
+        let pixels = buffer.and_then(|buffer| buffer.map_readable().ok());
+        let pixels = pixels.ok_or_else(|| internal("text was not drawn"))?;
+        Ok(Raster {
+            width,
+            height,
+            coverage: pixels.chunks_exact(4).map(|bgra| bgra[3]).collect(),
+        })
+    }
+}
+
+/// The letters of `text` on one line. Runs of white space become one space. Control characters,
+/// including those that change the writing direction, and characters that XML forbids are removed.
+fn printable(text: &str) -> Vec<char> {
+    let mut letters: Vec<char> = (text.chars())
+        .map(|letter| if letter.is_whitespace() { ' ' } else { letter })
+        .filter(|letter| {
+            !letter.is_control()
+                && !matches!(letter, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{fffe}' | '\u{ffff}')
+        })
+        .collect();
+    letters.dedup_by(|one, other| (*one, *other) == (' ', ' '));
+    letters
+}
+
+/// Escapes `text` for the content of an XML element.
+pub(super) fn escaped(text: &str) -> String {
+    let mut escaped = String::new();
+    for letter in text.chars() {
+        let _ = match letter {
+            '<' => escaped.write_str("&lt;"),
+            '>' => escaped.write_str("&gt;"),
+            '&' => escaped.write_str("&amp;"),
+            '"' => escaped.write_str("&quot;"),
+            letter => escaped.write_char(letter),
+        };
+    }
+    escaped
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn font() -> Font {
+        gst::init().unwrap();
+        Font::new(20, false).unwrap()
+    }
+
+    #[test]
+    fn markup_is_drawn_as_text() {
+        let width = |text| font().line(text, 1000).unwrap().width;
+        assert!(width("<tspan>a</tspan>") > 10 * width("a"));
+        assert!(width("&amp;") > 3 * width("&"));
+        assert_eq!(width("a\u{0}\u{ffff}\u{202e}\n\t b"), width("a b"));
+        assert!(width("a ") > width("a"));
+    }
+
+    #[test]
+    fn a_paragraph_is_only_shortened_in_its_last_line() {
+        let pair = font().line("shot shot", 1000).unwrap().width;
+        let widths = |lines| {
+            let rasters = font()
+                .paragraph(&"shot ".repeat(6), pair + 5, lines)
+                .unwrap();
+            rasters.iter().map(|it| it.width).collect::<Vec<_>>()
+        };
+        assert_eq!(widths(4), [pair; 3]);
+        assert!(matches!(widths(2)[..], [first, last] if first == pair && last <= pair + 5));
+    }
+
+    #[test]
+    fn long_text_in_any_script_is_shortened_to_fit() {
+        for word in ["shot ", "Ж", "镜头", "لقطة ", "שוט", "🎬", "e\u{301}"] {
+            let raster = font().line(&word.repeat(100), 300).unwrap();
+            assert!(
+                (250..=300).contains(&raster.width),
+                "{word}: {}",
+                raster.width
+            );
+            assert!(raster.ink_end() > 240, "{word}");
+        }
+        assert_eq!(font().line("shot", 3).unwrap().width, 0);
+    }
+}

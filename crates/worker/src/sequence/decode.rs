@@ -1,0 +1,90 @@
+//! Decodes one frame of a sequence, in the format that its signature shows.
+
+use std::cell::Cell;
+use std::io::Cursor;
+use std::sync::Arc;
+
+use colour::Converter;
+use frames::{Frame, Metadata, dpx, exr, raster};
+use image::DynamicImage;
+use protocol::failure::Failure;
+use protocol::sequence::Format;
+use protocol::sequence::colour::{ColourSpace, Transform, View};
+use protocol::sequence::complete::{self, Completeness};
+
+use super::{Error, guarded};
+use crate::image::colour::{self as still, Samples};
+use crate::image::file::ImageFile;
+
+/// Decodes frames with the settings of one task.
+#[derive(Debug)]
+pub(super) struct Decoder {
+    pub(super) converter: Arc<Converter>,
+    pub(super) transform: Transform,
+    pub(super) layer: Option<String>,
+}
+
+impl Decoder {
+    pub(super) fn decode(&self, bytes: Vec<u8>) -> Result<Frame, Error> {
+        guarded(|| {
+            if let Ok(Completeness::Incomplete) = complete::check(Cursor::new(&bytes)) {
+                return Err(frames::Error::Incomplete.into());
+            }
+            match complete::format_of(&bytes).ok_or(frames::Error::OtherFormat)? {
+                Format::Exr => Ok(exr::decode(&bytes, self.layer.as_deref(), &self.converter)?),
+                Format::Dpx => Ok(dpx::decode(&bytes, &self.converter)?),
+                format => self.decode_still(format, bytes),
+            }
+        })
+    }
+
+    /// Decodes the formats that still images have too.
+    fn decode_still(&self, format: Format, bytes: Vec<u8>) -> Result<Frame, Error> {
+        let refused = |failure: Failure| Error::bad(&failure.message);
+        let file = ImageFile::new(bytes).map_err(refused)?;
+        if file.is_truncated() {
+            return Err(frames::Error::Incomplete.into());
+        }
+        let metadata = Cell::new(Metadata::new(format, 8, ColourSpace::Srgb));
+        let convert = |image: DynamicImage, samples: &Samples, profile: Option<&[u8]>| {
+            let colour = image.color();
+            let bit_depth = colour.bytes_per_pixel() / colour.channel_count() * 8;
+            let mut found = Metadata::new(format, bit_depth, ColourSpace::Srgb);
+            if bit_depth == 32 {
+                found.assumed_colour_space = ColourSpace::LinearRec709;
+            } else if profile.is_some() {
+                found.colour_space = Some(ColourSpace::Srgb);
+            }
+            let frame = self.convert(image, samples, profile);
+            found.has_unknown_colour_space = frame.is_profile_ignored;
+            metadata.set(found);
+            frame
+        };
+        let mut decoding = file.decode_with(&convert).map_err(refused)?;
+        frames::check_size(decoding.size.width.into(), decoding.size.height.into())?;
+        let frame = decoding.frames.next().ok_or(frames::Error::Incomplete)?;
+        drop(decoding);
+        Ok(Frame {
+            pixels: frame.map_err(refused)?.pixels,
+            metadata: metadata.into_inner(),
+        })
+    }
+
+    /// An ICC profile converts to sRGB, so it applies only if that is the chosen colour space.
+    fn convert(&self, image: DynamicImage, samples: &Samples, icc: Option<&[u8]>) -> still::Frame {
+        let is_srgb = self.transform.space == ColourSpace::Srgb;
+        if !is_srgb && matches!(samples, Samples::Plain | Samples::Premultiplied) {
+            let is_premultiplied = *samples == Samples::Premultiplied;
+            return still::Frame {
+                pixels: raster::convert(&image, is_premultiplied, &self.converter),
+                had_transparency: false,
+                is_profile_ignored: false,
+            };
+        }
+        let mut frame = still::to_srgb(image, samples, icc.filter(|_| is_srgb));
+        if !is_srgb || self.transform.view != View::Srgb {
+            frame.pixels = raster::convert(&frame.pixels.into(), false, &self.converter);
+        }
+        frame
+    }
+}

@@ -1,0 +1,130 @@
+//! Presents the files of a spanned recording as one virtual file, without copying them.
+//!
+//! While a task with [`Request::parts`] runs, every [`Original`] that is opened at the path of its
+//! input reads the whole recording.
+
+mod probe;
+pub(crate) mod source;
+
+use std::collections::BTreeMap;
+use std::io::{self, Read as _};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+
+use protocol::failure::{Failure, FailureClass};
+use protocol::worker::{Request, Task};
+
+pub(crate) use self::probe::complete_probe;
+use crate::audio::lock;
+use crate::container::join::recipe::Recipe;
+use crate::container::join::{DIFFERENT_FORMATS, Error, mp4, op_atom, op1a, ts};
+use crate::container::mxf;
+use crate::input::check::{Magic, Refusal};
+use crate::input::original::{DiskFile, Original};
+
+/// The recordings of the running tasks, by the path of their first file.
+static MOUNTED: Mutex<BTreeMap<PathBuf, Recording>> = Mutex::new(BTreeMap::new());
+
+/// Number of bytes that identify a container, and the operational pattern of MXF.
+const HEAD_BYTES: u64 = 4096;
+
+#[derive(Debug, Clone)]
+pub(crate) struct Recording {
+    pub(crate) files: Arc<[Arc<DiskFile>]>,
+    pub(crate) recipe: Arc<Recipe>,
+    /// Whether the files are interleaved MXF files that are only concatenated so far. That is enough
+    /// to read ranges by the seek index, whereas patching them would fetch a chunk of every
+    /// partition.
+    needs_patches: bool,
+}
+
+/// Keeps a recording available until it is dropped.
+#[derive(Debug)]
+pub(crate) struct Mount(PathBuf);
+
+impl Drop for Mount {
+    fn drop(&mut self) {
+        lock(&MOUNTED).remove(&self.0);
+    }
+}
+
+/// The paths of all files of `request`, in order.
+pub(crate) fn paths(request: &Request) -> Vec<&Path> {
+    let all = std::iter::once(&request.input).chain(&request.parts);
+    all.map(Path::new).collect()
+}
+
+/// Joins the files of `request`; `None` if it has only one.
+pub(crate) fn mount(request: &Request) -> Result<Option<Mount>, Failure> {
+    if request.parts.is_empty() {
+        return Ok(None);
+    }
+    let is_probe = matches!(request.task, Task::Probe);
+    let recording = Recording::join(&paths(request), is_probe).map_err(failure)?;
+    let path = PathBuf::from(&request.input);
+    lock(&MOUNTED).insert(path.clone(), recording);
+    Ok(Some(Mount(path)))
+}
+
+/// The recording whose first file is at `path`.
+pub(crate) fn mounted(path: &Path) -> Option<Recording> {
+    lock(&MOUNTED).get(path).cloned()
+}
+
+/// Makes the recording at `path` readable by a demuxer.
+fn prepare_for_demuxer(path: &Path) -> Result<(), Failure> {
+    if let Some(mut recording) = mounted(path).filter(|it| it.needs_patches) {
+        let recipe = op1a::join(&mut readers(&recording.files)).map_err(failure)?;
+        (recording.recipe, recording.needs_patches) = (Arc::new(recipe), false);
+        lock(&MOUNTED).insert(path.to_owned(), recording);
+    }
+    Ok(())
+}
+
+impl Recording {
+    /// Only the probe checks what other tasks can rely on, because they may have to fetch every byte
+    /// that they read.
+    fn join(paths: &[&Path], is_probe: bool) -> Result<Self, Error> {
+        let files = paths.iter().map(|path| DiskFile::open(path).map(Arc::new));
+        let files: Arc<[_]> = files.collect::<io::Result<_>>()?;
+        let mut readers = readers(&files);
+        let mut head = Vec::new();
+        (&mut readers[0]).take(HEAD_BYTES).read_to_end(&mut head)?;
+        let concatenation = Recipe::concatenation(readers.iter().map(Original::size_bytes));
+        let is_atom = mxf::facts(&head).is_some_and(|facts| facts.is_atom);
+        let (recipe, needs_patches) = match Magic::of(&head) {
+            Some(Magic::Mp4) => (mp4::join(&mut readers)?, false),
+            Some(Magic::Mxf) if is_atom => (op_atom::join(&mut readers)?, false),
+            Some(Magic::Mxf) if is_probe => (op1a::join(&mut readers)?, false),
+            Some(Magic::Mxf) => (concatenation, true),
+            Some(Magic::TransportStream) => {
+                if is_probe {
+                    ts::check(&mut readers)?;
+                }
+                (concatenation, false)
+            }
+            _ => return Err(DIFFERENT_FORMATS),
+        };
+        Ok(Self {
+            files,
+            recipe: Arc::new(recipe),
+            needs_patches,
+        })
+    }
+}
+
+fn readers(files: &[Arc<DiskFile>]) -> Vec<Original> {
+    files.iter().cloned().map(Original::of_file).collect()
+}
+
+fn failure(error: Error) -> Failure {
+    match error {
+        Error::Io(error) => Refusal::Unreadable.with_detail(error.to_string()),
+        Error::Mismatch(reason) => Failure::new(
+            FailureClass::Input,
+            "parts_mismatch",
+            format!("The files of this recording cannot be joined, because {reason}."),
+            reason,
+        ),
+    }
+}

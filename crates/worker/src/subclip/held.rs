@@ -1,0 +1,37 @@
+//! Pure: adapts a subclip of a video whose last frame is held.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::borrow::Cow;
+
+use protocol::subclip::Mode;
+use protocol::worker::{ClipTask, Encoder};
+
+use crate::elements::Error;
+
+/// Ends the hold at the out point of `task`. The result has held frames only if the subclip shows
+/// some. They aren't in the file, so such a subclip is encoded in every mode.
+pub(super) fn adapt(task: &ClipTask) -> Result<Cow<'_, ClipTask>, Error> {
+    if *task.probe.video.held_frames == 0 {
+        return Ok(Cow::Borrowed(task));
+    }
+    let held = task
+        .frames
+        .end
+        .saturating_sub(task.probe.frames_before_hold());
+    let mut task = task.clone();
+    task.probe.set_held_frames(held);
+    if held > 0 {
+        if task.probe.video.hdr {
+            let reason = "the range includes frames that are held after the end of the video, and encoding them would lose HDR; choose an earlier out point";
+            return Err(Error::Mode { reason });
+        }
+        task.mode = Mode::Encode;
+        task.encoder.get_or_insert(Encoder::X264);
+    }
+    Ok(Cow::Owned(task))
+}

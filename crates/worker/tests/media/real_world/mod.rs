@@ -1,0 +1,8 @@
+//! Files with the irregularities of real recordings, and the correct result for each.
+
+mod audio;
+mod ffv1;
+mod image;
+mod join;
+mod stills;
+mod timing;

@@ -1,0 +1,40 @@
+//! The probe records whether a transport stream's tables must be rewritten.
+
+use std::fs;
+
+use protocol::cluster::format_level::FormatLevel;
+use protocol::media::programme::Programme;
+
+use super::outputs::Source;
+use crate::render::probe;
+
+const MPEG4: &str = " -c:v mpeg4 -q:v 2 -g 30 -sc_threshold 1000000000";
+
+#[test]
+fn a_stream_without_a_seek_index_is_not_searched_again() {
+    let found = probe(&Source::new("in.ts", MPEG4).path).expect("accepted");
+    assert!(found.found.seeking.index.is_empty());
+    assert_eq!(*found.found.programme, Programme::Stable);
+}
+
+#[test]
+fn a_change_of_pids_is_recorded_or_gets_a_remark() {
+    let moved = Source::new("in.ts", &format!("{MPEG4} -mpegts_start_pid 512"));
+    let moved = fs::read(&moved.path).expect("it was generated");
+    let source = Source::new("in.ts", MPEG4).changed(|bytes| {
+        let mut packets = (0..bytes.len()).step_by(188).skip(bytes.len() / 376);
+        let table = packets.find(|at| bytes[*at..].starts_with(b"G\x40\0"));
+        let table = table.expect("the tables are repeated");
+        [&bytes[..table], &moved[table..]].concat()
+    });
+    let mut found = source.check(&(0..60).collect::<Vec<_>>());
+    assert_eq!(*found.found.programme, Programme::Rewritten);
+    found.limit_to(FormatLevel::SECOND);
+    assert_eq!(*found.found.programme, Programme::Unknown);
+    assert!(
+        found
+            .remarks
+            .iter()
+            .any(|it| it == Programme::BELOW_LEVEL_3)
+    );
+}

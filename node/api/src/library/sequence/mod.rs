@@ -1,0 +1,162 @@
+//! Serves image sequences: creating them, and their settings.
+
+pub(crate) mod frames;
+pub(crate) mod status;
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use catalog::Reply;
+use catalog::access::caller::Caller;
+use catalog::sequence::{Origin, Sequence, SequenceCommand, command};
+use protocol::fields::{Changes, Fields};
+use protocol::http::library::sequence::{OpenSequence, OpenedSequence};
+use protocol::http::library::video::Video;
+use protocol::http::problem::Problem;
+use protocol::id::{ProjectId, VideoId};
+use protocol::sequence::Settings;
+use protocol::sequence::name::Selection;
+
+use crate::access::permissions::Access;
+use crate::cluster::format_level::require_third;
+use crate::error::{Error, sentence};
+use crate::server::extract::{Id, Json};
+use crate::server::idempotency::new_id;
+use crate::state::Api;
+
+/// Find or create an image sequence
+///
+/// A sequence is identified by its project, folder and pattern. Upload its frames as uncompressed
+/// tar files, with the video's ID in the tus metadata key `sequence`.
+#[utoipa::path(post, path = "/api/v1/sequences", tag = "videos", operation_id = "open_sequence",
+    request_body = OpenSequence,
+    responses(
+        (status = 200, body = OpenedSequence, description = "The sequence already existed"),
+        (status = 201, body = OpenedSequence),
+        (status = 404, body = Problem),
+        (status = 409, body = Problem),
+        (status = 422, body = Problem)))]
+pub(crate) async fn open(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Json(wanted): Json<OpenSequence>,
+) -> Result<(StatusCode, axum::Json<OpenedSequence>), Error> {
+    require_third(&api, "Uploading an image sequence")?;
+    let project = access.project(&api.catalog, wanted.project)?;
+    if api.catalog.is_disconnected() {
+        let detail = "Image sequences can't be uploaded while this site is disconnected. Try again when it has reconnected.";
+        return Err(Error::unavailable("sequence_needs_connection", detail));
+    }
+    let selection = wanted.pattern.parse::<Selection>();
+    let selection =
+        selection.map_err(|error| Error::bad_request("bad_pattern", sentence(&error)))?;
+    let changes: Changes = (wanted.fields.into_iter())
+        .map(|(name, value)| (name, Some(value)))
+        .collect();
+    super::fields::check(&Fields::new(), &changes)?;
+    let mut caller = caller.in_project(api.catalog.node(), project);
+    if wanted.project.is_none() {
+        let (folder, pattern) = (&wanted.folder, &selection.pattern);
+        let project =
+            (api.catalog).read(|all| all.project_for_frames(caller, None, folder, pattern));
+        caller = caller.in_project(api.catalog.node(), project);
+    }
+    let id = VideoId::from_uuid(new_id());
+    let open = SequenceCommand::Open(Box::new(command::OpenSequence {
+        video: id,
+        pattern: selection.pattern,
+        folder: wanted.folder,
+        origin: Origin::Uploaded,
+        expected: wanted.expected.or(selection.range),
+        settings: wanted.settings,
+    }));
+    let Reply::UploadCompleted { video } = api.catalog.propose(caller, open.into()).await? else {
+        return Err(Error::gone());
+    };
+    if !changes.is_empty() {
+        super::fields::propose(&api, caller, video, changes).await?;
+    }
+    let is_new = video == id;
+    let status = if is_new {
+        StatusCode::CREATED
+    } else {
+        StatusCode::OK
+    };
+    Ok((status, axum::Json(OpenedSequence { video, is_new })))
+}
+
+/// Replace the settings of an image sequence
+///
+/// A setting that is `null` comes from the frames' header, or else from the project. The sequence
+/// is rendered again if the result changes.
+#[utoipa::path(put, path = "/api/v1/videos/{id}/sequence", tag = "videos", operation_id = "set_sequence_settings",
+    params(("id" = VideoId, Path)), request_body = Settings,
+    responses((status = 200, body = Video), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn set_settings(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(video): Id<VideoId>,
+    Json(settings): Json<Settings>,
+) -> Result<axum::Json<Video>, Error> {
+    find(&api, video)?;
+    let set = SequenceCommand::SetSettings { video, settings };
+    api.catalog.propose(caller, set.into()).await?;
+    super::video::shown(&api, video).map(axum::Json)
+}
+
+/// Get a project's settings for image sequences
+#[utoipa::path(get, path = "/api/v1/projects/{id}/sequence-settings", tag = "projects", operation_id = "get_project_sequence_settings",
+    params(("id" = ProjectId, Path)),
+    responses((status = 200, body = Settings), (status = 404, body = Problem)))]
+pub(crate) async fn defaults(
+    State(api): State<Api>,
+    access: Access,
+    Id(project): Id<ProjectId>,
+) -> Result<axum::Json<Settings>, Error> {
+    defaults_of(&api, &access, project).map(axum::Json)
+}
+
+/// Replace a project's settings for image sequences
+///
+/// They apply where neither a sequence's own settings nor its header has a value.
+#[utoipa::path(put, path = "/api/v1/projects/{id}/sequence-settings", tag = "projects", operation_id = "set_project_sequence_settings",
+    params(("id" = ProjectId, Path)), request_body = Settings,
+    responses((status = 200, body = Settings), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn set_defaults(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Id(project): Id<ProjectId>,
+    Json(settings): Json<Settings>,
+) -> Result<axum::Json<Settings>, Error> {
+    defaults_of(&api, &access, project)?;
+    require_third(&api, "Changing the settings of image sequences")?;
+    let set = SequenceCommand::SetDefaults { project, settings };
+    api.catalog.propose(caller, set.into()).await?;
+    defaults_of(&api, &access, project).map(axum::Json)
+}
+
+fn defaults_of(api: &Api, access: &Access, id: ProjectId) -> Result<Settings, Error> {
+    let found = api.catalog.read(|catalog| {
+        let exists = id == ProjectId::LIBRARY || catalog.project(id).is_some();
+        let is_visible = access.0.sees(id) || catalog.manages(&access.0, id);
+        (exists && is_visible).then(|| catalog.sequence_defaults(id))
+    });
+    found.ok_or_else(|| Error::project_not_found(id))
+}
+
+/// Whether the video exists and is an image sequence.
+pub(crate) fn is_sequence(api: &Api, id: VideoId) -> bool {
+    (api.catalog).read(|catalog| catalog.video(id).is_some_and(|it| it.sequence().is_some()))
+}
+
+fn find(api: &Api, id: VideoId) -> Result<Sequence, Error> {
+    api.catalog.read(|catalog| {
+        let video = catalog.video(id);
+        let video = video.ok_or_else(|| Error::video_not_found(id))?;
+        video.sequence().cloned().ok_or_else(|| {
+            let detail = format!("{:?} is not an image sequence.", video.filename);
+            Error::conflict("not_a_sequence", detail)
+        })
+    })
+}

@@ -1,0 +1,65 @@
+//! Tests of the free-form fields of videos.
+
+use protocol::http::Page;
+use protocol::http::library::sequence::OpenedSequence;
+use protocol::http::library::video::Video;
+use serde_json::{Value, json};
+
+use crate::tests::*;
+
+#[tokio::test]
+async fn fields_are_changed_and_found() {
+    let node = Node::new().await;
+    let (id, _) = fixture::open(&node.catalog, 1, "a.mov", 100).await;
+    fixture::open(&node.catalog, 2, "b.mov", 100).await;
+    let path = format!("/api/v1/videos/{id}/fields");
+    let patch = |body: &'static str| node.json(Method::PATCH, &path, body);
+    patch(r#"{"shot":"sh010","artist":"Ana"}"#).await;
+    let video: Value = patch(r#"{"artist":null,"notes":"=1&2 <b>"}"#).await.json();
+    let expected = json!({"shot": "sh010", "notes": "=1&2 <b>"});
+    assert_eq!(video["fields"], expected);
+    for bad in [r#"{"Shot":"a"}"#, r#"{"shot":"a\nb"}"#] {
+        patch(bad).await.check_problem(422, "bad_field");
+    }
+    patch(r#"{"shot":7}"#).await.check_problem(422, "bad_body");
+
+    for (query, total) in [
+        ("q=sh01", 1),
+        ("field=shot=sh01", 0),
+        ("field=shot=SH010&limit=5&field=notes%3D%3D1%262+%3Cb%3E", 1),
+        ("field=shot=sh010&field=artist=Ana", 0),
+        ("field=shot=sh010&q=b.mov", 0),
+    ] {
+        let page: Page<Video> = node.get(&format!("/api/v1/videos?{query}")).await.json();
+        assert_eq!(page.total, total, "{query}");
+    }
+    let bad = node.get("/api/v1/videos?field=shot").await;
+    bad.check_problem(400, "bad_query");
+}
+
+#[tokio::test]
+async fn opening_a_sequence_adds_fields() {
+    let node = Node::new().await;
+    let open = async |fields: Value| {
+        let body = json!({"pattern": "sh010.####.exr", "folder": "/renders", "fields": fields});
+        node.json(Method::POST, "/api/v1/sequences", &body.to_string())
+            .await
+    };
+    let bad = open(json!({"a b": "c"})).await;
+    bad.check_problem(422, "bad_field");
+    let opened: OpenedSequence = open(json!({"shot": "sh010"})).await.json();
+    assert!(opened.is_new);
+    open(json!({"artist": "Ana"})).await;
+    let path = format!("/api/v1/videos/{}", opened.video);
+    let video: Value = node.get(&path).await.json();
+    assert_eq!(video["fields"], json!({"shot": "sh010", "artist": "Ana"}));
+}
+
+#[tokio::test]
+async fn fields_need_format_level_3() {
+    let node = Node::at_second_level().await;
+    let (id, _) = fixture::open(&node.catalog, 1, "a.mov", 100).await;
+    let path = format!("/api/v1/videos/{id}/fields");
+    let refused = node.json(Method::PATCH, &path, r#"{"shot":"a"}"#).await;
+    refused.check_problem(409, "format_level_too_low");
+}

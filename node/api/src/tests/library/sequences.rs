@@ -1,0 +1,352 @@
+//! Tests of image sequences: updates while they play, frame numbers and downloads.
+
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::command::CompleteUpload;
+use catalog::render::job::Kind;
+use catalog::sequence::changed_ranges;
+use catalog::upload::OpenUpload;
+use media::hls::names;
+use node_core::sequence::{ListChange, Reader};
+use protocol::cluster::format_level::Since;
+use protocol::http::Page;
+use protocol::http::library::sequence::{FrameFile, FrameStatus, OpenedSequence};
+use protocol::http::library::video::Video;
+use protocol::http::review::Marker;
+use protocol::id::BlobHash;
+use protocol::job::Unit;
+use protocol::media::FrameRate;
+use protocol::sequence::colour::{ColourSpace, Transform};
+use protocol::sequence::list::FrameList;
+use protocol::sequence::{Format, Header, NumberRange, SequenceProbe, pack};
+use serde_json::{Value, json};
+use testkit::probe::ProbeBuilder;
+use uuid::Uuid;
+
+use super::zip_downloads::files;
+use crate::tests::*;
+
+const LONG_GRACE: Duration = Duration::from_hours(26);
+
+fn content(number: i64, take: u8) -> Vec<u8> {
+    format!("frame {number}, take {take}").into_bytes()
+}
+
+impl Node {
+    /// Creates a playable sequence of three pieces, 1001 to 1090, without the frames 1011 and 1012.
+    async fn shot(&self) -> VideoId {
+        let open = json!({"pattern": "sh010.####.exr", "folder": "/renders/secret"}).to_string();
+        let opened = self.json(Method::POST, "/api/v1/sequences", &open).await;
+        assert_eq!(opened.status, StatusCode::CREATED, "{:?}", opened.body);
+        let video = opened.json::<OpenedSequence>().video;
+        self.add_frames(video, (1001..=1010).chain(1013..=1090), 1)
+            .await;
+        let space = ColourSpace::LinearRec709;
+        let mut probe = ProbeBuilder::new(1920, 1080, 1).build();
+        *probe.found.sequence = Some(Box::new(SequenceProbe {
+            header: Header {
+                format: Format::Exr,
+                number: 1001,
+                frame_rate: FrameRate::new(30_000, 1001),
+                timecode: None,
+                colour_space: None,
+                assumed_colour_space: space,
+                layers: Vec::new(),
+            },
+            first: 1001,
+            transform: Transform {
+                space,
+                view: space.default_view(),
+            },
+            layer: None,
+        }));
+        fixture::finish_probe(&self.catalog, video, probe).await;
+        self.play(video).await;
+        video
+    }
+
+    /// Uploads a pack and lists its frames.
+    async fn add_frames(&self, video: VideoId, numbers: impl Iterator<Item = i64>, take: u8) {
+        let reader = Reader::new(self.api.originals.clone());
+        let (previous, old) = reader.newest(video).await.expect("a sequence");
+        let mut bytes = Vec::new();
+        for number in numbers {
+            let (name, file) = (old.pattern.filename(number), content(number, take));
+            bytes.extend(pack::header(&name, file.len() as u64, 0));
+            bytes.extend(&file);
+            bytes.extend(pack::padding(file.len() as u64));
+        }
+        bytes.extend([0; 1024]);
+        let (blob, spool) = (BlobHash::of(&bytes), self.data.path().join("pack"));
+        std::fs::write(&spool, &bytes).expect("written");
+        self.api.blobs.adopt(&spool, &blob).expect("stored");
+        let id = Uuid::from_u128(0x7000_0000_0000_0000_0100 | u128::from(take));
+        let (upload, file, node) = (
+            UploadId::from_uuid(id),
+            VideoId::from_uuid(id),
+            self.catalog.node(),
+        );
+        let open = Command::OpenUpload(OpenUpload {
+            upload,
+            video: file,
+            filename: "frames.tar".to_owned(),
+            size_bytes: bytes.len() as u64,
+            node,
+            sequence: Since(Some(video)),
+        });
+        let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });
+        for command in [open, complete] {
+            let reply = self.catalog.propose(Caller::Node, command).await;
+            reply.expect("a valid command");
+        }
+        let index = pack::index(&bytes[..], |name| old.pattern.number_of(name));
+        let mut list = FrameList::clone(&old);
+        let order = [&old.packs[..], &[blob]].concat();
+        let added = list.add_pack(blob, &index.expect("a pack").members, &order);
+        added.expect("a short sequence");
+        let change = ListChange {
+            video,
+            previous,
+            dirty: changed_ranges(previous.map(|_| &*old), &list),
+            list: Arc::new(list),
+            packs: vec![file],
+        };
+        reader.propose_list(change).await.expect("no conflict");
+    }
+
+    async fn shown(&self, video: VideoId) -> Video {
+        self.get(&format!("/api/v1/videos/{video}")).await.json()
+    }
+
+    /// The pieces of `video` that have a queued job.
+    fn queued_pieces(&self, video: VideoId) -> Vec<Unit> {
+        let jobs = fixture::waiting(&self.catalog, video).into_iter();
+        let units = jobs.filter_map(|(_, kind)| match kind {
+            Kind::Unit { unit, .. } => Some(unit),
+            Kind::Probe => None,
+        });
+        units.filter(|it| matches!(it, Unit::Piece(_))).collect()
+    }
+
+    /// Renders the queued units, and publishes the generation after `old`.
+    async fn finish_update(&self, video: VideoId, old: GenerationId) -> GenerationId {
+        let published = |c: &Catalog| c.video(video).and_then(|video| video.published);
+        fixture::render(&self.catalog, video, &self.outbox()).await;
+        self.publish_with(LONG_GRACE, |c| published(c) != Some(old))
+            .await;
+        self.catalog.read(published).expect("published")
+    }
+
+    /// Checks that a generation's playlists and all their segments are served. Returns the URL of
+    /// the first segment.
+    async fn check_playable(&self, video: VideoId, generation: GenerationId) -> String {
+        let master = names::master_url(video, generation);
+        assert_eq!(self.get(&master).await.status, StatusCode::OK);
+        let folder = master.replace("master.m3u8", "720p");
+        let media = self.get(&format!("{folder}/media.m3u8")).await;
+        let media = String::from_utf8_lossy(&media.body).into_owned();
+        let segments = media.lines().filter(|line| line.contains(".m4s"));
+        let urls: Vec<String> = segments.map(|name| format!("{folder}/{name}")).collect();
+        assert_eq!(urls.len(), 3, "{media}");
+        for url in &urls {
+            assert_eq!(self.get(url).await.status, StatusCode::OK, "{url}");
+        }
+        urls[0].clone()
+    }
+}
+
+#[tokio::test]
+async fn an_update_renders_one_piece_and_the_old_generation_keeps_playing() {
+    let node = Node::new().await;
+    let video = node.shot().await;
+    let old = node.shown(video).await.generation.unwrap();
+    node.add_frames(video, 1089..=1089, 2).await;
+    assert_eq!(node.queued_pieces(video), [Unit::Piece(2)]);
+    assert!(node.shown(video).await.sequence.unwrap().is_updating);
+    let new = node.finish_update(video, old).await;
+    assert!(!node.shown(video).await.sequence.unwrap().is_updating);
+    let segment = node.check_playable(video, old).await;
+    // A player that started during the first render has the full playlists.
+    let full =
+        names::master_url(video, old).replace(names::MASTER, &format!("720p/{}", names::FULL));
+    assert_eq!(node.get(&full).await.status, StatusCode::OK);
+
+    node.publish_until(|c| c.generation(old).is_none()).await;
+    let folder = names::folder(video, old);
+    assert!(
+        node.api
+            .edge
+            .origin()
+            .list(&folder)
+            .await
+            .unwrap()
+            .is_empty()
+    );
+    node.check_playable(video, new).await;
+    let moved = node.get(&segment).await;
+    assert_eq!(moved.status, StatusCode::TEMPORARY_REDIRECT);
+    assert!(
+        moved
+            .header("location")
+            .starts_with(&format!("../../{new}/720p/"))
+    );
+}
+
+#[tokio::test]
+async fn an_unchanged_piece_is_rendered_if_its_files_are_gone() {
+    let node = Node::new().await;
+    let video = node.shot().await;
+    let old = node.shown(video).await.generation.unwrap();
+    let origin = node.api.edge.origin();
+    let keys = origin.list(&names::folder(video, old)).await.unwrap();
+    let lost = keys.keys().find(|key| key.contains("720p/000001-"));
+    origin.delete(lost.unwrap()).await.unwrap();
+    node.add_frames(video, 1089..=1089, 2).await;
+    node.publish_with(LONG_GRACE, |c| c.generations_to_copy().next().is_none())
+        .await;
+    let mut queued = node.queued_pieces(video);
+    queued.sort();
+    assert_eq!(queued, [Unit::Piece(1), Unit::Piece(2)]);
+    let new = node.finish_update(video, old).await;
+    node.check_playable(video, new).await;
+}
+
+#[tokio::test]
+async fn a_sequence_is_described_by_its_frames() {
+    let node = Node::new().await;
+    let video = node.shot().await;
+    let shown = node.shown(video).await;
+    assert_eq!(shown.size_bytes, 88 * content(1001, 1).len() as u64);
+    assert_eq!(shown.blake3, None);
+    let missing = "2 frames are missing. The previous frame is held.";
+    assert_eq!(shown.warnings, [missing]);
+    let sequence = shown.sequence.unwrap();
+    let range = |first, last| NumberRange { first, last };
+    assert_eq!(sequence.frames, Some(range(1001, 1090)));
+    assert_eq!((sequence.files, sequence.missing_frames), (88, 2));
+    let path = format!("/api/v1/videos/{video}/sequence/status");
+    let status: FrameStatus = node.get(&path).await.json();
+    assert_eq!(status.missing, [range(1011, 1012)]);
+    let listed: Page<Video> = node.get("/api/v1/videos").await.json();
+    assert_eq!(listed.items.len(), 1);
+    let originals: Value = node.get("/api/v1/originals/files").await.json();
+    assert_eq!(originals["items"].as_array().unwrap().len(), 1);
+    assert_eq!(originals["items"][0]["filename"], "sh010.####.exr");
+
+    let open = async |pattern: &str| {
+        let body = json!({"pattern": pattern, "folder": "/renders/secret"}).to_string();
+        node.json(Method::POST, "/api/v1/sequences", &body).await
+    };
+    let again: OpenedSequence = open("sh010.%04d.exr").await.json();
+    assert_eq!((again.video, again.is_new), (video, false));
+    open("sh010.exr").await.check_problem(422, "bad_pattern");
+}
+
+#[tokio::test]
+async fn frames_are_downloaded_under_their_own_names() {
+    let node = Node::new().await;
+    let video = node.shot().await;
+    node.add_frames(video, 1002..=1002, 2).await;
+    let get = async |path: &str| node.get(&format!("/api/v1/videos/{video}/{path}")).await;
+    let page: Page<FrameFile> = get("frames?limit=2&cursor=1009").await.json();
+    let numbers: Vec<i64> = page.items.iter().map(|file| file.number).collect();
+    assert_eq!((numbers, page.total), (vec![1010, 1013], 88));
+    assert_eq!(page.next_cursor.as_deref(), Some("1013"));
+
+    let frame = get("frames/1002").await;
+    assert_eq!(frame.body, content(1002, 2));
+    assert_eq!(
+        frame.header("etag"),
+        format!("\"{}\"", BlobHash::of(&frame.body))
+    );
+    assert!(
+        frame
+            .header("content-disposition")
+            .contains("\"sh010.1002.exr\"")
+    );
+    get("frames/1011")
+        .await
+        .check_problem(404, "frame_not_found");
+
+    let zip = get("original").await;
+    assert!(zip.header("content-disposition").contains("\"sh010.zip\""));
+    assert_eq!(zip.header("content-length"), zip.body.len().to_string());
+    let files = files(&zip.body);
+    assert_eq!(files.len(), 88);
+    assert_eq!(
+        files[1],
+        ("sh010/sh010.1002.exr".to_owned(), content(1002, 2))
+    );
+    let checksums = get("original.mhl").await;
+    let checksums = String::from_utf8_lossy(&checksums.body);
+    assert_eq!(checksums.matches(".exr</path>").count(), 88);
+}
+
+#[tokio::test]
+async fn comments_subclips_and_exports_use_frame_numbers() {
+    let node = Node::new().await;
+    let video = node.shot().await;
+    let post = async |video: VideoId, kind: &str, body: Value| {
+        let path = format!("/api/v1/videos/{video}/{kind}");
+        node.json(Method::POST, &path, &body.to_string()).await
+    };
+    let comment = async |body: Value| post(video, "markers", body).await;
+    let marker: Marker = comment(json!({"in_frame_number": 1005})).await.json();
+    assert_eq!((marker.in_frame, marker.in_frame_number), (4, Some(1005)));
+    for number in [1000, 1091, i64::MIN] {
+        let answer = comment(json!({"in_frame_number": number})).await;
+        answer.check_problem(422, "clip_out_of_range");
+    }
+    let twice = comment(json!({"in_frame_number": 1005, "in_frame": 4})).await;
+    twice.check_problem(422, "clip_point_twice");
+    let range = json!({"in_frame_number": 1081, "out_frame_number": 1091});
+    let clip: Value = post(video, "clips", range.clone()).await.json();
+    assert_eq!(
+        (&clip["name"], &clip["out_frame"]),
+        (&json!("sh010 1081"), &json!(90))
+    );
+
+    let export = node
+        .get(&format!("/api/v1/videos/{video}/export?format=csv"))
+        .await;
+    assert!(
+        export
+            .header("content-disposition")
+            .contains("\"sh010.csv\"")
+    );
+    let text = String::from_utf8_lossy(&export.body);
+    assert!(
+        text.contains("sh010.[1001-1090].exr,") && text.contains(",1081,1091"),
+        "{text}"
+    );
+
+    let (movie, _) = node.ready().await;
+    post(movie, "clips", range)
+        .await
+        .check_problem(422, "no_frame_numbers");
+    let frames = node.get(&format!("/api/v1/videos/{movie}/frames")).await;
+    frames.check_problem(409, "not_a_sequence");
+}
+
+#[tokio::test]
+async fn guests_download_frames_only_if_the_link_allows_originals() {
+    let node = Node::new().await;
+    let video = node.shot().await;
+    for (download, status) in [(json!([]), 404), (json!(["original"]), 200)] {
+        let new = json!({"items": [{"video": video}], "download": download}).to_string();
+        let share: Value = node.json(Method::POST, "/api/v1/shares", &new).await.json();
+        let (_, link) = share["url"].as_str().unwrap().split_once("/r/").unwrap();
+        let get = async |path: &str| node.get(&format!("/r/{link}/{path}")).await;
+        let review: Value = get("review").await.json();
+        assert_eq!(review["videos"][0]["sequence"]["frames"]["first"], 1001);
+        assert!(!review.to_string().contains("secret"));
+        let frames: FrameStatus = get(&format!("videos/{video}/sequence/status")).await.json();
+        assert_eq!(frames.missing.len(), 1);
+        for path in [
+            format!("videos/{video}/frames/1001"),
+            format!("files/original/{video}"),
+        ] {
+            assert_eq!(get(&path).await.status.as_u16(), status, "{path}");
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! Describes image sequences: their frames, settings and warnings.
+
+use catalog::Catalog;
+use catalog::library::video::Video;
+use catalog::render::generation::Generation;
+use catalog::sequence::Sequence;
+use catalog::sequence::pack::PackState;
+use protocol::http::library::sequence as body;
+use protocol::id::NodeId;
+use protocol::media::probe::Probe;
+use protocol::sequence::{FrameNumber, NumberRange};
+
+/// The frame number at `index`; `None` unless `probe` is that of a sequence.
+pub(crate) fn frame_number(probe: Option<&Probe>, index: u64) -> Option<FrameNumber> {
+    Some(probe?.sequence()?.first.saturating_add_unsigned(index))
+}
+
+/// The frame numbers of a sequence as it plays.
+pub(crate) fn frame_numbers(probe: &Probe) -> Option<NumberRange> {
+    Some(NumberRange {
+        first: probe.sequence()?.first,
+        last: frame_number(Some(probe), probe.video.frames.saturating_sub(1))?,
+    })
+}
+
+pub(crate) fn sequence(catalog: &Catalog, video: &Video) -> Option<body::Sequence> {
+    let sequence = video.sequence()?;
+    Some(body::Sequence {
+        pattern: sequence.pattern.to_string(),
+        folder: sequence.folder.clone(),
+        format: sequence.pattern.format()?,
+        frames: video.probe.as_deref().and_then(frame_numbers),
+        files: sequence.files(),
+        missing_frames: missing_frames(sequence),
+        bad_frames: bad_frames(catalog, video),
+        is_updating: catalog.is_updating(video),
+        settings: sequence.settings.clone(),
+        applied: sequence.applied(),
+    })
+}
+
+/// The generation whose frames are described.
+pub(crate) fn shown_generation<'a>(catalog: &'a Catalog, video: &Video) -> Option<&'a Generation> {
+    let generation = catalog.generation(video.published.or(video.building)?);
+    generation.map(AsRef::as_ref)
+}
+
+fn bad_frames(catalog: &Catalog, video: &Video) -> u64 {
+    shown_generation(catalog, video).map_or(0, Generation::bad_frames)
+}
+
+/// Equals `FrameList::missing_frames`, without reading the list.
+fn missing_frames(sequence: &Sequence) -> u64 {
+    let Some(contents) = &sequence.contents else {
+        return (sequence.expected).map_or(0, |it| it.last.abs_diff(it.first) + 1);
+    };
+    let (numbers, step) = (contents.numbers, u64::from(contents.step.max(1)));
+    let expected = sequence.expected.unwrap_or(numbers);
+    let before = numbers.first.abs_diff(expected.first.min(numbers.first));
+    let from_first = numbers.first.abs_diff(expected.last.max(numbers.last));
+    (before / step + from_first / step + 1).saturating_sub(contents.files)
+}
+
+pub(super) fn warnings(catalog: &Catalog, video: &Video) -> Vec<String> {
+    let Some(sequence) = video.sequence() else {
+        return Vec::new();
+    };
+    let held = |count: u64, one: &str, many: &str| match count {
+        0 => None,
+        1 => Some(format!("1 frame {one}. The previous frame is held.")),
+        _ => Some(format!(
+            "{count} frames {many}. The previous frame is held."
+        )),
+    };
+    let has_frames = sequence.contents.is_some();
+    let missing = held(missing_frames(sequence), "is missing", "are missing");
+    let bad = held(
+        bad_frames(catalog, video),
+        "can't be shown",
+        "can't be shown",
+    );
+    // Only the last upload: a later one is usually the retry.
+    let refused = match catalog.packs_of(video.id).next_back().and_then(Video::pack) {
+        Some(pack) if let PackState::Refused { reason } = &pack.state => Some(format!(
+            "The last upload added no frames: {}.",
+            reason.trim_end_matches('.')
+        )),
+        _ => None,
+    };
+    let replaced = catalog.has_newer_sequence(video).then(|| {
+        "New frames go to a newer video with the same folder and pattern. To continue this video instead, move the newer one to the trash.".to_owned()
+    });
+    let all = [missing.filter(|_| has_frames), bad, refused, replaced];
+    all.into_iter().flatten().collect()
+}
+
+/// The nodes that have the original, which for a sequence means all of its packs.
+pub(super) fn holders(catalog: &Catalog, video: &Video) -> Vec<NodeId> {
+    if video.sequence().is_none() {
+        return video.intact_copies().collect();
+    }
+    let is_listed = |file: &&Video| file.pack().is_some_and(|it| it.state == PackState::Listed);
+    let mut packs = catalog.packs_of(video.id).filter(is_listed);
+    let first = packs.next().into_iter();
+    let mut nodes: Vec<NodeId> = first.flat_map(Video::intact_copies).collect();
+    for pack in packs {
+        nodes.retain(|node| pack.intact_copies().any(|holder| holder == *node));
+    }
+    nodes
+}

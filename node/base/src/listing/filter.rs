@@ -1,0 +1,143 @@
+//! Pure: selects the files to import from external storage and watched folders.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::path::Path;
+
+use globset::{GlobBuilder, GlobSet, GlobSetBuilder};
+
+use super::frames::FrameFilter;
+use super::skipped::Reason;
+
+/// Folders that hold deleted files, snapshots, thumbnails, or an NLE's proxies and caches.
+const IGNORED_FOLDERS: [&str; 24] = [
+    // Synology and QNAP.
+    "#recycle",
+    "#snapshot",
+    "@eadir",
+    "@sharesnap",
+    "@recently-snapshot",
+    "@recycle",
+    // Windows, macOS and Linux.
+    "$recycle.bin",
+    "recycler",
+    "system volume information",
+    "network trash folder",
+    "temporary items",
+    "lost+found",
+    // Premiere Pro.
+    "proxies",
+    "adobe premiere pro audio previews",
+    "adobe premiere pro video previews",
+    "media cache",
+    "media cache files",
+    // Resolve.
+    "cacheclip",
+    "optimizedmedia",
+    "proxymedia",
+    // Final Cut Pro.
+    "analysis files",
+    "proxy media",
+    "render files",
+    "transcoded media",
+];
+
+/// The `exclude`, `stills` and `sequences` settings of a storage or watched folder.
+#[derive(Debug, Clone, Default)]
+pub struct Filter {
+    exclude: GlobSet,
+    /// Whether still images are imported.
+    pub stills: bool,
+    /// `None` unless image sequences are imported.
+    pub frames: Option<FrameFilter>,
+}
+
+impl Filter {
+    /// A pattern without `/` matches a name at any depth. Other patterns match the relative path.
+    ///
+    /// # Errors
+    /// A pattern is invalid.
+    pub fn new(exclude: &[String], stills: bool) -> Result<Self, globset::Error> {
+        let mut set = GlobSetBuilder::new();
+        for pattern in exclude {
+            let pattern = pattern.trim_end_matches('/');
+            let pattern = if pattern.contains('/') {
+                pattern.trim_start_matches('/').to_owned()
+            } else {
+                format!("**/{pattern}")
+            };
+            let mut glob = GlobBuilder::new(&pattern);
+            set.add(
+                glob.case_insensitive(true)
+                    .literal_separator(true)
+                    .build()?,
+            );
+        }
+        let exclude = set.build()?;
+        Ok(Self {
+            exclude,
+            stills,
+            frames: None,
+        })
+    }
+
+    #[must_use]
+    pub fn with_sequences(self, is_enabled: bool) -> Self {
+        let frames = is_enabled.then(FrameFilter::default);
+        Self { frames, ..self }
+    }
+
+    /// Why the entry at this relative path is skipped, if it is. Its parents aren't checked.
+    pub(super) fn reason(&self, path: &Path, is_dir: bool) -> Option<Reason> {
+        let name = path.file_name()?.to_string_lossy();
+        let mut ignored = IGNORED_FOLDERS.iter();
+        if is_dir && ignored.any(|folder| folder.eq_ignore_ascii_case(&name)) {
+            return Some(Reason::Ignored);
+        }
+        self.exclude.is_match(path).then_some(Reason::Excluded)
+    }
+
+    /// Whether the file at this relative path is skipped, or is in a skipped folder.
+    pub fn skips(&self, file: &str) -> bool {
+        let mut paths = Path::new(file).ancestors().enumerate();
+        paths.any(|(depth, path)| self.reason(path, depth > 0).is_some())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn recycle_bins_snapshots_and_caches_are_skipped_at_any_depth() {
+        let filter = Filter::default();
+        for path in [
+            "#recycle/a.mov",
+            "Day 1/@eaDir/a.mov/SYNOPHOTO_FILM_M.mp4",
+            "@Recently-Snapshot/GMT+01/Day 1/a.mov",
+            "$RECYCLE.BIN/S-1-5/a.mov",
+            "Day 1/Proxies/a_Proxy.mov",
+            "CacheClip/a.mov",
+        ] {
+            assert!(filter.skips(path), "{path}");
+        }
+        assert!(!filter.skips("Recycle/a.mov") && !filter.skips("Day 1/proxies"));
+    }
+
+    #[test]
+    fn patterns_match_names_anywhere_and_paths_from_the_top() {
+        let patterns = ["renders/", "*_tmp.mov", "/Day 1/*.mxf"].map(str::to_owned);
+        let filter = Filter::new(&patterns, false).unwrap();
+        for path in ["a/Renders/b/c.mov", "x_TMP.mov", "Day 1/a.mxf"] {
+            assert!(filter.skips(path), "{path}");
+        }
+        for path in ["renders.mov", "Day 1/b/a.mxf", "old/Day 1/a.mxf"] {
+            assert!(!filter.skips(path), "{path}");
+        }
+        assert!(Filter::new(&["[a".to_owned()], false).is_err());
+    }
+}

@@ -1,0 +1,78 @@
+//! Parses and formats ranges of frame numbers, and lists the files of an image sequence.
+
+use protocol::http::Page;
+use protocol::http::library::sequence::FrameFile;
+use protocol::id::VideoId;
+use protocol::sequence::{FrameNumber, NumberRange};
+
+use crate::Error;
+use crate::client::Client;
+
+/// Number of files per request.
+const PAGE: u64 = 5000;
+
+/// Parses `1001-1100`, `-5--1` or a single frame number.
+pub(crate) fn parse_range(text: &str) -> Result<NumberRange, &'static str> {
+    let dash = text.match_indices('-').find(|(at, _)| *at > 0);
+    let (first, last) = dash.map_or((text, text), |(at, _)| (&text[..at], &text[at + 1..]));
+    let number = |text: &str| text.parse::<i32>().ok().map(FrameNumber::from);
+    match (number(first), number(last)) {
+        (Some(first), Some(last)) if first <= last => Ok(NumberRange { first, last }),
+        _ => Err("use a frame number, or the first and last one, such as 1001-1100"),
+    }
+}
+
+pub(crate) fn contains(range: NumberRange, number: FrameNumber) -> bool {
+    (range.first..=range.last).contains(&number)
+}
+
+/// Formats ranges as `1001-1003, 1007`.
+pub(crate) fn format_ranges(ranges: &[NumberRange]) -> String {
+    let texts = ranges.iter().map(|&NumberRange { first, last }| {
+        if first == last {
+            first.to_string()
+        } else {
+            format!("{first}-{last}")
+        }
+    });
+    texts.collect::<Vec<_>>().join(", ")
+}
+
+/// The files of a sequence in ascending order: all, or those in `range`.
+pub(crate) async fn list(
+    client: &Client,
+    video: VideoId,
+    range: Option<NumberRange>,
+) -> Result<Vec<FrameFile>, Error> {
+    let path = format!("/videos/{video}/frames");
+    let limit = range.map_or(PAGE, |it| PAGE.min(it.last.abs_diff(it.first) + 1));
+    // The cursor is the number of the previous frame.
+    let mut cursor = range.map(|it| (it.first - 1).to_string());
+    let mut files: Vec<FrameFile> = Vec::new();
+    loop {
+        let mut query = vec![("limit", limit.to_string())];
+        query.extend(cursor.take().map(|cursor| ("cursor", cursor)));
+        let page: Page<FrameFile> = client.fetch(&path, &query).await?;
+        files.extend(page.items);
+        cursor = page.next_cursor;
+        let last = files.last().zip(range);
+        if cursor.is_none() || last.is_some_and(|(file, range)| file.number >= range.last) {
+            files.retain(|file| range.is_none_or(|range| contains(range, file.number)));
+            return Ok(files);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ranges_are_parsed_and_formatted() {
+        let ranges = ["1001-1100", "0007", "-5--1", "-3"].map(|text| parse_range(text).unwrap());
+        assert_eq!(format_ranges(&ranges), "1001-1100, 7, -5--1, -3");
+        for text in ["", "-", "5-", "9-1", "1-2-3", "1-9x2", "99999999999"] {
+            assert!(parse_range(text).is_err(), "{text}");
+        }
+    }
+}

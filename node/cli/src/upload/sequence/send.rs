@@ -1,0 +1,284 @@
+//! Checks the frames of a sequence, and sends the new and changed ones in packs.
+
+use std::fs::File;
+use std::io::{self, Seek as _};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use futures::{StreamExt as _, TryStreamExt as _};
+use node_base::runtime::blocking;
+use node_base::upload_client::Source;
+use protocol::http::library::original::SafetyState;
+use protocol::http::library::sequence::{FrameFile, OpenedSequence};
+use protocol::http::library::video::Video;
+use protocol::id::{BlobHash, VideoId};
+use protocol::sequence::complete::{self, Completeness};
+use protocol::sequence::{FILE_MAX_BYTES, FrameNumber, NumberRange};
+use serde_json::json;
+
+use super::Sequences;
+use super::find::Shot;
+use crate::access::login;
+use crate::client::Client;
+use crate::library::sequence::frames;
+use crate::progress::{Bars, Progress};
+use crate::upload::{send as file, told};
+use crate::{Error, table};
+
+/// Size at which a pack takes no further frame.
+const PACK_BYTES: u64 = 256 << 20;
+/// Approximate size of a frame's header and padding in a pack.
+const OVERHEAD_BYTES: u64 = 1024;
+/// One pack is hashed or verified while the other is sent.
+const PACKS_AT_ONCE: usize = 2;
+
+/// A complete frame on this machine.
+#[derive(Debug)]
+pub(super) struct Frame {
+    pub(super) number: FrameNumber,
+    size_bytes: u64,
+    blake3: String,
+}
+
+impl Frame {
+    /// Whether `files`, which are in ascending order, have this frame with the same content.
+    pub(super) fn is_in(&self, files: &[FrameFile]) -> bool {
+        let found = files.binary_search_by_key(&self.number, |file| file.number);
+        found.is_ok_and(|at| {
+            files[at].size_bytes == self.size_bytes
+                && files[at].blake3.as_ref() == Some(&self.blake3)
+        })
+    }
+}
+
+/// The result of sending frames.
+#[derive(Debug, Default)]
+pub(super) struct Sent {
+    /// The new and the unchanged frames, in ascending order.
+    pub(super) frames: Vec<Frame>,
+    pub(super) new_frames: u64,
+    pub(super) skipped: u64,
+}
+
+/// Why a frame is not uploaded.
+#[derive(Debug)]
+enum Skipped {
+    Incomplete,
+    NotAnImage,
+    TooLarge,
+    Unreadable(io::Error),
+}
+
+impl From<io::Error> for Skipped {
+    fn from(error: io::Error) -> Self {
+        Self::Unreadable(error)
+    }
+}
+
+impl Skipped {
+    fn report(&self, bars: &Bars, path: &Path) {
+        let (reason, text) = match self {
+            Self::Incomplete => {
+                let text = "it is incomplete, and may still be rendering";
+                ("incomplete", text.to_owned())
+            }
+            Self::NotAnImage => {
+                let text = "it is not an EXR, DPX, PNG, TIFF or JPEG image";
+                ("not_an_image", text.to_owned())
+            }
+            Self::TooLarge => {
+                let text = format!("it is larger than {} GiB", FILE_MAX_BYTES >> 30);
+                ("too_large", text)
+            }
+            Self::Unreadable(error) => ("unreadable", format!("it can't be read ({error})")),
+        };
+        let message = format!("{} was skipped: {text}", path.display());
+        bars.say(&message);
+        let path = path.to_string_lossy();
+        let fields = json!({ "path": path, "reason": reason, "message": message });
+        bars.event("skipped", fields);
+    }
+}
+
+pub(super) async fn send(
+    all: &Sequences<'_>,
+    bars: &Bars,
+    shot: &Shot,
+    opened: &OpenedSequence,
+) -> Result<Sent, Error> {
+    let video = opened.video;
+    // If the list is unavailable, all frames are sent. That is slower, but has the same result.
+    let stored = Box::pin(stored(all.client, shot, video)).await;
+    let stored = stored.unwrap_or_default();
+    let owned = shot.clone();
+    let batches = blocking(move || {
+        let size = |number| owned.frame(number).metadata().map_or(0, |it| it.len());
+        batches(owned.numbers.iter().map(|&number| (number, size(number))))
+    });
+    let mut packs = futures::stream::iter(batches.await)
+        .map(|numbers| Box::pin(send_batch(all, bars, shot, video, numbers, &stored)))
+        .buffered(PACKS_AT_ONCE);
+    let mut sent = Sent::default();
+    while let Some(batch) = packs.try_next().await? {
+        sent.frames.extend(batch.frames);
+        sent.new_frames += batch.new_frames;
+        sent.skipped += batch.skipped;
+    }
+    let (path, unchanged) = (shot.path(), sent.frames.len() as u64 - sent.new_frames);
+    bars.event(
+        "sequence",
+        json!({
+            "path": path.to_string_lossy(), "video": video, "pattern": shot.pattern.to_string(),
+            "is_new": opened.is_new, "sent_frames": sent.new_frames,
+            "unchanged_frames": unchanged, "skipped_frames": sent.skipped,
+        }),
+    );
+    if !sent.frames.is_empty() {
+        bars.say(&format!(
+            "{} was uploaded as video {video}: {} sent, {unchanged} unchanged",
+            path.display(),
+            table::count(sent.new_frames, "frame"),
+        ));
+    }
+    Ok(sent)
+}
+
+/// The files that the cluster has in the range of `shot`.
+async fn stored(client: &Client, shot: &Shot, id: VideoId) -> Option<Vec<FrameFile>> {
+    let video: Video = client.fetch(&format!("/videos/{id}"), &[]).await.ok()?;
+    // Frames that are lost are still listed, and have to be sent again.
+    if video
+        .original
+        .is_some_and(|it| it.state == SafetyState::Lost)
+    {
+        return None;
+    }
+    let (first, last) = (*shot.numbers.first()?, *shot.numbers.last()?);
+    let files = frames::list(client, id, Some(NumberRange { first, last }));
+    files.await.ok()
+}
+
+/// Splits frames, which are given with their sizes, into packs.
+fn batches(frames: impl Iterator<Item = (FrameNumber, u64)>) -> Vec<Vec<FrameNumber>> {
+    let (mut batches, mut total_bytes) = (Vec::<Vec<FrameNumber>>::new(), 0);
+    for (number, size_bytes) in frames {
+        let size_bytes = size_bytes + OVERHEAD_BYTES;
+        total_bytes += size_bytes;
+        if let Some(batch) = batches.last_mut().filter(|_| total_bytes <= PACK_BYTES) {
+            batch.push(number);
+        } else {
+            batches.push(vec![number]);
+            total_bytes = size_bytes;
+        }
+    }
+    batches
+}
+
+/// Checks and hashes a frame. Blocks on the disk.
+fn read(path: &Path, number: FrameNumber) -> Result<Frame, Skipped> {
+    // Opening a named pipe would block.
+    let metadata = path.metadata()?;
+    if !metadata.is_file() {
+        return Err(Skipped::NotAnImage);
+    }
+    if metadata.len() > FILE_MAX_BYTES {
+        return Err(Skipped::TooLarge);
+    }
+    let mut file = File::open(path)?;
+    match complete::check(&mut file)? {
+        Completeness::Complete => file.rewind()?,
+        Completeness::Incomplete => return Err(Skipped::Incomplete),
+        Completeness::OtherFormat => return Err(Skipped::NotAnImage),
+    }
+    let mut hasher = blake3::Hasher::new();
+    let size_bytes = io::copy(
+        &mut io::BufReader::with_capacity(1 << 18, file),
+        &mut hasher,
+    )?;
+    Ok(Frame {
+        number,
+        size_bytes,
+        blake3: BlobHash::from(hasher.finalize()).to_string(),
+    })
+}
+
+/// Sends those of the frames `numbers` that are complete and not `stored`, as one pack.
+async fn send_batch(
+    all: &Sequences<'_>,
+    bars: &Bars,
+    shot: &Shot,
+    video: VideoId,
+    numbers: Vec<FrameNumber>,
+    stored: &[FrameFile],
+) -> Result<Sent, Error> {
+    let mut sent = Sent::default();
+    for number in numbers {
+        let path = shot.frame(number);
+        match blocking(move || read(&path, number)).await {
+            Ok(frame) => sent.frames.push(frame),
+            Err(reason) => {
+                reason.report(bars, &shot.frame(number));
+                sent.skipped += 1;
+            }
+        }
+    }
+    let new = sent.frames.iter().filter(|frame| !frame.is_in(stored));
+    let files: Vec<PathBuf> = new.map(|frame| shot.frame(frame.number)).collect();
+    sent.new_frames = files.len() as u64;
+    let pack = if files.is_empty() {
+        None
+    } else {
+        let source = blocking(move || Source::open_pack(video, &files)).await;
+        let mut source = source.map_err(|error| told(&error))?;
+        (source.secret, source.project) = (login::token(all.shared), all.project);
+        let name = source.filename().trim_end_matches(".tar");
+        let progress = Progress::new(bars, &shot.path(), name, source.size_bytes());
+        let result = file::send(all.nodes, &Arc::new(source), &progress).await;
+        progress.clear();
+        Some(result?)
+    };
+    for frame in &sent.frames {
+        let pack = pack.as_ref().filter(|_| !frame.is_in(stored));
+        let path = shot.frame(frame.number);
+        let fields = json!({
+            "path": path.to_string_lossy(), "video": video, "frame_number": frame.number,
+            "blake3": frame.blake3, "size_bytes": frame.size_bytes, "was_there": pack.is_none(),
+            "was_sent": pack.is_some(), "node": pack.map(|it| &it.node.outlook.node),
+            "hash_list": null, "card": null, "is_video": true,
+            "storage": pack.map(|it| &it.finished.storage),
+        });
+        bars.event("uploaded", fields);
+    }
+    Ok(sent)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pack_exceeds_the_limit_only_for_a_single_frame() {
+        let sizes = [100_u64, 100, 100, 300, 1, 1].map(|mib| mib << 20);
+        let packs = batches((1..).zip(sizes));
+        assert_eq!(packs, [vec![1, 2], vec![3], vec![4], vec![5, 6]]);
+    }
+
+    #[test]
+    fn a_frame_is_unchanged_only_with_the_same_number_and_hash() {
+        let frame = Frame {
+            number: 7,
+            size_bytes: 3,
+            blake3: "a".to_owned(),
+        };
+        let is_in = |number, blake3: Option<&str>| {
+            frame.is_in(&[FrameFile {
+                number,
+                filename: String::new(),
+                size_bytes: 3,
+                blake3: blake3.map(str::to_owned),
+            }])
+        };
+        assert!(is_in(7, Some("a")));
+        assert!(!is_in(8, Some("a")) && !is_in(7, Some("b")) && !is_in(7, None));
+    }
+}

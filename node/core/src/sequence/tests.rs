@@ -1,0 +1,130 @@
+//! Tests of a node that reads in-place frames from the node that mounts their folder.
+
+use std::sync::Arc;
+
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::library::in_place::{InPlaceCommand, Mount};
+use catalog::sequence::command::OpenSequence;
+use catalog::sequence::{Origin, SequenceCommand};
+use coordinator::raft::Handle;
+use node_base::authority::Identity;
+use protocol::cluster::alpn::BLOB;
+use protocol::cluster::format_level::Only;
+use protocol::id::{BlobHash, NodeId};
+use protocol::sequence::Settings;
+use protocol::sequence::list::{Frame, FrameList, Location};
+use protocol::sequence::name::Pattern;
+use testkit::world::video_id;
+use tokio_util::sync::CancellationToken;
+use transport::{Pool, Router, bind};
+
+use super::*;
+use crate::blob::in_place::{InPlace, state};
+use crate::blob::{Server, Store, fixture};
+use crate::link::Link;
+
+const MOUNTER: NodeId = NodeId(1);
+const ME: NodeId = NodeId(2);
+
+fn pattern() -> Pattern {
+    "a.####.exr".parse().expect("a valid pattern")
+}
+
+/// The catalogue of `node`, with one in-place sequence.
+async fn catalog(node: NodeId, address: &str) -> Handle {
+    let mount = InPlaceCommand::Mount(Mount {
+        folder: "farm".to_owned(),
+        node: MOUNTER,
+        is_mounted: true,
+    });
+    let open = SequenceCommand::Open(Box::new(OpenSequence {
+        video: video_id(1),
+        pattern: pattern(),
+        folder: "shot".to_owned(),
+        origin: Origin::InPlace {
+            storage: "farm".to_owned(),
+        },
+        expected: None,
+        settings: Settings::default(),
+    }));
+    let catalog = Handle::in_memory(node);
+    for command in [
+        fixture::announce(MOUNTER, address),
+        fixture::announce(ME, "127.0.0.1:1"),
+        Command::InPlace(Only(mount)),
+        open.into(),
+    ] {
+        let reply = catalog.propose(Caller::Node, command).await;
+        reply.expect("a valid command");
+    }
+    catalog
+}
+
+#[tokio::test]
+async fn an_in_place_frame_is_read_through_another_node_until_it_changes() {
+    let dir = tempfile::tempdir().unwrap();
+    let (farm, video) = (dir.path().join("farm"), video_id(1));
+    let path = farm.join("shot/a.0007.exr");
+    // More than one range.
+    let bytes: Vec<u8> = (0..5_000_000_u32).map(|n| (n % 251) as u8).collect();
+    std::fs::create_dir_all(farm.join("shot")).unwrap();
+    std::fs::write(&path, &bytes).unwrap();
+
+    let identity = Identity::open(&dir.path().join("tls")).unwrap();
+    let store = |name: &str| Store::open(dir.path().join(name).join("blobs")).unwrap();
+    let tls = identity.server_config(BLOB.names()).unwrap();
+    let endpoint = bind(([127, 0, 0, 1], 0).into(), tls, identity.reset_secret()).unwrap();
+    let address = endpoint.local_addr().unwrap().to_string();
+    let server = Server {
+        store: store("mounter"),
+        catalog: catalog(MOUNTER, &address).await,
+        link: Link::unlimited(),
+        admit: Box::new(|_| Some(ME)),
+    };
+    server.store.read_in_place(InPlace {
+        folders: [("farm".to_owned(), farm.clone())].into(),
+        buckets: [].into(),
+        catalog: server.catalog.clone(),
+    });
+    let shutdown = CancellationToken::new();
+    let router = Router::default().route(BLOB.names(), Arc::new(server), 100);
+    let served = tokio::spawn(router.run(endpoint.clone(), shutdown.clone()));
+    let pool = Pool::new(endpoint, identity.peer_config(BLOB.names()).unwrap()).unwrap();
+    let mine = catalog(ME, &address).await;
+    let fetcher = Fetcher::new(store("mine"), mine, identity.cluster(), pool, 0);
+    let reader = Reader::new(fetcher.unwrap());
+
+    let frame = Frame {
+        number: 7,
+        size_bytes: bytes.len() as u64,
+        hash: Some(BlobHash::of(&bytes)),
+        location: Location::InPlace {
+            modified_ns: state(&path.metadata().unwrap()).modified_ns,
+        },
+    };
+    let mut list = FrameList::new(pattern());
+    list.merge([frame]);
+    let change = ListChange {
+        video,
+        previous: None,
+        list: Arc::new(list),
+        dirty: Vec::new(),
+        packs: Vec::new(),
+    };
+    reader.propose_list(change).await.unwrap();
+    let (_, list) = reader.list_with_hash(video).await.unwrap();
+    assert!(reader.frame(video, &list, &frame).await.unwrap() == bytes);
+
+    let hash = Some(BlobHash::of(b"other"));
+    let other = reader.frame(video, &list, &Frame { hash, ..frame }).await;
+    assert!(matches!(other, Err(Error::Changed(_))));
+    std::fs::write(&path, b"rendered again").unwrap();
+    let changed = reader.frame(video, &list, &frame).await;
+    assert!(matches!(changed, Err(Error::Changed(_))));
+    std::fs::remove_dir_all(&farm).unwrap();
+    let unmounted = reader.frame(video, &list, &frame).await;
+    assert!(matches!(unmounted, Err(Error::Unavailable(_))));
+    shutdown.cancel();
+    served.await.unwrap();
+}

@@ -1,0 +1,186 @@
+//! Reports the changes that a scan found to the catalogue.
+
+use std::collections::BTreeSet;
+
+use catalog::access::caller::Caller;
+use catalog::access::users::LIBRARY_NAME;
+use catalog::library::in_place::{AT_ONCE, FileState, FoundFile, FoundFiles, InPlaceCommand};
+use catalog::library::relink::{NewFile, NewFiles};
+use catalog::{Catalog, Command};
+use coordinator::raft;
+use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::id::{ProjectId, VideoId};
+use protocol::name::is_same;
+use protocol::upload::card::is_image;
+use tracing::info;
+
+use super::compare::{Changes, Listing};
+use super::{Error, PER_READ, Service, remount};
+
+/// Maximum total size of the files in one command. A Raft log entry is limited to 64 KiB.
+const COMMAND_MAX_BYTES: usize = 48 << 10;
+/// Upper bound for the encoded size of a file, without its path.
+const FILE_BYTES: usize = 160;
+
+impl Service {
+    /// Reports `changes`, and returns whether any new files were among them.
+    pub(super) async fn report_changes(
+        &mut self,
+        changes: Changes,
+        listing: &Listing,
+    ) -> Result<bool, Error> {
+        let Changes {
+            mut moved,
+            new,
+            lost,
+            ..
+        } = changes;
+        let folder = self.options.name.clone();
+        let new = self.select_new(new, &mut moved).await;
+        let new = self.open_files(new).await;
+        let count = (moved.len(), new.len(), lost.len());
+        // Report moved files first, because a new file may have taken the old path.
+        let moved = moved
+            .into_iter()
+            .map(|(path, state, video)| FoundFile { video, path, state });
+        for files in batches::<FoundFile>(moved.collect(), |file| &file.path) {
+            let folder = folder.clone();
+            self.propose_change(InPlaceCommand::Found(FoundFiles { folder, files }))
+                .await?;
+        }
+        for videos in lost.chunks(AT_ONCE) {
+            let (folder, videos) = (folder.clone(), videos.to_vec());
+            self.propose_change(InPlaceCommand::Lost { folder, videos })
+                .await?;
+        }
+        if !new.is_empty() {
+            let project = project(&self.catalog, self.options.project.as_deref())?;
+            let caller = Caller::Node.in_project(self.catalog.node(), project);
+            self.add(caller, &new, listing).await?;
+            self.note_refused(&new);
+        }
+        if count != (0, 0, 0) {
+            let (moved, new, lost) = count;
+            info!(folder, moved, new, lost, "in-place media has changed");
+        }
+        Ok(!new.is_empty())
+    }
+
+    async fn add(
+        &self,
+        caller: Caller,
+        files: &[(String, FileState)],
+        listing: &Listing,
+    ) -> Result<(), raft::Error> {
+        let files = files.iter().map(|(path, state)| NewFile {
+            file: FoundFile {
+                video: VideoId::from_uuid(uuid::Uuid::now_v7()),
+                path: path.clone(),
+                state: *state,
+            },
+            fingerprint: listing.fingerprint(path, *state),
+        });
+        let can_relink = self.catalog.read(Catalog::level) >= FormatLevel::THIRD;
+        for files in batches::<NewFile>(files.collect(), |new| &new.file.path) {
+            let folder = self.options.name.clone();
+            let command = if can_relink {
+                InPlaceCommand::Added(Only(NewFiles { folder, files }))
+            } else {
+                let files = files.into_iter().map(|new| new.file).collect();
+                InPlaceCommand::Found(FoundFiles { folder, files })
+            };
+            let command = Command::InPlace(Only(command));
+            self.catalog.propose(caller, command).await?;
+        }
+        Ok(())
+    }
+
+    /// Filters out files whose videos were deleted, and files with invalid names. Files that have a
+    /// video under a former name of this storage are added to `moved` instead.
+    async fn select_new(
+        &self,
+        mut files: Vec<(String, FileState)>,
+        moved: &mut Vec<(String, FileState, VideoId)>,
+    ) -> Vec<(String, FileState)> {
+        let mut wanted = Vec::new();
+        while !files.is_empty() {
+            let some: Vec<_> = files.drain(..files.len().min(PER_READ)).collect();
+            self.catalog.read(|catalog| {
+                let former = remount::unconfigured(catalog, &self.options.configured);
+                // Older workers can't render still images.
+                let skips_images = catalog.level() < FormatLevel::THIRD;
+                for (path, state) in some {
+                    let mut names = former.iter().copied().chain([self.options.name.as_str()]);
+                    let is_deleted = names.any(|name| {
+                        let ignored = catalog.left_out(name, &path);
+                        ignored.is_some_and(|ignored| ignored.matches(state))
+                    });
+                    let is_refused = self.refused.contains(&path);
+                    if is_deleted || is_refused || (skips_images && is_image(&path)) {
+                        continue;
+                    }
+                    match remount::video(catalog, &former, &path, state) {
+                        Some(video) => moved.push((path, state, video)),
+                        None => wanted.push((path, state)),
+                    }
+                }
+            });
+            tokio::task::yield_now().await;
+        }
+        wanted
+    }
+
+    /// Returns the files that can be opened and are still in their listed state. Records the
+    /// unreadable ones, which the next scan tries again.
+    pub(super) async fn open_files(
+        &mut self,
+        files: Vec<(String, FileState)>,
+    ) -> Vec<(String, FileState)> {
+        let (ready, unreadable): (_, BTreeSet<String>) = self.options.source.open(files).await;
+        self.unreadable.extend(unreadable);
+        ready
+    }
+
+    /// Remembers the files that the catalogue skipped because their names are invalid.
+    fn note_refused(&mut self, files: &[(String, FileState)]) {
+        for some in files.chunks(PER_READ) {
+            let refused: Vec<String> = self.catalog.read(|catalog| {
+                let name = &self.options.name;
+                let paths = some.iter().map(|(path, _)| path);
+                let refused = paths.filter(|path| catalog.video_in_folder(name, path).is_none());
+                refused.cloned().collect()
+            });
+            self.refused.extend(refused);
+        }
+    }
+}
+
+/// The project with this name, by default the library.
+pub(super) fn project(catalog: &raft::Handle, name: Option<&str>) -> Result<ProjectId, Error> {
+    match name {
+        None => Ok(ProjectId::LIBRARY),
+        Some(name) if is_same(name, LIBRARY_NAME) => Ok(ProjectId::LIBRARY),
+        Some(name) => {
+            let found = catalog.read(|all| Some(all.project_called(name)?.id));
+            found.ok_or_else(|| Error::NoProject(name.to_owned()))
+        }
+    }
+}
+
+/// Splits `files` into groups that each fit into one command.
+fn batches<T>(files: Vec<T>, path: fn(&T) -> &String) -> Vec<Vec<T>> {
+    let mut batches: Vec<Vec<T>> = Vec::new();
+    let mut bytes = 0;
+    for file in files {
+        let size = FILE_BYTES + path(&file).len();
+        bytes += size;
+        match batches.last_mut() {
+            Some(last) if last.len() < AT_ONCE && bytes <= COMMAND_MAX_BYTES => last.push(file),
+            _ => {
+                batches.push(vec![file]);
+                bytes = size;
+            }
+        }
+    }
+    batches
+}

@@ -1,0 +1,179 @@
+//! Tests of in-place sequences, with real files, an in-memory catalogue and a fake clock.
+
+use std::fs;
+
+use catalog::access::caller::Caller;
+use catalog::library::video::Video;
+use node_core::blob::Store;
+use node_core::node_status::Table;
+use protocol::id::NodeId;
+use protocol::sequence::list::{FrameList, Location};
+use tokio::sync::watch;
+
+use super::*;
+use crate::in_place::Folder;
+use crate::render_folder::sample_png;
+
+struct Farm {
+    dir: tempfile::TempDir,
+    sequences: Sequences,
+    now: i64,
+}
+
+impl Farm {
+    async fn new() -> Self {
+        let dir = tempfile::tempdir().expect("a folder");
+        let root = dir.path().join("san");
+        fs::create_dir(&root).expect("a folder");
+        let catalog = raft::Handle::in_memory(NodeId(1));
+        let announced = node_core::blob::fixture::announce(NodeId(1), "");
+        catalog
+            .propose(Caller::Node, announced)
+            .await
+            .expect("a new node");
+        crate::in_place::register(&catalog, "san", true)
+            .await
+            .expect("a new folder");
+        let filter = Filter::default().with_sequences(true);
+        filter
+            .frames
+            .as_ref()
+            .expect("enabled")
+            .set_ordinary(std::iter::empty());
+        let options = Options {
+            name: "san".to_owned(),
+            source: Source::Folder(Folder::new(root, u64::MAX)),
+            filter,
+            configured: ["san".to_owned()].into(),
+            project: None,
+            is_expected: true,
+        };
+        let blobs = Store::open(dir.path().join("blobs")).expect("a store");
+        let originals = Fetcher::alone(blobs, catalog.clone());
+        let turn = Sharding {
+            folder: "san".to_owned(),
+            catalog,
+            statuses: watch::channel(Table::default()).1,
+        };
+        let sequences = Sequences::new(&options, turn, originals, Arc::default());
+        Self {
+            dir,
+            sequences,
+            now: 0,
+        }
+    }
+
+    fn path(&self, path: &str) -> PathBuf {
+        self.dir.path().join("san").join(path)
+    }
+
+    fn write(&self, number: i64, bytes: &[u8]) {
+        fs::create_dir_all(self.path("sh010")).expect("a folder");
+        fs::write(self.path(&format!("sh010/a.{number}.png")), bytes).expect("a frame");
+    }
+
+    /// Polls four times, `seconds` apart. Ten seconds are more than any backoff of a busy machine.
+    async fn poll(&mut self, seconds: i64) {
+        for _ in 0..4 {
+            self.now += seconds * 1000;
+            self.sequences.step(Timestamp::from_millis(self.now)).await;
+        }
+    }
+
+    fn videos(&self) -> Vec<Video> {
+        let catalog = &self.sequences.lists.catalog;
+        catalog.read(|all| all.sequences_in_storage("san").cloned().collect())
+    }
+
+    async fn list(&self) -> Arc<FrameList> {
+        let video = self.videos()[0].id;
+        self.sequences
+            .lists
+            .load(video)
+            .await
+            .expect("a readable list")
+            .1
+    }
+
+    async fn sizes(&self) -> Vec<(i64, usize)> {
+        let list = self.list().await;
+        let size = |bytes: u64| usize::try_from(bytes).expect("small");
+        list.frames
+            .iter()
+            .map(|it| (it.number, size(it.size_bytes)))
+            .collect()
+    }
+}
+
+#[tokio::test]
+async fn only_complete_frames_are_listed_until_one_stays_truncated() {
+    let mut farm = Farm::new().await;
+    let (good, other) = (sample_png(9), sample_png(20));
+    farm.write(1001, &good);
+    farm.write(1002, &good[..30]);
+    farm.write(1003, b"");
+    farm.poll(10).await;
+    assert_eq!(farm.sizes().await, [(1001, good.len())]);
+    farm.write(1001, &other[..40]);
+    farm.write(1002, &other);
+    farm.poll(10).await;
+    assert_eq!(
+        farm.sizes().await,
+        [(1001, good.len()), (1002, other.len())]
+    );
+    farm.poll(30).await;
+    assert_eq!(farm.sizes().await, [(1001, 40), (1002, other.len())]);
+}
+
+#[tokio::test]
+async fn a_moved_shot_keeps_its_video_and_deleted_frames_stay_listed() {
+    let mut farm = Farm::new().await;
+    (1001..=1003).for_each(|number| farm.write(number, &sample_png(9)));
+    farm.poll(10).await;
+    let before = farm.videos().remove(0);
+    fs::rename(farm.path("sh010"), farm.path("sh020")).unwrap();
+    farm.poll(10).await;
+    let [after] = &farm.videos()[..] else {
+        panic!("not one video");
+    };
+    assert_eq!((after.id, after.blob), (before.id, before.blob));
+    assert_eq!(after.sequence().unwrap().folder, "sh020");
+
+    fs::remove_file(farm.path("sh020/a.1002.png")).unwrap();
+    farm.poll(40).await;
+    assert_eq!(farm.list().await.frames[1].location, Location::Gone);
+    let hasher = farm.sequences.hasher().unwrap();
+    hash::hash(&hasher, &farm.sequences.lists, before.id)
+        .await
+        .unwrap();
+    let expected = BlobHash::of(&sample_png(9));
+    assert_eq!(farm.list().await.frames[0].hash, Some(expected));
+}
+
+#[tokio::test]
+async fn an_unmounted_share_changes_nothing() {
+    let mut farm = Farm::new().await;
+    farm.write(1001, &sample_png(9));
+    farm.poll(10).await;
+    let before = farm.videos();
+    fs::rename(farm.path("sh010"), farm.dir.path().join("away")).unwrap();
+    farm.poll(100).await;
+    assert_eq!(farm.videos(), before);
+}
+
+#[tokio::test]
+async fn a_deleted_video_returns_only_when_its_frames_change() {
+    let mut farm = Farm::new().await;
+    farm.write(1001, &sample_png(9));
+    farm.poll(10).await;
+    let (catalog, video) = (farm.sequences.lists.catalog.clone(), farm.videos()[0].id);
+    let deletion = catalog.read(|all| all.deletion(video));
+    catalog.propose(Caller::Node, deletion).await.unwrap();
+    // Another node takes over.
+    farm.sequences.refreshed_at = None;
+    farm.poll(10).await;
+    assert!(farm.videos().is_empty());
+    farm.write(1002, &sample_png(9));
+    farm.poll(10).await;
+    assert_eq!(farm.sizes().await.len(), 2);
+}

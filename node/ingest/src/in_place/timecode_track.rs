@@ -1,0 +1,116 @@
+//! Finds the bytes of the timecode tracks in a MOV or MP4 file.
+//!
+//! The start timecode is a sample among the media data, but editing it doesn't change the footage.
+//! The index that locates it can be at the end of the file, so it is read before the file is hashed.
+
+use std::io::{self, Read, Seek, SeekFrom};
+use std::ops::Range;
+
+/// Maximum number of boxes that are inspected at each level.
+const BOXES_MAX: usize = 64;
+/// Maximum number of chunks in a timecode track. Nearly all tracks have one.
+const CHUNKS_MAX: u64 = 1024;
+/// Size of a `tmcd` sample, which is a frame number.
+const SAMPLE_BYTES: u64 = 4;
+
+/// The type of a box, and the position of its payload.
+type Atom = ([u8; 4], Range<u64>);
+
+/// Returns the description of each timecode track and the first sample of its chunks, sorted by
+/// offset. Other formats and damaged indexes have none.
+pub(super) fn ranges(
+    file: &mut (impl Read + Seek),
+    size_bytes: u64,
+) -> io::Result<Vec<Range<u64>>> {
+    let mut ranges = Vec::new();
+    let Some(moov) = find(file, 0..size_bytes, &[b"moov"])? else {
+        return Ok(ranges);
+    };
+    for (kind, track) in children(file, moov)? {
+        if &kind != b"trak" {
+            continue;
+        }
+        let Some(table) = find(file, track.clone(), &[b"mdia", b"minf", b"stbl"])? else {
+            continue;
+        };
+        let tables = children(file, table)?;
+        if has_timecode_samples(file, &tables)? {
+            ranges.push(track);
+            for offset in chunk_offsets(file, &tables)? {
+                ranges.push(offset..offset.saturating_add(SAMPLE_BYTES));
+            }
+        }
+    }
+    ranges.sort_unstable_by_key(|range| range.start);
+    Ok(ranges)
+}
+
+fn has_timecode_samples(file: &mut (impl Read + Seek), tables: &[Atom]) -> io::Result<bool> {
+    match tables.iter().find(|(kind, _)| kind == b"stsd") {
+        // The format follows the version, the number of entries and the size of the first entry.
+        Some((_, stsd)) if stsd.end - stsd.start >= 16 => {
+            Ok(&read(file, stsd.start + 12)? == b"tmcd")
+        }
+        _ => Ok(false),
+    }
+}
+
+fn chunk_offsets(file: &mut (impl Read + Seek), tables: &[Atom]) -> io::Result<Vec<u64>> {
+    let mut tables = tables.iter();
+    let Some((kind, table)) = tables.find(|(kind, _)| matches!(kind, b"stco" | b"co64")) else {
+        return Ok(Vec::new());
+    };
+    let width = if kind == b"co64" { 8 } else { 4 };
+    let count = (table.end - table.start).saturating_sub(8) / width;
+    let offsets = (0..count.min(CHUNKS_MAX)).map(|index| {
+        let at = table.start + 8 + index * width;
+        Ok(match width {
+            8 => u64::from_be_bytes(read(file, at)?),
+            _ => u32::from_be_bytes(read(file, at)?).into(),
+        })
+    });
+    offsets.collect()
+}
+
+/// The payload of the first box at `path` inside `parent`.
+fn find(
+    file: &mut (impl Read + Seek),
+    mut parent: Range<u64>,
+    path: &[&[u8; 4]],
+) -> io::Result<Option<Range<u64>>> {
+    for wanted in path {
+        let mut children = children(file, parent)?.into_iter();
+        let Some((_, payload)) = children.find(|(kind, _)| kind == *wanted) else {
+            return Ok(None);
+        };
+        parent = payload;
+    }
+    Ok(Some(parent))
+}
+
+/// The boxes in `parent`, up to the first invalid one.
+fn children(file: &mut (impl Read + Seek), parent: Range<u64>) -> io::Result<Vec<Atom>> {
+    let (mut boxes, mut at) = (Vec::new(), parent.start);
+    while boxes.len() < BOXES_MAX && parent.end - at >= 8 {
+        let left = parent.end - at;
+        let [a, b, c, d, kind @ ..] = read::<8>(file, at)?;
+        let (size, header) = match u32::from_be_bytes([a, b, c, d]) {
+            0 => (left, 8),
+            1 if left >= 16 => (u64::from_be_bytes(read(file, at + 8)?), 16),
+            size => (size.into(), 8),
+        };
+        if size < header || size > left {
+            break;
+        }
+        boxes.push((kind, at + header..at + size));
+        at += size;
+    }
+    Ok(boxes)
+}
+
+fn read<const N: usize>(file: &mut (impl Read + Seek), offset: u64) -> io::Result<[u8; N]> {
+    let mut bytes = [0; N];
+    file.seek(SeekFrom::Start(offset))?;
+    file.read_exact(&mut bytes)?;
+    Ok(bytes)
+}

@@ -1,0 +1,262 @@
+//! Pure: decides which frames of a sequence are ready to be used.
+//!
+//! All durations are measured on this node. Modification times come from the clock of another
+//! machine, so they are only ever compared for equality.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::collections::BTreeMap;
+
+use catalog::library::in_place::FileState;
+use protocol::sequence::FrameNumber;
+use protocol::time::{Span, Timestamp};
+
+/// A frame must have the same size and time in two listings that are this far apart.
+const STABLE_FOR: Span = Span::from_millis(400);
+/// An incomplete frame that hasn't changed for this long is used, so that it is reported as damaged.
+const DAMAGED_AFTER: Span = Span::from_secs(60);
+/// Interval between checks of an incomplete frame. A write doesn't always change a coarse time.
+const RECHECK_AFTER: Span = Span::from_secs(2);
+/// Interval between attempts to read an unreadable frame.
+const RETRY_AFTER: Span = Span::from_secs(10);
+/// Frames count as deleted after this long. Until then they may be rewritten or found elsewhere.
+const GONE_AFTER: Span = Span::from_secs(60);
+
+/// The size and time of each frame.
+pub(crate) type Frames = BTreeMap<FrameNumber, FileState>;
+
+/// The result of reading the structure of a frame.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Check {
+    Complete,
+    Incomplete,
+    /// The file has changed since it was listed.
+    Changed,
+    Unreadable,
+}
+
+#[derive(Debug)]
+struct File {
+    state: FileState,
+    since: Timestamp,
+    checked: Option<(Check, Timestamp)>,
+}
+
+impl File {
+    fn is_ready(&self) -> bool {
+        match self.checked {
+            Some((Check::Complete, _)) => true,
+            Some((Check::Incomplete, at)) => at.since(self.since) >= DAMAGED_AFTER,
+            Some((Check::Changed | Check::Unreadable, _)) | None => false,
+        }
+    }
+
+    /// Renderers create empty files to reserve frames, which can stay empty for hours.
+    fn is_pending(&self) -> bool {
+        self.state.size_bytes > 0 && !self.is_ready()
+    }
+}
+
+/// The files of one sequence, as they were last listed.
+#[derive(Debug)]
+pub(crate) struct Tracker {
+    files: BTreeMap<FrameNumber, File>,
+    listed_at: Timestamp,
+    changed_at: Timestamp,
+    /// When each missing file disappeared.
+    missing: BTreeMap<FrameNumber, Timestamp>,
+    created_at: Timestamp,
+}
+
+impl Tracker {
+    pub(crate) const fn new(now: Timestamp) -> Self {
+        Self {
+            files: BTreeMap::new(),
+            listed_at: now,
+            changed_at: now,
+            missing: BTreeMap::new(),
+            created_at: now,
+        }
+    }
+
+    /// Records a listing, and returns whether it differs from the previous one.
+    pub(crate) fn observe(&mut self, now: Timestamp, frames: &Frames) -> bool {
+        self.listed_at = now;
+        self.missing.retain(|_, at| now.since(*at) < GONE_AFTER);
+        if self
+            .files()
+            .eq(frames.iter().map(|(number, state)| (*number, *state)))
+        {
+            return false;
+        }
+        self.changed_at = now;
+        let mut before = std::mem::take(&mut self.files);
+        for (&number, &state) in frames {
+            let file = before.remove(&number).filter(|it| it.state == state);
+            let (since, checked) = file.map_or((now, None), |it| (it.since, it.checked));
+            self.missing.remove(&number);
+            self.files.insert(
+                number,
+                File {
+                    state,
+                    since,
+                    checked,
+                },
+            );
+        }
+        self.missing.extend(before.into_keys().map(|it| (it, now)));
+        true
+    }
+
+    /// All files, whether or not they are ready.
+    pub(crate) fn files(&self) -> impl Iterator<Item = (FrameNumber, FileState)> {
+        self.files.iter().map(|(number, it)| (*number, it.state))
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.files.is_empty()
+    }
+
+    /// Marks the files as ready that `is_imported` recognises, so that they aren't read again.
+    pub(crate) fn trust(&mut self, is_imported: impl Fn(FrameNumber, FileState) -> bool) {
+        for (number, file) in &mut self.files {
+            if file.is_pending() && is_imported(*number, file.state) {
+                file.checked = Some((Check::Complete, file.since));
+            }
+        }
+    }
+
+    /// The stable files that need a [`Check`].
+    pub(crate) fn unchecked(
+        &self,
+        now: Timestamp,
+    ) -> impl Iterator<Item = (FrameNumber, FileState)> {
+        let files = self.files.iter().filter(move |(_, file)| {
+            let is_due = file.checked.is_none_or(|(check, at)| match check {
+                Check::Unreadable => now.since(at) >= RETRY_AFTER,
+                _ => now.since(at) >= RECHECK_AFTER,
+            });
+            file.is_pending() && is_due && self.listed_at.since(file.since) >= STABLE_FOR
+        });
+        files.map(|(number, it)| (*number, it.state))
+    }
+
+    pub(crate) fn record(&mut self, number: FrameNumber, check: Check, now: Timestamp) {
+        if let Some(file) = self.files.get_mut(&number) {
+            file.checked = Some((check, now));
+        }
+    }
+
+    /// The files that can be used: complete ones, and those that stay incomplete.
+    pub(crate) fn ready(&self) -> impl Iterator<Item = (FrameNumber, FileState)> {
+        let files = self.files.iter().filter(|(_, it)| it.is_ready());
+        files.map(|(number, it)| (*number, it.state))
+    }
+
+    /// The first file that can't be read.
+    pub(crate) fn unreadable(&self) -> Option<FrameNumber> {
+        let mut files = self.files.iter();
+        let found = files.find(|(_, it)| matches!(it.checked, Some((Check::Unreadable, _))));
+        found.map(|(number, _)| *number)
+    }
+
+    /// Whether a frame has had no file for long enough to count as deleted.
+    pub(crate) fn is_gone(&self, number: FrameNumber) -> bool {
+        !self.files.contains_key(&number)
+            && !self.missing.contains_key(&number)
+            && self.listed_at.since(self.created_at) >= GONE_AFTER
+    }
+
+    /// Whether nothing has changed for a while, so that all deleted frames count as deleted.
+    pub(crate) fn is_quiet(&self) -> bool {
+        self.listed_at.since(self.changed_at) >= GONE_AFTER
+    }
+
+    pub(crate) const fn changed_at(&self) -> Timestamp {
+        self.changed_at
+    }
+
+    /// Whether another listing is needed to tell if some files are stable.
+    pub(crate) fn needs_listing(&self) -> bool {
+        let mut pending = self.files.values().filter(|it| it.is_pending());
+        pending.any(|it| self.listed_at.since(it.since) < STABLE_FOR)
+    }
+
+    /// Whether some files may still become ready.
+    pub(crate) fn has_pending(&self) -> bool {
+        self.files.values().any(File::is_pending)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const fn at(millis: i64) -> Timestamp {
+        Timestamp::from_millis(millis)
+    }
+
+    /// One frame, from a server whose clock is far ahead.
+    fn frame(size_bytes: u64) -> Frames {
+        let modified_ns = i64::MAX;
+        [(
+            1,
+            FileState {
+                size_bytes,
+                modified_ns,
+            },
+        )]
+        .into()
+    }
+
+    /// Lists and checks the frame, and returns the size with which it is ready.
+    fn poll(tracker: &mut Tracker, millis: i64, size_bytes: u64, check: Check) -> Option<u64> {
+        tracker.observe(at(millis), &frame(size_bytes));
+        if tracker.unchecked(at(millis)).count() == 1 {
+            tracker.record(1, check, at(millis));
+        }
+        tracker.ready().next().map(|it| it.1.size_bytes)
+    }
+
+    #[test]
+    fn a_frame_is_ready_when_it_is_stable_and_complete() {
+        let mut it = Tracker::new(at(0));
+        assert_eq!(poll(&mut it, 0, 5, Check::Complete), None);
+        assert_eq!(poll(&mut it, 500, 9, Check::Complete), None);
+        assert_eq!(poll(&mut it, 1000, 9, Check::Complete), Some(9));
+        // It is rendered again.
+        assert_eq!(poll(&mut it, 1500, 4, Check::Incomplete), None);
+        assert_eq!(poll(&mut it, 2000, 4, Check::Incomplete), None);
+        assert!(!it.is_gone(1));
+    }
+
+    #[test]
+    fn only_a_truncated_frame_is_used_after_a_minute() {
+        for (size_bytes, check, expected) in [
+            (4, Check::Incomplete, Some(4)),
+            (0, Check::Incomplete, None),
+            (4, Check::Unreadable, None),
+            (4, Check::Changed, None),
+        ] {
+            let mut it = Tracker::new(at(0));
+            for second in 0..60 {
+                assert_eq!(poll(&mut it, second * 1000, size_bytes, check), None);
+            }
+            assert_eq!(poll(&mut it, 62_000, size_bytes, check), expected);
+        }
+    }
+
+    #[test]
+    fn a_deleted_frame_is_gone_after_a_minute() {
+        let mut it = Tracker::new(at(0));
+        it.observe(at(0), &frame(5));
+        for (millis, is_gone) in [(100_000, false), (159_000, false), (160_000, true)] {
+            it.observe(at(millis), &Frames::new());
+            assert_eq!((it.is_gone(1), it.is_quiet()), (is_gone, is_gone));
+        }
+    }
+}

@@ -1,0 +1,249 @@
+//! Tests from the upload of a pack to its frames, with a real spool and store.
+
+use std::os::unix::fs::PermissionsExt as _;
+
+use bytes::Bytes;
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::cluster::membership::{AddCopy, ClusterCommand};
+use catalog::command::CompleteUpload;
+use catalog::sequence::command::OpenSequence;
+use catalog::sequence::pack::PackState;
+use catalog::sequence::{Origin, SequenceCommand};
+use catalog::upload::OpenUpload;
+use node_core::blob::{Store, fixture};
+use protocol::cluster::format_level::Since;
+use protocol::id::{BlobHash, UploadId};
+use protocol::sequence::{Settings, pack};
+use protocol::time::Timestamp;
+use protocol::upload::{ChunkHash, FileKey};
+use testkit::world::video_id;
+
+use super::*;
+use crate::upload::spool::Spool;
+use crate::upload::{self, Begin, Options, writer};
+
+const ME: NodeId = NodeId(1);
+
+struct World {
+    dir: tempfile::TempDir,
+    uploads: upload::Handle,
+    service: Service,
+    video: VideoId,
+}
+
+fn tar(files: &[(&str, &str)]) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    for (name, data) in files {
+        bytes.extend(pack::header(name, data.len() as u64, 0));
+        bytes.extend(data.as_bytes());
+        bytes.extend(pack::padding(data.len() as u64));
+    }
+    bytes.extend(pack::END);
+    bytes
+}
+
+impl World {
+    async fn new() -> Self {
+        let (dir, video) = (tempfile::tempdir().expect("a folder"), video_id(1));
+        let catalog = raft::Handle::in_memory(ME);
+        let store = Store::open(dir.path().join("blobs")).expect("a store");
+        let spool = Spool::open(dir.path().join("spool")).expect("a spool");
+        let options = Options {
+            reserve_bytes: 0,
+            ..Options::default()
+        };
+        let uploads = upload::Handle::open(options, spool, store.clone(), catalog.clone());
+        let statuses = watch::channel(Table::default()).1;
+        let world = Self {
+            dir,
+            uploads: uploads.expect("an empty spool"),
+            service: Service::new(Fetcher::alone(store, catalog), statuses),
+            video,
+        };
+        let open = SequenceCommand::Open(Box::new(OpenSequence {
+            video,
+            pattern: "a.####.exr".parse().expect("a valid pattern"),
+            folder: "shot".to_owned(),
+            origin: Origin::Uploaded,
+            expected: None,
+            settings: Settings::default(),
+        }));
+        world.propose(fixture::announce(ME, "")).await;
+        world.propose(open.into()).await;
+        world
+    }
+
+    async fn propose(&self, command: Command) {
+        let reply = self.service.catalog().propose(Caller::Node, command).await;
+        reply.expect("a valid command");
+    }
+
+    fn store(&self) -> &Store {
+        self.service.reader.originals().store()
+    }
+
+    /// Uploads a pack under a key that depends only on its bytes.
+    async fn try_upload(&self, bytes: &[u8]) -> Result<BlobHash, upload::Error> {
+        let (hash, size_bytes) = (BlobHash::of(bytes), bytes.len() as u64);
+        let chunk = ChunkHash::from_bytes(*hash.as_bytes());
+        let begin = Begin {
+            key: Some(FileKey::new("", 0, Timestamp::default(), &chunk, &chunk)),
+            filename: "frames.tar",
+            size_bytes,
+            sequence: Some(self.video),
+            ..Begin::default()
+        };
+        let opened = self.uploads.begin(Caller::Node, begin).await?;
+        if let Some(ticket) = &opened.ticket {
+            let bytes = Ok::<_, std::io::Error>(Bytes::copy_from_slice(bytes));
+            writer::append(&opened.live, ticket, 0, futures::stream::iter([bytes])).await?;
+        }
+        self.uploads.finish(&opened.live, None).await
+    }
+
+    async fn add(&self, bytes: &[u8]) -> BlobHash {
+        let hash = self.try_upload(bytes).await.expect("an upload");
+        self.service.index(self.video).await.expect("an index");
+        hash
+    }
+
+    async fn frames(&self) -> Vec<String> {
+        let reader = &self.service.reader;
+        let list = reader.list(self.video).await.expect("a list");
+        let mut frames = Vec::new();
+        for frame in &list.frames {
+            let bytes = reader.frame(self.video, &list, frame).await;
+            frames.push(String::from_utf8_lossy(&bytes.expect("a frame")).into_owned());
+        }
+        frames
+    }
+
+    fn states(&self) -> Vec<PackState> {
+        self.service.catalog().read(|all| {
+            let packs = all.packs_of(self.video).filter_map(Video::pack);
+            packs.map(|it| it.state.clone()).collect()
+        })
+    }
+}
+
+#[tokio::test]
+async fn uploading_an_old_frame_again_makes_it_current() {
+    let world = World::new().await;
+    let old = tar(&[("a.0001.exr", "old")]);
+    world.add(&old).await;
+    world.add(&old).await;
+    assert_eq!(world.states(), [PackState::Listed]);
+    let new = tar(&[("./a.0001.exr", "new"), ("a.0002.exr", "two"), ("log", "")]);
+    world.add(&new).await;
+    assert_eq!(world.frames().await, ["new", "two"]);
+    world.add(&old).await;
+    assert_eq!(world.frames().await, ["old", "two"]);
+    let list = world.service.reader.list(world.video).await.unwrap();
+    assert_eq!(list.ignored.files, 1);
+}
+
+#[tokio::test]
+async fn a_bad_pack_is_refused_and_blocks_nothing() {
+    let world = World::new().await;
+    world.try_upload(b"not a tar file").await.unwrap();
+    world.add(&tar(&[("a.0001.exr", "one")])).await;
+    assert_eq!(world.frames().await, ["one"]);
+    assert!(matches!(
+        &world.states()[..],
+        [PackState::Refused { reason }, PackState::Listed] if reason.contains("tar file")
+    ));
+}
+
+#[tokio::test]
+async fn a_pack_on_an_offline_node_neither_blocks_nor_overrides_a_later_one() {
+    let (world, node) = (World::new().await, NodeId(2));
+    let early = tar(&[("a.0001.exr", "early"), ("a.0002.exr", "two")]);
+    let (blob, video) = (BlobHash::of(&early), video_id(2));
+    let upload = UploadId::from_uuid(uuid::Uuid::now_v7());
+    world.propose(fixture::announce(node, "")).await;
+    let open = OpenUpload {
+        upload,
+        video,
+        filename: "frames.tar".to_owned(),
+        size_bytes: early.len() as u64,
+        node,
+        sequence: Since(Some(world.video)),
+    };
+    world.propose(open.into_command(None, None)).await;
+    let complete = CompleteUpload { upload, blob, node };
+    world.propose(Command::CompleteUpload(complete)).await;
+    world.add(&tar(&[("a.0001.exr", "late")])).await;
+    assert_eq!(world.frames().await, ["late"]);
+
+    let from = world.dir.path().join("copy");
+    std::fs::write(&from, early).unwrap();
+    world.store().adopt(&from, &blob).unwrap();
+    let node = ME;
+    let copy = ClusterCommand::AddCopy(AddCopy { video, blob, node });
+    world.propose(Command::Cluster(copy)).await;
+    world.service.index(world.video).await.unwrap();
+    assert_eq!(world.frames().await, ["late", "two"]);
+}
+
+#[tokio::test]
+async fn a_lost_list_is_rebuilt_with_the_same_bytes() {
+    let world = World::new().await;
+    world.add(&tar(&[("a.0001.exr", "old")])).await;
+    let new = tar(&[("a.0001.exr", "new"), ("a.0002.exr", "two")]);
+    world.add(&new).await;
+    let (lost, _) = world.service.reader.newest(world.video).await.unwrap();
+    world.store().remove(&lost.unwrap()).unwrap();
+    let (rebuilt, _) = world.service.restore_list(world.video).await.unwrap();
+    assert_eq!(rebuilt, lost);
+    assert!(world.store().stores(&lost.unwrap()));
+}
+
+#[tokio::test]
+async fn small_packs_are_merged_and_an_older_list_stays_readable() {
+    let world = World::new().await;
+    let mut sources = Vec::new();
+    for turn in 0..20 {
+        let name = format!("a.{:04}.exr", turn % 18);
+        sources.push(world.add(&tar(&[(&name, &turn.to_string())])).await);
+    }
+    let (before, reader) = (world.frames().await, &world.service.reader);
+    let old = reader.list(world.video).await.unwrap();
+    for packs in [21, 1] {
+        for (video, step) in world.service.merge_steps() {
+            world.service.run_merge_step(video, step).await.unwrap();
+        }
+        assert_eq!(world.states().len(), packs);
+    }
+    for source in sources {
+        world.store().remove(&source).unwrap();
+    }
+    assert_eq!(world.frames().await, before);
+    let first = reader.frame(world.video, &old, &old.frames[0]).await;
+    assert_eq!(first.unwrap(), "18");
+}
+
+#[tokio::test]
+async fn a_damaged_pack_is_reported_and_its_bytes_are_never_used() {
+    let world = World::new().await;
+    let hash = world.add(&tar(&[("a.0001.exr", "one")])).await;
+    let path = world.store().path(&hash);
+    std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o644)).unwrap();
+    std::fs::write(&path, tar(&[("a.0001.exr", "rot")])).unwrap();
+    let reader = &world.service.reader;
+    let list = reader.list(world.video).await.unwrap();
+    let read = reader.frame(world.video, &list, &list.frames[0]).await;
+    assert!(matches!(read, Err(sequence::Error::Unavailable(_))));
+    assert!(world.store().is_damaged(&hash));
+}
+
+#[tokio::test]
+async fn a_disconnected_node_refuses_frames() {
+    let world = World::new().await;
+    world.service.catalog().simulate_outage(true);
+    let refused = world.try_upload(&tar(&[("a.0001.exr", "one")])).await;
+    assert!(matches!(
+        refused,
+        Err(upload::Error::FramesWhileDisconnected)
+    ));
+}

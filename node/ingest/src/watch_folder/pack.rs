@@ -1,0 +1,95 @@
+//! Uploads frames from a watched folder as one pack.
+
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use catalog::access::caller::Caller;
+use catalog::library::in_place::FileState;
+use futures::Stream;
+use node_base::runtime::blocking;
+use node_base::upload_client::pack::Pack;
+use node_core::blob::in_place::state;
+use protocol::id::VideoId;
+use protocol::time::Timestamp;
+use protocol::upload::{ChunkHash, FileKey, Layout};
+
+use crate::upload::begin::Begin;
+use crate::upload::registry::Handle;
+use crate::upload::{Error, writer};
+
+/// Bytes read at once.
+const READ_BYTES: u64 = 1 << 20;
+
+/// Uploads the files. Returns false, and stores nothing, if one of them has changed.
+pub(super) async fn upload(
+    handle: &Handle,
+    caller: Caller,
+    video: VideoId,
+    files: Vec<(PathBuf, FileState)>,
+) -> Result<bool, Error> {
+    let opened = blocking(move || open(video, &files)).await;
+    let Some((pack, key)) = opened.map_err(|error| Error::Gone(error.to_string()))? else {
+        return Ok(false);
+    };
+    let (pack, filename) = (Arc::new(pack), "frames.tar");
+    let begin = Begin {
+        key: Some(key),
+        filename,
+        size_bytes: pack.size_bytes(),
+        is_trusted: true,
+        is_here: true,
+        sequence: Some(video),
+        ..Begin::default()
+    };
+    let opened = handle.begin(caller, begin).await?;
+    let live = opened.live;
+    if let Some(ticket) = opened.ticket {
+        let offset = live.session().offset();
+        let bytes = contents(Arc::clone(&pack), offset);
+        let appended = writer::append(&live, &ticket, offset, bytes).await;
+        if blocking(move || pack.check_unchanged()).await.is_err() {
+            handle.abort(live.upload()).await?;
+            return Ok(false);
+        }
+        appended?;
+    }
+    handle.finish(&live, None).await?;
+    Ok(true)
+}
+
+/// The pack, and the key that resumes its upload. `None` if a file isn't in its listed state.
+fn open(video: VideoId, files: &[(PathBuf, FileState)]) -> io::Result<Option<(Pack, FileKey)>> {
+    let paths: Vec<_> = files.iter().map(|(path, _)| path.clone()).collect();
+    let pack = Pack::new(&paths);
+    let mut files = files.iter();
+    if !files.all(|(path, listed)| path.metadata().is_ok_and(|it| state(&it) == *listed)) {
+        return Ok(None);
+    }
+    let pack = pack.map_err(io::Error::other)?;
+    let layout = Layout::new(pack.size_bytes()).ok_or(io::ErrorKind::FileTooLarge)?;
+    let first = ChunkHash::of(layout, 0, &read(&pack, 0, layout.length(0).into())?);
+    let (name, time) = (pack.fingerprint(video), Timestamp::default());
+    let key = FileKey::new(&name, pack.size_bytes(), time, &first, &first);
+    Ok(Some((pack, key)))
+}
+
+fn read(pack: &Pack, offset: u64, length: u64) -> io::Result<Bytes> {
+    let mut bytes = vec![0; usize::try_from(length).map_err(io::Error::other)?];
+    let read = pack.read_exact_at(&mut bytes, offset);
+    read.map_err(io::Error::other)?;
+    Ok(bytes.into())
+}
+
+fn contents(pack: Arc<Pack>, offset: u64) -> impl Stream<Item = io::Result<Bytes>> + use<> {
+    async_stream::try_stream! {
+        let mut at = offset;
+        while at < pack.size_bytes() {
+            let (shared, length) = (Arc::clone(&pack), READ_BYTES.min(pack.size_bytes() - at));
+            let bytes = blocking(move || read(&shared, at, length)).await?;
+            at += length;
+            yield bytes;
+        }
+    }
+}

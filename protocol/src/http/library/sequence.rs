@@ -1,0 +1,103 @@
+//! Pure: HTTP bodies for image sequences.
+
+use serde::{Deserialize, Serialize};
+
+use crate::fields::Fields;
+use crate::id::{ProjectId, VideoId};
+use crate::sequence::colour::{ColourSpace, View};
+use crate::sequence::{BadFrame, Format, NumberRange, Settings, Source};
+
+/// Finds or creates the sequence that frames are then uploaded to.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct OpenSequence {
+    /// The file names, such as `sh010.####.exr`.
+    pub pattern: String,
+    /// The client's folder with the frames. With the project and the pattern, it identifies the
+    /// sequence.
+    pub folder: String,
+    pub project: Option<ProjectId>,
+    /// The frames that the finished shot will have.
+    pub expected: Option<NumberRange>,
+    /// Settings that are `null` stay unchanged.
+    #[serde(default)]
+    pub settings: Settings,
+    /// Fields to add or change.
+    #[serde(default)]
+    #[cfg_attr(feature = "openapi", schema(value_type = std::collections::BTreeMap<String, String>))]
+    pub fields: Fields,
+}
+
+/// The sequence to upload frames to.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct OpenedSequence {
+    pub video: VideoId,
+    /// Whether the request created it.
+    pub is_new: bool,
+}
+
+/// The details of a video that is an image sequence.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Sequence {
+    /// The file names, such as `sh010.####.exr`.
+    pub pattern: String,
+    pub folder: String,
+    pub format: Format,
+    /// The frame numbers of the video as it plays; `null` until a frame has been analysed. Frame 0
+    /// in all other fields of the API is `first`.
+    pub frames: Option<NumberRange>,
+    /// Number of frames that have a file.
+    pub files: u64,
+    /// Number of frames that have no file.
+    pub missing_frames: u64,
+    /// Number of frames whose file can't be shown.
+    pub bad_frames: u64,
+    /// Whether new frames or settings have yet to reach the renditions.
+    pub is_updating: bool,
+    /// The sequence's own settings.
+    pub settings: Settings,
+    /// The settings in effect; `null` until a frame has been analysed.
+    pub applied: Option<AppliedSettings>,
+}
+
+/// The settings that a sequence is rendered with, and where each comes from.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct AppliedSettings {
+    pub frame_rate_source: Source,
+    pub colour_space: ColourSpace,
+    pub colour_space_source: Source,
+    pub view: View,
+    pub view_source: Source,
+    /// `null` for the default layer.
+    pub layer: Option<String>,
+    /// The layers that can be chosen.
+    pub layers: Vec<String>,
+}
+
+/// The frames of a sequence that hold the previous one, or are about to change.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct FrameStatus {
+    /// The distance between the frames that were rendered: 2 for a shot on twos. The frames in
+    /// between don't count as missing.
+    pub step: u32,
+    pub missing: Vec<NumberRange>,
+    pub bad: Vec<BadFrame>,
+    /// Frames that are being rendered again.
+    pub updating: Vec<NumberRange>,
+}
+
+/// One file of a sequence.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct FrameFile {
+    pub number: i64,
+    pub filename: String,
+    pub size_bytes: u64,
+    /// `null` for an in-place file that hasn't been read yet.
+    pub blake3: Option<String>,
+}

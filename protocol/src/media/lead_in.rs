@@ -1,0 +1,37 @@
+//! Pure: the undecodable start of a video that begins in the middle of a GOP.
+
+use std::ops::Range;
+
+use bincode::{Decode, Encode};
+
+/// Which stored frames come before frame 0. They refer to frames that are not in the file.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+pub struct LeadIn {
+    /// Number of coded frames or fields that a demuxer outputs before the first keyframe.
+    pub before_keyframe: u32,
+    /// Positions in decoding order of the leading frames or fields of an open first GOP.
+    pub leading: Range<u32>,
+    /// The demuxer's stream time of frame 0, if that is not the earliest video timestamp.
+    pub start_ns: Option<i64>,
+    /// The time of frame 0 in ticks of the track, if an MP4 or MOV file displays earlier frames.
+    pub media_time: Option<u64>,
+    /// The position in decoding order of a last frame that ends before its first slice.
+    pub cut_off: Option<u32>,
+    /// The packets of a transport stream's last frame, if it ends within its slice header.
+    pub cut_off_bytes: Option<Range<u64>>,
+}
+
+impl LeadIn {
+    /// The remark for a video whose lead-in can't be stored.
+    pub const BELOW_LEVEL_3: &'static str = "The cluster is below format level 3, so this video may start with damaged frames or have its audio out of sync. Upgrade the cluster and upload the file again.";
+
+    /// Whether frame 0 is not the first stored frame.
+    pub fn skips_frames(&self) -> bool {
+        let start = Self {
+            cut_off: None,
+            cut_off_bytes: None,
+            ..self.clone()
+        };
+        start != Self::default()
+    }
+}

@@ -1,0 +1,20 @@
+//! Pure: whether workers must rewrite a transport stream's programme tables or clock.
+
+use bincode::{Decode, Encode};
+
+/// What the probe has found out about the programme.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
+pub enum Programme {
+    /// The probe was stored below format level 3, so a worker reads the whole file to find out.
+    #[default]
+    Unknown,
+    /// A demuxer can read the file as it is.
+    Stable,
+    /// A worker must rewrite the tables or the clock before a demuxer reads them.
+    Rewritten,
+}
+
+impl Programme {
+    /// The remark for a video that workers at format level 2 can't read completely.
+    pub const BELOW_LEVEL_3: &'static str = "The cluster is below format level 3, so this recording with changing tracks or gaps may fail to render or have its audio out of sync. Upgrade the cluster and upload the file again.";
+}

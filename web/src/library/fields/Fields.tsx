@@ -1,0 +1,143 @@
+// Shows and edits the free-form fields of a video, such as its shot and artist.
+
+import "./fields.css";
+import { useRef, useState, type FormEvent } from "react";
+import { useQueryClient } from "@tanstack/react-query";
+import { useHasLevel } from "../../access/projectRole";
+import { encode, request } from "../../api/client";
+import type { Video } from "../../api/types";
+import { useChange } from "../../api/useChange";
+import { takeFocus } from "../../lib/hooks";
+import { Icon } from "../../ui/Icon";
+import { changeOf, duplicateName, type Row } from "./change";
+import { FIELDS as F } from "./strings";
+
+export function Fields({ video }: { video: Video }) {
+  const canEdit = useHasLevel(video.project, "editor");
+  const [isEditing, setEditing] = useState(false);
+  const button = useRef<HTMLButtonElement>(null);
+  // A node that isn't upgraded yet doesn't send fields.
+  const { fields = {} } = video;
+  const entries = Object.entries(fields);
+  if (entries.length === 0 && !canEdit) return null;
+  const close = () => {
+    setEditing(false);
+    button.current?.focus();
+  };
+  return (
+    <section className="facts video-fields" aria-label={F.title}>
+      <h2>{F.title}</h2>
+      {entries.length === 0 && !isEditing && <p className="hint">{F.none}</p>}
+      {entries.length > 0 && !isEditing && (
+        <dl>
+          {entries.map(([name, value]) => (
+            <div key={name}>
+              <dt>{name}</dt>
+              <dd>{value}</dd>
+            </div>
+          ))}
+        </dl>
+      )}
+      {canEdit && (
+        <button
+          ref={button}
+          className="button button-small"
+          type="button"
+          aria-expanded={isEditing}
+          disabled={video.waiting_to_sync}
+          onClick={() => setEditing(!isEditing)}
+        >
+          {F.edit}
+        </button>
+      )}
+      {isEditing && <Form video={video.id} fields={fields} onClose={close} />}
+    </section>
+  );
+}
+
+function Form({ video, fields, onClose }: { video: string; fields: Video["fields"]; onClose: () => void }) {
+  const client = useQueryClient();
+  const { busy, run } = useChange("proxies");
+  const [before] = useState(fields);
+  const nextKey = useRef(0);
+  const newRow = (name = "", value = "") => ({ key: nextKey.current++, name, value, isNew: name === "" });
+  const [rows, setRows] = useState(() => {
+    const saved = Object.entries(before).map(([name, value]) => newRow(name, value));
+    return saved.length > 0 ? saved : [newRow()];
+  });
+  const addButton = useRef<HTMLButtonElement>(null);
+  const edit = (key: number, part: Partial<Row>) =>
+    setRows((all) => all.map((row) => (row.key === key ? { ...row, ...part } : row)));
+  const duplicate = duplicateName(rows);
+  const submit = async (event: FormEvent) => {
+    event.preventDefault();
+    if (duplicate) return;
+    const body = changeOf(before, rows);
+    const save = async () => {
+      await request("PATCH", `/videos/${encode(video)}/fields`, { body });
+      await client.invalidateQueries({ queryKey: ["video", video] });
+      return true;
+    };
+    if (Object.keys(body).length === 0 || (await run(save))) onClose();
+  };
+  return (
+    <form onSubmit={(event) => void submit(event)}>
+      {rows.map(({ key, name, value, isNew }) => (
+        <fieldset key={key} aria-label={name || F.add}>
+          <input
+            ref={isNew || key === 0 ? takeFocus : null}
+            className="text-field"
+            aria-label={F.name}
+            placeholder={F.name}
+            value={name}
+            required={value !== ""}
+            autoCapitalize="off"
+            spellCheck="false"
+            onChange={(event) => edit(key, { name: event.currentTarget.value.toLowerCase() })}
+          />
+          <input
+            className="text-field"
+            aria-label={F.value}
+            placeholder={F.value}
+            value={value}
+            onChange={(event) => edit(key, { value: event.currentTarget.value })}
+          />
+          <button
+            className="icon-button"
+            type="button"
+            aria-label={F.remove}
+            title={F.remove}
+            onClick={() => {
+              setRows(rows.filter((row) => row.key !== key));
+              addButton.current?.focus();
+            }}
+          >
+            <Icon name="cancel" />
+          </button>
+        </fieldset>
+      ))}
+      {duplicate && (
+        <p className="bad" role="alert">
+          {F.duplicate(duplicate)}
+        </p>
+      )}
+      <div>
+        <button
+          ref={addButton}
+          className="button button-small button-quiet"
+          type="button"
+          onClick={() => setRows([...rows, newRow()])}
+        >
+          <Icon name="plus" />
+          {F.add}
+        </button>
+        <button className="button button-small button-primary" type="submit" disabled={busy}>
+          {F.save}
+        </button>
+        <button className="button button-small" type="button" onClick={onClose}>
+          {F.cancel}
+        </button>
+      </div>
+    </form>
+  );
+}

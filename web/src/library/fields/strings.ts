@@ -1,0 +1,16 @@
+// Texts about the fields of a video.
+
+import { texts } from "../../i18n/language";
+
+export const FIELDS = texts("FIELDS", {
+  title: "Fields",
+  none: "No fields yet. Burn-ins and slates can show fields such as shot or artist.",
+  edit: "Edit fields",
+  name: "Name",
+  value: "Value",
+  add: "Add field",
+  remove: "Remove",
+  duplicate: (name: string) => `Two fields are named “${name}”. Rename or remove one.`,
+  save: "Save",
+  cancel: "Cancel",
+} as const);

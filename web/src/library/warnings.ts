@@ -1,0 +1,11 @@
+// Pure: separates a video's warnings from its other remarks.
+
+import type { Video } from "../api/types";
+
+/** A node that isn't upgraded yet doesn't send the field. */
+export const warningsOf = ({ warnings }: Partial<Pick<Video, "warnings">>) => [...new Set(warnings)];
+
+export function plainRemarks(video: Pick<Video, "remarks" | "warnings">): string[] {
+  const warnings = warningsOf(video);
+  return video.remarks.filter((remark) => !warnings.includes(remark));
+}
