@@ -1,7 +1,7 @@
-// Texts in the language of the browser. The modules in this folder have the English ones; every other language is one file,
+// Texts in the language of the browser. Each feature has its English texts. Every other language is one script,
 // which is loaded before the page is drawn.
 
-/** Texts by the name of their object. Typed in `translation.ts`. */
+/** Texts by the name of their object. Each subject types its own in `translation.ts`. */
 export type Pack = Record<string, object>;
 
 const LANGUAGES: Record<string, () => Promise<{ default: Pack }>> = {

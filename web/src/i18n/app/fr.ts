@@ -1,0 +1,107 @@
+// French texts of `src/app`.
+
+import { FAILED, JOB_WORDS, n, RENDERING } from "../terms.fr";
+import type { Translation } from "./translation";
+
+export default {
+  TIME: {
+    justNow: "à l’instant",
+    minutesAgo: (minutes) => `il y a ${minutes} min`,
+    hoursAgo: (hours) => `il y a ${hours} h`,
+    yesterday: "hier",
+    fewSeconds: "quelques secondes",
+    days: (days) => n(days, "jour", "jours"),
+    locale: "fr",
+    decimal: ",",
+    mono: "mono",
+    stereo: "stéréo",
+    channels: (number) => n(number, "canal", "canaux"),
+  },
+  APPROVAL_WORDS: {
+    approved: "Validée",
+    needs_changes: "Modifications demandées",
+    waiting: "En attente de validation",
+    waitingFor: ([first, second, ...others]) =>
+      others.length > 0
+        ? `En attente de ${first} et ${n(others.length + 1, "autre", "autres")}`
+        : second === undefined
+          ? `En attente de ${first}`
+          : `En attente de ${first} et ${second}`,
+  },
+  SHELL: {
+    skip: "Aller au contenu",
+    home: "Reelmesh : aller à la bibliothèque",
+    main: "Menu principal",
+    pages: { library: "Bibliothèque", jobs: "Tâches", nodes: "Nœuds" },
+    team: "Paramètres",
+    upload: "Importer",
+    uploading: "Importation",
+    drop: "Déposez des vidéos ou une timeline pour les importer",
+    tryAgain: "Réessayer",
+    notifications: "Notifications",
+    dismiss: "Fermer",
+    told: {
+      asked: (author, video) => `${author} vous demande de valider ${video}.`,
+      mentioned: (author, video) => `${author} a mentionné votre nom sur ${video}.`,
+      replied: (author, video) => `${author} a répondu à votre commentaire sur ${video}.`,
+      guest: (author, video) => `${author} a commenté ${video}.`,
+      approved: (author, video) => `${author} a validé ${video}.`,
+      needs_changes: (author, video) => `${author} a demandé des modifications sur ${video}.`,
+    },
+    someone: "Quelqu’un",
+    show: "Afficher",
+    undo: "Annuler",
+    search: "Rechercher ou exécuter une commande",
+    searchKey: /mac/i.test(globalThis.navigator?.platform ?? "") ? "⌘K" : "Ctrl K",
+    reconnecting: "Reconnexion",
+    elsewhere: (node) => `Basculé sur ${node}`,
+    elsewhereHint: (node) =>
+      `Le nœud qui a fourni cette page ne répond pas. ${node} prend le relais jusqu’à son retour.`,
+    signIn: (node) => `Se connecter à ${node}`,
+    offline: "Vous êtes hors ligne. Cette page risque de ne pas être à jour avant votre reconnexion.",
+    notResponding:
+      "Le nœud ne répond pas : cette page n’est peut-être plus à jour. Nouvelle tentative dans quelques secondes.",
+    notANode: "Le serveur à cette adresse n’est pas un nœud Reelmesh.",
+    unreachable: "Le nœud ne répond pas. Il est peut-être en cours de démarrage, arrêté ou injoignable.",
+    rejected: (status) => `Le nœud a refusé la requête (${status}).`,
+    loading: "Chargement",
+    notFound: "Page introuvable",
+    notFoundTitle: "Cette page n’existe pas",
+    notFoundHint: "Vérifiez l’URL. Il se peut aussi que la page ait été supprimée.",
+    toLibrary: "Aller à la bibliothèque",
+    loadFailed: "Impossible de charger cette page",
+    reload: "Recharger",
+  },
+  STATUS_WORDS: {
+    uploading: "Importation",
+    probing: "Analyse",
+    rendering: RENDERING,
+    ready: "Prête",
+    failed: FAILED,
+    kept: "Stockée (sans aperçu)",
+  },
+  JOB_WORDS,
+  PALETTE: {
+    title: "Rechercher ou exécuter une commande",
+    placeholder: "Rechercher des vidéos, des pages et des commandes",
+    commands: "Commandes",
+    page: "Sur cette page",
+    videos: "Vidéos",
+    library: "Aller à la bibliothèque",
+    list: "Aller à la bibliothèque en vue liste",
+    links: "Aller aux liens de révision",
+    rules: "Aller aux règles de proxy",
+    jobs: "Aller aux tâches",
+    nodes: "Aller aux nœuds",
+    audioSync: "Aller à la synchro audio",
+    upload: "Importer des vidéos",
+    importTimeline: "Importer une timeline (EDL, XML, ALE, OTIO, CSV)",
+    failedVideos: "Afficher les vidéos en échec",
+    renderingVideos: "Afficher les vidéos en cours de rendu",
+    failedJobs: "Afficher les tâches en échec",
+    waitingJobs: "Afficher les tâches en attente",
+    runningJobs: "Afficher les tâches en cours",
+    docs: "Ouvrir la documentation de l’API HTTP",
+    searchLibrary: (text) => `Rechercher « ${text} » dans la bibliothèque`,
+  },
+} satisfies Translation;

@@ -1,0 +1,23 @@
+// The texts of `src/editing` that every language must translate.
+
+import type { IMPORT } from "../../editing/timeline-import/strings";
+import type { SUBCLIPS } from "../../editing/subclips/strings";
+import type { LUTS } from "../../editing/luts/strings";
+import type { PROXIES, REPORT, RELINK_RULES } from "../../editing/edit-proxies/strings";
+import type { PROXY_RULES } from "../../editing/proxy-rules/strings";
+import type { FORMATS } from "../../editing/timeline-export/strings";
+import type { AUDIO_SYNC } from "../../editing/audio-sync/strings";
+import type { Text } from "../text";
+
+export interface Translation {
+  AUDIO_SYNC: Text<typeof AUDIO_SYNC>;
+  /** Names of formats are the same everywhere. */
+  FORMATS: Partial<Text<typeof FORMATS>>;
+  IMPORT: Text<typeof IMPORT>;
+  LUTS: Text<typeof LUTS>;
+  PROXIES: Text<typeof PROXIES>;
+  PROXY_RULES: Text<typeof PROXY_RULES>;
+  RELINK_RULES: Text<typeof RELINK_RULES>;
+  REPORT: Text<typeof REPORT>;
+  SUBCLIPS: Text<typeof SUBCLIPS>;
+}

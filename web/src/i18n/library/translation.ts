@@ -1,0 +1,31 @@
+// The texts of `src/library` that every language must translate.
+
+import type { TRASH } from "../../library/trash/strings";
+import type { BINS } from "../../library/bins/strings";
+import type { CARD } from "../../library/video-info/cardStrings";
+import type { FILTERS } from "../../library/search/strings";
+import type { LABELS } from "../../library/tags/strings";
+import type { LIBRARY } from "../../library/strings";
+import type { MOVE } from "../../library/move/strings";
+import type { SIDEBAR, SEARCHES } from "../../library/sidebar/strings";
+import type { SELECTION } from "../../library/selection/strings";
+import type { ORIGINALS } from "../../library/originals/strings";
+import type { SEQUENCE } from "../../library/sequence/strings";
+import type { FIELDS } from "../../library/fields/strings";
+import type { Text } from "../text";
+
+export interface Translation {
+  BINS: Text<typeof BINS>;
+  CARD: Text<typeof CARD>;
+  FIELDS: Text<typeof FIELDS>;
+  FILTERS: Text<typeof FILTERS>;
+  LABELS: Text<typeof LABELS>;
+  LIBRARY: Text<typeof LIBRARY>;
+  MOVE: Text<typeof MOVE>;
+  ORIGINALS: Text<typeof ORIGINALS>;
+  SEARCHES: Text<typeof SEARCHES>;
+  SELECTION: Text<typeof SELECTION>;
+  SEQUENCE: Text<typeof SEQUENCE>;
+  SIDEBAR: Text<typeof SIDEBAR>;
+  TRASH: Text<typeof TRASH>;
+}

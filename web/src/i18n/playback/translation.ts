@@ -1,0 +1,25 @@
+// The texts of `src/playback` that every language must translate.
+
+import type { KEY_NAMES, KEY_TEXTS } from "../../playback/shortcuts/strings";
+import type { COMMAND_NAMES, MARKS, PLAYER, PROBLEMS, TIMELINE, TRACKS } from "../../playback/strings";
+import type { STILL } from "../../playback/still/strings";
+import type { FACTS, LINKS, RENDER_AGAIN, TABS, VIDEO, NEIGHBOURS } from "../../playback/video-page/strings";
+import type { Text } from "../text";
+
+export interface Translation {
+  COMMAND_NAMES: Text<typeof COMMAND_NAMES>;
+  FACTS: Text<typeof FACTS>;
+  KEY_NAMES: Text<typeof KEY_NAMES>;
+  KEY_TEXTS: Text<typeof KEY_TEXTS>;
+  LINKS: Text<typeof LINKS>;
+  MARKS: Text<typeof MARKS>;
+  NEIGHBOURS: Text<typeof NEIGHBOURS>;
+  PLAYER: Text<typeof PLAYER>;
+  PROBLEMS: Text<typeof PROBLEMS>;
+  RENDER_AGAIN: Text<typeof RENDER_AGAIN>;
+  STILL: Text<typeof STILL>;
+  TABS: Text<typeof TABS>;
+  TIMELINE: Text<typeof TIMELINE>;
+  TRACKS: Text<typeof TRACKS>;
+  VIDEO: Text<typeof VIDEO>;
+}
