@@ -256,10 +256,11 @@ async fn is_gone(
 fn count(catalog: &raft::Handle, data_dir: &Path, cluster: ClusterId) -> anyhow::Result<Restored> {
     let blobs =
         blob::Store::open(data_dir.join("blobs")).context("cannot open the folder of originals")?;
+    blob::unmerge::recover_packs(catalog, &blobs).context("cannot list the originals")?;
     Ok(catalog.read(|catalog| {
         let videos = || catalog.videos_after(None);
-        // In-place media was never in the data folder.
-        let stored = videos().filter(|video| video.in_place.is_none());
+        // In-place media was never in the data folder, and a frame list can be rebuilt.
+        let stored = videos().filter(|it| it.in_place.is_none() && it.sequence().is_none());
         let originals: BTreeSet<_> = stored.filter_map(|video| video.blob).collect();
         let is_missing = |hash: &&BlobHash| !blobs.contains(hash);
         Restored {
@@ -284,10 +285,104 @@ fn remove(folder: &Path) -> anyhow::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use catalog::command::CompleteUpload;
+    use catalog::sequence::SequenceCommand;
+    use catalog::sequence::command::OpenSequence;
+    use catalog::upload::OpenUpload;
     use node_base::config::Config;
+    use node_core::blob::labels::{Entry, Label, SequencePart};
     use node_publish::fixture;
+    use protocol::cluster::format_level::Since;
+    use protocol::id::{UploadId, VideoId};
+    use protocol::sequence::{Settings, pack};
+    use protocol::time::Timestamp;
 
     use super::*;
+
+    const AT: Timestamp = Timestamp::from_millis(1);
+
+    /// A catalogue with one sequence, whose frames are in `packs`.
+    async fn with_sequence(video: VideoId, packs: &[Vec<u8>]) -> raft::Handle {
+        let catalog = fixture::library().await;
+        let open = SequenceCommand::Open(Box::new(OpenSequence {
+            video,
+            pattern: "a.####.exr".parse().unwrap(),
+            folder: "shot".to_owned(),
+            origin: catalog::sequence::Origin::Uploaded,
+            expected: None,
+            settings: Settings::default(),
+        }));
+        catalog.propose(Caller::Node, open.into()).await.unwrap();
+        for (bytes, number) in packs.iter().zip(10..) {
+            let (upload, node) = (UploadId::derived(AT, number, 1), catalog.node());
+            let open = Command::OpenUpload(OpenUpload {
+                upload,
+                video: VideoId::derived(AT, number, 2),
+                filename: "frames.tar".to_owned(),
+                size_bytes: bytes.len() as u64,
+                node,
+                sequence: Since(Some(video)),
+            });
+            let blob = BlobHash::of(bytes);
+            let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });
+            for command in [open, complete] {
+                catalog.propose(Caller::Node, command).await.unwrap();
+            }
+        }
+        catalog
+    }
+
+    #[tokio::test]
+    async fn packs_that_were_merged_after_the_backup_are_recovered() {
+        let video = VideoId::derived(AT, 1, 2);
+        // The backup has the first four packs, and the merge took the last four.
+        let packs = [(0, 512), (1, 700), (2, 1024), (3, 700), (4, 600)];
+        let packs: [Vec<u8>; 5] = packs.map(|(byte, length)| vec![byte; length]);
+        let catalog = with_sequence(video, &packs[..4]).await;
+        let mut merged: Vec<u8> = Vec::new();
+        for bytes in &packs[1..] {
+            merged.extend(bytes);
+            merged.extend(pack::padding(bytes.len() as u64));
+        }
+        // This damages the second of the merged packs.
+        merged[1500] = 9;
+
+        let dir = tempfile::tempdir().unwrap();
+        let config = Config::load(None).unwrap();
+        let mut node = config.nodes[0].clone();
+        node.data_dir = dir.path().join("data");
+        let restore = |replace| restore(&config, &node, Backup::of(&catalog), replace);
+        let first = restore(false).await.expect("an empty folder");
+        assert_eq!((first.originals, first.missing), (4, 4));
+
+        let blobs = blob::Store::open(node.data_dir.join("blobs")).unwrap();
+        let (from, hash) = (dir.path().join("from"), BlobHash::of(&merged));
+        fs::write(&from, &merged).unwrap();
+        let path = blobs.adopt(&from, &hash).unwrap();
+        let entry = Entry {
+            name: "a.####.exr.00000005.tar".to_owned(),
+            id: VideoId::derived(AT, 99, 2),
+            project: "Library".to_owned(),
+            card: None,
+            cluster: first.cluster,
+            sequence: Some(SequencePart {
+                id: video,
+                pattern: "a.####.exr".to_owned(),
+                folder: "shot".to_owned(),
+                pack: Some(5),
+            }),
+        };
+        let label = serde_json::to_vec(&Label { files: vec![entry] }).unwrap();
+        fs::write(path.with_extension("json"), label).unwrap();
+
+        let second = restore(true).await.expect("told to");
+        assert_eq!((second.originals, second.missing), (4, 2));
+        for index in [1, 3] {
+            let stored = fs::read(blobs.path(&BlobHash::of(&packs[index])));
+            assert_eq!(stored.unwrap(), packs[index]);
+        }
+        assert!(blobs.stores(&hash), "it has a newer pack");
+    }
 
     #[tokio::test]
     async fn an_old_catalogue_is_kept_whether_or_not_it_is_replaced() {

@@ -26,6 +26,7 @@ mod server;
 pub mod store;
 pub mod sweep;
 pub mod transfer;
+pub mod unmerge;
 
 pub use partial::Parts;
 pub use reading::Original;

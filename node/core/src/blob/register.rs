@@ -21,6 +21,7 @@ use tracing::{error, info, warn};
 
 use super::Store;
 use super::replicate::reachable_nodes;
+use super::unmerge::recover_packs;
 use crate::node_status::Table;
 
 /// Interval between two checks for originals that have become unreachable or lost.
@@ -88,8 +89,10 @@ async fn register_once(
     if catalog.linearize().await.is_err() {
         return false;
     }
-    let listed = store.clone();
-    let held = match tokio::task::spawn_blocking(move || listed.list()).await {
+    let (replica, listed) = (catalog.clone(), store.clone());
+    // Merged packs come first, because the sweep soon moves them aside.
+    let list = move || recover_packs(&replica, &listed).and_then(|()| listed.list());
+    let held = match tokio::task::spawn_blocking(list).await {
         Ok(Ok(held)) => held,
         Ok(Err(error)) => {
             warn!(%error, "cannot list the originals");

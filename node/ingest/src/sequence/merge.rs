@@ -1,7 +1,8 @@
 //! Merges consecutive small packs, so that frames uploaded one at a time don't keep a record each.
 //!
 //! A merged pack is the concatenation of its sources, so it loses nothing. It replaces them in the
-//! frame list only when it has its required copies.
+//! frame list only when it has its required copies. After a restore,
+//! `node_core::blob::unmerge` relies on this layout to get the sources back.
 
 use std::collections::BTreeMap;
 use std::io;
