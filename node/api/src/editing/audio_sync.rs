@@ -168,6 +168,7 @@ fn shown_pair(catalog: &Catalog, pair: &pairs::SyncedSound) -> Option<SyncedSoun
         found_by: match pair.found_by {
             pairs::FoundBy::Timecode => FoundBy::Timecode,
             pairs::FoundBy::Listening => FoundBy::Listening,
+            pairs::FoundBy::Person if pair.is_by_name() => FoundBy::Name,
             pairs::FoundBy::Person => FoundBy::Person,
         },
         is_doubtful: pair.state == SyncState::Doubtful,

@@ -201,6 +201,7 @@ fn print(shared: &Shared, pairs: &[SyncedSound]) {
             FoundBy::Timecode => "timecode",
             FoundBy::Listening => table::term("waveform", "listening"),
             FoundBy::Person => table::term("manual", "a person"),
+            FoundBy::Name => "name",
         };
         [
             pair.video.filename.clone(),

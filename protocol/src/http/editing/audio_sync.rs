@@ -35,7 +35,8 @@ pub struct NamedVideo {
     pub filename: String,
 }
 
-/// How a recording was synced: by `timecode`, by waveform (`listening`), or by a user (`person`).
+/// How a recording was synced: by `timecode`, by waveform (`listening`), by a user (`person`), or
+/// because it has the `name` of an image sequence's shot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -43,6 +44,7 @@ pub enum FoundBy {
     Timecode,
     Listening,
     Person,
+    Name,
 }
 
 /// Confirms that an audio recording belongs to a video.

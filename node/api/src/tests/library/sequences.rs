@@ -16,6 +16,7 @@ use protocol::http::review::Marker;
 use protocol::id::BlobHash;
 use protocol::job::Unit;
 use protocol::media::FrameRate;
+use protocol::media::probe::VideoTrack;
 use protocol::sequence::colour::{ColourSpace, Transform};
 use protocol::sequence::list::FrameList;
 use protocol::sequence::{Format, Header, NumberRange, SequenceProbe, pack};
@@ -240,6 +241,23 @@ async fn a_sequence_is_described_by_its_frames() {
     let again: OpenedSequence = open("sh010.%04d.exr").await.json();
     assert_eq!((again.video, again.is_new), (video, false));
     open("sh010.exr").await.check_problem(422, "bad_pattern");
+}
+
+#[tokio::test]
+async fn audio_with_the_name_of_the_shot_is_reported_as_found_by_name() {
+    let node = Node::new().await;
+    let video = node.shot().await;
+    let mut probe = fixture::probe();
+    probe.video = VideoTrack::plain(probe.video.frame_rate, 2_002_000_000);
+    let (audio, _) = fixture::probed_as(&node.catalog, 2, "sh010.wav", b"pcm", probe).await;
+    node.play(audio).await;
+    let pairs: Value = node.get("/api/v1/synced-sound").await.json();
+    assert_eq!(pairs["items"][0]["found_by"], "name");
+
+    let path = format!("/api/v1/videos/{video}/synced-sound/{audio}");
+    let offset = r#"{"start_ns":-500000000}"#;
+    let moved: Value = node.json(Method::PUT, &path, offset).await.json();
+    assert_eq!(moved["found_by"], "person");
 }
 
 #[tokio::test]
