@@ -20,12 +20,18 @@ pub const LOGO_SIDE_MAX: u32 = 2048;
 
 /// Everything that is drawn over the video or put before it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
-#[serde(default, deny_unknown_fields)]
+// A `default` on the struct would put an object into the API description as the default of `text`,
+// and `openapi-python-client` drops such a schema.
+#[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Overlays {
+    #[serde(default)]
     pub text: TextBurnIns,
+    #[serde(default)]
     pub mask: Option<Mask>,
+    #[serde(default)]
     pub logo: Option<Logo>,
+    #[serde(default)]
     pub slate: Option<Slate>,
 }
 
@@ -306,6 +312,14 @@ pub fn check_logo(png: &[u8]) -> Result<(), Error> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn every_field_is_optional_and_unknown_ones_are_refused() {
+        let parse = |text: &str| serde_json::from_str::<Overlays>(text).ok();
+        assert_eq!(parse("{}"), Some(Overlays::default()));
+        assert_eq!(parse(r#"{"text":{}}"#), Some(Overlays::default()));
+        assert_eq!(parse(r#"{"texts":{}}"#), None);
+    }
 
     #[test]
     fn settings_are_limited() {

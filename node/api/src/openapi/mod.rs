@@ -57,9 +57,6 @@ fn whole() -> Value {
     derived::add_shared(&mut whole);
     name_events(&mut whole["components"]["schemas"]);
     bound_tuples(&mut whole);
-    // `openapi-python-client` drops a schema if the default of one of its properties is an object.
-    whole["components"]["schemas"]["Overlays"]["properties"]["text"] =
-        json!({ "$ref": "#/components/schemas/TextBurnIns" });
     whole
 }
 
