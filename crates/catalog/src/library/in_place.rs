@@ -14,7 +14,6 @@ use protocol::time::Timestamp;
 use protocol::upload::card::check_path;
 
 use super::relink::{Duplicate, NewFiles};
-use super::tags::Labels;
 use super::video::{Status, Video};
 use crate::Catalog;
 use crate::context::Context;
@@ -472,31 +471,11 @@ impl Catalog {
             return false;
         }
         let video = Video {
-            id,
-            filename,
             size_bytes,
-            created_at: context.at,
-            upload: None,
             blob: Some(placeholder_hash(id)),
-            copies: Vec::new(),
-            probe: None,
-            published: None,
-            building: None,
-            failure: None,
             status: Status::Probing,
-            labels: Labels::default(),
-            slots: BTreeSet::new(),
-            is_kept: false,
-            is_upload_terminated: Since(false),
-            project: Since(project),
-            rules: Since::default(),
             in_place: Since(Some(Box::new(place))),
-            shown_from: Since::default(),
-            damaged_copies: Since::default(),
-            spanned: Since::default(),
-            sequence: Since(None),
-            pack: Since(None),
-            fields: Since::default(),
+            ..Video::new(id, filename, project, context.at)
         };
         self.put_video(context, video);
         true
