@@ -12,6 +12,8 @@ out=$(realpath -m "${3:-target/package}")
 cd "$(dirname "$0")/.."
 export SOURCE_DATE_EPOCH="${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)}"
 export LC_ALL=C TZ=UTC
+# Tests set this to 0, the fastest level.
+xz_level=${PACKAGE_XZ_LEVEL:-6}
 
 scripts/check-glibc.sh "$program"
 work=$(mktemp -d)
@@ -89,7 +91,7 @@ Description: Self-hosted render cluster for video proxies, subclips and review
  HTTP API and a CLI.
 TEXT
 # Several threads would cut the archive into other blocks.
-dpkg-deb --root-owner-group --threads-max=1 -Zxz --build "$deb" "$out/reelmesh_${version}_amd64.deb"
+dpkg-deb --root-owner-group --threads-max=1 -Zxz -z"$xz_level" --build "$deb" "$out/reelmesh_${version}_amd64.deb"
 
 rpm=$work/rpm
 fill rpm "$rpm"
@@ -99,6 +101,6 @@ rpmbuild -bb --quiet packaging/reelmesh.spec --target x86_64-linux \
   --define "packaging $PWD/packaging" --define "_topdir $work/rpmbuild" --define "_rpmdir $out" \
   --define "_build_name_fmt %%{NAME}-%%{VERSION}-%%{RELEASE}.%%{ARCH}.rpm" \
   --define "_buildhost reelmesh" --define "use_source_date_epoch_as_buildtime 1" \
-  --define "clamp_mtime_to_source_date_epoch 1" --define "_binary_payload w6.xzdio" \
+  --define "clamp_mtime_to_source_date_epoch 1" --define "_binary_payload w$xz_level.xzdio" \
   --define "debug_package %{nil}" --define "__os_install_post %{nil}" --define "_build_id_links none"
 ls -l "$out"

@@ -21,7 +21,7 @@ inside() {
       sleep 0.2
     done
     journalctl --no-pager --lines 30 --unit reelmesh
-    fail "the node is not ready after a minute"
+    fail "the node is not ready after a minute; /readyz says: $(curl -sS --max-time 5 "$url/readyz" 2>&1)"
   }
   videos() { reelmesh --json ls | wc -l; }
 

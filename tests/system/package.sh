@@ -8,5 +8,7 @@ set -euo pipefail
 
 packages=$(mktemp -d)
 trap 'rm -rf "$packages"' EXIT
+# At the level of a release, compressing a debug binary takes minutes.
+export PACKAGE_XZ_LEVEL=${PACKAGE_XZ_LEVEL:-0}
 scripts/package.sh "$REELMESH" "$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml)" "$packages"
 tests/support/package-test.sh "$packages"/*.deb "$@"

@@ -5,4 +5,4 @@
 # @build release
 set -euo pipefail
 
-tests/system/package.sh "$@"
+PACKAGE_XZ_LEVEL=6 tests/system/package.sh "$@"
