@@ -168,9 +168,9 @@ fn shown_pair(catalog: &Catalog, pair: &pairs::SyncedSound) -> Option<SyncedSoun
         found_by: match pair.found_by {
             pairs::FoundBy::Timecode => FoundBy::Timecode,
             pairs::FoundBy::Listening => FoundBy::Listening,
-            pairs::FoundBy::Person if pair.is_by_name() => FoundBy::Name,
             pairs::FoundBy::Person => FoundBy::Person,
         },
+        is_by_name: pair.is_by_name(),
         is_doubtful: pair.state == SyncState::Doubtful,
         is_used: pair.is_used,
         conflict: (*pair.conflict).map(|conflict| conflict.message().to_owned()),

@@ -14,6 +14,10 @@ pub struct SyncedSound {
     /// before the video.
     pub start_ns: i64,
     pub found_by: FoundBy,
+    /// Whether the recording was matched by the name of an image sequence's shot. `found_by` is then
+    /// `person`, because older clients reject other values.
+    #[serde(default)]
+    pub is_by_name: bool,
     /// Whether a user needs to confirm the match.
     pub is_doubtful: bool,
     /// Whether the video plays with this audio. A video uses at most one recording.
@@ -35,8 +39,7 @@ pub struct NamedVideo {
     pub filename: String,
 }
 
-/// How a recording was synced: by `timecode`, by waveform (`listening`), by a user (`person`), or
-/// because it has the `name` of an image sequence's shot.
+/// How a recording was synced: by `timecode`, by waveform (`listening`), or by a user (`person`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -44,7 +47,6 @@ pub enum FoundBy {
     Timecode,
     Listening,
     Person,
-    Name,
 }
 
 /// Confirms that an audio recording belongs to a video.
