@@ -1,7 +1,12 @@
 //! Converts packed RGB to planar limited-range YUV, rounding each sample once.
+//!
+//! Rows are unpacked into planes of floats, so that the compiler vectorises the arithmetic.
 
-/// Number of fractional bits of the weights.
-const FRACTION_BITS: u32 = 32;
+/// Adding this rounds a float from 0 to 2²² to an integer, which its low bits then contain.
+const ROUNDER: f32 = 8_388_608.0;
+
+/// The red, green and blue samples of a row.
+type Planes = [Vec<f32>; 3];
 
 /// Rows of packed RGB pixels.
 #[derive(Debug, Clone, Copy)]
@@ -35,13 +40,16 @@ pub struct Yuv<'a> {
 /// Computes one component from red, green and blue.
 #[derive(Debug, Clone, Copy)]
 struct Mixer {
-    weights: [i64; 3],
-    offset: i64,
+    weights: [f32; 3],
+    offset: f32,
 }
 
 impl Mixer {
     /// The mixers for Y, and for Cb and Cr from sums of eight pixels.
-    #[expect(clippy::cast_possible_truncation, reason = "the values are below 2^48")]
+    #[expect(
+        clippy::cast_possible_truncation,
+        reason = "samples have 16 bits at most"
+    )]
     fn all(from: &Rgb<'_>, to: &Yuv<'_>) -> [Self; 3] {
         let (kr, kb) = to.kr_kb;
         let kg = 1.0 - kr - kb;
@@ -52,14 +60,13 @@ impl Mixer {
             (true, true) => (16.0 * 256.0, 219.0 * 256.0),
         };
         let gain = f64::from(1 << (to.depth - 8));
-        let fixed = |value: f64| (value * f64::from(FRACTION_BITS).exp2()).round() as i64;
         let chroma = |weights: [f64; 3], excursion: f64| Self {
-            weights: weights.map(|it| fixed(it / excursion * 112.0 * gain / span / 8.0)),
-            offset: fixed(128.0 * gain + 0.5),
+            weights: weights.map(|it| (it / excursion * 112.0 * gain / span / 8.0) as f32),
+            offset: (128.0 * gain) as f32,
         };
         let luma = Self {
-            weights: [kr, kg, kb].map(|it| fixed(it * 219.0 * gain / span)),
-            offset: fixed((16.0 - black * 219.0 / span) * gain + 0.5),
+            weights: [kr, kg, kb].map(|it| (it * 219.0 * gain / span) as f32),
+            offset: ((16.0 - black * 219.0 / span) * gain) as f32,
         };
         [
             luma,
@@ -69,19 +76,19 @@ impl Mixer {
     }
 
     /// Writes one sample for each of `pixels` to the start of `row`.
-    fn write(self, pixels: &[[u32; 3]], row: &mut [u8], depth: u32) -> Option<()> {
-        let ([r, g, b], max) = (self.weights, (1 << depth) - 1);
-        let samples = pixels.iter().map(|pixel| {
-            let [red, green, blue] = pixel.map(i64::from);
+    fn write(self, pixels: &Planes, row: &mut [u8], depth: u32) -> Option<()> {
+        let ([r, g, b], [red, green, blue]) = (self.weights, pixels);
+        let max = f32::from(u16::MAX >> (16 - depth));
+        let samples = red.iter().zip(green).zip(blue).map(|((red, green), blue)| {
             let sum = r * red + g * green + b * blue + self.offset;
-            (sum >> FRACTION_BITS).clamp(0, max).to_le_bytes()
+            (sum.clamp(0.0, max) + ROUNDER).to_le_bytes()
         });
         if depth == 8 {
-            for (byte, [low, ..]) in row.get_mut(..pixels.len())?.iter_mut().zip(samples) {
+            for (byte, [low, ..]) in row.get_mut(..red.len())?.iter_mut().zip(samples) {
                 *byte = low;
             }
         } else {
-            let words = row.as_chunks_mut().0.get_mut(..pixels.len())?;
+            let words = row.as_chunks_mut().0.get_mut(..red.len())?;
             for (word, [low, high, ..]) in words.iter_mut().zip(samples) {
                 *word = [low, high];
             }
@@ -92,18 +99,26 @@ impl Mixer {
 
 impl Rgb<'_> {
     /// Unpacks row `y`, or the last row if `y` is beyond it.
-    fn read(&self, y: usize, pixels: &mut [[u32; 3]]) -> Option<()> {
+    fn read(&self, y: usize, pixels: &mut Planes) -> Option<()> {
         let row = self.bytes.get(y.min(self.height - 1) * self.stride..)?;
-        let packed = row.get(..self.width * self.step)?.chunks_exact(self.step);
-        let pairs = pixels.iter_mut().zip(packed);
-        if self.is_deep {
-            for (pixel, bytes) in pairs {
-                let word = |at: usize| u16::from_le_bytes([bytes[at], bytes[at + 1]]).into();
-                *pixel = self.offsets.map(word);
+        let row = row.get(..self.width * self.step)?;
+        if (self.step, self.offsets, self.is_deep) == (3, [0, 1, 2], false) {
+            // A fixed layout is twice as fast, and all image sequences have this one.
+            let [red, green, blue] = pixels;
+            let samples = red.iter_mut().zip(green).zip(blue);
+            for (((red, green), blue), bytes) in samples.zip(row.as_chunks::<3>().0) {
+                [*red, *green, *blue] = bytes.map(f32::from);
             }
-        } else {
-            for (pixel, bytes) in pairs {
-                *pixel = self.offsets.map(|at| bytes[at].into());
+            return Some(());
+        }
+        for (plane, at) in pixels.iter_mut().zip(self.offsets) {
+            let pairs = plane.iter_mut().zip(row.chunks_exact(self.step));
+            if self.is_deep {
+                for (sample, bytes) in pairs {
+                    *sample = u16::from_le_bytes([bytes[at], bytes[at + 1]]).into();
+                }
+            } else {
+                pairs.for_each(|(sample, bytes)| *sample = bytes[at].into());
             }
         }
         Some(())
@@ -118,12 +133,14 @@ pub fn convert(from: &Rgb<'_>, to: &mut Yuv<'_>) -> Option<()> {
     }
     let (mixers, depth) = (Mixer::all(from, to), to.depth);
     let rows = 1 + usize::from(to.is_420);
-    let mut write = |plane: usize, y: usize, pixels: &[[u32; 3]]| {
+    let mut write = |plane: usize, y: usize, pixels: &Planes| {
         let (bytes, stride) = &mut to.planes[plane];
         mixers[plane].write(pixels, bytes.get_mut(y * *stride..)?, depth)
     };
-    let mut lines = vec![vec![[0; 3]; from.width]; rows];
-    let mut sums = vec![[0; 3]; from.width.div_ceil(2)];
+    let planes = |width: usize| -> Planes { std::array::from_fn(|_| vec![0.0; width]) };
+    let mut lines = vec![planes(from.width); rows];
+    let mut sums = planes(from.width.div_ceil(2));
+    let mut columns = vec![0.0; from.width + 2];
     for chroma_y in 0..from.height.div_ceil(rows) {
         for (y, line) in (chroma_y * rows..).zip(&mut lines) {
             from.read(y, line)?;
@@ -131,7 +148,9 @@ pub fn convert(from: &Rgb<'_>, to: &mut Yuv<'_>) -> Option<()> {
                 write(0, y, line)?;
             }
         }
-        subsample(&lines[0], &lines[rows - 1], &mut sums);
+        for ((upper, lower), sums) in lines[0].iter().zip(&lines[rows - 1]).zip(&mut sums) {
+            subsample(upper, lower, &mut columns, sums);
+        }
         write(1, chroma_y, &sums)?;
         write(2, chroma_y, &sums)?;
     }
@@ -139,14 +158,15 @@ pub fn convert(from: &Rgb<'_>, to: &mut Yuv<'_>) -> Option<()> {
 }
 
 /// Adds two rows, and filters them at every second pixel with the weights 1, 2 and 1.
-fn subsample(upper: &[[u32; 3]], lower: &[[u32; 3]], sums: &mut [[u32; 3]]) {
-    let add = |a: [u32; 3], b: [u32; 3]| [a[0] + b[0], a[1] + b[1], a[2] + b[2]];
-    let mut left = add(upper[0], lower[0]);
-    for ((sum, upper), lower) in sums.iter_mut().zip(upper.chunks(2)).zip(lower.chunks(2)) {
-        let centre = add(upper[0], lower[0]);
-        let right = add(upper[upper.len() - 1], lower[lower.len() - 1]);
-        *sum = add(add(left, right), add(centre, centre));
-        left = right;
+/// `columns` is a buffer with room for one more sample on each side, which repeats the edge.
+fn subsample(upper: &[f32], lower: &[f32], columns: &mut [f32], sums: &mut [f32]) {
+    for ((column, upper), lower) in columns[1..].iter_mut().zip(upper).zip(lower) {
+        *column = upper + lower;
+    }
+    (columns[0], columns[upper.len() + 1]) = (columns[1], columns[upper.len()]);
+    let (left, right) = (columns.as_chunks().0, columns[1..].as_chunks().0);
+    for ((sum, [left, centre]), [_, right]) in sums.iter_mut().zip(left).zip(right) {
+        *sum = left + 2.0 * centre + right;
     }
 }
 
@@ -190,6 +210,18 @@ mod tests {
         assert_eq!(flat(&[0, 0, 0, 0, 255, 255], false, 10), [127, 960, 471]);
         assert_eq!(flat(&[16, 235, 235], true, 10), [754, 615, 64]);
         assert_eq!(flat(&[0, 235, 0, 16, 0, 16], true, 8), [63, 102, 240]);
+    }
+
+    #[test]
+    fn chroma_is_filtered_at_every_second_pixel_and_repeats_the_edges() {
+        let filter = |row: &[f32]| {
+            let mut sums = vec![0.0; row.len().div_ceil(2)];
+            subsample(row, &[1.0; 5], &mut vec![0.0; row.len() + 2], &mut sums);
+            sums
+        };
+        assert_eq!(filter(&[1.0, 10.0, 100.0, 1000.0]), [17.0, 1214.0]);
+        assert_eq!(filter(&[1.0, 10.0, 100.0]), [17.0, 314.0]);
+        assert_eq!(filter(&[1.0]), [8.0]);
     }
 
     #[test]
