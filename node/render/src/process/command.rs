@@ -52,6 +52,9 @@ pub(super) fn unconfined(options: &Options) -> Command {
         .env("MALLOC_MMAP_THRESHOLD_", "1073741824")
         .env("MALLOC_TRIM_THRESHOLD_", "4294967296")
         .env("MALLOC_TOP_PAD_", "67108864")
+        // The frames of image sequences come from jemalloc, which would return every buffer of
+        // 8 MiB or more at once. Page faults then took a fifth of the decoding time.
+        .env("_RJEM_MALLOC_CONF", "oversize_threshold:0,thp:always")
         .env("GST_REGISTRY", &options.registry)
         .current_dir("/")
         .stdin(Stdio::piped())

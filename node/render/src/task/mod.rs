@@ -408,7 +408,7 @@ pub(super) fn ladder(
         keys,
         gop_frames: generation.gop_frames,
         segment_frames: generation.segment_frames,
-        threads: resources.threads,
+        threads: piece_threads(generation, resources),
         cells: Some(worker::thumbnails::sprites::pipeline::plan(probe)),
         by_index: !whole || generation.keeps_top(),
         urgency: if number == 0 {
@@ -417,6 +417,19 @@ pub(super) fn ladder(
             Urgency::Background
         },
     })
+}
+
+/// An update of an image sequence often has a single piece, and users are waiting for it. Its frames
+/// decode independently, so its pieces share all of the node's threads.
+fn piece_threads(generation: &Generation, resources: &Resources) -> u16 {
+    let Some(update) = generation.update.as_deref() else {
+        return resources.threads;
+    };
+    let inherited = update.inherited.iter();
+    let inherited = inherited.filter(|unit| matches!(unit, Unit::Piece(_)));
+    let pieces = generation.pieces.len().saturating_sub(inherited.count());
+    let share = resources.whole / u16::try_from(pieces).unwrap_or(u16::MAX).max(1);
+    share.max(resources.threads)
 }
 
 /// Builds the task that renders one piece of the audio. `first` is the urgency of the first piece.

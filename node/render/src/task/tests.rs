@@ -5,6 +5,7 @@ use catalog::access::caller::Caller;
 use catalog::command::{AssignJob, FinishJob, JobResult};
 use catalog::playback::DeliveryCommand;
 use catalog::render::on_demand::{RequestSegment, Viewer};
+use catalog::sequence::update::Update;
 use coordinator::raft::Handle;
 use node_core::blob::fixture;
 use protocol::cluster::format_level::{Only, Since};
@@ -205,4 +206,25 @@ async fn the_keyframes_of_a_copy_are_as_close_as_the_encoder_allows() {
     let keys = on_demand::keyframes(&generation, &probe, frames);
     let least = worker::ladder::pipeline::KeyframeInterval::min_distance(generation.gop_frames);
     assert_eq!(keys[..2], [0, u64::from(least)]);
+}
+
+#[tokio::test]
+async fn the_pieces_of_an_update_share_all_threads() {
+    let library = Library::new(source(), Lazy::Never).await;
+    let read =
+        |catalog: &Catalog| Generation::clone(catalog.generation(library.generation).unwrap());
+    let mut generation = library.catalog.read(read);
+    assert_eq!(piece_threads(&generation, &RESOURCES), 2);
+    generation.pieces.truncate(10);
+    for (inherited, threads) in [(9, 8), (8, 4), (0, 2)] {
+        let pieces = (0..inherited).map(Unit::Piece);
+        *generation.update = Some(Box::new(Update {
+            probe: source(),
+            changed: Vec::new(),
+            base: None,
+            inherited: pieces.chain([Unit::Stills]).collect(),
+            is_forced: false,
+        }));
+        assert_eq!(piece_threads(&generation, &RESOURCES), threads);
+    }
 }

@@ -12,6 +12,10 @@ use crate::Catalog;
 use crate::render::generation::{Generation, UnitState};
 
 const GOP_MS: u64 = 1000;
+/// An update decodes every frame of its piece, so frames of at least `LARGE_PIXELS` get a shorter
+/// GOP. It must stay above [`SHORTEST_SEGMENT_MS`].
+const LARGE_GOP_MS: u64 = 600;
+const LARGE_PIXELS: u64 = 1920 * 1080;
 /// A new plan has at most this many pieces. A sequence can grow to `GROWTH` times as many before
 /// its pieces get longer, which renders all of it again.
 const PIECES: u64 = 256;
@@ -32,7 +36,10 @@ impl Catalog {
         let mut planned = self.plan_inputs_for_one_node().plan(id, video, at, probe)?;
         let (rate, frames) = (probe.video.frame_rate, probe.video.frames);
         let step = planned.renditions.iter().map(Rendition::step).max();
-        let gop = (rate.frames_in_ms(GOP_MS).max(1)).next_multiple_of(step.unwrap_or(1).into());
+        let size = probe.video.coded;
+        let is_large = u64::from(size.width) * u64::from(size.height) >= LARGE_PIXELS;
+        let gop = rate.frames_in_ms(if is_large { LARGE_GOP_MS } else { GOP_MS });
+        let gop = gop.next_multiple_of(step.unwrap_or(1).into());
         let before = published.filter(|it| u64::from(it.gop_frames) == gop && it.pieces.len() > 1);
         let before = before.and_then(|it| it.pieces.first()).map(|it| it.len());
         let length = (before.filter(|length| frames <= length * PIECES * GROWTH))

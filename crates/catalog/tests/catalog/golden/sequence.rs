@@ -15,7 +15,7 @@ use protocol::sequence::Settings;
 use protocol::sequence::colour::{ColourSpace, View};
 use testkit::world::{World, at_ms, blob, node, video_id};
 
-use crate::sequence::{header_probe, pattern, range};
+use crate::sequence::{header_probe_of_size, pattern, range};
 
 pub(super) const fn name_of(command: &SequenceCommand) -> &'static str {
     match command {
@@ -134,7 +134,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     for (_, record) in super::records() {
         if let Record::Generation(generation) = record {
             let update = Since(Some(Box::new(Update {
-                probe: header_probe(1001),
+                probe: header_probe_of_size(1001, 1920, 1080),
                 changed: vec![range(3, 4)],
                 base: Some(super::generation_id()),
                 inherited: [Unit::Stills].into(),

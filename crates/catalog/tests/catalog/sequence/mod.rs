@@ -60,9 +60,13 @@ pub(crate) fn lut_view() -> (Lut, Settings) {
     (lut, settings)
 }
 
-/// What a worker reports for the frame `number`.
+/// What a worker reports for the frame `number` of a shot with one-second pieces.
 pub(crate) fn header_probe(number: i64) -> Probe {
-    let mut found = probe(1920, 1080, 1, false);
+    header_probe_of_size(number, 1920, 1036)
+}
+
+pub(crate) fn header_probe_of_size(number: i64, width: u32, height: u32) -> Probe {
+    let mut found = probe(width, height, 1, false);
     "exr".clone_into(&mut found.video.codec);
     let space = ColourSpace::LinearRec709;
     *found.found.sequence = Some(Box::new(SequenceProbe {

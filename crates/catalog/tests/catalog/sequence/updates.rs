@@ -22,7 +22,7 @@ use protocol::sequence::{Settings, Source};
 use protocol::webhook::{EventKind, Format};
 use testkit::world::{at_ms, failure, result_of, video_id};
 
-use super::{NODE, Shot, header_probe, lut_view, range};
+use super::{NODE, Shot, header_probe, header_probe_of_size, lut_view, range};
 
 /// Fails the newest job, which is never that of the optional poster.
 fn fail_a_job(shot: &mut Shot) {
@@ -140,6 +140,18 @@ fn a_shot_that_is_rendered_again_at_another_size_gets_new_renditions() {
     shot.finish(&job.unwrap(), JobResult::Probe(Box::new(larger)));
     shot.step();
     assert_eq!(shot.queued_pieces(), [0, 1]);
+}
+
+#[test]
+fn large_frames_get_shorter_pieces() {
+    let mut shot = Shot::new();
+    shot.write(1001..=1060);
+    let job = shot.due_jobs().remove(0);
+    let probe = header_probe_of_size(1001, 2048, 1080);
+    shot.finish(&job, JobResult::Probe(Box::new(probe)));
+    let pieces = shot.building().unwrap().pieces;
+    let lengths: Vec<u64> = pieces.iter().map(|piece| piece.len()).collect();
+    assert_eq!(lengths, [14, 14, 14, 18]);
 }
 
 #[test]

@@ -43,7 +43,7 @@ impl Node {
         self.add_frames(video, (1001..=1010).chain(1013..=1090), 1)
             .await;
         let space = ColourSpace::LinearRec709;
-        let mut probe = ProbeBuilder::new(1920, 1080, 1).build();
+        let mut probe = ProbeBuilder::new(1920, 1036, 1).build();
         *probe.found.sequence = Some(Box::new(SequenceProbe {
             header: Header {
                 format: Format::Exr,
