@@ -4,9 +4,11 @@ pub(super) mod download;
 pub(crate) mod frames;
 pub(crate) mod settings;
 
+use protocol::http::editing::proxy::Lut;
 use protocol::http::library::sequence::{FrameStatus, Sequence};
 use protocol::http::library::video::Video;
 use protocol::id::ProjectId;
+use protocol::sequence::colour::View;
 use protocol::sequence::name::Pattern;
 use protocol::sequence::{Settings, Source};
 use reqwest::Method;
@@ -80,6 +82,15 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
     let status: FrameStatus = client.fetch(&path, &[]).await?;
     let mut lines = facts(&video);
     if let Some(applied) = &sequence.applied {
+        if let View::Lut { lut, .. } = applied.view {
+            let luts: Vec<Lut> = client.fetch("/luts", &[]).await.unwrap_or_default();
+            let hash = lut.to_string();
+            let known = luts.iter().find(|it| it.blake3 == hash);
+            let view = lines.iter_mut().find(|(name, _)| *name == "view");
+            if let Some((known, (_, text))) = known.zip(view) {
+                *text = text.replace(&hash, &printable(&known.name));
+            }
+        }
         lines.push(("layers", printable(&applied.layers.join(", "))));
     }
     if status.step > 1 {
