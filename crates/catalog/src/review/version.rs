@@ -230,6 +230,15 @@ impl Catalog {
         self.versions_changed(context, &videos);
     }
 
+    /// Moves `video` above the next `count` versions, which must be in the trash.
+    pub(crate) fn raise_version(&mut self, video: VideoId, count: usize) {
+        if let Some(mut stack) = self.reviews.stacks.of(video).cloned() {
+            let place = stack.videos.iter().take_while(|id| **id != video).count();
+            stack.videos[place..=place + count].rotate_left(1);
+            self.reviews.stacks.put(stack);
+        }
+    }
+
     pub(super) fn remove_version(
         &mut self,
         context: &mut Context,

@@ -3,6 +3,7 @@
 use protocol::id::ProjectId;
 use protocol::sequence::name::Pattern;
 
+use super::Sequence;
 use super::index::{self, Scope};
 use crate::Catalog;
 use crate::access::caller::Caller;
@@ -13,6 +14,9 @@ impl Catalog {
     /// The project in which `caller` opens a sequence. That is the caller's own, unless the
     /// sequence or another version of it was moved to a project that the caller can edit.
     /// `storage` is `None` unless the frames are in place.
+    ///
+    /// Sequences in the trash count too. The new video gets all files of the folder, so it would
+    /// otherwise reveal the frames of a restricted shot.
     pub fn project_for_frames(
         &self,
         caller: Caller,
@@ -50,7 +54,25 @@ impl Catalog {
             let shots: Vec<&Video> = shots.collect();
             choose(shots)
         };
-        choose(same.collect()).or_else(versions).unwrap_or(own)
+        let trashed = |is_related: &dyn Fn(&Sequence) -> bool| {
+            let shots = self.trash().map(|it| &it.video).filter(has_storage);
+            let shots = shots.filter(|it| it.sequence().is_some_and(is_related));
+            let newest = shots.filter(|it| match storage {
+                // A path on external storage identifies one shot, whatever its project.
+                Some(_) => *it.project == ProjectId::LIBRARY || self.project(*it.project).is_some(),
+                None => self.moved.contains_key(&it.id) && editable.contains(&*it.project),
+            });
+            newest.max_by_key(|it| it.id).map(|it| *it.project)
+        };
+        let trashed_versions = || {
+            let key = pattern.version(folder)?.key;
+            trashed(&|it| (it.pattern.version(&it.folder)).is_some_and(|other| other.key == key))
+        };
+        choose(same.collect())
+            .or_else(|| trashed(&|it| it.folder == folder && it.pattern == *pattern))
+            .or_else(versions)
+            .or_else(trashed_versions)
+            .unwrap_or(own)
     }
 
     /// Whether a newer sequence has the same identity as `video`, and therefore gets its frames.

@@ -1,8 +1,9 @@
 //! Pure: links a sequence to its audio and to its other versions, by their names.
 
-use protocol::id::{MarkerId, StackId, VideoId};
+use protocol::id::{MarkerId, ProjectId, StackId, VideoId};
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
+use protocol::sequence::Settings;
 use protocol::sequence::name::Pattern;
 
 use super::update::numbers_of;
@@ -67,6 +68,25 @@ impl Catalog {
         })
     }
 
+    /// The own settings of the latest version that is not newer, so that a shot keeps its look.
+    pub(super) fn settings_of_previous_version(
+        &self,
+        project: ProjectId,
+        folder: &str,
+        pattern: &Pattern,
+    ) -> Settings {
+        let previous = pattern.version(folder).and_then(|own| {
+            let others = index::named(&self.index.sequences.versions, project, &own.key);
+            let others = others.filter_map(|id| {
+                let sequence = self.video(id)?.sequence()?;
+                let number = sequence.pattern.version(&sequence.folder)?.number;
+                (number <= own.number).then_some((number, sequence))
+            });
+            others.max_by_key(|(number, _)| *number)
+        });
+        previous.map_or_else(Settings::default, |(_, it)| it.settings.clone())
+    }
+
     /// Puts a sequence among the playable versions of its shot, unless a user has stacked it.
     fn stack_by_name(&mut self, context: &mut Context, video: &Video) {
         let version_of = |video: &Video| {
@@ -87,6 +107,15 @@ impl Catalog {
             let video = video.id;
             // If the stack is full, the sequence stays a separate video.
             drop(self.add_version(context, AddVersion { video, onto, stack }));
+            // A version that is restored from the trash must not end up above its replacement.
+            let is_replaced = |id: &VideoId| {
+                let version = self.trashed(*id).and_then(|it| version_of(&it.video));
+                version.is_some_and(|it| it.number <= own.number)
+            };
+            let stacked = self.versions_with_trashed(video).into_iter();
+            let later = stacked.skip_while(|id| *id != video).skip(1);
+            let replaced = later.take_while(is_replaced).count();
+            self.raise_version(video, replaced);
         } else if let Some(&(_, next)) = newer.iter().min() {
             self.add_older_version(context, video.id, next, stack);
         }

@@ -95,7 +95,7 @@ impl Catalog {
             pattern: open.pattern.clone(),
             folder: open.folder.clone(),
             origin: open.origin.clone(),
-            settings: protocol::sequence::Settings::default(),
+            settings: self.settings_of_previous_version(project, &open.folder, &open.pattern),
             expected: None,
             contents: None,
             is_missing: false,

@@ -85,7 +85,10 @@ impl Catalog {
         if old != new || change.affects(new) {
             self.refresh_proxies(context, video.id, &update.probe);
         }
-        if video.published.is_some() && !update.changed.is_empty() {
+        // Another layer is another image, unlike another view of the same one.
+        let layer = |probe: &Probe| probe.sequence().and_then(|it| it.layer.clone());
+        let is_new_image = !update.changed.is_empty() || layer(&before) != layer(&update.probe);
+        if video.published.is_some() && is_new_image {
             self.withdraw_approvals(context, video);
         }
     }

@@ -1,15 +1,18 @@
 //! Sequences on external storage, whose frames can disappear.
 
 use catalog::Command;
+use catalog::access::caller::Caller;
 use catalog::library::in_place::{InPlaceCommand, Mount};
 use catalog::library::trash::TrashCommand;
 use catalog::sequence::{Origin, SequenceCommand};
 use protocol::cluster::format_level::Only;
+use protocol::id::ProjectId;
 use protocol::media::FrameRate;
 use protocol::sequence::Settings;
 use protocol::sequence::list::Location;
 
 use super::{NODE, Shot, pattern};
+use crate::users::project;
 
 pub(super) fn in_place() -> Shot {
     let mut shot = Shot::new();
@@ -66,4 +69,24 @@ fn scans_ignore_a_deleted_sequence_until_it_is_restored() {
     assert_eq!(ignored(&shot), Some(96_000));
     shot.must(Command::Trash(Only(TrashCommand::Restore { video })));
     assert_eq!(ignored(&shot), None);
+}
+
+#[test]
+fn a_shot_in_the_trash_keeps_its_frames_in_its_project() {
+    let mut shot = in_place();
+    let storage = "farm".to_owned();
+    shot.open(3, "sh030_v001", Origin::InPlace { storage }, None);
+    shot.write([1001]);
+    shot.settle();
+    let video = shot.id;
+    shot.must(Command::Trash(Only(TrashCommand::Put { video })));
+    // The storage's own project is another one than that of the shot.
+    let caller = Caller::Node.in_project(NODE, project(1));
+    let target = |storage: &str, name: &str| {
+        (shot.world.catalog).project_for_frames(caller, Some(storage), "renders", &pattern(name))
+    };
+    assert_eq!(target("farm", "sh030_v001"), ProjectId::LIBRARY);
+    assert_eq!(target("farm", "sh030_v002"), ProjectId::LIBRARY);
+    assert_eq!(target("farm", "sh040_v001"), project(1));
+    assert_eq!(target("nas", "sh030_v001"), project(1));
 }

@@ -4,6 +4,7 @@ use catalog::Command;
 use catalog::command::{CreateClip, JobResult};
 use catalog::editing::proxy::{self, CreateProxy, ProxyCommand};
 use catalog::editing::subclip;
+use catalog::library::trash::TrashCommand;
 use catalog::review::ReviewCommand;
 use catalog::review::approval::SetApproval;
 use catalog::review::comment::CreateMarker;
@@ -16,6 +17,8 @@ use protocol::media::FrameRange;
 use protocol::media::probe::VideoTrack;
 use protocol::preset::Preset;
 use protocol::review_link::Decision;
+use protocol::sequence::Settings;
+use protocol::sequence::colour::View;
 use protocol::subclip::Mode;
 use testkit::world::{clip_id, marker_id, probe, proxy_id, video_id};
 
@@ -127,6 +130,67 @@ fn a_changed_frame_withdraws_approvals_but_not_requests_for_changes() {
     shot.settle();
     let left = shot.world.catalog.verdicts(shot.id);
     assert!(left.iter().map(|it| &*it.name).eq(["Ben"]));
+}
+
+#[test]
+fn another_layer_withdraws_approvals_but_another_view_does_not() {
+    let mut shot = Shot::playing(1001, 1048);
+    shot.must(Command::Review(ReviewCommand::SetApproval(Only(
+        SetApproval {
+            video: shot.id,
+            name: "Ana".to_owned(),
+            decision: Some(Decision::Approved),
+        },
+    ))));
+    for (layer, approvals) in [(None, 1), (Some("depth".to_owned()), 0)] {
+        let settings = Settings {
+            view: Some(View::Aces1),
+            layer,
+            ..Settings::default()
+        };
+        shot.set(settings).unwrap();
+        shot.settle();
+        assert_eq!(shot.world.catalog.verdicts(shot.id).len(), approvals);
+    }
+}
+
+#[test]
+fn a_new_version_starts_with_the_settings_of_the_previous_one() {
+    let mut shot = Shot::new();
+    shot.open(2, "a_v002", Origin::Uploaded, None);
+    let settings = Settings {
+        view: Some(View::Aces1),
+        ..Settings::default()
+    };
+    shot.set(settings).unwrap();
+    for (number, name, view) in [
+        (3, "a_v003", Some(View::Aces1)),
+        (4, "a_v001", None),
+        (5, "b_v003", None),
+    ] {
+        shot.open(number, name, Origin::Uploaded, None);
+        assert_eq!(
+            shot.video().sequence().unwrap().settings.view,
+            view,
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn a_restored_version_stays_below_its_replacement() {
+    let mut shot = Shot::new();
+    let video = video_id(3);
+    for (number, name) in [(2, "a_v001"), (3, "a_v002"), (4, "a_v002")] {
+        shot.open(number, name, Origin::Uploaded, None);
+        shot.write([1001]);
+        shot.settle();
+        if number == 3 {
+            shot.must(Command::Trash(Only(TrashCommand::Put { video })));
+        }
+    }
+    shot.must(Command::Trash(Only(TrashCommand::Restore { video })));
+    assert_eq!(shot.world.catalog.versions(video), [2, 3, 4].map(video_id));
 }
 
 #[test]
