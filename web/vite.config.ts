@@ -1,5 +1,7 @@
 // Builds the team UI (`index.html`), and runs the development server for both pages.
 
+import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
 import { defineConfig, type Plugin, type ProxyOptions } from "vite";
 import { CARD_SIZES, POSTER_SIZES } from "./src/ui/imageSizes.ts";
 
@@ -33,6 +35,21 @@ function contentSecurityPolicy(): Plugin {
     name: "content-security-policy",
     apply: "build",
     transformIndexHtml: () => [{ tag: "meta", attrs, injectTo: "head-prepend" }],
+  };
+}
+
+/** Adds the script that restores the theme. Vite bundles only modules, which run after the first paint. */
+function themeScript(): Plugin {
+  const path = "src/app/theme/restore.js";
+  const source = readFileSync(new URL(path, import.meta.url), "utf8").replace(/^\s*\/\/.*\n/gm, "");
+  const fileName = `assets/theme-${createHash("sha256").update(source).digest("hex").slice(0, 8)}.js`;
+  return {
+    name: "theme-script",
+    generateBundle() {
+      this.emitFile({ type: "asset", fileName, source });
+    },
+    transformIndexHtml: (html, { server }) =>
+      html.replace("<!--theme-->", `<script src="/${server ? path : fileName}"></script>`),
   };
 }
 
@@ -79,7 +96,7 @@ export default defineConfig({
       { find: /^react$/, replacement: "preact/compat" },
     ],
   },
-  plugins: [contentSecurityPolicy(), routeFiles()],
+  plugins: [contentSecurityPolicy(), themeScript(), routeFiles()],
   // Scripts load other files relative to their own URL, which also works under a base path.
   experimental: {
     renderBuiltUrl: (_file, { hostType }) => (hostType === "js" ? { relative: true } : undefined),

@@ -8,6 +8,7 @@ import {
   expectText,
   menuItem,
   openLibrary,
+  openProject,
   openVideo,
   press,
   selectVideos,
@@ -22,15 +23,14 @@ test(
   "saves a project's storage settings and default preset",
   { tag: "@long" },
   async ({ page, api, videos }) => {
-    await page.goto("/projects");
-    const library = section(page, "Library");
-    await library.getByText("Storage and rendering").click();
+    await openProject(page, "Library");
+    const library = section(page, "Storage and rendering");
     await library.getByLabel("Storage quota (GB)").fill("2500");
     await library.getByLabel("Copies of each original").fill("3");
     await library.getByLabel("Default proxy preset").selectOption("prores-lt");
     await library.getByLabel("Lock originals until").fill("2099-12-31");
     await button(library, "Save").click();
-    await expectText(library, "MB of 2.5 TB");
+    await expectText(page, "MB of 2.5 TB");
     expect(await project(api, "Library")).toMatchObject({
       quota_bytes: 2.5e12,
       copies: 3,
@@ -75,17 +75,18 @@ test("asks before a move that affects a bin and a review link", async ({ page, a
 });
 
 test("warns an administrator who would lose access to a sealed project", async ({ page }) => {
-  await page.goto("/projects");
-  const [coast, dialog] = [section(page, "Coast"), page.getByRole("dialog")];
+  await openProject(page, "Coast");
+  const [coast, dialog] = [page.getByRole("main"), page.getByRole("dialog")];
   await button(coast, "Restrict project").click();
   await expectText(dialog, "You will lose access");
   await expectText(dialog, "The project will have no manager");
   await expectAccessible(page, "seal dialog");
   await button(dialog, "Cancel").click();
 
-  await coast.getByLabel("Add a user or group").selectOption({ label: "Ana Sá (ana@studio.example)" });
-  await button(coast, "Add").click();
-  const leave = button(coast, "Remove ana@studio.example");
+  await button(coast, "Add member").click();
+  await dialog.getByLabel("User or group").selectOption({ label: "Ana Sá (ana@studio.example)" });
+  await button(dialog, "Add").click();
+  const leave = button(coast, "Remove Ana Sá");
   await expect(leave).toBeVisible();
   await button(coast, "Restrict project").click();
   await expectText(dialog, "Administrators who are not members");
@@ -106,17 +107,15 @@ test("warns an administrator who would lose access to a sealed project", async (
 test("changes and removes a member with the keyboard", { tag: "@long" }, async ({ page, api }) => {
   const members = poll(async () => (await project(api, "Coast")).members);
   const manager = [{ name: "ben@studio.example", level: "manager" }];
-  await page.goto("/projects");
-  const coast = section(page, "Coast");
-  const role = coast.getByLabel("Role for ben@studio.example");
+  await openProject(page, "Coast");
+  const coast = section(page, "Members");
+  const role = coast.getByLabel("Role for Ben Ito");
   await role.press("ArrowDown");
   await members.toMatchObject(manager);
   await expect(role).toBeFocused();
 
-  // Moving through this list must not add a member.
-  await coast.getByLabel("Add a user or group").press("ArrowDown");
-  await button(coast, "Remove ben@studio.example").press("Enter");
-  await expectText(page, "ben@studio.example removed from Coast.");
+  await button(coast, "Remove Ben Ito").press("Enter");
+  await expectText(page, "Ben Ito removed from Coast.");
   await members.toEqual([]);
   await press(page, "Control+z");
   await members.toMatchObject(manager);

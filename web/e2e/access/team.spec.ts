@@ -8,15 +8,16 @@ import {
   button,
   chooseFromMenu,
   expectText,
+  heading,
   nextPaint,
   openLibrary,
+  openProject,
   openVideo,
   pollVideo,
   selectVideos,
 } from "../support/ui.mjs";
 
 const card = (page, name) => page.locator("a.card", { hasText: name });
-const section = (page, name) => page.getByRole("region", { name, exact: true });
 
 test("the first administrator invites an editor, who works in one project until disabled", async ({
   page: ana,
@@ -38,18 +39,21 @@ test("the first administrator invites an editor, who works in one project until 
     await pollVideo(ana, "currentTime").toBeGreaterThan(0.2);
   });
 
-  await ana.goto("/people");
-  await ana.getByLabel("Email or username").fill("ben@studio.example");
-  await ana.getByLabel("Full name").fill("Ben Ito");
-  await button(ana, "Invite").click();
-  const invitation = await ana.locator(".team-link pre").textContent();
-  await ana.getByRole("link", { name: "Projects" }).first().click();
-  await ana.getByLabel("Name", { exact: true }).fill("Coast");
+  const dialog = ana.getByRole("dialog");
+  await ana.goto("/projects");
   await button(ana, "New project").click();
-  const coast = section(ana, "Coast");
-  await coast.getByLabel("Add a user").selectOption({ label: "Ben Ito (ben@studio.example)" });
-  await button(coast, "Add").click();
-  await coast.getByLabel("Role for ben@studio.example").selectOption("editor");
+  await dialog.getByLabel("Name").fill("Coast");
+  await button(dialog, "Create project").click();
+  await expect(heading(ana, "Coast")).toBeVisible();
+  await ana.getByRole("link", { name: "Users" }).click();
+  await button(ana, "Invite user").click();
+  await dialog.getByLabel("Email or username").fill("ben@studio.example");
+  await dialog.getByLabel("Full name").fill("Ben Ito");
+  await dialog.getByLabel("Project", { exact: true }).selectOption("Coast");
+  await dialog.getByRole("radio", { name: /^Editor/ }).check();
+  await button(dialog, "Invite").click();
+  await expectText(dialog, "Ben Ito was added to Coast with the role Editor.");
+  const invitation = await dialog.locator("pre").textContent();
 
   const ben = await newPage();
   await acceptInvitation(ben, invitation);
@@ -130,9 +134,9 @@ test.describe("with users", () => {
     node,
   }) => {
     node.command(["projects", "member", "Coast", "ben@studio.example", "manager"]);
-    await ana.goto("/projects");
-    const [coast, dialog] = [section(ana, "Coast"), ana.getByRole("dialog")];
-    await button(coast, "Restrict project").click();
+    await openProject(ana, "Coast");
+    const [coast, dialog] = [heading(ana, "Coast"), ana.getByRole("dialog")];
+    await button(ana, "Restrict project").click();
     await expectText(dialog, "You will lose access");
     await expect(dialog.getByText("no manager")).toHaveCount(0);
     await button(dialog, "Restrict project").click();
@@ -140,7 +144,7 @@ test.describe("with users", () => {
     await expect(coast).toHaveCount(0);
 
     const ben = await newPage({ session: node.seed.sessions.ben });
-    await ben.goto("/projects");
+    await openProject(ben, "Coast");
     await expectText(ben, /^Restricted$/);
     await button(ben, "Remove restriction").click();
     await button(ben.getByRole("dialog"), "Remove restriction").click();
@@ -171,6 +175,11 @@ test.describe("with users", () => {
             await nextPaint(page);
             return wasIdle && pending.size === 0;
           }).toBe(true);
+          const canUpload = role === "editor" || role === "manager";
+          await expect(page.getByRole("banner").getByRole("link", { name: "Upload" })).toHaveCount(
+            Number(canUpload),
+          );
+          if (path === "people") await expectText(page, "You don’t have permission to open this page");
         }
       },
     );

@@ -1,7 +1,16 @@
 import { inEachLayout, expectAccessible } from "../support/accessibility.mjs";
 import { expect, poll, test } from "../support/fixtures.mjs";
 import { PASSWORD } from "../support/seeds.mjs";
-import { button, chooseFromMenu, editResponses, expectText, heading, press } from "../support/ui.mjs";
+import {
+  button,
+  chooseFromMenu,
+  editResponses,
+  expectText,
+  heading,
+  menuItem,
+  openAccountMenu,
+  press,
+} from "../support/ui.mjs";
 
 test.use({ seed: "team" });
 
@@ -42,7 +51,7 @@ test("creates a group, gives it a role, and removes it with undo", async ({ page
   await page.goto("/people");
   const dialog = page.getByRole("dialog");
   const row = (name) =>
-    page.getByRole("region", { name: "Groups" }).getByRole("listitem").filter({ hasText: name });
+    page.getByRole("region", { name: "Groups" }).getByRole("row").filter({ hasText: name });
   await button(page, "New group").click();
   await dialog.getByLabel("Name", { exact: true }).fill("Colour");
   await dialog.getByLabel("Ben Ito").check();
@@ -59,10 +68,11 @@ test("creates a group, gives it a role, and removes it with undo", async ({ page
   await expectText(row("Grading"), "Ana Sá, Ben Ito");
 
   await page.getByRole("link", { name: "Projects", exact: true }).click();
-  const library = page.getByRole("region", { name: "Library" });
-  await library.getByLabel("Add a user or group").selectOption({ label: "Grading" });
-  await button(library, "Add").click();
-  await library.getByLabel("Role for Grading").selectOption("editor");
+  await page.getByRole("table").getByRole("link", { name: "Library" }).click();
+  await button(page, "Add member").click();
+  await dialog.getByLabel("User or group").selectOption({ label: "Grading" });
+  await button(dialog, "Add").click();
+  await page.getByLabel("Role for Grading").selectOption("editor");
   await poll(async () => (await api.list("/projects")).flatMap(({ members }) => members)).toContainEqual(
     expect.objectContaining({ name: "Grading", level: "editor" }),
   );
@@ -74,12 +84,43 @@ test("creates a group, gives it a role, and removes it with undo", async ({ page
   await expect(row("Grading")).toBeVisible();
 });
 
-test("stays on the account page if signing out fails", async ({ page, errors }) => {
+test("shows the invitation link if adding the user to the project fails", async ({ page, errors }) => {
+  errors.allow(/503/);
+  const json = { code: "no_leader", detail: "The cluster has no leader." };
+  await page.route("**/members/*", (route) => route.fulfill({ status: 503, json }), { times: 1 });
+  await page.goto("/people");
+  const dialog = page.getByRole("dialog");
+  await button(page, "Invite user").click();
+  await dialog.getByLabel("Email or username").fill("lou");
+  await dialog.getByLabel("Project", { exact: true }).selectOption("Coast");
+  await expectAccessible(page, "invite dialog");
+  await button(dialog, "Invite").click();
+  await expectText(dialog, `lou was invited, but adding them to Coast failed. ${json.detail}`);
+  await expectText(dialog, "/invitation?code=");
+  await button(dialog, "Try again").click();
+  await expectText(dialog, "lou was added to Coast with the role Viewer.");
+  await expectText(page.getByRole("row", { name: /^lou/ }), "Coast");
+});
+
+test("the account menu saves the theme, and stays on the page if signing out fails", async ({
+  page,
+  errors,
+}) => {
   errors.allow(/503/);
   const json = { code: "no_leader", detail: "The cluster has no leader." };
   await page.route("**/api/v1/session", (route) => route.fulfill({ status: 503, json }));
-  await page.goto("/account");
-  await button(page, "Sign out").click();
+  await page.goto("/");
+  await openAccountMenu(page);
+  await expect(menuItem(page, "Settings")).toBeFocused();
+  await page.getByRole("menuitemradio", { name: "Dark" }).click();
+  await expectAccessible(page, "account menu");
+  await menuItem(page, "Settings").click();
+  await page.emulateMedia({ colorScheme: "light" });
+  await page.reload();
+  await expect(page.locator("html")).toHaveCSS("color-scheme", "dark");
+
+  await openAccountMenu(page);
+  await menuItem(page, "Sign out").click();
   await expectText(page, json.detail);
   await expect(page).toHaveURL("/account");
 });
@@ -110,6 +151,7 @@ inEachLayout(() => {
       ["/account", "ana@studio.example"],
       ["/people", "Grading"],
       ["/projects", "Coast"],
+      [`/projects?project=${videos.main.project}`, "Ben Ito"],
       ["/trash", videos.second.filename],
       ["/history", videos.second.filename],
       ["/rules", "Selects"],
@@ -120,6 +162,9 @@ inEachLayout(() => {
       for (const summary of await page.locator(".team summary").all()) await summary.click();
       await expectAccessible(page);
     }
+    await chooseFromMenu(page, "Actions for hooks.example", "Recent deliveries");
+    await expectText(page.getByRole("dialog"), FAILED_DELIVERY.subject);
+    await expectAccessible(page, "deliveries");
   });
 
   test("the sign-in page is accessible", async ({ page, context }) => {

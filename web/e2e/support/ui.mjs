@@ -49,6 +49,15 @@ export async function chooseFromMenu(page, menu, item) {
   await menuItem(page, item).press("Enter");
 }
 
+/** Opens the account menu. */
+export const openAccountMenu = (page) => button(page, /^Account and settings/).click();
+
+/** Opens a project's settings from the list of projects. */
+export async function openProject(page, name) {
+  await page.goto("/projects");
+  await page.getByRole("table", { name: "Projects" }).getByRole("link", { name }).click();
+}
+
 /** Opens the command palette and runs the best match for `text`. */
 export async function runCommand(page, text) {
   await page.keyboard.press("Control+k");

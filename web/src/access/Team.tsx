@@ -1,51 +1,17 @@
-// The heading of the pages about the team, with links between them.
+// The frame of the review links and proxy rules, which are settings, and of the trash, which is part of the library.
 
-import "./access.css";
 import type { ReactNode } from "react";
-import { useMe } from "./api";
-import { usePageTitle } from "../lib/hooks";
-import { Link, usePath } from "../lib/router";
-import { ACCESS } from "./strings";
-
-const PAGES = [
-  ["/account", "account"],
-  ["/projects", "projects"],
-  ["/people", "users"],
-  ["/links", "links"],
-  ["/trash", "trash"],
-  ["/history", "activity"],
-  ["/rules", "rules"],
-  ["/webhooks", "webhooks"],
-] as const;
+import { SHELL } from "../app/strings";
+import { usePath } from "../lib/router";
+import { PageHeader } from "../ui/PageHeader";
+import { Settings } from "./Settings";
 
 export function Team({ title, children }: { title: string; children: ReactNode }) {
-  const heading = usePageTitle(title);
-  const path = usePath();
-  const me = useMe().data;
-  const isManager = me?.projects.some(({ level }) => level === "manager") ?? false;
-  const canShare = me?.projects.some(({ level }) => level === "manager" || level === "editor") ?? false;
-  const isShown = (name: (typeof PAGES)[number][1]) => {
-    if (name === "trash" || name === "account") return true;
-    if (name === "webhooks") return me?.is_admin || isManager;
-    if (!me?.has_people) return name === "links" || name === "rules";
-    if (name === "links" || name === "rules") return me.is_admin || canShare;
-    return name === "projects" || me.is_admin || (name === "activity" && isManager);
-  };
+  if (usePath() !== "/trash") return <Settings title={title}>{children}</Settings>;
   return (
-    <section className="page team">
-      <div className="library-head">
-        <h1 ref={heading} tabIndex={-1}>
-          {title}
-        </h1>
-      </div>
-      <nav className="team-pages" aria-label={ACCESS.menu}>
-        {PAGES.filter(([, name]) => isShown(name)).map(([to, name]) => (
-          <Link key={to} to={to} aria-current={path === to ? "page" : undefined}>
-            {ACCESS[name]}
-          </Link>
-        ))}
-      </nav>
+    <div className="team team-alone">
+      <PageHeader title={title} parent={{ name: SHELL.pages.library, to: "/" }} />
       {children}
-    </section>
+    </div>
   );
 }

@@ -1,22 +1,8 @@
-// Requests for the account, users, groups, projects and the audit log.
+// Requests for the account, users and projects that are needed outside the settings.
 
 import { useQuery } from "@tanstack/react-query";
 import { encode, request } from "../api/client";
-import type {
-  AccessLevel,
-  Group,
-  GroupContent,
-  HistoryEntry,
-  Invitation,
-  MailChoice,
-  Me,
-  MovePreview,
-  Page,
-  Person,
-  Project,
-  ProjectChange,
-  SignInEntry,
-} from "../api/types";
+import type { Me, MovePreview, Page, Person, Project } from "../api/types";
 
 export function fetchMe(signal?: AbortSignal) {
   return request<Me>("GET", "/me", { signal });
@@ -32,61 +18,11 @@ export function useMe() {
   });
 }
 
-export function changeMe(change: {
-  full_name?: string;
-  password?: string;
-  old_password?: string;
-  mail?: MailChoice;
-}) {
-  return request<Me>("PATCH", "/me", { body: change });
-}
-
-export function listSessions(signal?: AbortSignal) {
-  return request<Page<SignInEntry>>("GET", "/me/sessions", { signal });
-}
-
-export function endSession(id: string) {
-  return request<void>("DELETE", `/me/sessions/${encode(id)}`);
-}
-
-export function signOut() {
-  return request<void>("DELETE", "/session");
-}
-
 export function usePeople() {
   return useQuery({
     queryKey: ["people"],
     queryFn: ({ signal }) => request<Page<Person>>("GET", "/people", { signal }),
   });
-}
-
-export function invitePerson(person: { name: string; full_name: string; is_admin: boolean }) {
-  return request<Invitation>("POST", "/people", { body: person });
-}
-
-export function newLink(id: string) {
-  return request<Invitation>("POST", `/people/${encode(id)}/invitation`);
-}
-
-export function changePerson(id: string, change: { is_admin?: boolean; is_disabled?: boolean }) {
-  return request<Person>("PATCH", `/people/${encode(id)}`, { body: change });
-}
-
-export function useGroups() {
-  return useQuery({
-    queryKey: ["groups"],
-    queryFn: ({ signal }) => request<Page<Group>>("GET", "/groups", { signal }),
-  });
-}
-
-/** Creates a group, or replaces the one with this id. */
-export function putGroup(id: string | null, group: GroupContent) {
-  if (id === null) return request<Group>("POST", "/groups", { body: group });
-  return request<Group>("PUT", `/groups/${encode(id)}`, { body: group });
-}
-
-export function deleteGroup(id: string, keepalive = false) {
-  return request<void>("DELETE", `/groups/${encode(id)}`, { keepalive });
 }
 
 export function useProjects(enabled = true) {
@@ -97,28 +33,10 @@ export function useProjects(enabled = true) {
   });
 }
 
-export function createProject(name: string) {
-  return request<Project>("POST", "/projects", { body: { name } });
-}
-
-export function changeProject(id: string, change: ProjectChange) {
-  return request<Project>("PATCH", `/projects/${encode(id)}`, { body: change });
-}
-
-/** Without a level, the member is removed. */
-export function setMember(project: string, member: string, level: AccessLevel | null): Promise<unknown> {
-  const path = `/projects/${encode(project)}/members/${encode(member)}`;
-  return level === null ? request<void>("DELETE", path) : request<Project>("PUT", path, { body: { level } });
-}
-
 export function moveVideos(project: string, videos: readonly string[]) {
   return request<void>("POST", `/projects/${encode(project)}/videos`, { body: { videos } });
 }
 
 export function previewMove(project: string, videos: readonly string[]) {
   return request<MovePreview>("POST", `/projects/${encode(project)}/videos/preview`, { body: { videos } });
-}
-
-export function listHistory(cursor: string | null, signal?: AbortSignal) {
-  return request<Page<HistoryEntry>>("GET", "/trail", { query: { cursor, limit: 100 }, signal });
 }

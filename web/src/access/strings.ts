@@ -21,6 +21,15 @@ export const ACCESS = texts("ACCESS", {
   name: "Name",
   fullName: "Full name",
   saved: "Saved",
+  close: "Close",
+  done: "Done",
+  actions: "Actions",
+  status: "Status",
+  project: "Project",
+  role: "Role",
+  time: "Time",
+  forbidden: "You don’t have permission to open this page",
+  forbiddenHint: "Ask an administrator if you need access.",
 } as const);
 
 export const ACCOUNT = texts("ACCOUNT", {
@@ -39,7 +48,6 @@ export const ACCOUNT = texts("ACCOUNT", {
   connected: "Your SSO account is linked.",
   sessions: "Active sessions",
   thisOne: "This browser",
-  until: (day: string) => `Expires ${day}`,
   end: "Sign out",
   endLabel: (name: string) => `Sign out: ${name}`,
   signOut: "Sign out",
@@ -48,9 +56,20 @@ export const ACCOUNT = texts("ACCOUNT", {
     "Sent when you are @mentioned, when you get a reply, and when a guest comments on one of your review links.",
   mailChoices: { soon: "Within ten minutes", daily: "Once a day", never: "Never" },
   yourProjects: "Your projects",
-  roles: { viewer: "Viewer", reviewer: "Reviewer", editor: "Editor", manager: "Manager" },
   signedOut: "Signed out on this device",
   toSignIn: "Go to sign-in",
+  noSignIn: "Sign-in is off",
+  theme: "Theme",
+  themes: { system: "System", light: "Light", dark: "Dark" },
+  palette: "Command palette",
+  shortcuts: "Keyboard shortcuts",
+  profile: "Profile",
+  passwordTitle: "Password",
+  passwordHint: "Changing it signs you out of your other sessions.",
+  device: "Device",
+  signedIn: "Signed in",
+  expires: "Expires",
+  noProjects: "You are not in a project yet. Ask an administrator to add you to one.",
 } as const);
 
 export const USERS = texts("USERS", {
@@ -72,6 +91,13 @@ export const USERS = texts("USERS", {
   makeAdmin: "Make admin",
   removeAdmin: "Remove as admin",
   actions: (name: string) => `Actions for ${name}`,
+  hint: "Users can see only their own projects.",
+  invite: "Invite user",
+  active: "Active",
+  noProject: "No project",
+  added: (name: string, project: string, role: string) =>
+    `${name} was added to ${project} with the role ${role}.`,
+  notAdded: (name: string, project: string) => `${name} was invited, but adding them to ${project} failed.`,
 } as const);
 
 export const GROUPS = texts("GROUPS", {
@@ -89,6 +115,7 @@ export const GROUPS = texts("GROUPS", {
   ssoGroup: "SSO group",
   ssoGroupHint: "Membership is updated each time a user signs in with SSO.",
   fromSso: (name: string) => `Synced with SSO group ${name}`,
+  none: "No groups yet",
 } as const);
 
 export const PROJECTS = texts("PROJECTS", {
@@ -96,7 +123,7 @@ export const PROJECTS = texts("PROJECTS", {
   videos: (number: number) => count(number, "video"),
   space: (used: string, quota: string) => `${used} of ${quota}`,
   noMembers: "No members yet. Only administrators can see this project.",
-  addMember: "Add a user or group",
+  addMember: "Add member",
   role: (name: string) => `Role for ${name}`,
   removeMember: (name: string) => `Remove ${name}`,
   memberRemoved: (name: string, project: string) => `${name} removed from ${project}.`,
@@ -116,6 +143,17 @@ export const PROJECTS = texts("PROJECTS", {
   editorsShare: "Editors can create review links",
   show: "Show videos",
   hint: "Each video belongs to one project. Only the project’s members and administrators can see it.",
+  create: "Create project",
+  all: "All projects",
+  videoCount: "Videos",
+  storage: "Storage",
+  yourRole: "Your role",
+  member: "User or group",
+  choose: "Choose…",
+  permissions: "Permissions",
+  visibility: "Visibility",
+  restriction: "Restriction",
+  archiving: "Archive",
 } as const);
 
 export const SEALING = texts("SEALING", {
@@ -161,4 +199,6 @@ export const ACTIVITY = texts("ACTIVITY", {
   empty: "No activity yet",
   emptyHint: "Changes made by signed-in users will appear here.",
   more: "Show older activity",
+  hint: "The audit log of all changes, newest first.",
+  change: "Change",
 } as const);

@@ -8,7 +8,7 @@ export type Connection = "connecting" | "live" | "silent" | "lost";
 let connection: Connection = "connecting";
 const listeners = new Set<() => void>();
 
-/** Only `events.ts` sets it. */
+/** Only `stream.ts` sets it. */
 export function setConnection(next: Connection) {
   if (next === connection) return;
   connection = next;
@@ -27,6 +27,10 @@ export function useConnection(): Connection {
 
 export function isLive(): boolean {
   return connection === "live";
+}
+
+export function isLost(): boolean {
+  return connection === "lost";
 }
 
 /** Events that only some pages need. */

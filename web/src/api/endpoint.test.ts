@@ -163,7 +163,7 @@ describe("a page", () => {
     vi.stubGlobal("addEventListener", () => undefined);
     vi.stubGlobal("removeEventListener", () => undefined);
     await open();
-    const { followEvents } = await import("./events");
+    const { followEvents } = await import("./stream");
     const { QueryClient } = await import("@tanstack/react-query");
     const stop = followEvents(new QueryClient(), 7);
     opened[0]?.onopen?.();

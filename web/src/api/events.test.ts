@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { QueryClient } from "@tanstack/react-query";
-import { applyEvents, removed, replaced, withPosted } from "./events";
+import { removed, replaced, withPosted } from "./events";
+import { applyEvents } from "./stream";
 import type { Marker, Node, Pool, Video } from "./types";
 
 const item = (id: string, status = "ready") => ({ id, status }) as Video;

@@ -3,7 +3,7 @@
 import { QueryClient } from "@tanstack/react-query";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { isLive, topics } from "./connection";
-import { followEvents } from "./events";
+import { followEvents } from "./stream";
 
 class Stream extends EventTarget {
   static readonly CLOSED = 2;

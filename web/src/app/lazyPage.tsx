@@ -1,6 +1,9 @@
 // Lazy-loaded pages. A page that is already loaded renders without a fallback in between.
 
 import { lazy, useState, type ComponentType } from "react";
+import { notify } from "../ui/notify";
+import { loadChunk } from "./chunks";
+import { SHELL } from "./strings";
 
 export interface LazyPage<Props> {
   Page: ComponentType<Props>;
@@ -11,7 +14,7 @@ export interface LazyPage<Props> {
 export function lazyPage<Props extends object>(
   fetch: () => Promise<{ default: ComponentType<Props> }>,
 ): LazyPage<Props> {
-  const Lazy = lazy(fetch) as unknown as ComponentType<Props>;
+  const Lazy = lazy(() => loadChunk(fetch)) as unknown as ComponentType<Props>;
   let loaded: ComponentType<Props> | undefined;
   // biome-ignore lint/correctness/noComponentHookFactories: called once for each page, when a module is loaded.
   function Page(props: Props) {
@@ -22,7 +25,17 @@ export function lazyPage<Props extends object>(
   return {
     Page,
     load: async () => {
-      loaded = (await fetch()).default;
+      loaded = (await loadChunk(fetch)).default;
     },
   };
+}
+
+/** A lazy-loaded part of the shell. No error boundary surrounds it, so a failure becomes a notification. */
+export function lazyOverlay<Props>(fetch: () => Promise<{ default: ComponentType<Props> }>) {
+  return lazy(() =>
+    loadChunk(fetch).catch(() => {
+      notify(SHELL.reloadHint, { tone: "bad" });
+      return { default: (() => null) as ComponentType<Props> };
+    }),
+  );
 }

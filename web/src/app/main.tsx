@@ -12,16 +12,15 @@ import "../editing/audio-sync/audio-sync.css";
 import { StrictMode } from "react";
 import { createRoot } from "react-dom/client";
 import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
-import { at, leave } from "../api/endpoint";
-import { followEvents } from "../api/events";
 import { loadInitialData } from "../api/initialData";
 import { shouldRefetch, shouldRetry } from "../api/queries";
 import { firstInteraction } from "../lib/firstInteraction";
 import { posterPainted } from "../lib/posterPainted";
 import { restoreScroll } from "../lib/router";
+import { loadChunk, onChunkError } from "./chunks";
 import { loadPage, Site } from "./routes";
 import { loadLanguage } from "../i18n/language";
-import { routePath, withBase } from "../lib/basePath";
+import { routePath } from "../lib/basePath";
 
 const client = new QueryClient({
   defaultOptions: {
@@ -36,23 +35,7 @@ const client = new QueryClient({
   },
 });
 
-// After an update, the node no longer has the chunks of the old build: reload once to get the new one. If the node does
-// not respond at all, the page is opened at another one.
-addEventListener("vite:preloadError", (event) => {
-  if (sessionStorage.getItem("reloaded-for-chunk") === location.pathname) return;
-  sessionStorage.setItem("reloaded-for-chunk", location.pathname);
-  event.preventDefault();
-  void leave(location.origin).then((isElsewhere) => {
-    if (isElsewhere) location.assign(at(location.pathname + location.search));
-    // Without a connection, the browser would replace the page by its own error.
-    else void untilAnswered().then(() => location.reload());
-  });
-});
-
-const untilAnswered = (): Promise<unknown> =>
-  fetch(withBase("/healthz")).catch(() =>
-    new Promise((resolve) => setTimeout(resolve, 2000)).then(untilAnswered),
-  );
+addEventListener("vite:preloadError", onChunkError);
 
 // Starts listening now: the interaction may happen before the component that needs it is loaded.
 void firstInteraction();
@@ -69,7 +52,7 @@ async function start(root: HTMLElement) {
     </StrictMode>,
   );
   restoreScroll();
-  await posterPainted();
+  const [{ followEvents }] = await Promise.all([loadChunk(() => import("../api/stream")), posterPainted()]);
   // The stream also delivers the events since `eventPosition`.
   followEvents(client, eventPosition);
 }

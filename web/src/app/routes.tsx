@@ -1,6 +1,7 @@
 // Routes. The library is part of the first load; other pages are loaded when they are opened.
 
 import { Component, Suspense, type ReactNode } from "react";
+import { tab } from "./chunks";
 import { Shell } from "./Shell";
 import { useDelay, usePageTitle } from "../lib/hooks";
 import { lazyPage, type LazyPage } from "./lazyPage";
@@ -96,6 +97,7 @@ class PageBoundary extends Component<{ children: ReactNode }, { error: Error | n
     return (
       <Notice icon="alert" title={SHELL.loadFailed} tone="bad">
         <p>{this.state.error.message}</p>
+        {tab.hasUploads && <p>{SHELL.reloadHint}</p>}
         <button className="button" type="button" onClick={() => location.reload()}>
           {SHELL.reload}
         </button>

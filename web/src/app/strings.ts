@@ -7,7 +7,8 @@ export const SHELL = texts("SHELL", {
   home: "Reelmesh: go to library",
   main: "Main",
   pages: { library: "Library", jobs: "Jobs", nodes: "Nodes" },
-  team: "Settings",
+  account: "Account and settings",
+  commands: "Commands",
   upload: "Upload",
   uploading: "Uploading",
   drop: "Drop videos to upload them, or a timeline to import it",
@@ -44,5 +45,6 @@ export const SHELL = texts("SHELL", {
   notFoundHint: "Check the URL for typos. The page may also have been deleted.",
   toLibrary: "Go to library",
   loadFailed: "Could not load this page",
+  reloadHint: "Part of the web UI could not be loaded. Reload the page when your uploads have finished.",
   reload: "Reload",
 } as const);

@@ -1,8 +1,9 @@
 // A button that opens a menu of actions.
 
 import "./styles/menu.css";
-import { useId, useLayoutEffect, useRef, useState, type KeyboardEvent, type RefObject } from "react";
+import { useId, useLayoutEffect, useRef, useState, type RefObject } from "react";
 import { Icon, type IconName } from "./Icon";
+import { MENU_ITEMS, onMenuKey, onPressOutside } from "./menuKeys";
 
 interface ActionMenuProps {
   /** For screen readers; `text` is the visible text. */
@@ -19,8 +20,6 @@ interface ActionMenuProps {
   items: readonly { key: string; name: string; note?: string; checked?: boolean; run: () => void }[];
 }
 
-const ITEMS = "[role^=menuitem]";
-
 export function ActionMenu(props: ActionMenuProps) {
   const { label, text, icon, items, disabled = false, large = false, down = false } = props;
   const [open, setOpen] = useState(false);
@@ -31,31 +30,14 @@ export function ActionMenu(props: ActionMenuProps) {
 
   useLayoutEffect(() => {
     if (!open) return;
-    root.current?.querySelector<HTMLElement>(ITEMS)?.focus({ preventScroll: true });
+    root.current?.querySelector<HTMLElement>(MENU_ITEMS)?.focus({ preventScroll: true });
     root.current?.querySelector("[role=menu]")?.scrollIntoView({ block: "nearest" });
-    const onPointerDown = (event: globalThis.PointerEvent) => {
-      if (!root.current?.contains(event.target as Node)) setOpen(false);
-    };
-    addEventListener("pointerdown", onPointerDown);
-    return () => removeEventListener("pointerdown", onPointerDown);
+    return onPressOutside(root.current, () => setOpen(false));
   }, [open]);
 
   const close = () => {
     setOpen(false);
     button.current?.focus();
-  };
-  const onKeyDown = (event: KeyboardEvent) => {
-    const entries = [...(root.current?.querySelectorAll<HTMLElement>(ITEMS) ?? [])];
-    const at = entries.indexOf(document.activeElement as HTMLElement);
-    if (event.key === "Escape" || event.key === "Tab") close();
-    else if (event.key === "ArrowDown") entries[(at + 1) % entries.length]?.focus();
-    else if (event.key === "ArrowUp") entries[(at - 1 + entries.length) % entries.length]?.focus();
-    else if (event.key === "Home") entries[0]?.focus();
-    else if (event.key === "End") entries.at(-1)?.focus();
-    else if (event.key !== "Enter" && event.key !== " ") return;
-    // The surrounding components must not handle these keys too.
-    event.stopPropagation();
-    if (event.key !== "Enter" && event.key !== " " && event.key !== "Tab") event.preventDefault();
   };
 
   return (
@@ -75,7 +57,13 @@ export function ActionMenu(props: ActionMenuProps) {
         {text}
       </button>
       {open && (
-        <div className="menu-list" role="menu" id={id} aria-label={label} onKeyDown={onKeyDown}>
+        <div
+          className="menu-list"
+          role="menu"
+          id={id}
+          aria-label={label}
+          onKeyDown={(event) => onMenuKey(event, close)}
+        >
           {items.map(({ key: name, ...item }) => (
             <button
               key={name}

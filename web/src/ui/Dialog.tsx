@@ -15,6 +15,8 @@ export function Dialog({ title, onClose, wide = false, children }: DialogProps) 
   useLayoutEffect(() => {
     const element = dialog.current;
     element?.showModal();
+    // A long dialog would open at its focused button.
+    element?.scrollTo(0, 0);
     return () => element?.close();
   }, []);
   return (

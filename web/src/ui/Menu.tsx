@@ -3,6 +3,7 @@
 import "./styles/menu.css";
 import { useId, useLayoutEffect, useRef, useState, type KeyboardEvent, type ReactNode } from "react";
 import { Icon, type IconName } from "./Icon";
+import { MENU_ITEMS, onMenuKey, onPressOutside } from "./menuKeys";
 
 interface Choices<T> {
   label: string;
@@ -34,7 +35,6 @@ interface MenuProps<T> extends Choices<T> {
   more?: More | null;
 }
 
-const ITEMS = "[role^=menuitem]";
 /** The bar at the top of the page, and some air. */
 const ABOVE = 58;
 
@@ -51,11 +51,7 @@ export function Menu<T extends string | number | null>({ icon, more = null, ...c
     const top = root.current?.getBoundingClientRect().top ?? 0;
     root.current?.style.setProperty("--room", `${Math.max(150, top - ABOVE)}px`);
     focusChosen(root.current);
-    const onPointerDown = (event: globalThis.PointerEvent) => {
-      if (!root.current?.contains(event.target as Node)) setOpen(null);
-    };
-    addEventListener("pointerdown", onPointerDown);
-    return () => removeEventListener("pointerdown", onPointerDown);
+    return onPressOutside(root.current, () => setOpen(null));
   }, [open]);
 
   const close = () => {
@@ -63,28 +59,11 @@ export function Menu<T extends string | number | null>({ icon, more = null, ...c
     button.current?.focus();
   };
   const onKeyDown = (event: KeyboardEvent) => {
-    const items = [...(root.current?.querySelectorAll<HTMLElement>(ITEMS) ?? [])];
-    const focused = document.activeElement as HTMLElement;
-    const steps: Record<string, number> = { ArrowDown: 1, ArrowUp: -1 };
-    if (event.key === "Escape" || event.key === "Tab") {
-      close();
-      if (event.key === "Tab") return;
-    } else if (event.key in steps) {
-      items[(items.indexOf(focused) + (steps[event.key] ?? 0) + items.length) % items.length]?.focus();
-    } else if (event.key === "Home") {
-      items[0]?.focus();
-    } else if (event.key === "End") {
-      items.at(-1)?.focus();
-    } else if (event.key === "ArrowRight" && focused.ariaHasPopup) {
-      setOpen("more");
-    } else if (event.key === "ArrowLeft" && second) {
-      setOpen("first");
-    } else if (event.key !== "Enter" && event.key !== " ") {
-      return;
-    }
-    // The surrounding components must not handle these keys too.
+    if (event.key === "ArrowRight" && document.activeElement?.ariaHasPopup) setOpen("more");
+    else if (event.key === "ArrowLeft" && second) setOpen("first");
+    else return onMenuKey(event, close);
     event.stopPropagation();
-    if (event.key !== "Enter" && event.key !== " ") event.preventDefault();
+    event.preventDefault();
   };
 
   return (
@@ -143,7 +122,7 @@ export function Menu<T extends string | number | null>({ icon, more = null, ...c
 /** Gives the focus to the selected entry of a menu, or else to the first one. */
 export function focusChosen(menu: HTMLElement | null) {
   const chosen = menu?.querySelector<HTMLElement>("[aria-checked=true]");
-  (chosen ?? menu?.querySelector<HTMLElement>(ITEMS))?.focus();
+  (chosen ?? menu?.querySelector<HTMLElement>(MENU_ITEMS))?.focus();
 }
 
 type OptionsProps<T> = Pick<Choices<T>, "options" | "chosen" | "onChoose">;

@@ -3,6 +3,7 @@
 import "./styles/menu.css";
 import { useId, useLayoutEffect, useRef, useState, type ReactNode } from "react";
 import { Icon, type IconName } from "./Icon";
+import { onPressOutside } from "./menuKeys";
 
 interface PopoverProps {
   label: string;
@@ -18,13 +19,10 @@ export function Popover({ label, icon, children }: PopoverProps) {
   useLayoutEffect(() => {
     if (!open) return;
     root.current?.querySelector<HTMLElement>(".popover a, .popover button")?.focus({ preventScroll: true });
-    const onPointerDown = (event: PointerEvent) => {
-      const target = event.target as HTMLElement;
+    return onPressOutside(root.current, (target) => {
       // Undo in a notification concerns what was done in here.
-      if (!root.current?.contains(target) && !target.closest(".toasts")) setOpen(false);
-    };
-    addEventListener("pointerdown", onPointerDown);
-    return () => removeEventListener("pointerdown", onPointerDown);
+      if (!target.closest(".toasts")) setOpen(false);
+    });
   }, [open]);
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: only Escape, from whatever has the focus inside.

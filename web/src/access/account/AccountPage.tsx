@@ -1,110 +1,97 @@
-// One's own account: name, password, where one is signed in, and one's projects.
+// The user's own account: profile, password, projects and sessions.
 
 import { useState, type FormEvent } from "react";
 import { useQuery } from "@tanstack/react-query";
-import { changeMe, endSession, listSessions, signOut, useMe } from "../api";
-import type { ApiError } from "../../api/client";
-import type { MailChoice, Me } from "../../api/types";
-import { Snippet } from "../../ui/Snippet";
+import type { MailChoice, Me, Person } from "../../api/types";
+import { useChange } from "../../api/useChange";
+import { withBase } from "../../lib/basePath";
 import { dayText } from "../../lib/format";
 import { Link } from "../../lib/router";
-import { notify } from "../../ui/notify";
-import { ACCESS, ACCOUNT as A } from "../strings";
-import { Select } from "../../ui/Select";
+import { Field } from "../../ui/Field";
+import { FormDialog } from "../../ui/FormDialog";
 import { LoadFailed } from "../../ui/LoadFailed";
-import { Team } from "../Team";
-import { useChange } from "../../api/useChange";
-import { Dialog } from "../../ui/Dialog";
-import { withBase } from "../../lib/basePath";
+import { notify } from "../../ui/notify";
+import { Section, SettingRow } from "../../ui/PageHeader";
+import { Select } from "../../ui/Select";
+import { Snippet } from "../../ui/Snippet";
+import { Badge, NameCell, Table } from "../../ui/Table";
+import { useMe } from "../api";
+import { Settings } from "../Settings";
+import { changeMe, endSession, listSessions } from "../settingsApi";
+import { ACCESS, ACCOUNT as A, PROJECTS } from "../strings";
 
 const MAIL: readonly MailChoice[] = ["soon", "daily", "never"];
 
 export default function Account() {
-  const me = useMe();
+  const query = useMe();
+  const me = query.data;
   return (
-    <Team title={ACCESS.account}>
-      <LoadFailed query={me} />
-      {me.data && !me.data.has_people && (
-        <div className="team-box">
-          <h2>{A.signInOff}</h2>
-          <p>{A.signInOffHint}</p>
+    <Settings title={ACCESS.account} hint={me?.person && A.signedInAs(me.person.name)}>
+      <LoadFailed query={query} />
+      {me && !me.has_people && (
+        <Section title={A.signInOff} hint={A.signInOffHint}>
           <Snippet text="reelmesh people add you@studio.example --admin" />
-        </div>
+        </Section>
       )}
-      {me.data?.person && <Signed me={me.data} />}
-    </Team>
+      {me?.person && (
+        <>
+          <Profile me={me} person={me.person} />
+          <Section title={A.yourProjects}>
+            <Table
+              label={A.yourProjects}
+              rows={me.projects}
+              keyOf={({ id }) => id}
+              empty={A.noProjects}
+              columns={[
+                {
+                  name: ACCESS.project,
+                  cell: ({ id, name }) => (
+                    <NameCell>
+                      <Link to={`/?project=${id}`}>{name}</Link>
+                    </NameCell>
+                  ),
+                },
+                { name: ACCESS.role, cell: ({ level }) => PROJECTS.roles[level] },
+              ]}
+            />
+          </Section>
+          <Sessions />
+        </>
+      )}
+    </Settings>
   );
 }
 
-function Signed({ me }: { me: Me }) {
-  const { busy, run } = useChange("me", "sessions");
-  const sessions = useQuery({ queryKey: ["sessions"], queryFn: ({ signal }) => listSessions(signal) });
-  const [fullName, setFullName] = useState(me.person?.full_name ?? "");
+function Profile({ me, person }: { me: Me; person: Person }) {
+  const { busy, run } = useChange("me", "people");
+  const [fullName, setFullName] = useState(person.full_name);
+  const [changesPassword, setChangesPassword] = useState(false);
   const rename = async (event: FormEvent) => {
     event.preventDefault();
     if (await run(() => changeMe({ full_name: fullName }))) notify(ACCESS.saved);
   };
-  const changePassword = async (event: FormEvent<HTMLFormElement>) => {
-    event.preventDefault();
-    const form = event.currentTarget;
-    const fields = new FormData(form);
-    const change = { old_password: String(fields.get("old")), password: String(fields.get("new")) };
-    if (!(await run(() => changeMe(change)))) return;
-    form.reset();
-    notify(A.passwordChanged);
-  };
-  /** Why the session couldn't be revoked. */
-  const [signOutProblem, setSignOutProblem] = useState<string | null>(null);
-  const toSignIn = () => location.assign(withBase("/api/v1/sign-in"));
-  // Not with `run`, whose refetch would fail without the cookie.
-  const leave = () =>
-    signOut().then(toSignIn, (error: ApiError) => {
-      // The session was ended elsewhere.
-      if (error.status === 401) toSignIn();
-      // A disconnected node still removes the cookie.
-      else if (error.code === "not_leader") setSignOutProblem(error.message);
-      else notify(error.message, { tone: "bad" });
-    });
   return (
-    <>
-      <div className="team-box">
-        <h2>{A.signedInAs(me.person?.name ?? "")}</h2>
-        <form className="team-form" onSubmit={(event) => void rename(event)}>
-          <label>
-            {ACCESS.fullName}
+    <Section title={A.profile}>
+      <div className="settings-card">
+        <SettingRow title={ACCESS.fullName} hint={A.fullNameHint}>
+          <form className="settings-inline" onSubmit={(event) => void rename(event)}>
             <input
               className="text-field"
+              aria-label={ACCESS.fullName}
               value={fullName}
               maxLength={100}
               autoComplete="name"
               onChange={(event) => setFullName(event.currentTarget.value)}
             />
-          </label>
-          <p className="hint">{A.fullNameHint}</p>
-          <button className="button" type="submit" disabled={busy || fullName === me.person?.full_name}>
-            {ACCESS.save}
-          </button>
-        </form>
-        <button className="button" type="button" disabled={busy} onClick={() => void leave()}>
-          {A.signOut}
-        </button>
-        {signOutProblem && (
-          <Dialog title={A.signedOut} onClose={toSignIn}>
-            <p>{signOutProblem}</p>
-            <div className="dialog-actions">
-              <button className="button" type="button" autoFocus onClick={toSignIn}>
-                {A.toSignIn}
-              </button>
-            </div>
-          </Dialog>
-        )}
-      </div>
-      {me.mail && (
-        <div className="team-box team-form">
-          <label htmlFor="mail">
-            {A.mail}
+            <button className="button" type="submit" disabled={busy || fullName === person.full_name}>
+              {ACCESS.save}
+            </button>
+          </form>
+        </SettingRow>
+        {me.mail && (
+          <SettingRow title={A.mail} hint={A.mailHint}>
             <Select
-              id="mail"
+              aria-label={A.mail}
               value={me.mail}
               disabled={busy}
               onChange={(event) => {
@@ -118,93 +105,102 @@ function Signed({ me }: { me: Me }) {
                 </option>
               ))}
             </Select>
-          </label>
-          <p className="hint">{A.mailHint}</p>
-        </div>
-      )}
-      <div className="team-box">
-        <h2>{A.yourProjects}</h2>
-        <ul className="team-rows">
-          {me.projects.map(({ id, name, level }) => (
-            <li key={id}>
-              <Link to={`/?project=${id}`}>{name}</Link>
-              <span className="hint">{A.roles[level]}</span>
-            </li>
-          ))}
-        </ul>
-      </div>
-      <div className="team-box">
-        <h2>{A.password}</h2>
-        <form className="team-form" onSubmit={(event) => void changePassword(event)}>
-          <input type="hidden" name="username" value={me.person?.name} autoComplete="username" />
-          <label>
-            {A.oldPassword}
-            <input
-              className="text-field"
-              name="old"
-              type="password"
-              autoComplete="current-password"
-              required
-            />
-          </label>
-          <label>
-            {A.newPassword}
-            <input
-              className="text-field"
-              name="new"
-              type="password"
-              autoComplete="new-password"
-              minLength={10}
-              maxLength={200}
-              required
-            />
-          </label>
-          <button className="button" type="submit" disabled={busy}>
-            {ACCESS.save}
+          </SettingRow>
+        )}
+        <SettingRow title={A.passwordTitle} hint={A.passwordHint}>
+          <button className="button" type="button" onClick={() => setChangesPassword(true)}>
+            {A.password}
           </button>
-        </form>
+        </SettingRow>
+        {me.has_directory && (
+          <SettingRow title={A.sso} hint={person.is_by_directory ? A.connected : A.connectHint}>
+            {!person.is_by_directory && (
+              // The browser goes to the identity provider, and comes back here.
+              <form method="post" action={withBase("/api/v1/sign-in/oidc")}>
+                <button className="button" type="submit">
+                  {A.connect}
+                </button>
+              </form>
+            )}
+          </SettingRow>
+        )}
       </div>
-      {me.has_directory && (
-        <div className="team-box">
-          <h2>{A.sso}</h2>
-          {me.person?.is_by_directory ? (
-            <p>{A.connected}</p>
-          ) : (
-            // The browser leaves the page for the directory, and comes back here.
-            <form className="team-form" method="post" action={withBase("/api/v1/sign-in/oidc")}>
-              <p className="hint">{A.connectHint}</p>
-              <button className="button" type="submit">
-                {A.connect}
-              </button>
-            </form>
-          )}
-        </div>
-      )}
-      <div className="team-box">
-        <h2>{A.sessions}</h2>
-        <LoadFailed query={sessions} />
-        <ul className="team-rows">
-          {sessions.data?.items.map((session) => (
-            <li key={session.id}>
-              <span>{session.name}</span>
-              <span className="hint">
-                {session.is_this ? A.thisOne : A.until(dayText(session.valid_until))}
-              </span>
-              {!session.is_this && (
+      {changesPassword && <PasswordDialog username={person.name} onClose={() => setChangesPassword(false)} />}
+    </Section>
+  );
+}
+
+function PasswordDialog({ username, onClose }: { username: string; onClose: () => void }) {
+  const save = async (fields: FormData) => {
+    await changeMe({ old_password: String(fields.get("old")), password: String(fields.get("new")) });
+    notify(A.passwordChanged);
+  };
+  return (
+    <FormDialog
+      title={A.password}
+      action={ACCESS.save}
+      refetch={["me", "sessions"]}
+      onSubmit={save}
+      onClose={onClose}
+    >
+      <input type="hidden" name="username" value={username} autoComplete="username" />
+      <Field label={A.oldPassword}>
+        <input className="text-field" name="old" type="password" autoComplete="current-password" required />
+      </Field>
+      <Field label={A.newPassword}>
+        <input
+          className="text-field"
+          name="new"
+          type="password"
+          autoComplete="new-password"
+          minLength={10}
+          maxLength={200}
+          required
+        />
+      </Field>
+    </FormDialog>
+  );
+}
+
+function Sessions() {
+  const { busy, run } = useChange("sessions");
+  const sessions = useQuery({ queryKey: ["sessions"], queryFn: ({ signal }) => listSessions(signal) });
+  return (
+    <Section title={A.sessions}>
+      <LoadFailed query={sessions} />
+      <Table
+        label={A.sessions}
+        rows={sessions.data?.items ?? []}
+        keyOf={({ id }) => id}
+        columns={[
+          {
+            name: A.device,
+            cell: ({ name, is_this }) => (
+              <NameCell>
+                {name} {is_this && <Badge tone="accent">{A.thisOne}</Badge>}
+              </NameCell>
+            ),
+          },
+          { name: A.signedIn, cell: ({ created_at }) => dayText(created_at) },
+          { name: A.expires, cell: ({ valid_until }) => dayText(valid_until) },
+          {
+            name: ACCESS.actions,
+            kind: "actions",
+            cell: ({ id, name, is_this }) =>
+              !is_this && (
                 <button
                   className="button button-small"
                   type="button"
                   disabled={busy}
-                  aria-label={A.endLabel(session.name)}
-                  onClick={() => void run(() => endSession(session.id))}
+                  aria-label={A.endLabel(name)}
+                  onClick={() => void run(() => endSession(id))}
                 >
                   {A.end}
                 </button>
-              )}
-            </li>
-          ))}
-        </ul>
-      </div>
-    </>
+              ),
+          },
+        ]}
+      />
+    </Section>
   );
 }

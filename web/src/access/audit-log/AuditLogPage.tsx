@@ -1,17 +1,23 @@
 // Who changed what, newest first.
 
 import { useInfiniteQuery } from "@tanstack/react-query";
-import { listHistory } from "../api";
-import { ago } from "../../lib/format";
+import { usePeople } from "../api";
+import { listHistory } from "../settingsApi";
+import { ago, dayAndTime } from "../../lib/format";
 import { useNow } from "../../lib/hooks";
 import { Link } from "../../lib/router";
 import { ACCESS, ACTIVITY as H } from "../strings";
 import { Notice } from "../../ui/states";
 import { LoadFailed } from "../../ui/LoadFailed";
-import { Team } from "../Team";
+import { Avatar } from "../../ui/Avatar";
+import { NameCell, Table } from "../../ui/Table";
+import { displayName } from "../users/displayName";
+import { Settings } from "../Settings";
 
-export default function History() {
+export default function AuditLog() {
   const now = useNow(60_000);
+  // Tokens and commands also make changes, and their initials could be taken for a user's.
+  const users = new Set(usePeople().data?.items.map(displayName));
   const query = useInfiniteQuery({
     queryKey: ["history"],
     queryFn: ({ pageParam, signal }) => listHistory(pageParam, signal),
@@ -21,30 +27,40 @@ export default function History() {
   });
   const entries = query.data?.pages.flatMap((page) => page.items) ?? [];
   return (
-    <Team title={ACCESS.activity}>
+    <Settings title={ACCESS.activity} hint={H.hint}>
       <LoadFailed query={query} />
       {query.data && entries.length === 0 && (
         <Notice icon="clock" title={H.empty}>
           <p>{H.emptyHint}</p>
         </Notice>
       )}
-      {entries.length > 0 && (
-        <ol className="team-rows team-box">
-          {entries.map((entry) => (
-            <li key={entry.number}>
-              <span className="team-name">
-                {entry.video ? <Link to={`/videos/${entry.video}`}>{entry.text}</Link> : entry.text}
-              </span>
-              <time className="hint numeric" dateTime={entry.at} title={new Date(entry.at).toLocaleString()}>
-                {ago(entry.at, now)}
+      <Table
+        label={ACCESS.activity}
+        rows={entries}
+        keyOf={({ number }) => number}
+        columns={[
+          {
+            name: H.change,
+            cell: ({ who, text, video }) => (
+              <NameCell image={<Avatar name={users.has(who) ? who : undefined} />}>
+                {video ? <Link to={`/videos/${video}`}>{text}</Link> : text}
+              </NameCell>
+            ),
+          },
+          {
+            name: ACCESS.time,
+            kind: "number",
+            cell: ({ at }) => (
+              <time dateTime={at} title={dayAndTime(at)}>
+                {ago(at, now)}
               </time>
-            </li>
-          ))}
-        </ol>
-      )}
+            ),
+          },
+        ]}
+      />
       {query.hasNextPage && (
         <button
-          className="button"
+          className="button settings-more"
           type="button"
           disabled={query.isFetchingNextPage}
           onClick={() => void query.fetchNextPage()}
@@ -52,6 +68,6 @@ export default function History() {
           {H.more}
         </button>
       )}
-    </Team>
+    </Settings>
   );
 }

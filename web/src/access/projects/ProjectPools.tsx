@@ -7,7 +7,7 @@ import { usePools } from "../../cluster/pools/api";
 import { toggled } from "../../cluster/pools/limits";
 import { POOLS as P } from "../../cluster/pools/strings";
 import { useQueryClient } from "@tanstack/react-query";
-import { changeProject } from "../api";
+import { changeProject } from "../settingsApi";
 
 export function ProjectPools({ project }: { project: Project }) {
   const client = useQueryClient();

@@ -1,13 +1,14 @@
-// The settings of a project for storage and rendering, folded at first.
+// The settings of a project for storage and rendering.
 
-import { useState, type FormEvent, type ReactNode } from "react";
-import { changeProject } from "../api";
+import { useState, type FormEvent } from "react";
+import { changeProject } from "../settingsApi";
 import { usePresets } from "../../editing/edit-proxies/api";
 import type { Project } from "../../api/types";
 import { dayText } from "../../lib/format";
 import { notify } from "../../ui/notify";
 import { ACCESS, SETTINGS as S } from "../strings";
 import { presetName } from "../../editing/edit-proxies/strings";
+import { Field } from "../../ui/Field";
 import { Select } from "../../ui/Select";
 import { changeOf, fieldsOf, type SettingsFields } from "./settingsChange";
 import { useChange } from "../../api/useChange";
@@ -15,16 +16,6 @@ import { ProjectSites } from "./ProjectSites";
 import { changedRules, type SiteRules } from "./siteRules";
 
 export function ProjectSettings({ project }: { project: Project }) {
-  const [isOpen, setOpen] = useState(false);
-  return (
-    <details className="team-more" onToggle={(event) => setOpen(event.currentTarget.open)}>
-      <summary>{S.title}</summary>
-      {isOpen && <Form project={project} />}
-    </details>
-  );
-}
-
-function Form({ project }: { project: Project }) {
   const { busy, run } = useChange("projects", "video", "videos");
   const presets = usePresets().data?.items ?? [];
   const [typed, setTyped] = useState<Partial<SettingsFields>>({});
@@ -44,7 +35,7 @@ function Form({ project }: { project: Project }) {
       setTyped({ ...typed, [name]: event.currentTarget.value }),
   });
   return (
-    <form className="team-form team-fields" onSubmit={(event) => void save(event)}>
+    <form className="settings-fields" onSubmit={(event) => void save(event)}>
       <Field label={S.quota} hint={S.quotaHint}>
         <input
           className="text-field"
@@ -92,18 +83,5 @@ function Form({ project }: { project: Project }) {
         {ACCESS.save}
       </button>
     </form>
-  );
-}
-
-function Field({ label, hint, children }: { label: string; hint: string; children: ReactNode }) {
-  return (
-    <div>
-      {/* biome-ignore lint/a11y/noLabelWithoutControl: the field is its child. */}
-      <label>
-        {label}
-        {children}
-      </label>
-      <p className="hint">{hint}</p>
-    </div>
   );
 }

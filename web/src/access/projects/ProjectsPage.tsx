@@ -1,45 +1,92 @@
-// The projects that one sees, and a field for new ones.
+// The list of projects. With `?project=ID`, it shows that project instead.
 
-import type { FormEvent } from "react";
-import { createProject, useMe, useProjects } from "../api";
-import { ACCESS, PROJECTS as P } from "../strings";
+import { useState } from "react";
+import { grouped } from "../../lib/format";
+import { Link, navigate, useSearch } from "../../lib/router";
+import { Field } from "../../ui/Field";
+import { FormDialog } from "../../ui/FormDialog";
+import { Icon } from "../../ui/Icon";
 import { LoadFailed } from "../../ui/LoadFailed";
-import { ProjectBox } from "./ProjectBox";
-import { Team } from "../Team";
-import { useChange } from "../../api/useChange";
+import { NameCell, Table } from "../../ui/Table";
+import { useMe, useProjects } from "../api";
+import { Settings } from "../Settings";
+import { createProject } from "../settingsApi";
+import { ACCESS, ACCOUNT, GROUPS, PROJECTS as P } from "../strings";
+import { ProjectBadges, ProjectDetails, storageText } from "./ProjectDetails";
+
+const pathOf = (id: string) => `/projects?project=${id}`;
 
 export default function Projects() {
-  const me = useMe().data;
+  const isAdmin = useMe().data?.is_admin;
   const projects = useProjects();
-  const { busy, run } = useChange("projects", "me");
-  const create = async (event: FormEvent<HTMLFormElement>) => {
-    event.preventDefault();
-    const form = event.currentTarget;
-    const name = String(new FormData(form).get("name")).trim();
-    if (await run(() => createProject(name))) form.reset();
-  };
+  const [creating, setCreating] = useState(false);
+  const openId = new URLSearchParams(useSearch()).get("project");
+  const open = projects.data?.items.find(({ id }) => id === openId);
+  if (open) return <ProjectDetails key={open.id} project={open} />;
   return (
-    <Team title={ACCESS.projects}>
-      <p className="hint">{P.hint}</p>
-      {me?.is_admin && (
-        <form className="team-box team-form team-form-row" onSubmit={(event) => void create(event)}>
-          <label>
-            {ACCESS.name}
-            <input className="text-field" name="name" maxLength={100} autoComplete="off" required />
-          </label>
-          <button className="button button-primary" type="submit" disabled={busy}>
+    <Settings
+      title={ACCESS.projects}
+      hint={P.hint}
+      actions={
+        isAdmin && (
+          <button className="button button-primary" type="button" onClick={() => setCreating(true)}>
+            <Icon name="plus" />
             {P.add}
           </button>
-        </form>
-      )}
+        )
+      }
+    >
       <LoadFailed query={projects} />
-      {projects.data?.items.map((project) => (
-        <ProjectBox
-          key={project.id}
-          project={project}
-          isManager={project.level === "manager" || (project.is_closed && project.level === null)}
+      {projects.data && (
+        <Table
+          label={ACCESS.projects}
+          rows={projects.data.items}
+          keyOf={({ id }) => id}
+          empty={ACCOUNT.noProjects}
+          columns={[
+            {
+              name: ACCESS.name,
+              cell: (project) => (
+                <NameCell>
+                  <Link to={pathOf(project.id)} onClick={() => scrollTo(0, 0)}>
+                    {project.name}
+                  </Link>{" "}
+                  <ProjectBadges project={project} />
+                </NameCell>
+              ),
+            },
+            { name: P.yourRole, cell: ({ level }) => level && P.roles[level] },
+            { name: GROUPS.members, kind: "number", cell: ({ members }) => grouped(members.length) },
+            {
+              name: P.videoCount,
+              kind: "number",
+              cell: ({ videos, is_closed }) => !is_closed && grouped(videos),
+            },
+            { name: P.storage, kind: "number", cell: storageText },
+          ]}
         />
-      ))}
-    </Team>
+      )}
+      {creating && <NewProject onClose={() => setCreating(false)} />}
+    </Settings>
+  );
+}
+
+function NewProject({ onClose }: { onClose: () => void }) {
+  const create = async (fields: FormData) => {
+    const { id } = await createProject(String(fields.get("name")).trim());
+    navigate(pathOf(id));
+  };
+  return (
+    <FormDialog
+      title={P.add}
+      action={P.create}
+      refetch={["projects", "me"]}
+      onSubmit={create}
+      onClose={onClose}
+    >
+      <Field label={ACCESS.name}>
+        <input className="text-field" name="name" maxLength={100} autoComplete="off" required />
+      </Field>
+    </FormDialog>
   );
 }

@@ -1,11 +1,13 @@
 // Seals and unseals a project, and warns before a change locks users out of a sealed one.
 
 import { useState, type ReactNode } from "react";
-import { changeProject, useGroups, useMe, usePeople } from "../api";
+import { useMe, usePeople } from "../api";
+import { changeProject, useGroups } from "../settingsApi";
 import type { Project } from "../../api/types";
 import { notify } from "../../ui/notify";
 import { ACCESS, SEALING as S } from "../strings";
 import { Dialog } from "../../ui/Dialog";
+import { DialogActions } from "../../ui/FormDialog";
 import { lockoutOf, type Accounts, type Lockout } from "./lockout";
 import { useChange } from "../../api/useChange";
 
@@ -31,7 +33,7 @@ export function SealButton({ project }: { project: Project }) {
   return (
     <>
       <button
-        className="button button-small"
+        className="button"
         type="button"
         aria-haspopup="dialog"
         disabled={busy || !accounts}
@@ -77,10 +79,7 @@ export function LockoutDialog(props: LockoutDialogProps) {
         </p>
       )}
       {lockout?.noManager && <p className="warn">{S.noManager}</p>}
-      <div className="dialog-actions">
-        <button className="button" type="button" autoFocus onClick={onClose}>
-          {ACCESS.cancel}
-        </button>
+      <DialogActions close={ACCESS.cancel} onClose={onClose}>
         <button
           className={lockout?.self || lockout?.noManager ? "button button-danger" : "button button-primary"}
           type="button"
@@ -91,7 +90,7 @@ export function LockoutDialog(props: LockoutDialogProps) {
         >
           {action}
         </button>
-      </div>
+      </DialogActions>
     </Dialog>
   );
 }

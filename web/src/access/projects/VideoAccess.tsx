@@ -1,8 +1,9 @@
 // Who can see the video: the members of its project, and what they may do.
 
-import { useMe, useProjects } from "../api";
-import type { Video } from "../../api/types";
+import { useMe, usePeople, useProjects } from "../api";
+import type { Project, Video } from "../../api/types";
 import { Link } from "../../lib/router";
+import { displayName } from "../users/displayName";
 import { PROJECTS } from "../strings";
 import { VIDEO } from "../../playback/video-page/strings";
 
@@ -11,7 +12,6 @@ export function WhoSees({ video }: { video: Video }) {
   const projects = useProjects(hasPeople);
   const project = projects.data?.items.find(({ id }) => id === video.project);
   if (!project) return null;
-  const levels = project.members.map(({ name, level }) => `${name} (${PROJECTS.roles[level]})`);
   return (
     <details className="who-sees">
       <summary>{VIDEO.whoSees}</summary>
@@ -19,11 +19,18 @@ export function WhoSees({ video }: { video: Video }) {
         {VIDEO.inProject} <Link to={`/?project=${project.id}`}>{project.name}</Link>
       </p>
       <ul className="plain">
-        {levels.map((member) => (
-          <li key={member}>{member}</li>
-        ))}
+        <Members project={project} />
         <li>{project.is_sealed ? VIDEO.sealed : VIDEO.administrators}</li>
       </ul>
     </details>
   );
+}
+
+function Members({ project }: { project: Project }) {
+  const people = usePeople().data?.items;
+  return project.members.map((member) => (
+    <li key={member.id}>
+      {displayName(people?.find(({ id }) => id === member.id) ?? member)} ({PROJECTS.roles[member.level]})
+    </li>
+  ));
 }

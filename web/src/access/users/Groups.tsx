@@ -1,54 +1,67 @@
-// The groups of people, and the dialog for the name and members of one.
+// The groups of users, and the dialog for a group's name and members.
 
-import { useState, type FormEvent } from "react";
-import { deleteGroup, putGroup, useGroups, useMe } from "../api";
+import { useState } from "react";
 import type { Group, Person } from "../../api/types";
-import { deleteWithUndo, useDeletedIds } from "../../lib/undoableDelete";
-import { ACCESS, GROUPS as G, USERS } from "../strings";
 import { SHELL } from "../../app/strings";
+import { deleteWithUndo, useDeletedIds } from "../../lib/undoableDelete";
 import { ActionMenu } from "../../ui/ActionMenu";
-import { Dialog } from "../../ui/Dialog";
+import { Choice, Choices, Field } from "../../ui/Field";
+import { FormDialog } from "../../ui/FormDialog";
 import { LoadFailed } from "../../ui/LoadFailed";
-import { useChange } from "../../api/useChange";
+import { Section } from "../../ui/PageHeader";
+import { NameCell, Table } from "../../ui/Table";
+import { useMe } from "../api";
+import { deleteGroup, putGroup, useGroups } from "../settingsApi";
+import { ACCESS, GROUPS as G, USERS } from "../strings";
+import { displayName } from "./displayName";
 
 export function Groups({ people }: { people: readonly Person[] }) {
   const groups = useGroups();
   const hidden = useDeletedIds();
   /** The group of the dialog; `null` for a new one. */
   const [edited, setEdited] = useState<Group | null>();
-  const shown = (groups.data?.items ?? []).filter(({ id }) => !hidden.has(id));
+  const membersOf = ({ members }: Group) => people.filter(({ id }) => members.includes(id)).map(displayName);
   return (
-    <section className="team-box" aria-labelledby="groups-title">
-      <h2 id="groups-title">{G.title}</h2>
-      <p className="hint">{G.hint}</p>
+    <Section
+      title={G.title}
+      hint={G.hint}
+      actions={
+        <button className="button" type="button" onClick={() => setEdited(null)}>
+          {G.add}
+        </button>
+      }
+    >
       <LoadFailed query={groups} />
-      {shown.length > 0 && (
-        <ul className="team-rows">
-          {shown.map((group) => (
-            <Row key={group.id} group={group} people={people} onEdit={() => setEdited(group)} />
-          ))}
-        </ul>
+      {groups.data && (
+        <Table
+          label={G.title}
+          rows={groups.data.items.filter(({ id }) => !hidden.has(id))}
+          keyOf={({ id }) => id}
+          empty={G.none}
+          columns={[
+            {
+              name: ACCESS.name,
+              cell: ({ name, directory_name }) => (
+                <NameCell detail={directory_name && G.fromSso(directory_name)}>{name}</NameCell>
+              ),
+            },
+            { name: G.members, cell: (group) => membersOf(group).join(", ") || G.empty },
+            {
+              name: ACCESS.actions,
+              kind: "actions",
+              cell: (group) => <Actions group={group} onEdit={() => setEdited(group)} />,
+            },
+          ]}
+        />
       )}
-      <button className="button" type="button" onClick={() => setEdited(null)}>
-        {G.add}
-      </button>
       {edited !== undefined && (
         <GroupDialog group={edited} people={people} onClose={() => setEdited(undefined)} />
       )}
-    </section>
+    </Section>
   );
 }
 
-const nameOf = ({ name, full_name }: Person) => full_name || name;
-
-interface RowProps {
-  group: Group;
-  people: readonly Person[];
-  onEdit: () => void;
-}
-
-function Row({ group, people, onEdit }: RowProps) {
-  const members = people.filter(({ id }) => group.members.includes(id)).map(nameOf);
+function Actions({ group, onEdit }: { group: Group; onEdit: () => void }) {
   const remove = () =>
     deleteWithUndo({
       ids: [group.id],
@@ -58,23 +71,16 @@ function Row({ group, people, onEdit }: RowProps) {
       failed: G.removeFailed,
     });
   return (
-    <li>
-      <span className="team-name">
-        {group.name}
-        <span className="hint">{members.join(", ") || G.empty}</span>
-      </span>
-      {group.directory_name && <span className="hint">{G.fromSso(group.directory_name)}</span>}
-      <ActionMenu
-        label={USERS.actions(group.name)}
-        text=""
-        icon="dots"
-        down
-        items={[
-          { key: "edit", name: G.edit, run: onEdit },
-          { key: "remove", name: ACCESS.remove, note: G.removeNote, run: remove },
-        ]}
-      />
-    </li>
+    <ActionMenu
+      label={USERS.actions(group.name)}
+      text=""
+      icon="dots"
+      down
+      items={[
+        { key: "edit", name: G.edit, run: onEdit },
+        { key: "remove", name: ACCESS.remove, note: G.removeNote, run: remove },
+      ]}
+    />
   );
 }
 
@@ -86,68 +92,59 @@ interface GroupDialogProps {
 
 function GroupDialog({ group, people, onClose }: GroupDialogProps) {
   const hasDirectory = useMe().data?.has_directory ?? false;
-  // Projects list the names of their groups.
-  const { busy, run } = useChange("groups", "projects");
   const isMember = (id: string) => group?.members.includes(id) ?? false;
-  const save = async (event: FormEvent<HTMLFormElement>) => {
-    event.preventDefault();
-    const fields = new FormData(event.currentTarget);
+  const save = (fields: FormData) => {
     const directory = hasDirectory ? String(fields.get("directory")).trim() : group?.directory_name;
-    const content = {
+    return putGroup(group?.id ?? null, {
       name: String(fields.get("name")).trim(),
       members: fields.getAll("member").map(String),
       ...(directory && { directory_name: directory }),
-    };
-    if (await run(() => putGroup(group?.id ?? null, content))) onClose();
+    });
   };
   return (
-    <Dialog title={group ? G.editTitle(group.name) : G.add} onClose={onClose}>
-      <form className="team-form team-group" onSubmit={(event) => void save(event)}>
-        <label>
-          {ACCESS.name}
-          <input
-            className="text-field"
-            name="name"
-            defaultValue={group?.name ?? ""}
-            maxLength={100}
-            autoComplete="off"
-            required
-          />
-        </label>
-        <fieldset>
-          <legend>{G.members}</legend>
+    <FormDialog
+      title={group ? G.editTitle(group.name) : G.add}
+      action={ACCESS.save}
+      // Projects list the names of their groups.
+      refetch={["groups", "projects"]}
+      onSubmit={save}
+      onClose={onClose}
+    >
+      <Field label={ACCESS.name}>
+        <input
+          className="text-field"
+          name="name"
+          defaultValue={group?.name ?? ""}
+          maxLength={100}
+          autoComplete="off"
+          required
+        />
+      </Field>
+      <Choices label={G.members}>
+        <div className="settings-scroll">
           {people
             .filter(({ id, is_disabled }) => !is_disabled || isMember(id))
             .map((person) => (
-              <label key={person.id} className="team-check">
-                <input type="checkbox" name="member" value={person.id} defaultChecked={isMember(person.id)} />
-                {nameOf(person)}
-              </label>
-            ))}
-        </fieldset>
-        {hasDirectory && (
-          <div>
-            <label>
-              {G.ssoGroup}
-              <input
-                className="text-field"
-                name="directory"
-                defaultValue={group?.directory_name ?? ""}
-                autoComplete="off"
+              <Choice
+                key={person.id}
+                label={displayName(person)}
+                name="member"
+                value={person.id}
+                defaultChecked={isMember(person.id)}
               />
-            </label>
-            <p className="hint">{G.ssoGroupHint}</p>
-          </div>
-        )}
-        <div className="dialog-actions">
-          <button className="button" type="button" onClick={onClose}>
-            {ACCESS.cancel}
-          </button>
-          <button className="button button-primary" type="submit" disabled={busy}>
-            {ACCESS.save}
-          </button>
+            ))}
         </div>
-      </form>
-    </Dialog>
+      </Choices>
+      {hasDirectory && (
+        <Field label={G.ssoGroup} hint={G.ssoGroupHint}>
+          <input
+            className="text-field"
+            name="directory"
+            defaultValue={group?.directory_name ?? ""}
+            autoComplete="off"
+          />
+        </Field>
+      )}
+    </FormDialog>
   );
 }

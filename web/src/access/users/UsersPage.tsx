@@ -1,122 +1,107 @@
-// The people who sign in, links for new ones, and groups.
+// The users and their groups.
 
-import { useState, type FormEvent } from "react";
-import { changePerson, invitePerson, newLink, usePeople } from "../api";
-import type { Invitation, Person } from "../../api/types";
-import { Snippet } from "../../ui/Snippet";
-import { ACCESS, USERS as P } from "../strings";
-import { ActionMenu } from "../../ui/ActionMenu";
-import { Groups } from "./Groups";
-import { LoadFailed } from "../../ui/LoadFailed";
-import { Team } from "../Team";
+import { useState } from "react";
+import type { Person } from "../../api/types";
 import { useChange } from "../../api/useChange";
-import { withBase } from "../../lib/basePath";
+import { ActionMenu } from "../../ui/ActionMenu";
+import { Icon } from "../../ui/Icon";
+import { LoadFailed } from "../../ui/LoadFailed";
+import { Badge, Table } from "../../ui/Table";
+import { useMe, usePeople, useProjects } from "../api";
+import { Settings } from "../Settings";
+import { changePerson, newLink, useGroups } from "../settingsApi";
+import { ACCESS, USERS as U } from "../strings";
+import { displayName } from "./displayName";
+import { Groups } from "./Groups";
+import { InviteDialog, LinkDialog, type Invited } from "./Invite";
+import { UserCell } from "./UserCell";
 
-export default function People() {
+export default function Users() {
+  const isAdmin = useMe().data?.is_admin;
   const people = usePeople();
-  const [invitation, setInvitation] = useState<Invitation | null>(null);
+  const projects = useProjects().data?.items;
+  const groups = useGroups().data?.items ?? [];
+  const [inviting, setInviting] = useState(false);
+  const [invited, setInvited] = useState<Invited | null>(null);
+  const sorted = people.data?.items.toSorted((a, b) => displayName(a).localeCompare(displayName(b)));
+  const projectsOf = ({ id }: Person) => {
+    const ids = [id, ...groups.filter(({ members }) => members.includes(id)).map((group) => group.id)];
+    const own = projects?.filter(({ members }) => members.some((member) => ids.includes(member.id)));
+    return own?.map(({ name }) => name).join(", ") || null;
+  };
   return (
-    <Team title={ACCESS.users}>
-      <Invite onInvited={setInvitation} />
-      {invitation && (
-        <div className="team-box team-link" role="status">
-          <h2>{(invitation.is_mailed ? P.mailed : P.link)(invitation.person.name)}</h2>
-          <p className="hint">{invitation.is_mailed ? P.mailedHint : P.linkHint}</p>
-          <Snippet text={location.origin + withBase(invitation.path)} />
-        </div>
-      )}
+    <Settings
+      title={ACCESS.users}
+      hint={U.hint}
+      actions={
+        isAdmin && (
+          <button className="button button-primary" type="button" onClick={() => setInviting(true)}>
+            <Icon name="plus" />
+            {U.invite}
+          </button>
+        )
+      }
+    >
       <LoadFailed query={people} />
-      {people.data && (
+      {sorted && (
         <>
-          <ul className="team-rows team-box">
-            {people.data.items.map((person) => (
-              <Row key={person.id} person={person} onInvited={setInvitation} />
-            ))}
-          </ul>
-          <Groups people={people.data.items} />
+          <Table
+            label={ACCESS.users}
+            rows={sorted}
+            keyOf={({ id }) => id}
+            columns={[
+              {
+                name: ACCESS.name,
+                cell: (user) => (
+                  <UserCell user={user} badge={user.is_admin && <Badge tone="accent">{U.admin}</Badge>} />
+                ),
+              },
+              { name: ACCESS.projects, cell: projectsOf },
+              { name: ACCESS.status, cell: statusOf },
+              {
+                name: ACCESS.actions,
+                kind: "actions",
+                cell: (user) => <Actions user={user} onInvited={setInvited} />,
+              },
+            ]}
+          />
+          <Groups people={sorted} />
         </>
       )}
-    </Team>
+      {inviting && <InviteDialog onInvited={setInvited} onClose={() => setInviting(false)} />}
+      {invited && !inviting && <LinkDialog invited={invited} onClose={() => setInvited(null)} />}
+    </Settings>
   );
 }
 
-interface InviteProps {
-  onInvited: (invitation: Invitation) => void;
+function statusOf({ is_disabled, is_invited }: Person) {
+  if (is_disabled) return <Badge>{U.disabled}</Badge>;
+  return is_invited ? <Badge tone="warn">{U.invited}</Badge> : U.active;
 }
 
-function Invite({ onInvited }: InviteProps) {
-  const { busy, run } = useChange("people");
-  const submit = async (event: FormEvent<HTMLFormElement>) => {
-    event.preventDefault();
-    const form = event.currentTarget;
-    const fields = new FormData(form);
-    const invitation = await run(() =>
-      invitePerson({
-        name: String(fields.get("name")).trim(),
-        full_name: String(fields.get("full_name")).trim(),
-        is_admin: fields.has("admin"),
-      }),
-    );
-    if (!invitation) return;
-    onInvited(invitation);
-    form.reset();
-  };
-  return (
-    <form className="team-box team-form team-form-row" onSubmit={(event) => void submit(event)}>
-      <label>
-        {P.nameHint}
-        <input className="text-field" name="name" maxLength={100} autoComplete="off" required />
-      </label>
-      <label>
-        {ACCESS.fullName}
-        <input className="text-field" name="full_name" maxLength={100} autoComplete="off" />
-      </label>
-      <label className="team-check" title={P.adminHint}>
-        <input type="checkbox" name="admin" />
-        {P.admin}
-      </label>
-      <button className="button button-primary" type="submit" disabled={busy}>
-        {P.add}
-      </button>
-    </form>
-  );
-}
-
-function Row({ person, onInvited }: { person: Person } & InviteProps) {
-  const { run } = useChange("people");
+function Actions({ user, onInvited }: { user: Person; onInvited: (invited: Invited) => void }) {
+  const { run } = useChange("people", "me");
   const change = (part: { is_admin?: boolean; is_disabled?: boolean }) => () =>
-    void run(() => changePerson(person.id, part));
+    void run(() => changePerson(user.id, part));
   const link = async () => {
-    const invitation = await run(() => newLink(person.id));
-    if (invitation) onInvited(invitation);
+    const invitation = await run(() => newLink(user.id));
+    if (invitation) onInvited({ invitation });
   };
-  const states = [
-    person.is_admin && P.admin,
-    person.is_disabled && P.disabled,
-    person.is_invited && !person.is_disabled && P.invited,
-  ].filter(Boolean);
   return (
-    <li>
-      <span className="team-name">
-        {person.full_name || person.name}
-        {person.full_name && <span className="hint">{person.name}</span>}
-      </span>
-      <span className="hint">{states.join(", ")}</span>
-      <ActionMenu
-        label={P.actions(person.name)}
-        text=""
-        icon="dots"
-        down
-        items={[
-          { key: "link", name: person.is_invited ? P.newLink : P.resetLink, run: () => void link() },
-          person.is_admin
-            ? { key: "admin", name: P.removeAdmin, run: change({ is_admin: false }) }
-            : { key: "admin", name: P.makeAdmin, run: change({ is_admin: true }) },
-          person.is_disabled
-            ? { key: "disable", name: P.enable, run: change({ is_disabled: false }) }
-            : { key: "disable", name: P.disable, note: P.disableNote, run: change({ is_disabled: true }) },
-        ]}
-      />
-    </li>
+    <ActionMenu
+      label={U.actions(displayName(user))}
+      text=""
+      icon="dots"
+      down
+      items={[
+        { key: "link", name: user.is_invited ? U.newLink : U.resetLink, run: () => void link() },
+        user.is_admin
+          ? { key: "admin", name: U.removeAdmin, run: change({ is_admin: false }) }
+          : { key: "admin", name: U.makeAdmin, run: change({ is_admin: true }) },
+        user.is_disabled
+          ? { key: "disable", name: U.enable, run: change({ is_disabled: false }) }
+          : { key: "disable", name: U.disable, note: U.disableNote, run: change({ is_disabled: true }) },
+      ]}
+    />
   );
 }

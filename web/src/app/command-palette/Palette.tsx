@@ -3,7 +3,12 @@
 import "./palette.css";
 import { useId, useLayoutEffect, useMemo, useRef, useState, type KeyboardEvent } from "react";
 import { useQuery } from "@tanstack/react-query";
+import { useMe } from "../../access/api";
+import { canUpload } from "../../access/projectRole";
+import { settingsPages } from "../../access/settingsPages";
+import { ACCESS } from "../../access/strings";
 import { listVideos } from "../../api/client";
+import type { Me } from "../../api/types";
 import { NO_FILTER } from "../../library/search/filter";
 import { useDebounced } from "../../lib/hooks";
 import { navigate } from "../../lib/router";
@@ -29,21 +34,21 @@ const link = (name: string, to: string, icon: IconName): Entry => ({
 });
 
 /** Made anew each time, since the texts may be replaced by another language. */
-const links = (): Entry[] => [
+const links = (me: Me | undefined): Entry[] => [
   link(PALETTE.library, "/", "grid"),
   link(PALETTE.list, "/?view=list", "list"),
   link(PALETTE.jobs, "/jobs", "queue"),
   link(PALETTE.nodes, "/nodes", "node"),
-  link(PALETTE.links, "/links", "link"),
-  link(PALETTE.rules, "/rules", "film"),
+  link(PALETTE.trash, "/trash", "trash"),
   link(PALETTE.audioSync, "/sound", "volume"),
-  link(PALETTE.upload, "/upload", "upload"),
+  ...(me && !canUpload(me) ? [] : [link(PALETTE.upload, "/upload", "upload")]),
   link(PALETTE.importTimeline, "/import", "queue"),
   link(PALETTE.failedVideos, "/?status=failed", "alert"),
   link(PALETTE.renderingVideos, "/?status=rendering", "progress"),
   link(PALETTE.runningJobs, "/jobs?state=running", "progress"),
   link(PALETTE.waitingJobs, "/jobs?state=waiting", "clock"),
   link(PALETTE.failedJobs, "/jobs?state=failed", "alert"),
+  ...settingsPages(me).map(({ name, path }) => link(PALETTE.settings(ACCESS[name]), path, "gear")),
   { ...link(PALETTE.docs, "", "info"), run: () => location.assign(withBase("/docs")) },
 ];
 
@@ -55,6 +60,7 @@ export default function Palette({ onClose }: { onClose: () => void }) {
   const [text, setText] = useState("");
   const [active, setActive] = useState(0);
   const id = useId();
+  const me = useMe().data;
   const typed = useDebounced(text.trim(), 120);
   // Read once: the page does not change while the palette is open.
   const [pageCommands] = useState(commandsOfPage);
@@ -89,8 +95,8 @@ export default function Palette({ onClose }: { onClose: () => void }) {
           },
         ]
       : [];
-    return [...matching(onPage, q), ...matching(links(), q), ...found];
-  }, [text, pageCommands, videos.data]);
+    return [...matching(onPage, q), ...matching(links(me), q), ...found];
+  }, [text, pageCommands, videos.data, me]);
   const chosen = Math.min(active, entries.length - 1);
   const groups = useMemo(() => grouped(entries), [entries]);
 

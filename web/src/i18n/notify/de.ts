@@ -49,5 +49,11 @@ export default {
     state: { waiting: QUEUED, sent: "Zugestellt", dropped: "Verworfen" },
     again: "Erneut senden",
     againLabel: (name) => `Erneut senden: ${name}`,
+    none: "Noch keine Webhooks",
+    receiver: "Empfänger",
+    event: "Ereignis",
+    allKinds: "Alle Ereignisse",
+    on: "Aktiviert",
+    deliveriesTo: (host) => `Letzte Zustellungen an ${host}`,
   },
 } satisfies Translation;

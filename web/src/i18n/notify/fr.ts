@@ -49,5 +49,11 @@ export default {
     state: { waiting: QUEUED, sent: "Remis", dropped: "Abandonné" },
     again: "Renvoyer",
     againLabel: (name) => `Renvoyer : ${name}`,
+    none: "Aucun webhook pour le moment",
+    receiver: "Destinataire",
+    event: "Événement",
+    allKinds: "Tous les événements",
+    on: "Activé",
+    deliveriesTo: (host) => `Envois récents à ${host}`,
   },
 } satisfies Translation;

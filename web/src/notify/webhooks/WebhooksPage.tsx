@@ -1,87 +1,76 @@
-// Webhooks: addresses that are told what happens, with a form for new ones.
+// The webhooks page, with the dialogs that add a webhook and show its secret.
 
-import { useState, type FormEvent } from "react";
+import { useState } from "react";
 import { useMe } from "../../access/api";
-import { createWebhook, useWebhooks } from "./api";
-import type { EventKind, WebhookSecret } from "../../api/types";
-import { Snippet } from "../../ui/Snippet";
-import { useDeletedIds } from "../../lib/undoableDelete";
+import { Settings } from "../../access/Settings";
 import { ACCESS } from "../../access/strings";
-import { WEBHOOKS as W } from "./strings";
-import { Select } from "../../ui/Select";
+import type { WebhookSecret } from "../../api/types";
+import { useDeletedIds } from "../../lib/undoableDelete";
+import { Dialog } from "../../ui/Dialog";
+import { Choice, Choices, Field } from "../../ui/Field";
+import { DialogActions, FormDialog } from "../../ui/FormDialog";
+import { Icon } from "../../ui/Icon";
 import { LoadFailed } from "../../ui/LoadFailed";
-import { Team } from "../../access/Team";
-import { useChange } from "../../api/useChange";
-import { hostOf, WebhookBox } from "./WebhookBox";
-
-const KINDS: readonly EventKind[] = [
-  "video.ready",
-  "video.failed",
-  "comment.created",
-  "comment.resolved",
-  "verdict.set",
-  "version.added",
-  "share.opened",
-];
+import { Select } from "../../ui/Select";
+import { Snippet } from "../../ui/Snippet";
+import { createWebhook, hostOf, KINDS, useWebhooks } from "./api";
+import { WEBHOOKS as W } from "./strings";
+import { WebhookTable } from "./WebhookTable";
 
 const FORMATS = ["standard", "slack", "teams"] as const;
 
 export default function Webhooks() {
   const webhooks = useWebhooks();
   const hidden = useDeletedIds();
+  const [adding, setAdding] = useState(false);
   const [made, setMade] = useState<WebhookSecret | null>(null);
   return (
-    <Team title={ACCESS.webhooks}>
-      <p className="hint">{W.hint}</p>
-      <NewWebhook onMade={setMade} />
-      {made?.webhook.format === "standard" && (
-        <div className="team-box team-link" role="status">
-          <h2>{W.secret(hostOf(made.webhook))}</h2>
-          <p className="hint">{W.secretHint}</p>
-          <Snippet key={made.secret} text={made.secret} />
-        </div>
-      )}
+    <Settings
+      title={ACCESS.webhooks}
+      hint={W.hint}
+      actions={
+        <button className="button button-primary" type="button" onClick={() => setAdding(true)}>
+          <Icon name="plus" />
+          {W.add}
+        </button>
+      }
+    >
       <LoadFailed query={webhooks} />
-      {webhooks.data?.items
-        .filter(({ id }) => !hidden.has(id))
-        .map((webhook) => (
-          <WebhookBox key={webhook.id} webhook={webhook} onSecret={setMade} />
-        ))}
-    </Team>
+      {webhooks.data && (
+        <WebhookTable webhooks={webhooks.data.items.filter(({ id }) => !hidden.has(id))} onSecret={setMade} />
+      )}
+      {adding && <NewWebhook onMade={setMade} onClose={() => setAdding(false)} />}
+      {!adding && made?.webhook.format === "standard" && (
+        <Dialog title={W.secret(hostOf(made.webhook))} onClose={() => setMade(null)}>
+          <p className="hint">{W.secretHint}</p>
+          <Snippet text={made.secret} />
+          <DialogActions close={ACCESS.done} onClose={() => setMade(null)} />
+        </Dialog>
+      )}
+    </Settings>
   );
 }
 
-function NewWebhook({ onMade }: { onMade: (made: WebhookSecret) => void }) {
+function NewWebhook({ onMade, onClose }: { onMade: (made: WebhookSecret) => void; onClose: () => void }) {
   const me = useMe().data;
-  const { busy, run } = useChange("webhooks");
   const projects = me?.projects.filter(({ level }) => level === "manager") ?? [];
-  const create = async (event: FormEvent<HTMLFormElement>) => {
-    event.preventDefault();
-    const form = event.currentTarget;
-    const fields = new FormData(form);
+  const create = (fields: FormData) => {
     const project = String(fields.get("project") ?? "");
-    const made = await run(() =>
-      createWebhook({
-        url: String(fields.get("url")).trim(),
-        kinds: KINDS.filter((kind) => fields.has(kind)),
-        format: FORMATS.find((format) => format === fields.get("format")) ?? "standard",
-        ...(project && { project }),
-      }),
-    );
-    if (!made) return;
-    onMade(made);
-    form.reset();
+    return createWebhook({
+      url: String(fields.get("url")).trim(),
+      kinds: KINDS.filter((kind) => fields.has(kind)),
+      format: FORMATS.find((format) => format === fields.get("format")) ?? "standard",
+      ...(project && { project }),
+    }).then(onMade);
   };
   return (
-    <form className="team-box team-form team-group" onSubmit={(event) => void create(event)}>
-      <label>
-        {W.url}
+    <FormDialog title={W.add} action={ACCESS.add} refetch={["webhooks"]} onSubmit={create} onClose={onClose}>
+      <Field label={W.url}>
         <input className="text-field" name="url" type="url" maxLength={2000} autoComplete="off" required />
-      </label>
+      </Field>
       {projects.length > 0 && (
-        <label htmlFor="webhook-project">
-          {W.project}
-          <Select id="webhook-project" name="project">
+        <Field label={W.project}>
+          <Select name="project">
             {me?.is_admin && <option value="">{W.allProjects}</option>}
             {projects.map(({ id, name }) => (
               <option key={id} value={id}>
@@ -89,32 +78,22 @@ function NewWebhook({ onMade }: { onMade: (made: WebhookSecret) => void }) {
               </option>
             ))}
           </Select>
-        </label>
+        </Field>
       )}
-      <label htmlFor="webhook-format">
-        {W.format}
-        <Select id="webhook-format" name="format">
+      <Field label={W.format}>
+        <Select name="format">
           {FORMATS.map((format) => (
             <option key={format} value={format}>
               {W.formats[format]}
             </option>
           ))}
         </Select>
-      </label>
-      <fieldset>
-        <legend>{W.kinds}</legend>
+      </Field>
+      <Choices label={W.kinds}>
         {KINDS.map((kind) => (
-          <label key={kind} className="team-check">
-            <input type="checkbox" name={kind} defaultChecked />
-            {W.kind[kind]}
-          </label>
+          <Choice key={kind} name={kind} label={W.kind[kind]} defaultChecked />
         ))}
-      </fieldset>
-      <div>
-        <button className="button button-primary" type="submit" disabled={busy}>
-          {W.add}
-        </button>
-      </div>
-    </form>
+      </Choices>
+    </FormDialog>
   );
 }

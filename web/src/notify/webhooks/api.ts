@@ -3,6 +3,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { encode, request } from "../../api/client";
 import type {
+  EventKind,
   NewWebhook,
   Page,
   Webhook,
@@ -13,6 +14,20 @@ import type {
 
 /** While messages wait, the lists change by themselves. */
 const REFRESH_MS = 3000;
+
+/** The events that a webhook can subscribe to. */
+export const KINDS: readonly EventKind[] = [
+  "video.ready",
+  "video.failed",
+  "comment.created",
+  "comment.resolved",
+  "verdict.set",
+  "version.added",
+  "share.opened",
+];
+
+/** The rest of the URL may be a secret. */
+export const hostOf = ({ url }: Webhook) => (URL.canParse(url) ? new URL(url).host : url);
 
 export function useWebhooks() {
   return useQuery({

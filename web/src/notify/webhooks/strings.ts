@@ -47,4 +47,10 @@ export const WEBHOOKS = texts("WEBHOOKS", {
   state: { waiting: "Queued", sent: "Delivered", dropped: "Dropped" },
   again: "Resend",
   againLabel: (name: string) => `Resend: ${name}`,
+  none: "No webhooks yet",
+  receiver: "Receiver",
+  event: "Event",
+  allKinds: "All events",
+  on: "Enabled",
+  deliveriesTo: (host: string) => `Recent deliveries to ${host}`,
 } as const);

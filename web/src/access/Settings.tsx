@@ -1,0 +1,58 @@
+// The frame of every settings page: the side navigation and the page's header.
+
+import "./access.css";
+import { useLayoutEffect, useRef, type ReactNode } from "react";
+import { loadPage } from "../app/routes";
+import { Link, usePath } from "../lib/router";
+import { Icon } from "../ui/Icon";
+import { PageHeader, type PageHeaderProps } from "../ui/PageHeader";
+import { Notice } from "../ui/states";
+import { useMe } from "./api";
+import { settingsPages } from "./settingsPages";
+import { ACCESS } from "./strings";
+
+export function Settings({ children, ...header }: PageHeaderProps & { children: ReactNode }) {
+  const path = usePath();
+  const me = useMe().data;
+  const pages = settingsPages(me);
+  const isForbidden = me?.has_people && !pages.some((page) => page.path === path);
+  const nav = useRef<HTMLElement>(null);
+  // On a phone, the navigation is one row that scrolls.
+  useLayoutEffect(() => {
+    const link = nav.current?.querySelector<HTMLElement>("[aria-current]");
+    if (me && link) nav.current?.scrollTo(link.offsetLeft - (innerWidth - link.offsetWidth) / 2, 0);
+  }, [me]);
+  return (
+    <div className="settings">
+      <nav className="settings-nav" aria-label={ACCESS.menu} ref={nav}>
+        <p aria-hidden="true">{ACCESS.menu}</p>
+        {pages.map((page) => {
+          // The navigation would disappear while the next page's code loads.
+          const preload = () => void loadPage(page.path).catch(() => undefined);
+          return (
+            <Link
+              key={page.path}
+              to={page.path}
+              aria-current={path === page.path ? "page" : undefined}
+              onPointerEnter={preload}
+              onFocus={preload}
+            >
+              <Icon name={page.icon} />
+              {ACCESS[page.name]}
+            </Link>
+          );
+        })}
+      </nav>
+      <div className="team">
+        <PageHeader {...(isForbidden ? { title: header.title } : header)} />
+        {isForbidden ? (
+          <Notice icon="info" title={ACCESS.forbidden}>
+            <p>{ACCESS.forbiddenHint}</p>
+          </Notice>
+        ) : (
+          children
+        )}
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,135 @@
+// The account menu in the top bar: settings, theme, keyboard help and signing out.
+
+import "./account-menu.css";
+import { Suspense, useLayoutEffect, useRef, useState, type RefObject } from "react";
+import type { ApiError } from "../../api/client";
+import { lazyOverlay } from "../../app/lazyPage";
+import { SHELL } from "../../app/strings";
+import { currentTheme, setTheme, THEMES } from "../../app/theme/theme";
+import { withBase } from "../../lib/basePath";
+import { Link } from "../../lib/router";
+import { Avatar } from "../../ui/Avatar";
+import { Dialog } from "../../ui/Dialog";
+import { DialogActions } from "../../ui/FormDialog";
+import { Icon, type IconName } from "../../ui/Icon";
+import { MENU_ITEMS, onMenuKey, onPressOutside } from "../../ui/menuKeys";
+import { notify } from "../../ui/notify";
+import { NameCell } from "../../ui/Table";
+import { useMe } from "../api";
+import { signOut } from "../settingsApi";
+import { ACCESS, ACCOUNT as A } from "../strings";
+import { UserCell } from "../users/UserCell";
+
+const KeySheet = lazyOverlay(() => import("../../playback/shortcuts/KeySheet"));
+
+interface AccountMenuProps {
+  isOpen: boolean;
+  setOpen: (isOpen: boolean) => void;
+  button: RefObject<HTMLButtonElement | null>;
+  onPalette: () => void;
+}
+
+const toSignIn = () => location.assign(withBase("/api/v1/sign-in"));
+
+export default function AccountMenu({ isOpen, setOpen, button, onPalette }: AccountMenuProps) {
+  const me = useMe().data;
+  const menu = useRef<HTMLDivElement>(null);
+  const [showsKeys, setShowsKeys] = useState(false);
+  /** Why the session couldn't be revoked. */
+  const [signOutProblem, setSignOutProblem] = useState<string | null>(null);
+  useLayoutEffect(() => {
+    if (!isOpen) return;
+    menu.current?.querySelector<HTMLElement>(MENU_ITEMS)?.focus();
+    return onPressOutside(button.current?.parentElement, () => setOpen(false));
+  }, [isOpen, setOpen, button]);
+
+  const close = () => {
+    setOpen(false);
+    button.current?.focus();
+  };
+  const leave = () =>
+    signOut().then(toSignIn, (error: ApiError) => {
+      // The session was ended elsewhere.
+      if (error.status === 401) toSignIn();
+      // A disconnected node still removes the cookie.
+      else if (error.code === "not_leader") setSignOutProblem(error.message);
+      else notify(error.message, { tone: "bad" });
+    });
+  const item = (icon: IconName, name: string, run: () => void, key?: string) => (
+    <button
+      type="button"
+      role="menuitem"
+      tabIndex={-1}
+      onClick={() => {
+        close();
+        run();
+      }}
+    >
+      <Icon name={icon} />
+      {name}
+      {key && <kbd aria-hidden="true">{key}</kbd>}
+    </button>
+  );
+  return (
+    <>
+      {isOpen && (
+        <div className="menu-list account-menu" ref={menu}>
+          {me?.person && <UserCell user={me.person} />}
+          {me?.has_people === false && <NameCell image={<Avatar />}>{A.noSignIn}</NameCell>}
+          <div role="menu" aria-label={SHELL.account} onKeyDown={(event) => onMenuKey(event, close)}>
+            <Link to="/account" role="menuitem" tabIndex={-1} onClick={close}>
+              <Icon name="gear" />
+              {ACCESS.menu}
+            </Link>
+            {item("command", A.palette, onPalette, SHELL.searchKey)}
+            {item("keyboard", A.shortcuts, () => setShowsKeys(true))}
+            <hr />
+            <Themes />
+            {me?.person && (
+              <>
+                <hr />
+                {item("export", A.signOut, () => void leave())}
+              </>
+            )}
+          </div>
+        </div>
+      )}
+      {showsKeys && (
+        <Suspense fallback={null}>
+          <KeySheet onClose={() => setShowsKeys(false)} />
+        </Suspense>
+      )}
+      {signOutProblem && (
+        <Dialog title={A.signedOut} onClose={toSignIn}>
+          <p>{signOutProblem}</p>
+          <DialogActions close={A.toSignIn} onClose={toSignIn} />
+        </Dialog>
+      )}
+    </>
+  );
+}
+
+function Themes() {
+  const [chosen, setChosen] = useState(currentTheme);
+  return (
+    <fieldset>
+      <legend>{A.theme}</legend>
+      {THEMES.map((theme) => (
+        <button
+          key={theme}
+          type="button"
+          role="menuitemradio"
+          aria-checked={theme === chosen}
+          tabIndex={-1}
+          onClick={() => {
+            setTheme(theme);
+            setChosen(theme);
+          }}
+        >
+          <Icon name="check" />
+          {A.themes[theme]}
+        </button>
+      ))}
+    </fieldset>
+  );
+}

@@ -1,0 +1,23 @@
+import { expect, test } from "vitest";
+import type { AccessLevel, Me } from "../api/types";
+import { canUpload } from "./projectRole";
+import { settingsPages } from "./settingsPages";
+
+const user = (...levels: AccessLevel[]) =>
+  ({
+    has_people: true,
+    is_admin: false,
+    projects: levels.map((level) => ({ id: level, name: level, level })),
+  }) as Me;
+
+test.each([
+  ["a user without projects", user(), false, "account projects"],
+  ["a reviewer", user("viewer", "reviewer"), false, "account projects"],
+  ["an editor", user("viewer", "editor"), true, "account projects links rules"],
+  ["a manager", user("manager"), true, "account projects links rules webhooks activity"],
+  ["an admin", { ...user(), is_admin: true }, true, "account projects users links rules webhooks activity"],
+  ["sign-in off", { ...user(), has_people: false, is_admin: true }, true, "account links rules webhooks"],
+])("uploads and settings for %s", (_, me, uploads, pages) => {
+  expect(canUpload(me)).toBe(uploads);
+  expect(settingsPages(me).map(({ name }) => name)).toEqual(pages.split(" "));
+});

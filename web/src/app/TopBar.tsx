@@ -1,0 +1,137 @@
+// The top bar: navigation, the open page's controls, the command palette, uploads and the account.
+
+import { Suspense, useRef, useState } from "react";
+import { useMe } from "../access/api";
+import { canUpload } from "../access/projectRole";
+import { percent } from "../lib/format";
+import { isPlainClick, Link, openedFrom } from "../lib/router";
+import { Avatar } from "../ui/Avatar";
+import { Icon } from "../ui/Icon";
+import { useUploadSummary } from "../upload/summary";
+import { ConnectionNote } from "./Connection";
+import { lazyOverlay } from "./lazyPage";
+import { PageBarSlot } from "./pageBar";
+import { SHELL } from "./strings";
+
+const AccountMenu = lazyOverlay(() => import("../access/account/AccountMenu"));
+
+const PAGES = [
+  ["/", "library"],
+  ["/jobs", "jobs"],
+  ["/nodes", "nodes"],
+] as const;
+
+export function TopBar({ path, onPalette }: { path: string; onPalette: () => void }) {
+  // The library has a search field of its own.
+  const paletteName = path === "/" ? SHELL.commands : SHELL.search;
+  return (
+    <header className="topbar">
+      <div className="topbar-inner">
+        <Link className="brand" to="/" aria-label={SHELL.home}>
+          <svg viewBox="0 0 32 32" aria-hidden="true">
+            <path className="brand-frame" d="M7 10.5 16 6l9 4.5v11L16 26l-9-4.5z" />
+            <path className="brand-play" d="m13.5 12 6.5 4-6.5 4z" />
+          </svg>
+          <span>Reelmesh</span>
+        </Link>
+        <nav aria-label={SHELL.main}>
+          {PAGES.map(([to, name]) =>
+            to === "/" && path.startsWith("/videos/") ? (
+              <BackToLibrary key={to} name={SHELL.pages[name]} />
+            ) : (
+              <Link key={to} to={to} aria-current={isCurrent(path, to) ? "page" : undefined}>
+                {SHELL.pages[name]}
+              </Link>
+            ),
+          )}
+        </nav>
+        <PageBarSlot />
+        <span className="topbar-space" />
+        <ConnectionNote />
+        <button
+          className="topbar-palette"
+          type="button"
+          aria-keyshortcuts="Control+K Meta+K"
+          title={paletteName}
+          onClick={onPalette}
+        >
+          <Icon name={path === "/" ? "command" : "search"} />
+          <span>{paletteName}</span>
+          <kbd aria-hidden="true">{SHELL.searchKey}</kbd>
+        </button>
+        <UploadButton isPrimary={path === "/"} />
+        <Account onPalette={onPalette} />
+      </div>
+    </header>
+  );
+}
+
+/** Leads from a video to the search from which it was opened, at the same place. */
+function BackToLibrary({ name }: { name: string }) {
+  const from = openedFrom() ?? "";
+  const isLibrary = /^\/(\?.*)?$/.test(from);
+  return (
+    <Link
+      to={isLibrary ? from : "/"}
+      onClick={(event) => {
+        if (!isLibrary || !isPlainClick(event)) return;
+        event.preventDefault();
+        history.back();
+      }}
+    >
+      <Icon name="arrowLeft" />
+      <span className="nav-word">{name}</span>
+    </Link>
+  );
+}
+
+function isCurrent(path: string, page: string): boolean {
+  return page === "/" ? ["/", "/import", "/sound", "/trash"].includes(path) : path.startsWith(page);
+}
+
+function UploadButton({ isPrimary }: { isPrimary: boolean }) {
+  const { active, permille } = useUploadSummary();
+  const me = useMe();
+  if (me.data && !canUpload(me.data) && active === 0) return null;
+  return (
+    <Link
+      className={isPrimary ? "button button-primary topbar-upload" : "button topbar-upload"}
+      to="/upload"
+      title={SHELL.upload}
+      // Keeps its space until the user's roles are known.
+      data-pending={me.isPending || undefined}
+    >
+      <Icon name="upload" />
+      <span className="topbar-word">{active > 0 ? SHELL.uploading : SHELL.upload} </span>
+      {active > 0 && <span className="numeric">{percent(permille)}</span>}
+    </Link>
+  );
+}
+
+function Account({ onPalette }: { onPalette: () => void }) {
+  const person = useMe().data?.person;
+  const name = person?.full_name || person?.name;
+  const button = useRef<HTMLButtonElement>(null);
+  /** `undefined` until the menu is first opened, and its code loaded. */
+  const [isOpen, setOpen] = useState<boolean>();
+  return (
+    <div className="menu menu-down topbar-account">
+      <button
+        ref={button}
+        type="button"
+        aria-haspopup="menu"
+        aria-expanded={isOpen ?? false}
+        aria-label={name ? `${SHELL.account}: ${name}` : SHELL.account}
+        onClick={() => setOpen(!isOpen)}
+      >
+        <Avatar name={name} />
+        {name && <span className="topbar-name">{name}</span>}
+      </button>
+      {isOpen !== undefined && (
+        <Suspense fallback={null}>
+          <AccountMenu isOpen={isOpen} setOpen={setOpen} button={button} onPalette={onPalette} />
+        </Suspense>
+      )}
+    </div>
+  );
+}

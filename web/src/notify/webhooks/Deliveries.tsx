@@ -1,0 +1,69 @@
+// A dialog with a webhook's recent deliveries.
+
+import { ACCESS } from "../../access/strings";
+import { useMutation, useQueryClient } from "@tanstack/react-query";
+import type { Webhook } from "../../api/types";
+import { dayAndTime } from "../../lib/format";
+import { Dialog } from "../../ui/Dialog";
+import { DialogActions } from "../../ui/FormDialog";
+import { LoadFailed } from "../../ui/LoadFailed";
+import { NameCell, Table } from "../../ui/Table";
+import { hostOf, sendAgain, useDeliveries } from "./api";
+import { WEBHOOKS as W } from "./strings";
+
+export function Deliveries({ webhook, onClose }: { webhook: Webhook; onClose: () => void }) {
+  const deliveries = useDeliveries(webhook.id);
+  const client = useQueryClient();
+  const resend = useMutation({
+    mutationFn: (id: string) => sendAgain(webhook.id, id),
+    onSettled: () => client.invalidateQueries({ queryKey: ["webhooks"] }),
+  });
+  return (
+    <Dialog title={W.deliveriesTo(hostOf(webhook))} onClose={onClose} wide>
+      <LoadFailed query={deliveries} />
+      {deliveries.data && (
+        <Table
+          label={W.deliveries}
+          rows={deliveries.data.items}
+          keyOf={({ id }) => id}
+          empty={W.noDeliveries}
+          columns={[
+            {
+              name: W.event,
+              cell: ({ kind, subject }) => <NameCell detail={subject}>{W.kind[kind]}</NameCell>,
+            },
+            {
+              name: ACCESS.status,
+              cell: ({ state, status, error }) =>
+                [W.state[state], status ?? error].filter(Boolean).join(": "),
+            },
+            { name: ACCESS.time, cell: ({ at }) => <time dateTime={at}>{dayAndTime(at)}</time> },
+            {
+              name: ACCESS.actions,
+              kind: "actions",
+              cell: ({ id, kind, subject, state }) =>
+                state !== "waiting" &&
+                !webhook.off && (
+                  <button
+                    className="button button-small"
+                    type="button"
+                    aria-label={W.againLabel(subject || W.kind[kind])}
+                    disabled={resend.isPending}
+                    onClick={() => resend.mutate(id)}
+                  >
+                    {W.again}
+                  </button>
+                ),
+            },
+          ]}
+        />
+      )}
+      {resend.error && (
+        <p className="bad" role="alert">
+          {resend.error.message}
+        </p>
+      )}
+      <DialogActions close={ACCESS.close} onClose={onClose} />
+    </Dialog>
+  );
+}
