@@ -1,6 +1,6 @@
 import { inEachLayout, expectAccessibleWith } from "../support/accessibility.mjs";
 import { test } from "../support/fixtures.mjs";
-import { button, openLibrary, press } from "../support/ui.mjs";
+import { button, menuItem, openLibrary, press } from "../support/ui.mjs";
 
 inEachLayout(() => {
   test("the library is accessible", async ({ page, api, videos, errors }) => {
@@ -15,7 +15,9 @@ inEachLayout(() => {
     await expectAccessibleWith(page, "[role=combobox]");
     await press(page, "Escape");
     await button(page, "Filters").click();
-    await expectAccessibleWith(page, ".filter-panel");
+    await expectAccessibleWith(page, "[role=menu]");
+    await menuItem(page, "Dates…").click();
+    await expectAccessibleWith(page, "dialog .day");
 
     await openLibrary(page);
     await page.getByRole("checkbox").first().check({ force: true });

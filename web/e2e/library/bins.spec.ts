@@ -6,6 +6,7 @@ import {
   enter,
   expectText,
   expectVideoCount,
+  heading,
   menuItem,
   openLibrary,
   press,
@@ -35,10 +36,13 @@ test("adds tags and bins to several videos and filters by them", async ({ page, 
   await press(page, "Escape");
 
   await button(page, "Filters").click();
-  const filters = page.getByRole("group", { name: "Filters" });
-  await filters.getByRole("combobox", { name: "Bin" }).selectOption({ label: "Selects (2)" });
+  await menuItem(page, "Bin").click();
+  await menuItem(page, "Selects 2").click();
+  await expect(heading(page, "Selects")).toBeVisible();
   await expectVideoCount(page, 2);
-  await filters.getByRole("combobox", { name: "Tag" }).selectOption({ label: "Hero (2)" });
+  await chooseFromMenu(page, "Filters", "Tag");
+  await expect(menuItem(page, "Hero 2")).toBeFocused();
+  await press(page, "Enter");
   await expect(page).toHaveURL(/tag=Hero&bin=/);
   await page.reload();
   await expectVideoCount(page, 2);
@@ -54,9 +58,7 @@ test("adds tags and bins to several videos and filters by them", async ({ page, 
   });
 
   await test.step("undo the deletion of the bin", async () => {
-    await button(page, "Filters").click();
-    await button(filters, "Actions for Selects").click();
-    await menuItem(page, "Delete").click();
+    await chooseFromMenu(page, "Actions for Selects", "Delete");
     await expect(page).not.toHaveURL(/bin=/);
     await press(page, "Control+z");
     await expect(page).toHaveURL(/bin=/);
@@ -155,31 +157,29 @@ test(
   async ({ page, api, errors }) => {
     errors.allow(/409/);
     await openLibrary(page);
-    await button(page, "Filters").press("Enter");
-    const filters = page.getByRole("group", { name: "Filters" });
-    await button(filters, "New bin").press("Enter");
-    await press(page, "Escape");
-    await expect(button(filters, "New bin")).toBeFocused();
+    await selectVideos(page, 0);
+    await button(selectionBar(page), "Tags and bins").click();
 
     const json = { code: "taken", detail: "This bin already exists." };
     await page.route("**/api/v1/bins", (route) => route.fulfill({ status: 409, json }), { times: 1 });
-    await press(page, "Enter");
+    const field = page.getByRole("textbox", { name: "New bin" });
+    await field.focus();
     await enter(page, "Selects");
-    await expectText(page, json.detail);
-    const field = filters.getByRole("textbox", { name: "Bin name" });
+    await expect(page.getByText(json.detail)).toBeAttached();
     await expect(field).toHaveValue("Selects");
     await field.press("Enter");
     await press(page, "Enter");
-    await expect(button(page, "Remove filter Bin Selects")).toBeVisible();
+    await expect(button(page.getByRole("dialog"), /^Selects/)).toBeVisible();
     expect((await api.get("/facets")).bins).toMatchObject([{ name: "Selects" }]);
 
     await test.step("undo on another page doesn't navigate back", async () => {
-      await button(filters, "Actions for Selects").press("Enter");
-      await menuItem(page, "Delete").press("Enter");
+      await press(page, "Escape");
+      await sidebar(page).getByRole("link", { name: "Selects" }).click();
+      await chooseFromMenu(page, "Actions for Selects", "Delete");
       await page.getByRole("link", { name: "Jobs" }).first().click();
       await expect(page).toHaveURL("/jobs");
       await press(page, "Control+z");
-      await expect(button(page, "Undo")).toHaveCount(0);
+      await expect(page.getByText("Bin Selects deleted.")).toHaveCount(0);
       await expect(page).toHaveURL("/jobs");
     });
   },

@@ -7,6 +7,7 @@ import {
   expectVideoCount,
   heading,
   holdRequests,
+  menuItem,
   openLibrary,
   press,
   runCommand,
@@ -18,7 +19,8 @@ test("the view, sort order and filters are kept in the URL", async ({ page }) =>
   await button(page, "Name").click();
   await expect(page).toHaveURL("/?sort=filename&view=list");
   await button(page, "Filters").click();
-  await page.getByRole("combobox", { name: /^Status/ }).selectOption("failed");
+  await menuItem(page, "Status").click();
+  await menuItem(page, "Failed").click();
   await expectVideoCount(page, 2);
 
   const url = page.url();
@@ -32,7 +34,8 @@ test("the view, sort order and filters are kept in the URL", async ({ page }) =>
 test("filters by camera and remembers the camera column", { tag: "@long" }, async ({ page }) => {
   await openLibrary(page, "?view=list");
   await button(page, "Filters").click();
-  await page.getByRole("combobox", { name: "Camera" }).selectOption("Sony FX6");
+  await menuItem(page, "Camera").click();
+  await menuItem(page, "Sony FX6").click();
   await expectVideoCount(page, 2);
   await expect(page).toHaveURL(/camera=Sony/);
 

@@ -123,3 +123,10 @@ test("scrolls through 10,000 videos and restores the position", { tag: "@long" }
   await page.keyboard.type("reel 04321");
   await expect(page.locator("a.row")).toHaveCount(1);
 });
+
+test("Ctrl+A also selects the videos that aren't loaded yet", async ({ page, videos }) => {
+  await fakeLibrary(page, videos.main, 500);
+  await openLibrary(page, "?sort=filename");
+  await page.locator("a.card").first().press("Control+a");
+  await expectText(page, "500 selected");
+});

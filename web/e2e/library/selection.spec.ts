@@ -2,6 +2,7 @@ import { expect, poll, test } from "../support/fixtures.mjs";
 import { VIDEO_COUNT } from "../support/seeds.mjs";
 import {
   button,
+  chooseFromMenu,
   download,
   expectText,
   expectVideoCount,
@@ -45,6 +46,37 @@ test("selects with mouse and keyboard, and deletes with undo", async ({ page, ap
   await button(selectionBar(page), "Delete").click();
   await button(page, "Dismiss").click();
   await poll(() => api.countVideos()).toBe(VIDEO_COUNT - 1);
+
+  await test.step("rename and delete in the context menu", async () => {
+    const card = page.locator("a.card").first();
+    await card.focus();
+    await press(page, "Shift+F10");
+    await expect(menuItem(page, "Open in new tab")).toBeFocused();
+    await press(page, "Escape");
+    await expect(card).toBeFocused();
+    await card.click({ button: "right" });
+    await menuItem(page, "Rename").click();
+    await page.getByRole("textbox", { name: "Name", exact: true }).fill("Wide.mov");
+    await press(page, "Enter");
+    await expect(page.getByRole("dialog")).toHaveCount(0);
+    await chooseFromMenu(page, "Actions for Wide.mov", "Delete");
+    await button(page, "Dismiss").click();
+    await poll(() => api.countVideos()).toBe(VIDEO_COUNT - 2);
+  });
+
+  await test.step("restore a selection, and empty the trash", async () => {
+    await page.getByRole("link", { name: "Trash" }).click();
+    await page.getByRole("checkbox", { name: "Select Wide.mov" }).check();
+    await button(page, "Restore").click();
+    await expect(page.getByRole("checkbox", { name: "Select Wide.mov" })).toHaveCount(0);
+    await button(page, "Empty trash").click();
+    await button(
+      page.getByRole("dialog", { name: "Delete 1 item permanently?" }),
+      "Delete permanently",
+    ).click();
+    await expectText(page, "The trash is empty");
+    expect(await api.countVideos()).toBe(VIDEO_COUNT - 1);
+  });
 });
 
 test(
@@ -89,3 +121,20 @@ test(
     await poll(() => names[3]).toBe("videos proxies.zip");
   },
 );
+
+test.describe("with users", () => {
+  test.use({ seed: "team" });
+
+  test("a reviewer is offered no actions of an editor", async ({ newPage, node }) => {
+    const page = await newPage({ session: node.seed.sessions.kim });
+    await openLibrary(page);
+    await page.locator("a.card").first().click({ button: "right" });
+    await expect(page.getByRole("menuitem")).toHaveText(["Open in new tab", "Copy link"]);
+    await expect(button(page, "New bin")).toHaveCount(0);
+
+    node.command(["projects", "member", "Library", "kim@studio.example", "none"]);
+    await page.reload();
+    await expectText(page, "You are not in a project yet");
+    await expect(page.getByRole("searchbox")).toHaveCount(0);
+  });
+});

@@ -2,6 +2,7 @@
 
 import { useMemo } from "react";
 import "../render/work.css";
+import { useMe } from "../access/api";
 import { useTopic } from "../api/connection";
 import { useLevel, useNodes } from "./queries";
 import { UNNAMED_SITE, type ClusterLevel, type Gpu, type Node, type SafetySummary } from "../api/types";
@@ -37,6 +38,8 @@ export default function Nodes() {
   const sites = useSites(SITES_POLL_MS);
   const safety = useSafetySummary();
   const now = useNow(5000);
+  const me = useMe().data;
+  const isAdmin = me !== undefined && (me.is_admin || !me.has_people);
   const nodes = query.data?.items ?? [];
   return (
     <section className="page">
@@ -78,18 +81,22 @@ export default function Nodes() {
                         key={node.id}
                         node={node}
                         now={now}
-                        allNodes={nodes.length > 1 ? nodes : null}
+                        allNodes={isAdmin && nodes.length > 1 ? nodes : null}
                       />
                     ))}
                   </ul>
                 </section>
               ))}
-              <Pools pools={pools.data?.items ?? []} />
+              <Pools pools={pools.data?.items ?? []} isAdmin={isAdmin} />
             </div>
             <SiteTable sites={sites.data?.items ?? []} now={now} />
             <Links links={siteLinks(nodes)} />
-            <AddNode site={nodes.find(({ leader }) => leader)?.site ?? nodes[0]?.site ?? UNNAMED_SITE} />
-            <AddPool />
+            {isAdmin && (
+              <>
+                <AddNode site={nodes.find(({ leader }) => leader)?.site ?? nodes[0]?.site ?? UNNAMED_SITE} />
+                <AddPool />
+              </>
+            )}
           </>
         )
       )}
@@ -185,7 +192,7 @@ function Links({ links }: { links: readonly SiteLink[] }) {
 interface NodeCardProps {
   node: Node;
   now: number;
-  /** All nodes; `null` in a cluster of one, where there is nothing to drain or remove. */
+  /** All nodes; `null` if the user can't drain or remove this one, as in a cluster of one. */
   allNodes: readonly Node[] | null;
 }
 

@@ -1,11 +1,11 @@
 // The library: all videos, with search, filters and selection. The URL contains the view.
 
-import { lazy, Suspense, useCallback, useMemo, useRef, useState, type CSSProperties } from "react";
+import { lazy, Suspense, useCallback, useMemo, useRef, useState } from "react";
+import { useMe } from "../access/api";
 import { deleteVideo } from "../api/client";
 import { useVideos } from "../api/queries";
 import { useRecheck } from "../api/useRecheck";
 import { canStall } from "../render/waiting";
-import type { Video } from "../api/types";
 import { CardSkeleton } from "./video-list/VideoCard";
 import { useDelay, useMedia, usePageTitle } from "../lib/hooks";
 import { deleteWithUndo, useDeletedIds } from "../lib/undoableDelete";
@@ -13,20 +13,22 @@ import { navigate, useSearch } from "../lib/router";
 import { allSelected, restrictedTo, EMPTY_SELECTION, type Selection } from "./selection/selection";
 import { useShown } from "../app/shown";
 import { urlOf, countFilters, parseView, withoutFilters, type View } from "./search/viewUrl";
-import { Browser } from "./video-list/Browser";
+import type { MenuRequest } from "./video-list/Browser";
+import { Grid, useTileSize } from "./video-list/Grid";
 import { Filters } from "./search/Filters";
-import { ListHead } from "./video-list/ListHead";
-import { useColumns } from "./video-list/useColumns";
+import { titleOf } from "./search/title";
+import { useFacets } from "./tags/queries";
+import { hasRole } from "./permissions";
 import { LIBRARY } from "./strings";
-import { SIDEBAR } from "./sidebar/strings";
 import { SHELL } from "../app/strings";
 import { Icon } from "../ui/Icon";
 import { Failed, Notice } from "../ui/states";
-import { uploadFiles } from "../upload/summary";
 import { routePath } from "../lib/basePath";
 
 const SelectionBar = lazy(() => import("./selection/SelectionBar"));
-const FilterPanel = lazy(() => import("./search/FilterPanel"));
+const ContextMenu = lazy(() => import("./actions/ContextMenu"));
+const List = lazy(() => import("./video-list/List"));
+const EmptyLibrary = lazy(() => import("./EmptyLibrary"));
 const Chips = lazy(() => import("./search/FilterChips"));
 const Places = lazy(() => import("./sidebar/Sidebar"));
 const PlacesDialog = lazy(() => import("./sidebar/SidebarDialog"));
@@ -35,11 +37,12 @@ const PlacesDialog = lazy(() => import("./sidebar/SidebarDialog"));
 const PLACES_QUERY = "(min-width: 1100px)";
 
 export function Library() {
-  const heading = usePageTitle(LIBRARY.title);
   useShown("library");
   const search = useSearch();
   const view = useMemo(() => parseView(search), [search]);
-  const { sort } = view;
+  const me = useMe().data;
+  const title = titleOf(view, useFacets(Boolean(view.bin || view.card)).data, me);
+  const heading = usePageTitle(title);
   // Without the layout, so that grid and list share one query.
   const videos = useVideos(
     useMemo(() => {
@@ -52,26 +55,35 @@ export function Library() {
   const { items, total } = videos;
   const filterCount = countFilters(view);
   const isFiltered = view.q !== "" || filterCount > 0;
+  const isLoaded = videos.isSuccess && !videos.isPlaceholderData;
+  const isEmpty = isLoaded && total === 0 && !isFiltered;
   const change = (part: Partial<View>) => {
     // An undo may come when the library shows something else, or was left.
     if (routePath() !== "/") return;
     navigate(urlOf({ ...parseView(location.search), ...part }), { replace: true });
   };
-  const [filtersOpen, setFiltersOpen] = useState(false);
   const isWide = useMedia(PLACES_QUERY);
   const [placesOpen, setPlacesOpen] = useState(false);
   const closePlaces = useCallback(() => setPlacesOpen(false), []);
-  const { columns, template } = useColumns();
+  const [tileSize, setTileSize] = useTileSize();
+  const [menu, setMenu] = useState<MenuRequest | null>(null);
 
   const [chosen, setChosen] = useState<Selection>(EMPTY_SELECTION);
   const ids = useMemo(() => new Set(items.flatMap(({ id }) => id)), [items]);
   const selection = useMemo(() => restrictedTo(chosen, ids), [chosen, ids]);
-  const select = useCallback(
-    (step: (old: Selection) => Selection) => setChosen((old) => step(restrictedTo(old, ids))),
-    [ids],
-  );
+  const [isLoadingAll, setLoadingAll] = useState(false);
+  /** The running request to select all videos. Any other change of the selection cancels it. */
+  const selectingAll = useRef<symbol | null>(null);
+  const select = (step: (old: Selection) => Selection) => {
+    selectingAll.current = null;
+    setLoadingAll(false);
+    setChosen((old) => step(restrictedTo(old, ids)));
+  };
   const remove = (ids: readonly string[]) => {
-    const name = items.find((video) => video?.id === ids[0])?.filename ?? "";
+    const wanted = new Set(ids);
+    const chosen = items.filter(({ id }) => wanted.has(id));
+    if (isLoadingAll || !chosen.every(({ project }) => hasRole(me, "editor", project))) return;
+    const name = chosen[0]?.filename ?? "";
     deleteWithUndo({
       ids,
       send: deleteVideo,
@@ -81,8 +93,34 @@ export function Library() {
     });
   };
   const selectAll = async () => {
+    if (isLoadingAll) return;
+    setChosen(allSelected([...ids]));
+    if (ids.size >= total) return;
+    const request = Symbol();
+    selectingAll.current = request;
+    setLoadingAll(true);
     const all = await videos.loadRange(0, total);
-    if (all) setChosen(allSelected(all.flatMap(({ id }) => id)));
+    if (selectingAll.current !== request) return;
+    // If loading fails, a partial selection would be mistaken for the whole list.
+    if (search === location.search)
+      setChosen(all ? allSelected(all.flatMap(({ id }) => id)) : EMPTY_SELECTION);
+    setLoadingAll(false);
+  };
+  const listing = {
+    items,
+    total,
+    q: view.q,
+    // A project's name says nothing if all videos are in the same one.
+    projects: view.project || (me?.projects.length ?? 0) < 2 ? undefined : me?.projects,
+    stale: videos.isPlaceholderData,
+    busy: videos.isFetching || videos.isFetchNextPageError,
+    onMore: videos.load,
+    onRange: videos.loadRange,
+    selection,
+    onSelect: select,
+    onSelectAll: selectAll,
+    onDelete: remove,
+    onMenu: (request: MenuRequest) => isLoadingAll || setMenu(request),
   };
 
   return (
@@ -94,10 +132,10 @@ export function Library() {
           </Suspense>
         )}
       </aside>
-      <div className="library-main" style={{ "--columns": template } as CSSProperties}>
+      <div className="library-main">
         <div className="library-head">
           <h1 ref={heading} tabIndex={-1}>
-            {LIBRARY.title}
+            <span className="library-title">{title}</span>
             <span className="library-count numeric" role="status">
               {videos.data && (total > 0 || isFiltered) ? LIBRARY.videos(total) : ""}
             </span>
@@ -109,23 +147,18 @@ export function Library() {
             onClick={() => setPlacesOpen(true)}
           >
             <Icon name="list" />
-            {SIDEBAR.browse}
+            {LIBRARY.browse}
           </button>
-          <Filters
-            view={view}
-            onChange={change}
-            open={filtersOpen}
-            onOpen={setFiltersOpen}
-            isLoaded={videos.isSuccess && !videos.isPlaceholderData}
-          />
+          {!isEmpty && (
+            <Filters
+              view={view}
+              onChange={change}
+              isLoaded={isLoaded}
+              tileSize={tileSize}
+              onTileSize={setTileSize}
+            />
+          )}
         </div>
-        {filtersOpen && (
-          <div className="filters-more" id="filters-more">
-            <Suspense fallback={null}>
-              <FilterPanel view={view} onChange={change} />
-            </Suspense>
-          </div>
-        )}
         {filterCount > 0 && (
           <div className="chips">
             <Suspense fallback={null}>
@@ -146,27 +179,14 @@ export function Library() {
               </button>
             </Notice>
           ) : (
-            <EmptyLibrary />
+            <Suspense fallback={null}>{isEmpty && <EmptyLibrary />}</Suspense>
           )
+        ) : view.layout === "list" ? (
+          <Suspense key="list" fallback={null}>
+            <List {...listing} sort={view.sort} onSort={(sort) => change({ sort })} />
+          </Suspense>
         ) : (
-          <>
-            {view.layout === "list" && (
-              <ListHead columns={columns} sort={sort} onSort={(next) => change({ sort: next })} />
-            )}
-            <Browser
-              layout={view.layout}
-              columns={columns}
-              items={items}
-              total={total}
-              stale={videos.isPlaceholderData}
-              busy={videos.isFetching || videos.isFetchNextPageError}
-              onMore={videos.load}
-              onRange={videos.loadRange}
-              selection={selection}
-              onSelect={select}
-              onDelete={remove}
-            />
-          </>
+          <Grid {...listing} size={tileSize} />
         )}
         {videos.isFetchNextPageError && (
           <p className="more-failed" role="alert">
@@ -187,9 +207,20 @@ export function Library() {
           <SelectionBar
             videos={items.filter(({ id }) => selection.ids.has(id))}
             total={total}
+            isLoadingAll={isLoadingAll}
             onAll={selectAll}
-            onClear={() => setChosen(EMPTY_SELECTION)}
-            onDelete={(chosen: readonly Video[]) => remove(chosen.map(({ id }) => id))}
+            onClear={() => select(() => EMPTY_SELECTION)}
+            onDelete={remove}
+          />
+        </Suspense>
+      )}
+      {menu && (
+        <Suspense fallback={null}>
+          <ContextMenu
+            videos={items.filter(({ id }) => menu.ids.has(id))}
+            anchor={menu}
+            onDelete={remove}
+            onGone={() => setMenu(null)}
           />
         </Suspense>
       )}
@@ -210,33 +241,5 @@ function Skeletons() {
         ))}
       </div>
     </>
-  );
-}
-
-function EmptyLibrary() {
-  const picker = useRef<HTMLInputElement>(null);
-  const pick = useCallback(() => picker.current?.click(), []);
-  const texts = LIBRARY.empty;
-  return (
-    <div className="empty">
-      <Icon name="film" />
-      <h2>{texts.title}</h2>
-      <p>{texts.hint}</p>
-      <button className="button button-primary" type="button" onClick={pick}>
-        <Icon name="upload" />
-        {texts.choose}
-      </button>
-      <input
-        ref={picker}
-        className="sr-only"
-        type="file"
-        multiple
-        tabIndex={-1}
-        aria-label={texts.label}
-        onChange={(event) => uploadFiles(event.target.files ?? [])}
-      />
-      <p className="empty-or">{texts.terminal}</p>
-      <code>reelmesh upload FILE --wait</code>
-    </div>
   );
 }

@@ -7,6 +7,10 @@ const videos = (number: number) => count(number, "video");
 
 export const LIBRARY = texts("LIBRARY", {
   title: "Library",
+  /** The button that shows the sidebar on small screens. */
+  browse: "Browse",
+  waiting: "Awaiting your approval",
+  failed: "Failed",
   videos,
   loading: "Loading the library",
   search: "Search videos",
@@ -39,31 +43,14 @@ export const LIBRARY = texts("LIBRARY", {
   openComments: (number: number) => count(number, "open comment"),
   warnings: (number: number) => count(number, "warning"),
   select: (name: string) => `Select ${name}`,
-  columns: {
-    name: "Name",
-    state: "Status",
-    timecode: "Timecode",
-    duration: "Duration",
-    format: "Format",
-    size: "Size",
-    camera: "Camera",
-    reel: "Reel",
-    shot: "Recorded",
-    hdr: "HDR/SDR",
-    added: "Added",
-  },
-  chooseColumns: "Choose columns",
-  noRoom: "window too narrow",
-  empty: {
-    title: "Drop a video here",
-    hint: "You can drop it anywhere on this page. Reelmesh keeps the original unchanged and renders a copy that plays in any browser.",
-    choose: "Choose files",
-    label: "Videos to upload",
-    terminal: "or upload from the command line",
-  },
   deleted: (number: number, name: string) => `${plural(number, name, videos(number))} moved to the trash.`,
   deleteFailed: (number: number, name: string) =>
     `Could not move ${plural(number, name, videos(number))} to the trash.`,
   noFrames: "No frames yet",
   missingFrames: (number: number) => count(number, "missing", "missing"),
+  results: "Search results",
+  tileSize: "Thumbnail size",
+  incomplete: "Upload incomplete",
+  subclips: (number: number) => count(number, "subclip"),
+  actions: (name: string) => `Actions for ${name}`,
 } as const);

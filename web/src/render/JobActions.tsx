@@ -1,6 +1,8 @@
 // The buttons of a job: retry or cancel, and a menu for priority and log.
 
 import { lazy, Suspense, useState } from "react";
+import { useMe } from "../access/api";
+import { hasRole } from "../library/permissions";
 import { useCancelJob, usePrioritiseJob, useRetryJobs } from "./queries";
 import type { Job, Priority } from "../api/types";
 import { notify } from "../ui/notify";
@@ -12,6 +14,7 @@ const JobLog = lazy(() => import("./JobLog"));
 const PRIORITIES: readonly Priority[] = ["high", "normal", "low"];
 
 export function JobActions({ job }: { job: Job }) {
+  if (!useCanChangeJobs()) return null;
   // It ends within seconds, and the player would only request it again.
   if (job.on_demand) return null;
   return (
@@ -20,6 +23,11 @@ export function JobActions({ job }: { job: Job }) {
       <JobMenu job={job} />
     </>
   );
+}
+
+/** A job doesn't name its project, so an editor of any project gets the buttons. */
+export function useCanChangeJobs(): boolean {
+  return hasRole(useMe().data, "editor");
 }
 
 /** Retry or cancel, depending on the state. */

@@ -6,7 +6,7 @@ import { useWindowVirtualizer } from "@tanstack/react-virtual";
 import { useTopic } from "../api/connection";
 import { useJobs, useRetryJobs } from "./queries";
 import type { JobState } from "../api/types";
-import { isRetryable } from "./JobActions";
+import { isRetryable, useCanChangeJobs } from "./JobActions";
 import { useNow, usePageTitle } from "../lib/hooks";
 import { Link, navigate, useSearch } from "../lib/router";
 import { JOBS } from "./strings";
@@ -58,7 +58,7 @@ export default function Jobs() {
     return [...broken, ...groupsOf(jobs, now).filter((group) => !ids.has(group.video))];
   }, [jobs, failed, isOverview, now]);
   const retry = useRetryJobs();
-  const retryable = state === "failed" ? jobs.filter(isRetryable) : [];
+  const retryable = useCanChangeJobs() && state === "failed" ? jobs.filter(isRetryable) : [];
   return (
     <section className="page jobs-page">
       <div className="library-head">

@@ -3,7 +3,7 @@
 import { useState } from "react";
 import { useCancelJob, usePrioritiseJob, useRetryJobs } from "./queries";
 import type { Priority } from "../api/types";
-import { isRetryable } from "./JobActions";
+import { isRetryable, useCanChangeJobs } from "./JobActions";
 import { JobReason } from "./JobReason";
 import { JobRow } from "./JobRow";
 import { PriorityTag } from "./PriorityTag";
@@ -74,6 +74,7 @@ function Actions({ group: { filename, jobs } }: { group: Group }) {
     ({ state, on_demand }) => !on_demand && (state === "waiting" || state === "running"),
   );
   const [next] = open;
+  if (!useCanChangeJobs()) return null;
   return (
     <>
       {retryable.length > 0 && (

@@ -82,3 +82,13 @@ it("explains finished work until all its files are published", () => {
   const groups = groupsOf([job("a", {}), unpublished, job("b", {})], START);
   expect(groups.map(({ explained }) => explained)).toEqual([unpublished, null]);
 });
+
+it("doesn't show a video as half done before any frame is rendered", () => {
+  const jobs = [
+    job("a", { kind: "probe" }),
+    job("a", { kind: "stills" }),
+    job("a", { state: "running", progress_permille: 20 }),
+    job("a", { state: "waiting" }),
+  ];
+  expect(groupsOf(jobs, START)[0]?.permille).toBe(10);
+});

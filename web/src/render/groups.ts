@@ -9,7 +9,7 @@ export interface Group {
   jobs: readonly Job[];
   /** The state that matters most. */
   state: JobState;
-  /** Of all its jobs. */
+  /** Of its pieces while any is unfinished, and otherwise of all its jobs. */
   permille: number;
   done: number;
   /** The job whose failure or reason for waiting is shown for the whole group. */
@@ -58,7 +58,10 @@ function secondsLeftOf(jobs: readonly Job[], running: readonly Job[], nowMs: num
 
 function groupOf(jobs: readonly Job[], nowMs: number): Group {
   const [{ video, filename }] = jobs as [Job];
-  const permille = Math.floor(progressOf(jobs) / jobs.length);
+  // The analysis and the thumbnails take seconds, so counting them would overstate the progress.
+  const pieces = jobs.filter(({ kind }) => kind.startsWith("piece"));
+  const counted = pieces.some(({ state }) => state !== "done") ? pieces : jobs;
+  const permille = Math.floor(progressOf(counted) / counted.length);
   const running = jobs.filter(({ state }) => state === "running");
   const state = STATES.find((each) => jobs.some((job) => job.state === each)) ?? "done";
   return {

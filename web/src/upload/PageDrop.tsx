@@ -1,6 +1,8 @@
 // Makes the whole page a drop zone, for videos and cut lists.
 
 import { useLayoutEffect, useState } from "react";
+import { useMe } from "../access/api";
+import { hasRole } from "../library/permissions";
 import { SHELL } from "../app/strings";
 import { Icon } from "../ui/Icon";
 import { uploadFiles } from "./summary";
@@ -57,7 +59,8 @@ export function PageDrop() {
       removeEventListener("drop", onDrop);
     };
   }, []);
-  if (!isOver) return null;
+  const me = useMe().data;
+  if (!isOver || !hasRole(me, "editor")) return null;
   return (
     <div className="page-drop">
       <div>

@@ -6,6 +6,7 @@ import { SessionRow } from "./SessionRow";
 import type { Session } from "./session";
 import { SkippedList } from "./SkippedList";
 import { useActiveUploads } from "./queue/targetNode";
+import { useRejected } from "./useRejected";
 import { CardList } from "./CardList";
 
 /** A card can have hundreds of files. These many of each kind are enough to see what happens. */
@@ -18,7 +19,7 @@ interface SessionListProps {
 }
 
 export function SessionList({ sessions, showsDone }: SessionListProps) {
-  const { problems, running, queued, done } = grouped(sessions);
+  const { problems, running, queued, done } = grouped(sessions, useRejected(sessions));
   const uploads = useActiveUploads(running.length > 0);
   const rows = (group: readonly Session[]) =>
     group

@@ -3,7 +3,7 @@
 import type { Video } from "../api/types";
 import { useVideo } from "../library/useVideo";
 import { ProgressBar } from "../ui/ProgressBar";
-import { VideoChip } from "../ui/StateChip";
+import { StatusChip } from "../library/video-list/StatusChip";
 import { byteRate, bytes, percent, span } from "../lib/format";
 import { useNow } from "../lib/hooks";
 import { Link } from "../lib/router";
@@ -12,7 +12,7 @@ import { Icon } from "../ui/Icon";
 import { NextVersion } from "../review/versions/NextVersion";
 import { pause, remove, resume, sequenceOfSession } from "./queue/queue";
 import { isSent, permille, rate, secondsLeft, type Session } from "./session";
-import { guarantee } from "../library/originals/safety";
+import { guarantee } from "../library/originals/guarantee";
 import { rangeText } from "../playback/sequence/numbers";
 import type { FoundSequence } from "./sequence/find";
 
@@ -182,7 +182,7 @@ function VideoLine({ id }: { id: string }) {
   const video = useUploadedVideo(id);
   return (
     <span className="upload-done">
-      {video && <VideoChip video={video} />}
+      {video && <StatusChip video={video} />}
       {video && video.id !== id && <span className="hint">{UPLOAD.partOf(video.filename)}</span>}
       <Link to={`/videos/${video?.id ?? id}`} data-testid="open-video">
         {video?.status === "failed"

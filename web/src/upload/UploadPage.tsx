@@ -1,14 +1,18 @@
 // The upload page: choose or drop files, and follow their progress.
 
 import "./upload.css";
-import { useEffect, useRef, useState } from "react";
+import { useEffect, useState } from "react";
+import { useMe } from "../access/api";
+import { hasRole } from "../library/permissions";
 import { ProgressBar } from "../ui/ProgressBar";
 import { bytes, percent } from "../lib/format";
 import { usePageTitle } from "../lib/hooks";
 import { UPLOAD } from "./strings";
 import { Icon } from "../ui/Icon";
 import { takeFiles } from "./dropped";
-import { filesOfChosen } from "./folders";
+import { NoProject, NotAllowed } from "./NotAllowed";
+import { PickButton } from "./PickButton";
+import { totalOf } from "./queue/progress";
 import {
   addFiles,
   clearDone,
@@ -19,7 +23,6 @@ import {
   type Unfinished,
 } from "./queue/queue";
 import { SessionList } from "./SessionList";
-import { isActive } from "./session";
 import { useSkipped } from "./skipped";
 import { useTargetNode } from "./queue/targetNode";
 import { grouping } from "./sequence/find";
@@ -31,12 +34,24 @@ export default function Upload() {
     void findUnfinished();
   }, []);
   const hasSkipped = useSkipped().size > 0;
-  const activeCount = sessions.filter(isActive).length;
+  const { open, all } = totalOf(sessions);
+  const me = useMe().data;
+  const title = (
+    <h1 ref={heading} tabIndex={-1}>
+      {UPLOAD.title}
+    </h1>
+  );
+  if (!hasRole(me, "editor") && sessions.length === 0) {
+    return (
+      <section className="upload">
+        {title}
+        {hasRole(me, "viewer") ? <NotAllowed /> : <NoProject />}
+      </section>
+    );
+  }
   return (
     <section className="upload">
-      <h1 ref={heading} tabIndex={-1}>
-        {UPLOAD.title}
-      </h1>
+      {title}
       <DropZone isSmall={sessions.length > 0} />
       <label className="upload-separate">
         <input
@@ -63,7 +78,7 @@ export default function Upload() {
       {(sessions.length > 0 || hasSkipped) && (
         <div className="upload-list">
           <div className="upload-list-head">
-            <h2>{activeCount > 0 ? UPLOAD.uploading(activeCount, sessions.length) : UPLOAD.uploads}</h2>
+            <h2>{open > 0 ? UPLOAD.uploading(all - open + 1, all) : UPLOAD.uploads}</h2>
             {sessions.some(({ phase }) => phase === "done") && (
               <button className="link" type="button" onClick={clearDone}>
                 {UPLOAD.clearDone}
@@ -91,13 +106,10 @@ function TargetNodeNote() {
 
 /** Small once there are uploads, so that these are in view. */
 function DropZone({ isSmall }: { isSmall: boolean }) {
-  const picker = useRef<HTMLInputElement>(null);
-  const folder = useRef<HTMLInputElement>(null);
   return (
     <div className="drop-zone" data-small={isSmall}>
       <label className="drop">
         <input
-          ref={picker}
           className="sr-only"
           type="file"
           multiple
@@ -114,25 +126,7 @@ function DropZone({ isSmall }: { isSmall: boolean }) {
           {UPLOAD.choose}
         </span>
       </label>
-      <button className="button button-quiet" type="button" onClick={() => folder.current?.click()}>
-        {UPLOAD.chooseFolder}
-      </button>
-      <input
-        ref={(input) => {
-          folder.current = input;
-          input?.setAttribute("webkitdirectory", "");
-        }}
-        className="sr-only"
-        type="file"
-        multiple
-        tabIndex={-1}
-        aria-hidden="true"
-        data-testid="folder-picker"
-        onChange={(event) => {
-          void filesOfChosen([...(event.target.files ?? [])]).then(addFiles);
-          event.target.value = "";
-        }}
-      />
+      <PickButton className="button button-quiet" isFolder onFolder={addFiles} />
     </div>
   );
 }

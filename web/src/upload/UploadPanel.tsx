@@ -11,18 +11,24 @@ import { Icon } from "../ui/Icon";
 import { grouped, totalOf } from "./queue/progress";
 import { clearAll, useQueue } from "./queue/queue";
 import { SessionList } from "./SessionList";
+import { useRejected } from "./useRejected";
 import { useSkipped } from "./skipped";
 
 /** `startsFolded`: where the panel would cover something. */
 export default function UploadPanel({ startsFolded }: { startsFolded: boolean }) {
   const { sessions } = useQueue();
   const skipped = useSkipped().size;
+  const rejected = useRejected(sessions);
   const [chosen, setChosen] = useState<boolean | null>(null);
   useShown("uploads", sessions.length > 0);
   if (sessions.length === 0) return null;
   const isOpen = chosen ?? !startsFolded;
   const { open, all, permille, secondsLeft } = totalOf(sessions);
-  const problems = grouped(sessions).problems.length;
+  const problems = grouped(sessions, rejected).problems.length;
+  const issues = [
+    problems > 0 && UPLOAD.problems(problems),
+    skipped > 0 && UPLOAD.skippedFiles(skipped),
+  ].filter(Boolean);
   const facts = [
     open > 0 ? UPLOAD.uploading(all - open + 1, all) : UPLOAD.allDone(all),
     open > 0 && percent(permille),
@@ -40,8 +46,7 @@ export default function UploadPanel({ startsFolded }: { startsFolded: boolean })
           <Icon name="chevronDown" className={isOpen ? "" : "turned"} />
           <span>
             {all > 0 && facts.filter(Boolean).join(" · ")}
-            {problems > 0 && <span className="bad"> {UPLOAD.problems(problems)}</span>}
-            {skipped > 0 && <span className="bad"> {UPLOAD.skippedFiles(skipped)}</span>}
+            {issues.length > 0 && <span className="bad"> {issues.join(" · ")}</span>}
           </span>
         </button>
         <Link className="icon-button" to="/upload" aria-label={UPLOAD.openPage} title={UPLOAD.openPage}>

@@ -76,4 +76,13 @@ export const UPLOAD = texts("UPLOAD", {
   frames: (range: string, number: number) => `Frames ${range} (${count(number, "file")})`,
   framesExist: "Frames with these numbers already exist in",
   replaceFrames: "Replace frames",
+  first: "Upload your first videos",
+  firstHint:
+    "Choose files or a whole camera card, or drop them anywhere on this page. Your originals are never modified.",
+  noVideos: "No videos yet",
+  noVideosHint: "Videos appear here when they are uploaded to your projects.",
+  noProject: "You are not in a project yet",
+  noProjectHint: "Ask an administrator or a project manager to add you.",
+  notAllowed: "You don’t have permission to upload",
+  notAllowedHint: "Ask a project manager for the editor role.",
 } as const);

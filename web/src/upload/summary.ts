@@ -7,7 +7,7 @@ export interface UploadSummary {
   active: number;
   /** Number of uploads in the list, also finished ones, and of files that are about to be. */
   listed: number;
-  /** Total progress of the active uploads. */
+  /** Total progress, as in the upload panel. */
   permille: number;
 }
 

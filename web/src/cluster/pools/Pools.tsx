@@ -2,7 +2,7 @@
 
 import "./pools.css";
 import { useState, type CSSProperties, type ReactNode } from "react";
-import { useMe, useProjects } from "../../access/api";
+import { useProjects } from "../../access/api";
 import { UNNAMED_SITE, type Pool } from "../../api/types";
 import { grouped } from "../../lib/format";
 import { Icon } from "../../ui/Icon";
@@ -16,9 +16,7 @@ import { usePoolWorkers } from "./api";
 import { PoolActions, PoolTokens, tokenCommand } from "./PoolActions";
 import { POOLS as P } from "./strings";
 
-export function Pools({ pools }: { pools: readonly Pool[] }) {
-  const me = useMe().data;
-  const isAdmin = me !== undefined && (me.is_admin || !me.has_people);
+export function Pools({ pools, isAdmin }: { pools: readonly Pool[]; isAdmin: boolean }) {
   if (pools.length === 0) return null;
   return (
     <section className="site" aria-label={P.title} style={{ "--nodes": pools.length } as CSSProperties}>

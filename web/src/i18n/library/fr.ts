@@ -7,6 +7,9 @@ import type { Translation } from "./translation";
 export default {
   LIBRARY: {
     title: "Bibliothèque",
+    browse: "Parcourir",
+    waiting: "À valider par vous",
+    failed: "En échec",
     videos,
     loading: "Chargement de la bibliothèque",
     search: "Rechercher des vidéos",
@@ -36,6 +39,19 @@ export default {
     openComments: (number) => n(number, "commentaire non résolu", "commentaires non résolus"),
     warnings: (number) => n(number, "avertissement", "avertissements"),
     select: (name) => `Sélectionner ${name}`,
+    deleted: (number, name) =>
+      `${plural(number, `${name} placée`, `${videos(number)} placées`)} dans la corbeille.`,
+    deleteFailed: (number, name) =>
+      `Impossible de placer ${number === 1 ? name : n(number, "vidéo", "vidéos")} dans la corbeille.`,
+    noFrames: "Pas encore d’images",
+    missingFrames: (number) => n(number, "manquante", "manquantes"),
+    results: "Résultats de recherche",
+    tileSize: "Taille des vignettes",
+    incomplete: "Import incomplet",
+    subclips: (number) => n(number, "sous-clip", "sous-clips"),
+    actions: (name) => `Actions pour ${name}`,
+  },
+  LIST: {
     columns: {
       name: "Nom",
       state: "État",
@@ -51,27 +67,29 @@ export default {
     },
     chooseColumns: "Choisir les colonnes",
     noRoom: "fenêtre trop étroite",
-    empty: {
-      title: "Déposez une vidéo ici",
-      hint: "Vous pouvez la déposer n’importe où sur cette page. Reelmesh conserve l’original intact et génère une version lisible dans tous les navigateurs.",
-      choose: "Choisir des fichiers",
-      label: "Vidéos à importer",
-      terminal: "ou importez-la en ligne de commande",
+  },
+  COPIES: {
+    storedOn: (names) => `Stocké ${names.length === 1 ? "uniquement " : ""}sur ${listed(names, "et")}.`,
+    noCopy: "Aucun nœud joignable n’en a de copie.",
+    copiesSoFar: (available, required) => `Copies requises : ${available} sur ${required}.`,
+    missingAt: (sites) => `Il manque encore une copie à ${listed(sites, "et")}.`,
+    offline: "hors ligne",
+    safeToErase: "La carte peut être effacée",
+    keepCard: "N’effacez pas encore la carte",
+    counts: {
+      lost: (number) =>
+        `${n(number, "original manque et doit être réimporté", "originaux manquent et doivent être réimportés")}.`,
+      unreachable: (number) =>
+        `${n(number, "original n’est stocké", "originaux ne sont stockés")} que sur des nœuds hors ligne.`,
+      at_risk: (number) => `Il manque une copie requise pour ${n(number, "original", "originaux")}.`,
     },
-    deleted: (number, name) =>
-      `${plural(number, `${name} placée`, `${videos(number)} placées`)} dans la corbeille.`,
-    deleteFailed: (number, name) =>
-      `Impossible de placer ${number === 1 ? name : n(number, "vidéo", "vidéos")} dans la corbeille.`,
-    noFrames: "Pas encore d’images",
-    missingFrames: (number) => n(number, "manquante", "manquantes"),
+    countsHint:
+      "Ces nombres incluent les fichiers annexes et la corbeille, que la bibliothèque n’affiche pas.",
   },
   SIDEBAR: {
     label: "Barre latérale",
-    browse: "Parcourir",
     all: "Toutes les vidéos",
     week: "Ajoutées cette semaine",
-    waiting: "À valider par vous",
-    failed: "En échec",
     importTimeline: "Importer une timeline…",
     bins: "Chutiers",
     noBins: "Créez un chutier, puis faites-y glisser des vidéos.",
@@ -109,56 +127,43 @@ export default {
     deletedWithInner: (name) =>
       `Le chutier ${name} et ses sous-chutiers ont été supprimés. Leurs vidéos restent dans la bibliothèque.`,
     deleteFailed: "Impossible de supprimer le chutier.",
-    save: "Enregistrer",
     cancel: "Annuler",
   },
   FILTERS: {
     label: "Filtres",
     remove: (filter) => `Retirer le filtre ${filter}`,
     status: "État",
-    allStatuses: "Tous les états",
     suggestions: "Filtrer par",
     searchHelp:
       "L’ordre des mots n’a pas d’importance. La recherche porte aussi sur les chutiers, cartes, bobines, sous-clips et commentaires.",
     project: "Projet",
     bin: "Chutier",
-    allBins: "Tous les chutiers",
     tag: "Tag",
-    anyTag: "Tous les tags",
     card: "Carte",
     folder: "Dossier",
-    allCards: "Toutes les cartes",
     downloadCard: "Télécharger la carte",
     rate: "Cadence",
-    allRates: "Toutes les cadences",
     fps: (rate) => `${rate} i/s`,
     site: "Site",
-    allSites: "Tous les sites",
     camera: "Caméra",
-    allCameras: "Toutes les caméras",
     reel: "Bobine",
-    allReels: "Toutes les bobines",
     shot: "Tournée le",
     range: "Plage dynamique",
-    anyRange: "HDR et SDR",
     hdr: "HDR",
     sdr: "SDR",
     depth: "Profondeur de couleur",
-    allDepths: "Toutes les profondeurs",
     bits: (number) => `${number} bits`,
     approval: "Validation",
-    anyApproval: "Tous les états de validation",
     waitsFor: "En attente de validation par",
     me: "vous",
     versions: "Versions",
     newest: "Dernières versions",
     allVersions: "Toutes les versions",
     from: "Ajoutée depuis le",
-    to: "jusqu’au",
     until: "Ajoutée jusqu’au",
     clear: "Effacer les filtres",
     rule: "Créer une règle de proxy…",
-    counted: (name, number) => `${name} (${grouped(number)})`,
+    dates: "Dates",
   },
   LABELS: {
     title: (number, name) => `Modifier les tags et chutiers (${plural(number, name, videos(number))})`,
@@ -218,6 +223,11 @@ export default {
     clear: "Tout désélectionner",
     archiveLeftOut: (number) =>
       `${n(number, "vidéo omise", "vidéos omises")}, car l’original est manquant ou inaccessible.`,
+    asFile: "Fichier original",
+    openInTab: "Ouvrir dans un nouvel onglet",
+    copyLink: "Copier le lien",
+    rename: "Renommer",
+    back: "Retour",
   },
   SEQUENCE: {
     title: "Séquence d’images",
@@ -305,6 +315,15 @@ export default {
     commentPurgeHint:
       "Le commentaire sera supprimé avec ses réponses et ses dessins. Cette action est irréversible.",
     held: "Importée pendant que son site était déconnecté. Conservée jusqu’à ce qu’un gestionnaire la restaure ou la supprime.",
+    emptyTrash: "Vider la corbeille",
+    items: (number) => n(number, "élément", "éléments"),
+    restoredItems: (number) => `${n(number, "élément restauré", "éléments restaurés")}.`,
+    purgedItems: (number) => `${n(number, "élément supprimé", "éléments supprimés")} définitivement.`,
+    skipped: (number) => `${n(number, "élément est", "éléments sont")} encore dans la corbeille.`,
+    purgeItemsHint:
+      "Les originaux et tous les fichiers générés à partir de ceux-ci seront supprimés. Cette action est irréversible.",
+    purgeCommentsHint:
+      "Les commentaires seront supprimés avec leurs réponses et leurs dessins. Cette action est irréversible.",
   },
   ORIGINALS: {
     states: {
@@ -315,26 +334,9 @@ export default {
       unsafe: "Original non sécurisé",
     },
     filter: "Original",
-    anyState: "Tous les originaux",
     waitingToSync: "Synchronisation en attente",
     waitingNote:
       "Synchronisation en attente. D’ici là, cette vidéo n’est disponible que sur ce site et ne peut pas être modifiée.",
     uploadAgain: "Original manquant : importez de nouveau le fichier.",
-    storedOn: (names) => `Stocké ${names.length === 1 ? "uniquement " : ""}sur ${listed(names, "et")}.`,
-    noCopy: "Aucun nœud joignable n’en a de copie.",
-    copiesSoFar: (available, required) => `Copies requises : ${available} sur ${required}.`,
-    missingAt: (sites) => `Il manque encore une copie à ${listed(sites, "et")}.`,
-    offline: "hors ligne",
-    safeToErase: "La carte peut être effacée",
-    keepCard: "N’effacez pas encore la carte",
-    counts: {
-      lost: (number) =>
-        `${n(number, "original manque et doit être réimporté", "originaux manquent et doivent être réimportés")}.`,
-      unreachable: (number) =>
-        `${n(number, "original n’est stocké", "originaux ne sont stockés")} que sur des nœuds hors ligne.`,
-      at_risk: (number) => `Il manque une copie requise pour ${n(number, "original", "originaux")}.`,
-    },
-    countsHint:
-      "Ces nombres incluent les fichiers annexes et la corbeille, que la bibliothèque n’affiche pas.",
   },
 } satisfies Translation;

@@ -77,5 +77,14 @@ export default {
     frames: (range, number) => `Frames ${range} (${files(number)})`,
     framesExist: "Frames mit diesen Nummern gibt es bereits in",
     replaceFrames: "Frames ersetzen",
+    first: "Laden Sie Ihre ersten Videos hoch",
+    firstHint:
+      "Wählen Sie Dateien oder eine ganze Kamerakarte aus, oder legen Sie sie auf dieser Seite ab. Ihre Originale bleiben unverändert.",
+    noVideos: "Noch keine Videos",
+    noVideosHint: "Videos erscheinen hier, sobald sie in Ihre Projekte hochgeladen werden.",
+    noProject: "Sie sind noch in keinem Projekt",
+    noProjectHint: "Bitten Sie einen Administrator oder den Manager eines Projekts, Sie hinzuzufügen.",
+    notAllowed: "Sie haben keine Berechtigung zum Hochladen",
+    notAllowedHint: "Bitten Sie den Manager eines Projekts um die Rolle Bearbeiter.",
   },
 } satisfies Translation;

@@ -76,5 +76,14 @@ export default {
     frames: (range, number) => `Images ${range} (${files(number)})`,
     framesExist: "Des images portant ces numéros existent déjà dans",
     replaceFrames: "Remplacer les images",
+    first: "Importez vos premières vidéos",
+    firstHint:
+      "Choisissez des fichiers ou une carte entière, ou déposez-les sur cette page. Vos originaux ne sont jamais modifiés.",
+    noVideos: "Pas encore de vidéos",
+    noVideosHint: "Les vidéos apparaîtront ici une fois importées dans vos projets.",
+    noProject: "Vous ne faites encore partie d’aucun projet",
+    noProjectHint: "Demandez à un administrateur ou au gestionnaire d’un projet de vous ajouter.",
+    notAllowed: "Vous n’avez pas l’autorisation d’importer",
+    notAllowedHint: "Demandez au gestionnaire d’un projet de modifier votre rôle.",
   },
 } satisfies Translation;

@@ -1,6 +1,8 @@
 // The tree of bins in the column of places. Videos and bins can be dragged onto a bin.
 
 import { useId, useRef, useState, type RefObject } from "react";
+import { useMe } from "../../access/api";
+import { hasRole } from "../permissions";
 import { BINS as B } from "./strings";
 import { SIDEBAR as P } from "../sidebar/strings";
 import { Icon } from "../../ui/Icon";
@@ -29,6 +31,7 @@ export function Bins(props: BinsProps) {
   const { project, isLoaded } = props;
   const { tree, all } = useBins();
   const { create, move } = useBinActions();
+  const canCreate = hasRole(useMe().data, "editor", project);
   const [isNaming, setNaming] = useState(false);
   const opener = useRef<HTMLButtonElement>(null);
   const folded = useFolded();
@@ -40,20 +43,23 @@ export function Bins(props: BinsProps) {
       onDrop: () => dragged.current && void move(dragged.current, null),
     },
   ]);
+  if (!canCreate && tree.length === 0) return null;
   return (
     <>
       <div className={isOver ? "places-head place-over" : "places-head"} {...handlers}>
         <h2>{P.bins}</h2>
-        <button
-          ref={opener}
-          className="icon-button"
-          type="button"
-          aria-label={B.new}
-          title={B.new}
-          onClick={() => setNaming(true)}
-        >
-          <Icon name="plus" />
-        </button>
+        {canCreate && (
+          <button
+            ref={opener}
+            className="icon-button"
+            type="button"
+            aria-label={B.new}
+            title={B.new}
+            onClick={() => setNaming(true)}
+          >
+            <Icon name="plus" />
+          </button>
+        )}
       </div>
       {tree.length > 0 && (
         <ul>
@@ -93,6 +99,7 @@ function Row({ bin, ...props }: RowProps) {
   const [naming, setNaming] = useState<"create" | "rename" | null>(null);
   const menu = useRef<HTMLButtonElement>(null);
   const list = useId();
+  const canEdit = hasRole(useMe().data, "editor", bin.project);
   const isOpen = !folded.has(bin.id);
   const done = (name: string) => {
     setNaming(null);
@@ -109,7 +116,7 @@ function Row({ bin, ...props }: RowProps) {
           <PlaceLink
             to={urlOfBin(bin.id)}
             here={here}
-            icon="film"
+            icon="folder"
             name={bin.name}
             title={bin.path}
             videos={bin.videos}
@@ -121,14 +128,19 @@ function Row({ bin, ...props }: RowProps) {
             onDragEnd={() => {
               dragged.current = null;
             }}
-            drops={[
-              { type: DRAGGED_VIDEOS, onDrop: (ids) => onVideos(ids.split(","), bin) },
-              {
-                type: DRAGGED_BIN,
-                isAllowed: () => dragged.current !== null && targetsOf(dragged.current, all).includes(bin),
-                onDrop: () => dragged.current && void move(dragged.current, bin),
-              },
-            ]}
+            drops={
+              canEdit
+                ? [
+                    { type: DRAGGED_VIDEOS, onDrop: (ids) => onVideos(ids.split(","), bin) },
+                    {
+                      type: DRAGGED_BIN,
+                      isAllowed: () =>
+                        dragged.current !== null && targetsOf(dragged.current, all).includes(bin),
+                      onDrop: () => dragged.current && void move(dragged.current, bin),
+                    },
+                  ]
+                : []
+            }
           />
         )}
         {bin.inner.length > 0 && (
@@ -143,17 +155,19 @@ function Row({ bin, ...props }: RowProps) {
             <Icon name={isOpen ? "chevronDown" : "chevronRight"} />
           </button>
         )}
-        <BinMenu
-          bin={bin}
-          all={all}
-          buttonRef={menu}
-          chosen={chosen}
-          onChoose={onChoose}
-          onName={(what) => {
-            setNaming(what);
-            if (what === "create") folded.set(bin.id, false);
-          }}
-        />
+        {canEdit && (
+          <BinMenu
+            bin={bin}
+            all={all}
+            buttonRef={menu}
+            chosen={chosen}
+            onChoose={onChoose}
+            onName={(what) => {
+              setNaming(what);
+              if (what === "create") folded.set(bin.id, false);
+            }}
+          />
+        )}
       </div>
       {isOpen && bin.inner.length > 0 && (
         <ul id={list} aria-label={B.inside(bin.path)}>

@@ -22,6 +22,5 @@ export const BINS = texts("BINS", {
   deletedWithInner: (name: string) =>
     `Bin ${name} and its sub-bins deleted. Their videos are still in the library.`,
   deleteFailed: "Could not delete the bin.",
-  save: "Save",
   cancel: "Cancel",
 } as const);

@@ -4,7 +4,7 @@ import type { Video } from "../../api/types";
 import { attachedName } from "../../editing/timeline-export/api";
 import { fetchVideo, originalUrl } from "../api";
 import { SELECTION } from "../selection/strings";
-import { uniqueName } from "../selection/bulk";
+import { uniqueName } from "../actions/bulk";
 import { filesOf } from "../parts";
 
 /** Browsers drop downloads that begin at the same moment. */

@@ -3,7 +3,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { Chip } from "../../ui/StateChip";
 import { fetchCard } from "./api";
-import { ORIGINALS as O } from "./strings";
+import { COPIES } from "./copyStrings";
 
 /** Cards have no event, and a safe card becomes unsafe when a node fails. */
 const UNSAFE_POLL_MS = 3000;
@@ -26,7 +26,7 @@ export function CardStatus({ isSafe, detail }: { isSafe: boolean; detail: string
   return (
     <span className="card-safety" role="status">
       <Chip tone={isSafe ? "good" : "warn"} icon={isSafe ? "check" : "alert"}>
-        {isSafe ? O.safeToErase : O.keepCard}
+        {isSafe ? COPIES.safeToErase : COPIES.keepCard}
       </Chip>
       <span className="hint">{detail}</span>
     </span>

@@ -4,6 +4,7 @@ import { useQuery } from "@tanstack/react-query";
 import { UNNAMED_SITE, type SafetyState, type Video } from "../../api/types";
 import { FACTS } from "../../playback/video-page/strings";
 import { Chip, type Tone } from "../../ui/StateChip";
+import { COPIES } from "./copyStrings";
 import { ORIGINALS as O } from "./strings";
 import { videoQuery } from "../useVideo";
 
@@ -33,7 +34,7 @@ export function Copies({ video: { id, original, copies } }: { video: Video }) {
       {copies.map(({ node, site, is_offline }) => (
         <div key={node}>
           {node} {site !== UNNAMED_SITE && <span className="hint">{FACTS.site(site)}</span>}
-          {is_offline && <span className="warn"> {O.offline}</span>}
+          {is_offline && <span className="warn"> {COPIES.offline}</span>}
         </div>
       ))}
     </>

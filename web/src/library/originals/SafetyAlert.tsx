@@ -3,7 +3,7 @@
 import type { SafetySummary } from "../../api/types";
 import { Link } from "../../lib/router";
 import { Icon } from "../../ui/Icon";
-import { ORIGINALS as O } from "./strings";
+import { COPIES } from "./copyStrings";
 
 const STATES = ["lost", "unreachable", "at_risk"] as const;
 
@@ -17,10 +17,10 @@ export function SafetyAlert({ summary }: { summary: SafetySummary }) {
       <div>
         {STATES.filter((state) => summary[state] > 0).map((state) => (
           <p key={state} className="alert-text">
-            <Link to={`/?original=${state}&versions=all`}>{O.counts[state](summary[state])}</Link>
+            <Link to={`/?original=${state}&versions=all`}>{COPIES.counts[state](summary[state])}</Link>
           </p>
         ))}
-        <p className="hint">{O.countsHint}</p>
+        <p className="hint">{COPIES.countsHint}</p>
       </div>
     </div>
   );

@@ -2,7 +2,8 @@ import { expect, test } from "vitest";
 import type { SafetyState, Video } from "../../api/types";
 import { matches, NO_FILTER, type VideoFilter } from "../search/filter";
 import { parseView, urlOf } from "../search/viewUrl";
-import { guarantee, safetyMark } from "./safety";
+import { guarantee } from "./guarantee";
+import { safetyMark } from "./safety";
 
 /** A node whose name ends with `!` is offline. */
 function video(state: SafetyState, nodes: string[], waiting = false, missing: string[] = []): Video {

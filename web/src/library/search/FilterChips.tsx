@@ -11,6 +11,7 @@ import { ruleUrl } from "../../editing/proxy-rules/filter";
 import { FILTERS as F } from "./strings";
 import { STATUS_WORDS, APPROVAL_WORDS } from "../../ui/statusStrings";
 import { Icon } from "../../ui/Icon";
+import { hasRole } from "../permissions";
 import { useBins } from "../bins/useBins";
 import { NO_FILTERS, type View } from "./viewUrl";
 import { CardSafety } from "../originals/CardSafety";
@@ -26,10 +27,7 @@ export default function Chips({ view, onChange }: ChipsProps) {
   const { camera, reel, shot, hdr, bits, review, waits_for, versions, original } = view;
   const me = useMe().data;
   const projects = me?.projects;
-  const mayEdit =
-    !me?.has_people ||
-    me.is_admin ||
-    me.projects.some(({ level }) => level === "editor" || level === "manager");
+  const mayEdit = hasRole(me, "editor", project);
   const facets = useFacets(bin !== null || card !== null || rate !== null).data;
   const bins = useBins(bin !== null).all;
   const nameOf = (all: readonly { id: string; name: string }[] | undefined, id: string) =>
@@ -70,7 +68,7 @@ export default function Chips({ view, onChange }: ChipsProps) {
           <Icon name="cancel" />
         </button>
       ))}
-      {card && (
+      {card && mayEdit && (
         <a className="button button-small" href={cardArchiveUrl(card)} download>
           <Icon name="download" />
           {F.downloadCard}

@@ -6,23 +6,27 @@ import { keysEverywhere } from "../../lib/singleKeys";
 import { LIBRARY } from "../strings";
 import { Icon } from "../../ui/Icon";
 import type { View } from "./viewUrl";
+import type { Anchor } from "../actions/position";
+import { TILE_SIZES_PX } from "../video-list/Grid";
 
 /** Shorter than the time between two keys, so that each word is searched while it is typed. */
 const TYPING_MS = 30;
 
 const Suggestions = lazy(() => import("./Suggestions"));
+const FilterMenu = lazy(() => import("./FilterMenu"));
 
 interface FiltersProps {
   view: View;
   onChange: (part: Partial<View>) => void;
-  /** Whether the filter panel is shown. */
-  open: boolean;
-  onOpen: (open: boolean) => void;
+  tileSize: number;
+  onTileSize: (size: number) => void;
   /** Whether the videos shown are those of the view. */
   isLoaded: boolean;
 }
 
-export function Filters({ view, onChange, open, onOpen, isLoaded }: FiltersProps) {
+export function Filters({ view, onChange, isLoaded, tileSize, onTileSize }: FiltersProps) {
+  // `undefined` until the menu is first opened.
+  const [anchor, setAnchor] = useState<Anchor | null>();
   return (
     <search className="filters">
       <SearchField view={view} onChange={onChange} isLoaded={isLoaded} />
@@ -40,13 +44,31 @@ export function Filters({ view, onChange, open, onOpen, isLoaded }: FiltersProps
       <button
         className="button filters-button"
         type="button"
-        aria-expanded={open}
-        aria-controls={open ? "filters-more" : undefined}
-        onClick={() => onOpen(!open)}
+        aria-haspopup="menu"
+        aria-expanded={Boolean(anchor)}
+        onClick={({ currentTarget: opener }) => {
+          const { left, bottom } = opener.getBoundingClientRect();
+          setAnchor(anchor ? null : { x: left, y: bottom + 6, opener, isToggle: true });
+        }}
       >
         <Icon name="filter" />
         {LIBRARY.filters}
       </button>
+      {anchor !== undefined && (
+        <Suspense fallback={null}>
+          <FilterMenu view={view} anchor={anchor} onChange={onChange} onClose={() => setAnchor(null)} />
+        </Suspense>
+      )}
+      <input
+        className="tile-size"
+        type="range"
+        max={TILE_SIZES_PX.length - 1}
+        value={tileSize}
+        disabled={view.layout === "list"}
+        aria-label={LIBRARY.tileSize}
+        title={LIBRARY.tileSize}
+        onChange={(event) => onTileSize(Number(event.target.value))}
+      />
       <fieldset className="segments segments-icons" aria-label={LIBRARY.layout}>
         {(["grid", "list"] as const).map((layout) => (
           <button

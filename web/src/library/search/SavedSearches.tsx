@@ -10,6 +10,7 @@ import { deleteWithUndo, useDeletedIds } from "../../lib/undoableDelete";
 import { SEARCHES as S } from "../sidebar/strings";
 import { SHELL } from "../../app/strings";
 import { Icon } from "../../ui/Icon";
+import { hasRole } from "../permissions";
 import { NameForm } from "../sidebar/NameForm";
 import { PlaceLink } from "../sidebar/SidebarLink";
 import { countFilters, DEFAULT_VIEW, parseView, urlOf, type View } from "./viewUrl";
@@ -26,13 +27,12 @@ export function SavedSearches({ view, here, searches }: SavedSearchesProps) {
   const me = useMe().data;
   const hidden = useDeletedIds();
   const [isNaming, setNaming] = useState(false);
-  const editable = (me?.projects ?? []).filter(({ level }) => level === "editor" || level === "manager");
-  const mayEdit = (project: string) => !me?.has_people || editable.some(({ id }) => id === project);
+  const mayEdit = (project?: string) => hasRole(me, "editor", project);
   const urlOfSearch = ({ query }: SavedSearch) => urlOf({ ...parseView(query), layout: view.layout });
   const shown = searches.filter(({ id }) => !hidden.has(id));
   const isSearch = view.q !== "" || countFilters(view) > 0;
   const isKnown = shown.some((search) => urlOfSearch(search) === here);
-  const maySave = isSearch && !isKnown && (!me?.has_people || editable.length > 0);
+  const maySave = isSearch && !isKnown && mayEdit();
   const save = async (name: string) => {
     const query = urlOf({ ...view, layout: DEFAULT_VIEW.layout }).replace(/^\/\??/, "");
     const project = view.project !== null && mayEdit(view.project) ? view.project : null;

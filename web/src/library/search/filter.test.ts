@@ -74,3 +74,7 @@ it("filters by whole days in local time", () => {
   expect(parametersOf({ ...NO_FILTER, to: "nonsense" }).to).toBeUndefined();
   expect(dayStart("")).toBeNull();
 });
+
+it("leaves out the sidecar files of a camera card", () => {
+  expect(matches({ ...video, status: "kept" }, NO_FILTER)).toBe(false);
+});

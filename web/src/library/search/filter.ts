@@ -161,6 +161,8 @@ export function matches(video: Video, filter: VideoFilter, bins: Places = []): b
   const end = to ? dayStart(to, 1)?.getTime() : undefined;
   return (
     !video.part_of &&
+    // A sidecar file of a camera card.
+    video.status !== "kept" &&
     (!status || status === video.status) &&
     hasWords(video, q) &&
     tags.every((tag) => own.includes(folded(tag))) &&

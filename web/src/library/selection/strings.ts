@@ -1,4 +1,4 @@
-// Texts of the selection bar.
+// Texts of the selection bar and the context menu.
 
 import { texts } from "../../i18n/language";
 import { count, grouped } from "../../lib/format";
@@ -49,4 +49,9 @@ export const SELECTION = texts("SELECTION", {
   clear: "Clear selection",
   archiveLeftOut: (number: number) =>
     `Left out ${count(number, "video")} whose original is missing or unreachable.`,
+  asFile: "Original file",
+  openInTab: "Open in new tab",
+  copyLink: "Copy link",
+  rename: "Rename",
+  back: "Back",
 } as const);

@@ -42,7 +42,7 @@ function Row({ folder, ...props }: StoragesProps & { folder: FolderCount }) {
         <PlaceLink
           to={urlOfFolder(path)}
           here={here}
-          icon="film"
+          icon="folder"
           name={name}
           title={isAway ? P.away(path) : path}
           videos={videos}

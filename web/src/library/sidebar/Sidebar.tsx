@@ -2,12 +2,15 @@
 // cards. Videos can be dragged onto a project or a bin.
 
 import "./sidebar.css";
+import { useEffect } from "react";
 import { useQueryClient } from "@tanstack/react-query";
 import { useMe } from "../../access/api";
 import type { Video } from "../../api/types";
+import { useDebounced } from "../../lib/hooks";
 import { useFacets } from "../tags/queries";
 import { ACCESS } from "../../access/strings";
 import { LABELS } from "../tags/strings";
+import { LIBRARY } from "../strings";
 import { SIDEBAR as P } from "./strings";
 import { Bins } from "../bins/Bins";
 import { DRAGGED_VIDEOS } from "./drag";
@@ -15,6 +18,8 @@ import { changeLabels } from "../tags/labels";
 import { PlaceLink } from "./SidebarLink";
 import { SavedSearches } from "../search/SavedSearches";
 import { Storages } from "./ExternalStorage";
+import { hasRole } from "../permissions";
+import { cardsBehind } from "./cards";
 import { useMove } from "../move/useMove";
 import { daysAgo, DEFAULT_VIEW, urlOf, type View } from "../search/viewUrl";
 
@@ -30,7 +35,13 @@ export default function Places({ view, videos, onChange }: PlacesProps) {
   const { move, moveDialog } = useMove();
   const facets = useFacets().data;
   const cards = facets?.cards ?? [];
-  const { person = null, projects = [] } = useMe().data ?? {};
+  const me = useMe().data;
+  const { person = null, projects = [] } = me ?? {};
+  // No event reports a new card, but its videos name it.
+  const behind = useDebounced(facets ? cardsBehind(videos, cards) : "", 500);
+  useEffect(() => {
+    if (behind) void client.invalidateQueries({ queryKey: ["facets"] });
+  }, [behind, client]);
   const at = (part: Partial<View>) =>
     urlOf({ ...DEFAULT_VIEW, sort: view.sort, layout: view.layout, ...part });
   const week = daysAgo(6, Date.now());
@@ -47,18 +58,22 @@ export default function Places({ view, videos, onChange }: PlacesProps) {
         </li>
         {person && (
           <li>
-            <PlaceLink to={at({ waits_for: "me" })} here={here} icon="check" name={P.waiting} />
+            <PlaceLink to={at({ waits_for: "me" })} here={here} icon="check" name={LIBRARY.waiting} />
           </li>
         )}
         <li>
-          <PlaceLink to={at({ status: "failed" })} here={here} icon="alert" name={P.failed} />
+          <PlaceLink to={at({ status: "failed" })} here={here} icon="alert" name={LIBRARY.failed} />
         </li>
-        <li>
-          <PlaceLink to="/import" here={here} icon="queue" name={P.importTimeline} />
-        </li>
-        <li>
-          <PlaceLink to="/trash" here={here} icon="trash" name={ACCESS.trash} />
-        </li>
+        {hasRole(me, "editor") && (
+          <li>
+            <PlaceLink to="/import" here={here} icon="queue" name={P.importTimeline} />
+          </li>
+        )}
+        {hasRole(me, "reviewer") && (
+          <li>
+            <PlaceLink to="/trash" here={here} icon="trash" name={ACCESS.trash} />
+          </li>
+        )}
       </ul>
       <SavedSearches view={view} here={here} searches={facets?.searches ?? []} />
       {projects.length > 1 && (

@@ -2,14 +2,14 @@
 
 import { useEffect } from "react";
 import { onNavigate } from "../../lib/router";
-import { SIDEBAR } from "./strings";
+import { LIBRARY } from "../strings";
 import { Dialog } from "../../ui/Dialog";
 import Places, { type PlacesProps } from "./Sidebar";
 
 export default function PlacesDialog({ onClose, ...props }: PlacesProps & { onClose: () => void }) {
   useEffect(() => onNavigate(onClose), [onClose]);
   return (
-    <Dialog title={SIDEBAR.browse} onClose={onClose}>
+    <Dialog title={LIBRARY.browse} onClose={onClose}>
       <div className="places">
         <Places {...props} />
       </div>

@@ -4,12 +4,8 @@ import { texts } from "../../i18n/language";
 
 export const SIDEBAR = texts("SIDEBAR", {
   label: "Sidebar",
-  /** The button that shows them on small screens. */
-  browse: "Browse",
   all: "All videos",
   week: "Added this week",
-  waiting: "Awaiting your approval",
-  failed: "Failed",
   importTimeline: "Import timeline…",
   bins: "Bins",
   noBins: "Create a bin, then drag videos onto it.",

@@ -1,5 +1,7 @@
 // Deleted videos and comments, which can be restored.
 
+import "./trash.css";
+import { useState } from "react";
 import { useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import {
   deleteForGood,
@@ -18,6 +20,8 @@ import { COMMENTS } from "../../review/comments/strings";
 import { Notice } from "../../ui/states";
 import { LoadFailed } from "../../ui/LoadFailed";
 import { Team } from "../../access/Team";
+import type { TrashItem } from "./bulk";
+import { TrashBar } from "./TrashBar";
 import { TrashRow } from "./TrashRow";
 
 const EXCERPT_LENGTH = 100;
@@ -37,6 +41,26 @@ export default function Trash() {
   });
   const videos = videoQuery.data?.items;
   const comments = commentQuery.data?.pages.flatMap((page) => page.items);
+  const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
+  const selectionOf = (id: string) => ({
+    isSelected: chosen.has(id),
+    onToggle() {
+      const next = new Set(chosen);
+      if (!next.delete(id)) next.add(id);
+      setChosen(next);
+    },
+  });
+  // A held upload was never deleted by a user, so it can only be deleted on its own.
+  const itemsWith = (loaded: readonly TrashedComment[] = []): TrashItem[] => [
+    ...(videos ?? []).filter((video) => !video.held_because).map((video) => ({ ...video, isVideo: true })),
+    ...loaded.map((comment) => ({ ...comment, isVideo: false })),
+  ];
+  const items = itemsWith(comments);
+  const loadAll = async () => {
+    let result: Pick<typeof commentQuery, "data" | "hasNextPage"> = commentQuery;
+    while (result.hasNextPage) result = await commentQuery.fetchNextPage({ throwOnError: true });
+    return itemsWith(result.data?.pages.flatMap((page) => page.items));
+  };
   return (
     <Team title={ACCESS.trash}>
       <LoadFailed query={videoQuery.error ? videoQuery : commentQuery} />
@@ -45,6 +69,14 @@ export default function Trash() {
           <p>{T.emptyHint}</p>
         </Notice>
       )}
+      {items.length > 0 && (
+        <TrashBar
+          items={items}
+          selected={items.filter(({ id }) => chosen.has(id))}
+          onSelect={setChosen}
+          loadAll={loadAll}
+        />
+      )}
       {videos && videos.length > 0 && (
         <section className="team-box" aria-labelledby="trashed-videos">
           <h2 id="trashed-videos">{T.videos}</h2>
@@ -52,6 +84,7 @@ export default function Trash() {
             {videos.map((video) => (
               <TrashRow
                 key={video.id}
+                {...selectionOf(video.id)}
                 item={video}
                 name={video.filename}
                 heldBecause={video.held_because}
@@ -70,7 +103,7 @@ export default function Trash() {
           <h2 id="trashed-comments">{COMMENTS.title}</h2>
           <ul className="team-rows">
             {comments.map((comment) => (
-              <CommentRow key={comment.id} comment={comment} />
+              <CommentRow key={comment.id} comment={comment} {...selectionOf(comment.id)} />
             ))}
           </ul>
         </section>
@@ -89,12 +122,19 @@ export default function Trash() {
   );
 }
 
-function CommentRow({ comment }: { comment: TrashedComment }) {
+interface CommentRowProps {
+  comment: TrashedComment;
+  isSelected: boolean;
+  onToggle: () => void;
+}
+
+function CommentRow({ comment, ...selection }: CommentRowProps) {
   const { text, author, video_id, filename, replies } = comment;
   const letters = [...text];
   const excerpt = letters.length > EXCERPT_LENGTH ? `${letters.slice(0, EXCERPT_LENGTH).join("")}…` : text;
   return (
     <TrashRow
+      {...selection}
       item={comment}
       name={excerpt ? T.quoted(excerpt) : COMMENTS.untitled}
       detail={

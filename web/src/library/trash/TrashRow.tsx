@@ -7,9 +7,9 @@ import { ago, dayText } from "../../lib/format";
 import { useNow } from "../../lib/hooks";
 import { notify } from "../../ui/notify";
 import { unhide } from "../../lib/undoableDelete";
-import { ACCESS } from "../../access/strings";
+import { LIBRARY } from "../strings";
 import { TRASH as T } from "./strings";
-import { Dialog } from "../../ui/Dialog";
+import { PurgeDialog } from "./PurgeDialog";
 import { useChange } from "../../api/useChange";
 
 interface TrashRowProps {
@@ -21,6 +21,8 @@ interface TrashRowProps {
   detail?: ReactNode;
   /** Shown before the buttons. */
   amount: string;
+  isSelected: boolean;
+  onToggle: () => void;
   restoredText: string;
   purgeHint: string;
   restore: (id: string) => Promise<unknown>;
@@ -40,6 +42,14 @@ export function TrashRow(props: TrashRowProps) {
   };
   return (
     <li>
+      <input
+        className="checkbox"
+        type="checkbox"
+        checked={props.isSelected}
+        disabled={Boolean(heldBecause)}
+        aria-label={LIBRARY.select(name)}
+        onChange={props.onToggle}
+      />
       <span className="team-name">
         {name}
         {detail && <span className="hint">{detail}</span>}
@@ -72,22 +82,13 @@ export function TrashRow(props: TrashRowProps) {
         </button>
       )}
       {asking && (
-        <Dialog title={T.purgeTitle(name)} onClose={() => setAsking(false)}>
-          <p>{purgeHint}</p>
-          <div className="dialog-actions">
-            <button className="button" type="button" autoFocus onClick={() => setAsking(false)}>
-              {ACCESS.cancel}
-            </button>
-            <button
-              className="button button-danger"
-              type="button"
-              disabled={busy}
-              onClick={() => void run(() => purge(item.id)).then(() => setAsking(false))}
-            >
-              {T.purge}
-            </button>
-          </div>
-        </Dialog>
+        <PurgeDialog
+          title={T.purgeTitle(name)}
+          hint={purgeHint}
+          busy={busy}
+          onConfirm={() => run(() => purge(item.id))}
+          onClose={() => setAsking(false)}
+        />
       )}
     </li>
   );

@@ -1,6 +1,7 @@
 // Texts of the trash.
 
 import { texts } from "../../i18n/language";
+import { count } from "../../lib/format";
 
 export const TRASH = texts("TRASH", {
   empty: "The trash is empty",
@@ -20,4 +21,11 @@ export const TRASH = texts("TRASH", {
   commentRestored: (video: string) => `Restored the comment on ${video}`,
   commentPurgeHint: "This deletes the comment along with its replies and drawings. It can’t be undone.",
   held: "Uploaded while its site was disconnected. Kept until a manager restores or deletes it.",
+  emptyTrash: "Empty trash",
+  items: (number: number) => count(number, "item"),
+  restoredItems: (number: number) => `${count(number, "item")} restored.`,
+  purgedItems: (number: number) => `${count(number, "item")} deleted permanently.`,
+  skipped: (number: number) => `${count(number, "item is", "items are")} still in the trash.`,
+  purgeItemsHint: "This deletes the originals and all files rendered from them. It can’t be undone.",
+  purgeCommentsHint: "This deletes the comments along with their replies and drawings. It can’t be undone.",
 } as const);

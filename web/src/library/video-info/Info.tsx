@@ -9,6 +9,8 @@ import { Link } from "../../lib/router";
 import { VIDEO } from "../../playback/video-page/strings";
 import { Section as SyncedSound } from "../../editing/audio-sync/Section";
 import { Icon } from "../../ui/Icon";
+import { useHasLevel } from "../../access/projectRole";
+import { LibraryIcon } from "../LibraryIcon";
 import { Facts } from "./Facts";
 import { FailureNote } from "../../playback/video-page/Stage";
 import { WhoSees } from "../../access/projects/VideoAccess";
@@ -49,13 +51,15 @@ function Labels({ video }: { video: Video }) {
   const [dialogOpen, setDialogOpen] = useState(false);
   // Only for the names of bins: most videos are in none.
   const bins = useBins(video.bins.length > 0).all;
+  const canEdit = useHasLevel(video.project, "editor");
+  if (!canEdit && video.bins.length + video.tags.length === 0) return null;
   return (
     <div className="video-labels">
       {bins
         .filter(({ id }) => video.bins.includes(id))
         .map(({ id, path }) => (
           <Link key={id} className="label" to={`/?bin=${encodeURIComponent(id)}`}>
-            <Icon name="film" />
+            <LibraryIcon name="folder" />
             {path}
           </Link>
         ))}
@@ -65,15 +69,17 @@ function Labels({ video }: { video: Video }) {
           {tag}
         </Link>
       ))}
-      <button
-        className="button button-small button-quiet"
-        type="button"
-        disabled={video.waiting_to_sync}
-        onClick={() => setDialogOpen(true)}
-      >
-        <Icon name="plus" />
-        {VIDEO.labels}
-      </button>
+      {canEdit && (
+        <button
+          className="button button-small button-quiet"
+          type="button"
+          disabled={video.waiting_to_sync}
+          onClick={() => setDialogOpen(true)}
+        >
+          <Icon name="plus" />
+          {VIDEO.labels}
+        </button>
+      )}
       {dialogOpen && (
         <Suspense fallback={null}>
           <LabelDialog videos={[video]} onClose={() => setDialogOpen(false)} />

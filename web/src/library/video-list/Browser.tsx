@@ -7,27 +7,20 @@ import {
   useLayoutEffect,
   useRef,
   useState,
+  type ComponentType,
   type KeyboardEvent,
   type MouseEvent,
 } from "react";
 import { firstGap } from "../../api/pagination";
-import type { Video } from "../../api/types";
-import { CardSkeleton, VideoCard } from "./VideoCard";
+import type { Me, Video } from "../../api/types";
 import { useNow } from "../../lib/hooks";
 import { restoreScroll } from "../../lib/router";
-import { gridLayout, useRows } from "../../lib/virtualRows";
-import {
-  allSelected,
-  extended,
-  indexAfterKey,
-  EMPTY_SELECTION,
-  toggled,
-  type Selection,
-} from "../selection/selection";
+import { useRows, type Layout } from "../../lib/virtualRows";
+import { extended, indexAfterKey, EMPTY_SELECTION, toggled, type Selection } from "../selection/selection";
 import { LIBRARY } from "../strings";
-import type { Column } from "./columns";
+import type { Anchor } from "../actions/position";
 import { DRAGGED_VIDEOS } from "../sidebar/drag";
-import { RowSkeleton, VideoRow } from "./VideoRow";
+import { Icon } from "../../ui/Icon";
 
 /** Videos below the window that are loaded in advance once the list is scrolled. */
 const SCROLLED_AHEAD = 100;
@@ -35,16 +28,15 @@ const SCROLLED_AHEAD = 100;
 /** Part of the window that the top bar covers. */
 const TOPBAR_PX = 72;
 
-const gridFor = (width: number, text: number) =>
-  width < 480
-    ? gridLayout(width, 240, 16, 68 * text, 20)
-    : gridLayout(width, width > 1900 ? 320 : 250, 24, 68 * text, 28);
-const listFor = (width: number, text: number) => ({ columns: 1, rowHeight: (width < 480 ? 68 : 60) * text });
+export interface MenuRequest extends Anchor {
+  ids: ReadonlySet<string>;
+}
 
-interface BrowserProps {
-  layout: "grid" | "list";
-  /** Of the list. */
-  columns: readonly Column[];
+export interface ListingProps {
+  /** The search. */
+  q: string;
+  /** Set if each video shows the name of its project. */
+  projects: Me["projects"] | undefined;
   /** With gaps where nothing is loaded. */
   items: readonly Video[];
   total: number;
@@ -57,13 +49,35 @@ interface BrowserProps {
   onRange: (from: number, to: number) => Promise<readonly Video[] | null>;
   selection: Selection;
   onSelect: (change: (selection: Selection) => Selection) => void;
+  onSelectAll: () => void;
   onDelete: (ids: readonly string[]) => void;
+  onMenu: (request: MenuRequest) => void;
 }
 
-export function Browser(props: BrowserProps) {
-  const { layout: kind, items, total, stale, busy, onMore, onRange, selection, onSelect, onDelete } = props;
+/** What a tile or a row gets. */
+export interface ItemProps<Options> {
+  video: Video;
+  /** Its layout's own settings. */
+  options: Options;
+  index: number;
+  q: string;
+  project: string | undefined;
+  nowMs: number;
+  tabIndex: number;
+}
+
+interface BrowserProps<Options> extends ListingProps {
+  kind: "grid" | "rows";
+  layoutFor: (width: number, text: number) => Layout;
+  Item: ComponentType<ItemProps<Options>>;
+  Skeleton: ComponentType<{ place: number }>;
+  options: Options;
+}
+
+export function Browser<Options>(props: BrowserProps<Options>) {
+  const { kind, items, total, stale, busy, onMore, onRange, selection, onSelect, onDelete, Skeleton } = props;
   const nowMs = useNow(30_000);
-  const { grid, layout, rows, total: rowCount } = useRows(total, kind === "grid" ? gridFor : listFor, kind);
+  const { grid, layout, rows, total: rowCount } = useRows(total, props.layoutFor, kind);
   const [active, setActive] = useState(0);
   const first = rows.first * layout.columns;
   const end = Math.min(total, rows.end * layout.columns);
@@ -122,12 +136,26 @@ export function Browser(props: BrowserProps) {
     void onRange(from, to).then((all) => all && onSelect((old) => extended(old, idsOf(all), id)));
   };
 
+  // On a selected video, the menu is for the whole selection.
+  const openMenu = (event: MouseEvent) => {
+    const target = event.target as HTMLElement;
+    const id = items[indexOf(target)]?.id;
+    if (id === undefined) return;
+    event.preventDefault();
+    const opener = target.closest<HTMLElement>("a, button, input");
+    const { left, bottom } = (opener ?? target).getBoundingClientRect();
+    const point = event.button === 2 ? { x: event.clientX, y: event.clientY } : { x: left, y: bottom };
+    props.onMenu({ ...point, opener, ids: selection.ids.has(id) ? selection.ids : new Set([id]) });
+  };
+
   // In the capture phase, before the link: while videos are selected, a click selects instead of opening.
   const onClick = (event: MouseEvent) => {
     const index = indexOf(event.target);
     const id = items[index]?.id;
     if (id === undefined) return;
-    if ((event.target as HTMLElement).closest("input")) {
+    if ((event.target as HTMLElement).closest("button")) {
+      openMenu(event);
+    } else if ((event.target as HTMLElement).closest("input")) {
       setActive(index);
       select(id, event.shiftKey);
     } else if (
@@ -146,11 +174,11 @@ export function Browser(props: BrowserProps) {
     const index = indexOf(event.target);
     const id = items[index]?.id;
     if (id === undefined || event.altKey) return;
-    const isCheckbox = (event.target as HTMLElement).closest("input") !== null;
+    const isControl = (event.target as HTMLElement).closest("input, button") !== null;
     if (event.ctrlKey || event.metaKey) {
       if (event.key.toLowerCase() !== "a") return;
-      onSelect(() => allSelected(order()));
-    } else if ((event.key === " " && !isCheckbox) || event.key.toLowerCase() === "x") {
+      props.onSelectAll();
+    } else if ((event.key === " " && !isControl) || event.key.toLowerCase() === "x") {
       select(id, event.shiftKey);
     } else if (event.key === "Delete" || event.key === "Backspace") {
       onDelete(selecting ? [...selection.ids] : [id]);
@@ -175,7 +203,7 @@ export function Browser(props: BrowserProps) {
   return (
     <ul
       ref={grid}
-      className={`${kind === "grid" ? "grid" : "rows"}${stale ? " grid-stale" : ""}${selecting ? " selecting" : ""}`}
+      className={`${kind}${stale ? " grid-stale" : ""}${selecting ? " selecting" : ""}`}
       style={{
         gridTemplateColumns: `repeat(${layout.columns}, minmax(0, 1fr))`,
         gridAutoRows: `${layout.rowHeight}px`,
@@ -189,6 +217,7 @@ export function Browser(props: BrowserProps) {
         } as object),
       }}
       onClickCapture={onClick}
+      onContextMenu={openMenu}
       onDragStart={(event) => {
         const id = items[indexOf(event.target)]?.id;
         if (id === undefined) return;
@@ -204,46 +233,38 @@ export function Browser(props: BrowserProps) {
       {Array.from({ length: Math.max(0, end - first) }, (_, offset) => {
         const index = first + offset;
         const video = items[index];
-        return (
+        return video ? (
           <Cell
-            key={video?.id ?? index}
-            kind={kind}
-            columns={props.columns}
+            key={video.id}
+            Item={props.Item}
+            options={props.options}
             video={video}
             index={index}
             total={total}
-            isTabStop={index === tabStop}
-            selected={video !== undefined && selection.ids.has(video.id)}
+            q={props.q}
+            project={props.projects?.find(({ id }) => id === video.project)?.name}
+            tabIndex={index === tabStop ? 0 : -1}
+            selected={selection.ids.has(video.id)}
             nowMs={nowMs}
           />
+        ) : (
+          <li key={index} className="cell">
+            <Skeleton place={index + 1} />
+          </li>
         );
       })}
     </ul>
   );
 }
 
-interface CellProps {
-  kind: "grid" | "list";
-  columns: readonly Column[];
-  video: Video | undefined;
-  index: number;
+interface CellProps<Options> extends ItemProps<Options> {
+  Item: ComponentType<ItemProps<Options>>;
   total: number;
-  isTabStop: boolean;
   selected: boolean;
-  nowMs: number;
 }
 
-const Cell = memo(function Cell(props: CellProps) {
-  const { kind, columns, video, index, total, isTabStop, selected, nowMs } = props;
-  if (!video) {
-    const Skeleton = kind === "grid" ? CardSkeleton : RowSkeleton;
-    return (
-      <li className="cell">
-        <Skeleton place={index + 1} />
-      </li>
-    );
-  }
-  const tabIndex = isTabStop ? 0 : -1;
+function PlainCell<Options>({ Item, total, selected, ...item }: CellProps<Options>) {
+  const { video, index, tabIndex } = item;
   return (
     <li
       className={selected ? "cell cell-selected" : "cell"}
@@ -251,13 +272,10 @@ const Cell = memo(function Cell(props: CellProps) {
       aria-setsize={total}
       aria-posinset={index + 1}
     >
-      {kind === "grid" ? (
-        <VideoCard video={video} nowMs={nowMs} eager={index < 2} tabIndex={tabIndex} />
-      ) : (
-        <VideoRow video={video} columns={columns} nowMs={nowMs} tabIndex={tabIndex} />
-      )}
+      <Item {...item} />
       <label className="pick">
         <input
+          className="checkbox"
           type="checkbox"
           checked={selected}
           tabIndex={tabIndex}
@@ -268,6 +286,17 @@ const Cell = memo(function Cell(props: CellProps) {
           }}
         />
       </label>
+      <button
+        className="icon-button cell-menu"
+        type="button"
+        tabIndex={tabIndex}
+        aria-haspopup="menu"
+        aria-label={LIBRARY.actions(video.filename)}
+      >
+        <Icon name="dots" />
+      </button>
     </li>
   );
-});
+}
+
+const Cell = memo(PlainCell) as typeof PlainCell;

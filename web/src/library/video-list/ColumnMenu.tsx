@@ -1,15 +1,15 @@
 // The menu in the head of the list that chooses its columns.
 
-import { LIBRARY } from "../strings";
+import { LIST } from "./strings";
 import { ActionMenu } from "../../ui/ActionMenu";
 import { COLUMNS, type Column } from "./columns";
 import { toggleColumn, useChosenColumns } from "./useColumns";
 
-export default function ColumnMenu({ shown }: { shown: readonly Column[] }) {
+export function ColumnMenu({ shown }: { shown: readonly Column[] }) {
   const chosen = useChosenColumns();
   return (
     <ActionMenu
-      label={LIBRARY.chooseColumns}
+      label={LIST.chooseColumns}
       text=""
       icon="gear"
       down
@@ -17,9 +17,9 @@ export default function ColumnMenu({ shown }: { shown: readonly Column[] }) {
         const checked = chosen.includes(column);
         return {
           key: column,
-          name: LIBRARY.columns[column],
+          name: LIST.columns[column],
           checked,
-          ...(checked && !shown.includes(column) && { note: LIBRARY.noRoom }),
+          ...(checked && !shown.includes(column) && { note: LIST.noRoom }),
           run: () => toggleColumn(column),
         };
       })}

@@ -1,12 +1,10 @@
 // The column headers of the list, with the menu that chooses them; three of them sort it.
 
-import { lazy, Suspense } from "react";
 import type { VideoSort } from "../search/filter";
-import { LIBRARY } from "../strings";
+import { LIST } from "./strings";
 import { Icon } from "../../ui/Icon";
 import type { Column } from "./columns";
-
-const ColumnMenu = lazy(() => import("./ColumnMenu"));
+import { ColumnMenu } from "./ColumnMenu";
 
 interface ListHeadProps {
   columns: readonly Column[];
@@ -20,7 +18,7 @@ const SORTED_BY: Partial<Record<Column, "created_at" | "duration">> = {
 };
 
 export function ListHead({ columns, sort, onSort }: ListHeadProps) {
-  const texts = LIBRARY.columns;
+  const texts = LIST.columns;
   const sorter = (field: "filename" | "created_at" | "duration", name: string, className: string) => {
     const isAscending = sort === field;
     const isSorted = isAscending || sort === `-${field}`;
@@ -41,9 +39,7 @@ export function ListHead({ columns, sort, onSort }: ListHeadProps) {
   return (
     <div className="row rows-head">
       <span className="row-columns">
-        <Suspense fallback={null}>
-          <ColumnMenu shown={columns} />
-        </Suspense>
+        <ColumnMenu shown={columns} />
       </span>
       {sorter("filename", texts.name, "row-name")}
       {columns.map((column) => {

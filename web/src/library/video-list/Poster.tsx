@@ -4,7 +4,7 @@ import { at, useEndpoint } from "../../api/endpoint";
 import type { Video } from "../../api/types";
 import { useScrollSettled } from "./fastScroll";
 import { StillLook } from "../../editing/luts/StillLut";
-import { Icon } from "../../ui/Icon";
+import { LibraryIcon } from "../LibraryIcon";
 import { posters } from "../../playback/still/image";
 
 interface PosterProps {
@@ -20,10 +20,11 @@ export function Poster({ video, sizes, eager = false }: PosterProps) {
   const thumbnails = posters(video.thumbnails);
   const largest = thumbnails.at(-1);
   if (!isSettled) return null;
-  if (!largest) {
+  const isAudio = video.video_codec === "none";
+  if (!largest || isAudio) {
     return (
-      <span className="poster-empty">
-        <Icon name={video.status === "failed" ? "alert" : "film"} />
+      <span className={isAudio ? "poster-empty poster-audio" : "poster-empty"}>
+        <LibraryIcon name={video.status === "failed" ? "alert" : isAudio ? "waveform" : "film"} />
       </span>
     );
   }

@@ -1,51 +1,62 @@
 // One video in the grid.
 
 import { lazy, Suspense, useState, type PointerEvent } from "react";
-import type { Video } from "../../api/types";
-import { ago, bytes, clock, codec, durationSeconds, frameRate, grouped } from "../../lib/format";
+import { ago, grouped } from "../../lib/format";
 import { Link } from "../../lib/router";
+import { placeUrl } from "../../playback/video-page/deepLink";
 import { loadVideoPage } from "../../playback/video-page/load";
 import { waitingText } from "../../render/waiting";
 import { LIBRARY } from "../strings";
 import { STATUS_WORDS } from "../../ui/statusStrings";
 import { Poster } from "./Poster";
 import { ProgressBar } from "../../ui/ProgressBar";
-import { SafetyChip, VerdictChip, VideoChip } from "../../ui/StateChip";
+import { SafetyChip, VerdictChip } from "../../ui/StateChip";
 import { CARD_SIZES } from "../../ui/imageSizes";
 import { WarningMark } from "./WarningMark";
 import { sequenceSummary } from "../sequence/summary";
-
-interface VideoCardProps {
-  video: Video;
-  nowMs: number;
-  eager: boolean;
-  tabIndex: number;
-}
+import type { ItemProps } from "./Browser";
+import { Counts, Tags } from "./Marks";
+import { isQueued } from "./status";
+import { StatusChip } from "./StatusChip";
+import { durationOf, matchingClip } from "./summary";
 
 const Scrub = lazy(() => import("./Scrub"));
 
-export function VideoCard({ video, nowMs, eager, tabIndex }: VideoCardProps) {
+/** `options` is the minimum width of a tile. */
+export function VideoCard({ video, options, index, q, project, nowMs, tabIndex }: ItemProps<number>) {
   // Hover scrubbing, only with a mouse: a finger scrolls the page.
   const [position, setPosition] = useState<number | null>(null);
   const scrub = (event: PointerEvent<HTMLElement>) => {
-    if (event.pointerType !== "mouse" || !video.sprites_url || video.is_still) return;
+    if (event.pointerType !== "mouse" || !video.sprites_url || video.is_still || video.video_codec === "none")
+      return;
     const { left, width } = event.currentTarget.getBoundingClientRect();
     if (matchMedia("(prefers-reduced-motion: reduce)").matches || width === 0) return;
     setPosition(Math.max(0, Math.min(1, (event.clientX - left) / width)));
   };
-  const hasProgress = video.status === "uploading" || video.status === "rendering";
-  const waiting = waitingText(video, nowMs);
-  const summary = sequenceSummary(video) || facts(video);
+  const { status, error, at_work, progress_permille } = video;
+  const hasProgress = (status === "uploading" || status === "rendering") && progress_permille > 0;
+  const match = matchingClip(video, q);
+  const duration = durationOf(video);
+  const note =
+    waitingText(video, nowMs) ||
+    (status !== "uploading" && at_work.length > 0 ? LIBRARY.activeNodes(at_work) : "");
+  const facts = [sequenceSummary(video), project, ago(video.created_at, nowMs)];
   return (
     <Link
       className="card"
-      to={`/videos/${video.id}`}
+      to={placeUrl(video.id, match ? { kind: "clip", id: match.id } : null)}
       tabIndex={tabIndex}
       onPointerEnter={preload}
       onFocus={preload}
     >
       <span className="card-picture" onPointerMove={scrub} onPointerLeave={() => setPosition(null)}>
-        <Poster video={video} sizes={CARD_SIZES} eager={eager} />
+        {status === "failed" && error ? (
+          <span className="card-failure" title={`${error.message}\n${LIBRARY.errorCode(error.code)}`}>
+            <span>{error.message}</span>
+          </span>
+        ) : (
+          <Poster video={video} sizes={options > 250 ? `${options * 1.3}px` : CARD_SIZES} eager={index < 2} />
+        )}
         {position !== null && video.status === "ready" && video.sprites_url && (
           <Suspense fallback={null}>
             <Scrub
@@ -62,38 +73,28 @@ export function VideoCard({ video, nowMs, eager, tabIndex }: VideoCardProps) {
             <VerdictChip video={video} />
           </>
         ) : (
-          <VideoChip video={video} />
+          <StatusChip video={video} nowMs={nowMs} />
         )}
         <SafetyChip video={video} />
-        {video.duration_frames !== null && !video.is_still && (
-          <span className="badge numeric">{durationOf(video)}</span>
+        {video.versions > 1 && <span className="badge badge-version numeric">v{video.version}</span>}
+        {duration && <span className="badge numeric">{duration}</span>}
+        {hasProgress && !isQueued(video) && (
+          <ProgressBar permille={progress_permille} label={LIBRARY.progress} />
         )}
-        {hasProgress && <ProgressBar permille={video.progress_permille} label={LIBRARY.progress} />}
       </span>
       <span className="card-name" title={video.filename}>
         <WarningMark video={video} />
         {video.filename}
       </span>
       <span className="card-facts">
-        {video.status === "failed" && video.error ? (
-          <span className="card-error" title={LIBRARY.errorCode(video.error.code)}>
-            {video.error.message}
-          </span>
-        ) : waiting ? (
-          <span title={waiting}>{waiting}</span>
-        ) : (
-          <span>{video.at_work.length > 0 ? LIBRARY.activeNodes(video.at_work) : summary}</span>
-        )}
-        <time dateTime={video.created_at}>{ago(video.created_at, nowMs)}</time>
+        <span title={note}>{note || facts.filter(Boolean).join(" · ")}</span>
+        <Counts video={video} />
+      </span>
+      <span className="marks">
+        <Tags video={video} match={match} />
       </span>
     </Link>
   );
-}
-
-export function durationOf({ duration_frames, frame_rate, is_still }: Video): string {
-  return is_still || duration_frames === null || frame_rate === null
-    ? ""
-    : clock(durationSeconds(duration_frames, frame_rate));
 }
 
 /** A placeholder of the same size. `place`: of the video in the list, which is known before the video is. */
@@ -109,15 +110,4 @@ export function CardSkeleton({ place }: { place?: number }) {
 
 export function preload() {
   void loadVideoPage().catch(() => undefined);
-}
-
-export function facts(video: Video): string {
-  if (video.width === null || video.height === null) return bytes(video.size_bytes);
-  // Sound is shown with a plain picture.
-  if (video.video_codec === "none") return (video.container ?? "").toUpperCase();
-  const parts = [`${video.width}×${video.height}`];
-  if (video.frame_rate && !video.is_still) parts.push(`${frameRate(video.frame_rate)} fps`);
-  if (video.video_codec === "image") parts.push((video.container ?? "").toUpperCase());
-  else if (video.video_codec) parts.push(codec(video.video_codec));
-  return parts.join(" · ");
 }

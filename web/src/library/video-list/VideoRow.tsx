@@ -1,33 +1,38 @@
 // One video in the list view.
 
 import { shotOn } from "../search/filter";
-import type { Video } from "../../api/types";
+import type { Clip, Video } from "../../api/types";
 import { Poster } from "./Poster";
-import { VideoChip } from "../../ui/StateChip";
-import { durationOf, facts, preload } from "./VideoCard";
-import { ago, bytes, grouped } from "../../lib/format";
+import { VerdictChip } from "../../ui/StateChip";
+import { preload } from "./VideoCard";
+import { placeUrl } from "../../playback/video-page/deepLink";
+import { ago, bytes, codec, frameRate, grouped } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { waitingText } from "../../render/waiting";
 import { LIBRARY } from "../strings";
-import { reviewText } from "../../review/approvals/reviewText";
 import type { Column } from "./columns";
 import { safetyMark } from "../originals/safety";
 import { totalBytes } from "../parts";
 import { WarningMark } from "./WarningMark";
 import { sequenceSummary } from "../sequence/summary";
+import type { ItemProps } from "./Browser";
+import { Counts, Tags } from "./Marks";
+import { StatusChip } from "./StatusChip";
+import { durationOf, matchingClip } from "./summary";
 
-interface VideoRowProps {
-  video: Video;
-  columns: readonly Column[];
-  nowMs: number;
-  tabIndex: number;
-}
-
-export function VideoRow({ video, columns, nowMs, tabIndex }: VideoRowProps) {
+export function VideoRow({
+  video,
+  options: columns,
+  q,
+  project,
+  nowMs,
+  tabIndex,
+}: ItemProps<readonly Column[]>) {
+  const match = matchingClip(video, q);
   return (
     <Link
       className="row"
-      to={`/videos/${video.id}`}
+      to={placeUrl(video.id, match ? { kind: "clip", id: match.id } : null)}
       tabIndex={tabIndex}
       onPointerEnter={preload}
       onFocus={preload}
@@ -40,11 +45,15 @@ export function VideoRow({ video, columns, nowMs, tabIndex }: VideoRowProps) {
           <WarningMark video={video} />
           {video.filename}
         </span>
-        <SecondLine video={video} nowMs={nowMs} />
+        <SecondLine video={video} project={project} match={match} nowMs={nowMs} />
       </span>
       {columns.map((column) =>
         column === "state" ? (
-          <VideoChip key={column} video={video} />
+          video.status === "ready" && video.review ? (
+            <VerdictChip key={column} video={video} />
+          ) : (
+            <StatusChip key={column} video={video} nowMs={nowMs} />
+          )
         ) : column === "added" ? (
           <time key={column} className="row-fact" dateTime={video.created_at}>
             {ago(video.created_at, nowMs)}
@@ -62,7 +71,7 @@ export function VideoRow({ video, columns, nowMs, tabIndex }: VideoRowProps) {
 const TEXTS: Record<Exclude<Column, "state" | "added">, (video: Video) => string | null> = {
   timecode: ({ start_timecode }) => start_timecode,
   duration: durationOf,
-  format: (video) => (video.width === null ? "" : facts(video)),
+  format: formatOf,
   size: (video) => bytes(totalBytes(video)),
   camera: ({ camera }) => camera,
   reel: ({ reel }) => reel,
@@ -70,12 +79,32 @@ const TEXTS: Record<Exclude<Column, "state" | "added">, (video: Video) => string
   hdr: ({ hdr, bit_depth }) => (hdr === null ? "" : `${hdr ? "HDR" : "SDR"} ${bit_depth || ""}`),
 };
 
-/** What matters most below the name: an error, an unsafe original, why it is waiting, the nodes at work, or tags and open comments. */
-function SecondLine({ video, nowMs }: { video: Video; nowMs: number }) {
-  const { status, error, at_work, tags, open_markers } = video;
+export function formatOf({ width, height, frame_rate, is_still, video_codec, container }: Video): string {
+  if (width === null) return "";
+  const type = (container ?? "").toUpperCase();
+  // The size of an audio file is that of its placeholder image.
+  if (video_codec === "none") return type;
+  const parts = [
+    `${width}×${height}`,
+    frame_rate && !is_still && `${frameRate(frame_rate)} fps`,
+    video_codec === "image" ? type : video_codec && codec(video_codec),
+  ];
+  return parts.filter(Boolean).join(" · ");
+}
+
+interface SecondLineProps {
+  video: Video;
+  project: string | undefined;
+  match: Clip | undefined;
+  nowMs: number;
+}
+
+/** The most important of: an error, an unsafe original, why it is waiting, the nodes at work, and the state of the work. */
+function SecondLine({ video, project, match, nowMs }: SecondLineProps) {
+  const { status, error, at_work } = video;
   if (status === "failed" && error) {
     return (
-      <span className="card-error" title={LIBRARY.errorCode(error.code)}>
+      <span className="card-error" title={`${error.message}\n${LIBRARY.errorCode(error.code)}`}>
         {error.message}
       </span>
     );
@@ -95,14 +124,17 @@ function SecondLine({ video, nowMs }: { video: Video; nowMs: number }) {
       </span>
     );
   }
-  const facts = [
-    sequenceSummary(video),
-    reviewText(video),
-    ...tags,
-    open_markers > 0 && LIBRARY.openComments(open_markers),
-  ].filter(Boolean);
-  const text = at_work.length > 0 ? LIBRARY.activeNodes(at_work) : facts.join(", ");
-  return text ? <span className="row-node">{text}</span> : null;
+  if (status !== "uploading" && at_work.length > 0)
+    return <span className="row-node">{LIBRARY.activeNodes(at_work)}</span>;
+  const facts = [video.versions > 1 && `v${video.version}`, sequenceSummary(video), project];
+  const text = facts.filter(Boolean).join(" · ");
+  return (
+    <span className="marks">
+      {text && <span className="mark">{text}</span>}
+      <Counts video={video} />
+      <Tags video={video} match={match} />
+    </span>
+  );
 }
 
 export function RowSkeleton({ place }: { place: number }) {

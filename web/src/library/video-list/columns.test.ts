@@ -5,8 +5,10 @@ it("leaves out the columns that do not fit, the last chosen last", () => {
   const check = (widthPx: number, expected: string, chosen = DEFAULT_COLUMNS) =>
     expect(fitting(chosen, widthPx).join(" ")).toBe(expected);
   check(1400, "state timecode duration format size added");
+  // The width of the list in a window of 1440 px with a scrollbar.
+  check(1097, "state timecode duration format size added");
   check(960, "state timecode duration size added");
-  check(600, "state duration");
+  check(620, "state duration");
   check(300, "");
   const more = toggledColumn(toggledColumn(DEFAULT_COLUMNS, "camera"), "hdr");
   check(960, "state duration camera hdr added", more);
@@ -14,8 +16,8 @@ it("leaves out the columns that do not fit, the last chosen last", () => {
 });
 
 it("leaves out more columns for larger texts, which need wider ones", () => {
-  expect(fitting(DEFAULT_COLUMNS, 960, 2)).toEqual(["state", "duration"]);
-  expect(templateOf(["size"], 900, 2)).toBe("72px minmax(0, 1fr) 144px");
+  expect(fitting(DEFAULT_COLUMNS, 900, 2)).toEqual(["state", "duration"]);
+  expect(templateOf(["size"], 900, 2)).toBe("72px minmax(0, 1fr) 120px");
 });
 
 it("adds and removes a column", () => {
@@ -31,6 +33,6 @@ it("reads a stored choice", () => {
 });
 
 it("shares the room of a wide list", () => {
-  expect(templateOf(["size"], 900)).toBe("72px minmax(0, 1fr) 72px");
-  expect(templateOf(["size"], 1600)).toBe("72px minmax(0, 600fr) minmax(72px, 72fr)");
+  expect(templateOf(["size"], 900)).toBe("72px minmax(0, 1fr) 60px");
+  expect(templateOf(["size"], 1600)).toBe("72px minmax(0, 600fr) minmax(60px, 60fr)");
 });

@@ -2,16 +2,16 @@
 
 /** In the order of the list, after picture and name. */
 const WIDTHS_PX = {
-  state: 140,
-  timecode: 96,
-  duration: 70,
-  format: 236,
-  size: 72,
+  state: 146,
+  timecode: 84,
+  duration: 64,
+  format: 200,
+  size: 60,
   camera: 118,
   reel: 76,
   shot: 90,
   hdr: 66,
-  added: 92,
+  added: 84,
 } as const;
 export type Column = keyof typeof WIDTHS_PX;
 export const COLUMNS = Object.keys(WIDTHS_PX) as Column[];
@@ -26,11 +26,11 @@ export const DEFAULT_COLUMNS: readonly Column[] = [
   "state",
 ];
 
-const GAP_PX = 18;
+const GAP_PX = 14;
 const PICTURE_PX = 72;
-const NAME_MIN_PX = 190;
+const NAME_MIN_PX = 180;
 /** Padding of a row, picture, name, and a scrollbar that may appear later. Must match `.row` in `list.css`. */
-const TAKEN_PX = 46 + 12 + PICTURE_PX + GAP_PX + NAME_MIN_PX + 16;
+const TAKEN_PX = 46 + 40 + PICTURE_PX + GAP_PX + NAME_MIN_PX + 16;
 /** From this width on, the columns share the room with the name. */
 const WIDE_PX = 1500;
 

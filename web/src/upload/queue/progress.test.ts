@@ -35,3 +35,9 @@ it("sums up what is left, without failed uploads", () => {
   expect(totalOf(sessions)).toEqual({ open: 2, all: 4, permille: 625, secondsLeft: 15 });
   expect(totalOf([])).toEqual({ open: 0, all: 0, permille: 0, secondsLeft: null });
 });
+
+it("counts an uploaded file whose video failed as a problem", () => {
+  const uploaded = ["good", "bad"].map((key) => session(key, { phase: "done", videoId: key }));
+  const { problems, done } = grouped(uploaded, new Set(["bad"]));
+  expect([problems, done].map((group) => group.map(({ key }) => key))).toEqual([["bad"], ["good"]]);
+});

@@ -11,14 +11,20 @@ export interface Groups {
   done: readonly Session[];
 }
 
-export function grouped(sessions: readonly Session[]): Groups {
+/** `rejected`: the ids of videos that failed after their upload. */
+export function grouped(
+  sessions: readonly Session[],
+  rejected: ReadonlySet<string | null> = new Set(),
+): Groups {
   const of = (...phases: Session["phase"][]) => sessions.filter(({ phase }) => phases.includes(phase));
   return {
-    problems: [...of("failed"), ...of("known")],
+    problems: [...of("failed"), ...of("done").filter(({ videoId }) => rejected.has(videoId)), ...of("known")],
     running: of("sending", "waiting", "paused"),
     queued: of("queued"),
     // The newest first.
-    done: of("done").reverse(),
+    done: of("done")
+      .filter(({ videoId }) => !rejected.has(videoId))
+      .reverse(),
   };
 }
 

@@ -16,6 +16,12 @@ vi.mock("./duplicates", () => ({
   }),
 }));
 
+const summary = vi.hoisted(() => ({ permille: -1 }));
+vi.mock("../summary", async (original) => ({
+  ...(await original<object>()),
+  publishSummary: (next: object) => Object.assign(summary, next),
+}));
+
 // Puts each frame into a pack of its own.
 vi.mock("../sequence/pack", async (original) => ({
   ...(await original<object>()),
@@ -139,6 +145,14 @@ async function upload() {
 /** The node of this page, which is configured with another address. */
 const here = { name: "a", role: "voter", draining: false, watches: [], page_url: "http://127.0.0.1:8140" };
 const other = { name: "b", role: "voter", draining: false, watches: null, page_url: "http://127.0.0.1:8150" };
+
+it("counts finished files in the progress of the top bar", async () => {
+  const after = await upload();
+  expect(await after(31)).toMatchObject({ phase: "done" });
+  const { addFiles } = await import("./queue");
+  addFiles([new File([new Uint8Array(SIZE)], "next.mov")]);
+  expect(summary).toMatchObject({ active: 1, permille: 500 });
+});
 
 it("resumes at the address of the page, even if the node is configured with another", async () => {
   nodes = [here];

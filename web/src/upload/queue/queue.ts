@@ -10,6 +10,7 @@ import type { Problem } from "../../api/types";
 import { UPLOAD } from "../strings";
 import { addToCard, placeOf, type Place } from "../cards";
 import { sendAhead } from "./indexFirst";
+import { totalOf } from "./progress";
 import { findResumable } from "./resumable";
 import { withOrigin, nextEndpoint } from "./nodes";
 import {
@@ -359,9 +360,7 @@ function dispatch(key: string, event: Event) {
 function update(part: Partial<Queue>) {
   queue = { ...queue, ...part };
   const active = queue.sessions.filter(isActive);
-  const size = active.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-  const sent = active.reduce((sum, { sentBytes }) => sum + sentBytes, 0);
-  const permille = size > 0 ? Math.floor((sent * 1000) / size) : 0;
+  const { permille } = totalOf(queue.sessions);
   publishSummary({ active: active.length, listed: queue.sessions.length, permille });
   for (const listener of listeners) listener();
 }

@@ -1,0 +1,32 @@
+// The library without any videos.
+
+import { useMe } from "../access/api";
+import { Icon } from "../ui/Icon";
+import { Notice } from "../ui/states";
+import { NoProject } from "../upload/NotAllowed";
+import { PickButton } from "../upload/PickButton";
+import { UPLOAD } from "../upload/strings";
+import { hasRole } from "./permissions";
+
+export default function EmptyLibrary() {
+  const me = useMe().data;
+  if (!hasRole(me, "viewer")) return <NoProject />;
+  if (!hasRole(me, "editor")) {
+    return (
+      <Notice icon="film" title={UPLOAD.noVideos}>
+        <p>{UPLOAD.noVideosHint}</p>
+      </Notice>
+    );
+  }
+  return (
+    <div className="empty">
+      <Icon name="upload" />
+      <h2>{UPLOAD.first}</h2>
+      <p>{UPLOAD.firstHint}</p>
+      <div className="empty-actions">
+        <PickButton className="button button-primary" />
+        <PickButton className="button" isFolder />
+      </div>
+    </div>
+  );
+}

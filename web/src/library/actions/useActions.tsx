@@ -1,0 +1,250 @@
+// The actions on one or more videos, for the selection bar and the context menu.
+
+import { lazy, Suspense, useEffect, useState } from "react";
+import { useQueryClient } from "@tanstack/react-query";
+import { useMe, useProjects } from "../../access/api";
+import { EXPORT_FORMATS, type ExportFormat, type Video } from "../../api/types";
+import { createProxies } from "../../editing/edit-proxies/bulk";
+import { codecNote, presetName } from "../../editing/edit-proxies/strings";
+import { usePresetsFor } from "../../editing/edit-proxies/usePresetsFor";
+import { FORMATS } from "../../editing/timeline-export/strings";
+import { bytes, plural } from "../../lib/format";
+import { LazyShareDialog } from "../../review/links/LazyShareDialog";
+import { stackSelected } from "../../review/versions/stack";
+import type { IconName } from "../../ui/Icon";
+import { notify } from "../../ui/notify";
+import { downloadArchive, originalUrl } from "../api";
+import {
+  archiveName,
+  canDownloadFolder,
+  downloadEach,
+  downloadInto,
+  originalsOf,
+  pathsOf,
+} from "../downloads/downloads";
+import { managed } from "../move/moveVideos";
+import { useMove } from "../move/useMove";
+import { filesOf, hasOriginal } from "../parts";
+import { SELECTION } from "../selection/strings";
+import { allowedIn } from "./allowed";
+import { exportSubclips, isExportable, retryFailedJobs } from "./bulk";
+
+const loadLabels = () => import("../tags/LabelDialog");
+const LabelDialog = lazy(loadLabels);
+
+interface Choice {
+  key: string;
+  name: string;
+  note?: string;
+  run: () => void;
+}
+
+export interface Action {
+  key: string;
+  name: string;
+  /** For screen readers, if it says more than `name`. */
+  label?: string;
+  icon: IconName;
+  /** Either this or `items`. */
+  run?: () => void;
+  items?: readonly Choice[];
+}
+
+const only = <T,>(condition: boolean, ...items: T[]) => (condition ? items : []);
+
+/** Lists only the actions that apply to the videos and that the user's role allows. The caller renders `dialogs`. */
+export function useActions(videos: readonly Video[], onDelete: (ids: readonly string[]) => void) {
+  const [busy, setBusy] = useState<"download" | "proxies" | "export" | "retry" | null>(null);
+  const [downloaded, setDownloaded] = useState(0);
+  const [dialog, setDialog] = useState<"labels" | "share" | null>(null);
+  const client = useQueryClient();
+  const me = useMe().data;
+  const homes = videos.map(({ project }) => project);
+  const allowed = allowedIn(homes, me, useProjects().data?.items ?? []);
+  const projects = managed(me);
+  const { move, moveDialog } = useMove();
+  const { presets } = usePresetsFor(homes);
+  const originals = videos.filter(hasOriginal);
+  const originalFiles = originals.flatMap(filesOf);
+  const analysed = videos.filter(({ duration_frames, is_still }) => duration_frames !== null && !is_still);
+  const exportable = videos.filter(isExportable);
+  const retryable = videos.filter(({ status, error }) => status === "failed" && error?.retryable);
+
+  // Preloaded, so that text typed right after T goes into the dialog.
+  useEffect(() => void loadLabels().catch(() => undefined), []);
+
+  const run = async (action: NonNullable<typeof busy>, work: () => Promise<string | null>) => {
+    setBusy(action);
+    try {
+      const message = await work();
+      if (message) notify(message);
+    } catch (error) {
+      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+    }
+    setBusy(null);
+  };
+  const exportAs = (format: ExportFormat) =>
+    run("export", async () => {
+      if (exportable.length === 0) return SELECTION.exportNone;
+      const remarks = await exportSubclips(exportable, format);
+      return `${SELECTION.exported(exportable.length)} ${remarks}`.trim();
+    });
+  const retry = () =>
+    run("retry", async () => {
+      const started = await retryFailedJobs(retryable);
+      return started === 0 ? SELECTION.retryNone : SELECTION.retried(started);
+    });
+
+  const downloadZip = () =>
+    run("download", async () => {
+      const ids = originals.map(({ id }) => id);
+      const {
+        files,
+        parts = 0,
+        size_bytes,
+        unavailable,
+      } = await downloadArchive(ids, "originals", archiveName(originals));
+      const started = SELECTION.archiveDownloading(files + parts, bytes(size_bytes));
+      return unavailable.length > 0 ? `${started} ${SELECTION.archiveLeftOut(unavailable.length)}` : started;
+    });
+  const downloadFiles = () =>
+    run("download", async () => {
+      const names = pathsOf(originalFiles.map((video) => ({ ...video, cards: [] })));
+      await downloadEach(
+        originalFiles.map(({ id }, index) => ({ url: originalUrl(id), name: names[index] ?? id })),
+      );
+      return SELECTION.downloading(originalFiles.length);
+    });
+  const downloadFolder = () =>
+    run("download", async () => {
+      const written = await downloadInto(() => originalsOf(originals), setDownloaded);
+      return written === null ? null : SELECTION.downloaded(written);
+    });
+  const makeProxies = (preset: string) =>
+    run("proxies", async () => {
+      const { requested, problem } = await createProxies(analysed, preset);
+      return [requested > 0 && SELECTION.proxiesRequested(requested, presetName(preset)), problem]
+        .filter(Boolean)
+        .join(" ");
+    });
+  const saveProxies = () =>
+    run("proxies", async () => {
+      const ids = analysed.map(({ id }) => id);
+      const name = SELECTION.proxiesArchive(archiveName(analysed));
+      return SELECTION.proxiesDownloading((await downloadArchive(ids, "proxies", name)).files);
+    });
+
+  const actions: Action[] = [
+    ...only<Action>(allowed.share, {
+      key: "share",
+      name: SELECTION.share,
+      icon: "link",
+      run: () => setDialog("share"),
+    }),
+    ...only<Action>(allowed.originals && originals.length > 0, {
+      key: "download",
+      name:
+        busy === "download" ? SELECTION.progress(downloaded + 1, originalFiles.length) : SELECTION.download,
+      label: SELECTION.download,
+      icon: "download",
+      items: [
+        {
+          key: "archive",
+          name: SELECTION.asArchive,
+          note: bytes(originalFiles.reduce((sum, { size_bytes }) => sum + size_bytes, 0)),
+          run: downloadZip,
+        },
+        {
+          key: "files",
+          name: originalFiles.length > 1 ? SELECTION.asFiles : SELECTION.asFile,
+          run: downloadFiles,
+        },
+        ...only(canDownloadFolder(), {
+          key: "folder",
+          name: SELECTION.asFolder,
+          note: SELECTION.asFolderNote,
+          run: downloadFolder,
+        }),
+      ],
+    }),
+    ...only<Action>(allowed.proxies && analysed.length > 0, {
+      key: "proxies",
+      name: SELECTION.proxies,
+      icon: "film",
+      items: [
+        ...only(allowed.edit, ...presets).map(({ name, codec }) => ({
+          key: name,
+          name: SELECTION.createProxies(presetName(name)),
+          note: codecNote(name, codec),
+          run: () => makeProxies(name),
+        })),
+        { key: "", name: SELECTION.downloadProxies, run: saveProxies },
+      ],
+    }),
+    ...only<Action>(allowed.edit && videos.length === 2, {
+      key: "stack",
+      name: SELECTION.stack,
+      icon: "film",
+      run: () => void stackSelected(client, videos),
+    }),
+    ...only<Action>(allowed.edit, {
+      key: "labels",
+      name: SELECTION.tags,
+      icon: "tag",
+      run: () => setDialog("labels"),
+    }),
+    ...only<Action>(allowed.move && projects.length > 1, {
+      key: "move",
+      name: SELECTION.project,
+      label: SELECTION.moveLabel,
+      icon: "list",
+      items: projects.map((project) => ({
+        key: project.id,
+        name: project.name,
+        run: () => void move(videos, project),
+      })),
+    }),
+    ...only<Action>(exportable.length > 0, {
+      key: "export",
+      name: SELECTION.export,
+      label: SELECTION.exportLabel,
+      icon: "export",
+      items: EXPORT_FORMATS.map((format) => ({
+        key: format,
+        name: FORMATS[format].name,
+        note: FORMATS[format].note,
+        run: () => exportAs(format),
+      })),
+    }),
+    ...only<Action>(allowed.edit && retryable.length > 0, {
+      key: "retry",
+      name: SELECTION.retry,
+      icon: "retry",
+      run: retry,
+    }),
+    ...only<Action>(allowed.edit, {
+      key: "delete",
+      name: SELECTION.delete,
+      icon: "trash",
+      run: () => onDelete(videos.map(({ id }) => id)),
+    }),
+  ];
+  const dialogs = (
+    <>
+      {dialog === "share" && (
+        <LazyShareDialog
+          name={plural(videos.length, videos[0]?.filename ?? "", SELECTION.videos(videos.length))}
+          items={videos.map(({ id }) => ({ video: id }))}
+          onClose={() => setDialog(null)}
+        />
+      )}
+      {dialog === "labels" && (
+        <Suspense fallback={null}>
+          <LabelDialog videos={videos} onClose={() => setDialog(null)} />
+        </Suspense>
+      )}
+      {moveDialog}
+    </>
+  );
+  return { actions, dialogs, allowed, isBusy: busy !== null };
+}

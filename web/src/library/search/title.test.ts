@@ -1,0 +1,20 @@
+import { expect, it } from "vitest";
+import type { Facets, Me } from "../../api/types";
+import { titleOf } from "./title";
+import { parseView } from "./viewUrl";
+
+const facets = { bins: [{ id: "b", name: "Selects" }], cards: [{ id: "c", name: "A001" }] } as Facets;
+const me = { projects: [{ id: "p", name: "Coast" }] } as Me;
+
+it.each([
+  ["", "Library"],
+  ["tag=hero", "Library"],
+  ["bin=b&project=p&q=boat", "Selects"],
+  ["card=c", "A001"],
+  ["folder=san/Day 4", "Day 4"],
+  ["project=p", "Coast"],
+  ["q=boat", "Search results"],
+  ["waits_for=me", "Awaiting your approval"],
+])("names the view ?%s", (search, title) => {
+  expect(titleOf(parseView(search), facets, me)).toBe(title);
+});
