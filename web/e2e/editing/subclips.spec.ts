@@ -8,7 +8,6 @@ import {
   expectFrame,
   expectText,
   expectVideoCount,
-  menuItem,
   openLibrary,
   openVideo,
   pollVideo,
@@ -64,10 +63,21 @@ test("creates, renames, renders, deletes and exports subclips with the keyboard"
   await press(page, "Control+z");
   await expect(page.locator(".clip")).toHaveCount(4);
 
-  await press(page, "e");
-  await expect(menuItem(page, /^EDL/)).toBeVisible();
-  await press(page, "End", "ArrowDown");
-  const { name, text } = await download(page, () => press(page, "Enter"));
+  await expect(page.locator(".clip", { hasText: "Harbour at dawn" })).toContainText(
+    "01:00:00:10 – 01:00:02:09",
+  );
+
+  const exportAs = async (nle, format) => {
+    await press(page, "e");
+    const file = await download(page, () =>
+      button(page.getByRole("group", { name: nle }), format).press("Enter"),
+    );
+    await expect(page.getByRole("dialog")).toHaveCount(0);
+    return file;
+  };
+  expect((await exportAs("Current frame", "Download still (PNG)")).name).toBe("A003_C012_01-00-07-10.png");
+  expect((await exportAs("DaVinci Resolve", "FCPXML")).name).toBe("A003_C012_resolve.fcpxml");
+  const { name, text } = await exportAs("Media Composer", "EDL");
   expect(name).toMatch(/^A003_C012.*\.edl$/);
   expect(text.match(/^\d{3} /gm)).toHaveLength(4);
   expect(text).toContain("Harbour at dawn");

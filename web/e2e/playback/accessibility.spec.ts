@@ -18,7 +18,7 @@ inEachLayout(() => {
       [() => page.getByRole("tab", { name: "Info" }).click(), ".facts"],
       [() => button(page, /^Audio tracks/).click(), ".tracks"],
       [() => press(page, "?"), "dialog"],
-      [() => press(page, "e"), "[role=menu]"],
+      [() => press(page, "e"), ".export-row"],
     ]) {
       await open();
       await expectAccessibleWith(page, selector);

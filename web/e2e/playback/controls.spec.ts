@@ -224,7 +224,7 @@ test.describe("with the clipboard", () => {
       await expect(page).toHaveURL(`/videos/${id}`);
       await expectToOpenAt(frameLink, 7);
       await expectToOpenAt(rangeLink, 40);
-      await expect(page.getByTestId("mark-out")).toHaveText("01:00:02:16");
+      await expect(page.getByTestId("mark-out")).toHaveText("01:00:02:15");
       await expectToOpenAt(clipLink, 52);
       expect(clipLink).toContain(`clip=${clip.id}`);
 

@@ -34,8 +34,8 @@ const option = (page, name) => page.getByRole("menuitemradio", { name, exact: tr
 const card = (page, video) => page.locator("a.card, a.row").filter({ hasText: video.filename });
 
 async function openLutMenu(page) {
-  await button(page, /^Quality: /).press("Enter");
-  await menuItem(page, /^LUT/).press("Enter");
+  await button(page, "Choose LUT").press("Enter");
+  await expect(page.getByRole("menu", { name: "LUT" })).toBeVisible();
 }
 
 /** Chooses a LUT. Users who can edit also choose the `scope` that it applies to. */

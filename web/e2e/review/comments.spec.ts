@@ -1,5 +1,5 @@
 import { expectAccessible } from "../support/accessibility.mjs";
-import { CLIPBOARD, expect, poll, test } from "../support/fixtures.mjs";
+import { CLIPBOARD, expect, PHONE, poll, test } from "../support/fixtures.mjs";
 import { commentAsGuest, createLink } from "../support/guest.mjs";
 import { playable } from "../support/page.mjs";
 import {
@@ -52,6 +52,11 @@ test("adds, answers, resolves and deletes comments with the keyboard", async ({ 
     await expectFrame(page, frame);
   }
 
+  await test.step("marks that are elsewhere don't take a comment from the current frame", async () => {
+    await expect(page.getByTestId("mark-out")).toHaveText("01:00:02:15");
+    await expect(page.getByRole("textbox", { name: "Comment at 01:00:00:07", exact: true })).toBeVisible();
+  });
+
   await tabTo(page, "Reply to Boom in shot");
   await press(page, "Enter");
   await expect(page.getByRole("textbox", { name: "Reply to Boom in shot" })).toBeFocused();
@@ -61,7 +66,7 @@ test("adds, answers, resolves and deletes comments with the keyboard", async ({ 
   await button(thread, /^Resolve/).press("Enter");
   await expectText(thread, "Resolved by Ruth");
   await poll(() => api.get(`/videos/${videos.main.id}`)).toMatchObject({ open_markers: 1 });
-  await page.getByRole("checkbox", { name: "Hide resolved comments" }).check();
+  await page.getByRole("checkbox", { name: "Hide resolved" }).check();
   await expect(thread).toHaveCount(0);
 
   await button(page, "Delete Grade this").press("Enter");
@@ -135,7 +140,12 @@ test(
     await api.patch(`/markers/${id}`, { text: "Too dark (Ben)" });
     await expectText(page, "While you were editing, this comment was changed to: Too dark (Ben)");
     await field.fill("Too dark (Mia and Ben)");
+    // Neither Enter nor leaving the field overwrites the other edit.
     await field.press("Enter");
+    await field.blur();
+    await expect(field).toHaveValue("Too dark (Mia and Ben)");
+    expect(await api.get(`/markers/${id}`)).toMatchObject({ text: "Too dark (Ben)" });
+    await button(page, "Replace with my text").click();
     await expect(comment(page, "Too dark (Mia and Ben)")).toBeVisible();
 
     // The other edit arrives just before this one.
@@ -150,8 +160,8 @@ test(
     await conflict;
     await expect(field).toHaveValue("Too dark for me");
     await expectText(page, /this comment was changed/);
-    await field.press("Enter");
-    await expect(comment(page, "Too dark for me")).toBeVisible();
+    await button(page, "Discard my text").click();
+    await expect(comment(page, "Too dark again")).toBeVisible();
   },
 );
 
@@ -201,8 +211,9 @@ test("shows a drawing on its frame and shares it with guests", async ({ page, ap
   await expect(drawing).toBeVisible();
   await press(page, "ArrowRight");
   await expect(drawing).toHaveCount(0);
-  await press(page, "ArrowLeft");
+  await page.locator(".timeline-marker span").click();
   await expect(drawing).toBeVisible();
+  await expect(button(page, "Go to 01:00:01:00 and show the drawing")).toBeVisible();
 
   await button(page, "Visible to guests: Too bright").press("Enter");
   await stored.toMatchObject([{ shared: false }]);
@@ -307,8 +318,8 @@ test("prints comments with their frames and drawings", async ({ page, api, video
       });
   }
   await page.goto(`/videos/${id}`);
-  await button(page, "More actions").click();
-  await menuItem(page, "Print comments").click();
+  await button(page, "Export").click();
+  await page.getByRole("link", { name: "Print or save as PDF" }).click();
   await expect(button(page, "Print or save as PDF")).toBeEnabled();
   await expect(page.locator(".note-picture img")).toHaveCount(9);
   await expect(page.locator(".note-picture .drawings")).toHaveCount(3);
@@ -324,4 +335,40 @@ test("prints comments with their frames and drawings", async ({ page, api, video
   await page.getByLabel("Only comments visible to guests").check();
   await expect(page.locator(".note")).toHaveCount(2);
   await expect(page.getByText("I will check.")).toHaveCount(0);
+});
+
+test.describe("with users", () => {
+  test.use({ seed: "team" });
+
+  test(
+    "a reviewer comments on a phone, and a viewer can only read",
+    { tag: "@long" },
+    async ({ newPage, node, api, videos }) => {
+      await api.post(`/videos/${videos.main.id}/clips`, { name: "Crane", in_frame: 52, out_frame: 124 });
+      const page = await newPage({ session: node.seed.sessions.kim, ...PHONE });
+      const field = page.getByRole("textbox", { name: /^Comment at/ });
+      await openVideo(page, videos.main);
+      await expect(field).toBeInViewport({ ratio: 1 });
+      await expect(button(page, "Add comment")).toBeHidden();
+      await field.tap();
+      await page.keyboard.type("Too dark");
+      await button(page, "Add comment").tap();
+      await button(page, "Actions for Too dark").tap();
+      await expect(button(page, "Reply to Too dark")).toBeVisible();
+      await expectAccessible(page);
+
+      node.command(["projects", "member", "Library", "kim@studio.example", "viewer"]);
+      await page.reload();
+      await button(page, "Actions for Too dark").tap();
+      await expect(button(page, "Copy link to Too dark")).toBeVisible();
+      const forbidden = button(
+        page,
+        /^(Reply|Resolve|Edit|Delete|Approve|Download|More actions|Re(name|nder) |Save|Create)/,
+      );
+      await expect(forbidden.or(field)).toHaveCount(0);
+      await page.getByRole("tab", { name: /^Subclips/ }).tap();
+      await expect(button(page, "Play Crane")).toBeVisible();
+      await expect(forbidden).toHaveCount(0);
+    },
+  );
 });

@@ -29,6 +29,7 @@ test("creates, edits and revokes a review link with the keyboard", async ({ page
   await expectAccessible(page, "share dialog");
   await dialog.getByLabel("Title").press("Enter");
   await expectText(dialog, "Link copied to the clipboard.");
+  await expectText(dialog, "This link works only on this computer.");
   const link = await stored();
   expect(await page.evaluate(() => navigator.clipboard.readText())).toBe(link.url);
   expect(link).toMatchObject({

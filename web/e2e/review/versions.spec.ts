@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { expectAccessible } from "../support/accessibility.mjs";
 import { expect, poll, test } from "../support/fixtures.mjs";
 import { makeVideo } from "../support/media.mjs";
@@ -5,6 +6,7 @@ import { shownFrame } from "../support/page.mjs";
 import {
   button,
   chooseFromMenu,
+  dropFiles,
   enter,
   expectFrame,
   expectText,
@@ -75,6 +77,24 @@ test(
   },
 );
 
+test(
+  "uploads new versions from the menu and by dropping a file",
+  { tag: "@long" },
+  async ({ page, node, videos }) => {
+    await openVideo(page, videos.main);
+    const chooser = page.waitForEvent("filechooser");
+    await chooseFromMenu(page, "More actions", "Upload new version");
+    await (await chooser).setFiles(await makeVideo(`${node.folder}/graded.mov`, { seconds: 1 }));
+    await expectText(page, "graded.mov is now a new version of A003_C012.mov.");
+
+    const file = await makeVideo(`${node.folder}/mixed.mov`, { seconds: 2 });
+    await dropFiles(page, [["mixed.mov", readFileSync(file)]]);
+    await button(page.getByRole("dialog"), "Add as new version").click();
+    await expectText(page, "mixed.mov is now a new version of graded.mov.");
+    await expect(button(page, "Version 1 of 3")).toBeVisible();
+  },
+);
+
 test("approves, requests changes and asks for approval", async ({ page, api, videos }) => {
   const path = `/videos/${videos.main.id}`;
   const approvals = poll(async () => (await api.get(path)).verdicts);
@@ -96,7 +116,7 @@ test("approves, requests changes and asks for approval", async ({ page, api, vid
   await page.goto(path);
   await section.getByRole("button", { name: "Request changes", pressed: true }).press("Enter");
   await approvals.toEqual([]);
-  await button(section, "Request approval").press("Enter");
+  await button(section, /^Request approval/).press("Enter");
   await enter(page, "Ruth");
   const stopWaiting = button(section, "Cancel approval request for Ruth");
   await expect(stopWaiting).toBeVisible();
@@ -116,6 +136,7 @@ test("compares two versions frame by frame", async ({ page, api, videos }) => {
   await chooseFromMenu(page, "Version 2 of 2", "Compare with version 1");
   const bar = page.getByRole("region", { name: "Comparison" });
   await expect(bar).toBeVisible();
+  await expect(page.locator(".compare-label")).toHaveText([/^Version 2 A003_C012/, /^Version 1 A003_C011/]);
   const other = page.locator(".compare-video");
   const otherFrame = () =>
     other.evaluate((video) =>
@@ -140,9 +161,9 @@ test("compares two versions frame by frame", async ({ page, api, videos }) => {
   await expect(divider).toHaveValue("49");
   await expectAccessible(page, "wipe");
 
-  await button(bar, "Version 1").click();
+  await bar.getByLabel("Audio").selectOption("Version 1");
   await both("muted").toEqual([true, false]);
-  await button(bar, "Version 2").click();
+  await bar.getByLabel("Audio").selectOption("Version 2");
   await both("muted").toEqual([false, true]);
 
   await press(page, "l");

@@ -24,7 +24,7 @@ const STATUS_STYLES: Record<ProxyStatus, [Tone, IconName]> = {
 };
 
 export default function Proxies(props: EditProxies) {
-  const { proxies, presets, usual, isLoaded, error, isCreating, create } = props;
+  const { can, proxies, presets, usual, isLoaded, error, isCreating, create } = props;
   return (
     <section className="proxies" aria-labelledby="proxies-title">
       <div className="proxies-head">
@@ -61,6 +61,7 @@ export default function Proxies(props: EditProxies) {
             <ProxyRow
               key={proxy.id}
               proxy={proxy}
+              can={can}
               isReplaced={proxies.some(({ preset, outdated }) => preset === proxy.preset && !outdated)}
               onRetry={() => create(proxy.preset)}
             />
@@ -95,12 +96,13 @@ function describe(preset: Preset, isUsual: boolean): string {
 
 interface ProxyRowProps {
   proxy: EditProxy;
+  can: EditProxies["can"];
   /** Whether there is a current proxy with the same preset. Updating keeps the outdated one. */
   isReplaced: boolean;
   onRetry: () => Promise<boolean>;
 }
 
-function ProxyRow({ proxy, isReplaced, onRetry }: ProxyRowProps) {
+function ProxyRow({ proxy, can, isReplaced, onRetry }: ProxyRowProps) {
   const [reportOpen, setReportOpen] = useState(false);
   const { id, status, resolution, error } = proxy;
   const preset = presetName(proxy.preset);
@@ -132,7 +134,7 @@ function ProxyRow({ proxy, isReplaced, onRetry }: ProxyRowProps) {
         {proxy.outdated && (
           <span className="warn">
             {PROXIES.outdated}{" "}
-            {!isReplaced && (
+            {can.edit && !isReplaced && (
               <button className="link" type="button" onClick={() => void onRetry()}>
                 {PROXIES.update}
               </button>
@@ -161,19 +163,21 @@ function ProxyRow({ proxy, isReplaced, onRetry }: ProxyRowProps) {
                 {PROXIES.report}
               </button>
             )}
-            <a
-              className="button button-small"
-              href={proxyUrl(id)}
-              download
-              title={proxy.filename}
-              aria-label={PROXIES.downloadLabel(preset, bytes(proxy.size_bytes ?? 0))}
-            >
-              <Icon name="download" />
-              {bytes(proxy.size_bytes ?? 0)}
-            </a>
+            {can.download && (
+              <a
+                className="button button-small"
+                href={proxyUrl(id)}
+                download
+                title={proxy.filename}
+                aria-label={PROXIES.downloadLabel(preset, bytes(proxy.size_bytes ?? 0))}
+              >
+                <Icon name="download" />
+                {bytes(proxy.size_bytes ?? 0)}
+              </a>
+            )}
           </>
         )}
-        {status === "failed" && (
+        {can.edit && status === "failed" && (
           <button
             className="button button-small"
             type="button"
@@ -184,15 +188,17 @@ function ProxyRow({ proxy, isReplaced, onRetry }: ProxyRowProps) {
             {PROXIES.retry}
           </button>
         )}
-        <button
-          className="icon-button"
-          type="button"
-          aria-label={PROXIES.delete(preset)}
-          title={PROXIES.delete(preset)}
-          onClick={remove}
-        >
-          <Icon name="trash" />
-        </button>
+        {can.edit && (
+          <button
+            className="icon-button"
+            type="button"
+            aria-label={PROXIES.delete(preset)}
+            title={PROXIES.delete(preset)}
+            onClick={remove}
+          >
+            <Icon name="trash" />
+          </button>
+        )}
       </div>
       {reportOpen && (
         <Suspense fallback={null}>

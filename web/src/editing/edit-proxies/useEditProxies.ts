@@ -6,11 +6,13 @@ import { changeProxies, withProxy } from "../../api/events";
 import { createProxy, useProxies } from "./api";
 import type { EditProxy, Preset, Video } from "../../api/types";
 import { useDeletedIds } from "../../lib/undoableDelete";
+import { usePermissions, type Permissions } from "../../playback/video-page/permissions";
 import { notify } from "../../ui/notify";
 import { presetName, PROXIES } from "./strings";
 import { usePresetsFor } from "./usePresetsFor";
 
 export interface EditProxies {
+  can: Permissions;
   proxies: readonly EditProxy[];
   presets: readonly Preset[];
   /** The name of the project's own preset, which is the first one. */
@@ -25,6 +27,7 @@ export interface EditProxies {
 /** `enabled`: not before the video has been analysed. */
 export function useEditProxies({ id: video, project }: Video, enabled: boolean): EditProxies {
   const client = useQueryClient();
+  const can = usePermissions(project);
   const query = useProxies(video, enabled);
   const { presets, usual } = usePresetsFor([project], enabled);
   const hidden = useDeletedIds();
@@ -45,8 +48,9 @@ export function useEditProxies({ id: video, project }: Video, enabled: boolean):
     }
   };
   return {
+    can,
     proxies: (query.data?.items ?? []).filter(({ id }) => !hidden.has(id)),
-    presets,
+    presets: can.edit ? presets : [],
     usual,
     isLoaded: query.data !== undefined,
     error: query.data ? null : query.error,

@@ -5,10 +5,11 @@ import { texts } from "../../i18n/language";
 export const LUTS = texts("LUTS", {
   label: "LUT",
   button: (name: string) => `LUT: ${name}`,
+  choose: "Choose LUT",
   off: "Off",
   /** Shown until the name of an uploaded LUT has loaded. */
   unnamed: "Custom",
-  none: "This video has no LUT. Choose one under Quality → LUT.",
+  none: "This video has no LUT. Choose one with the LUT button below the timeline.",
   hdr: "LUTs can’t be applied to HDR videos or audio files.",
   /** Headings above the scopes that a setting can apply to. */
   applyTo: (name: string) => `Apply ${name} to`,

@@ -3,6 +3,7 @@
 import { useLayoutEffect, useRef, useState, type FormEvent, type RefObject } from "react";
 import type { ClipMode } from "../../api/types";
 import { MARKS, PLAYER } from "../../playback/strings";
+import { useFormError } from "../../review/comments/useFormError";
 import { Select } from "../../ui/Select";
 import { nameFor, rangeOf } from "../../playback/timeline/marks";
 import type { PlayerHandle } from "../../playback/player/Player";
@@ -23,7 +24,7 @@ export function SubclipForm({ filename, frames, editor, player, label }: Subclip
   const [typed, setTyped] = useState<string | null>(null);
   const [mode, setMode] = useState<ClipMode>("smart");
   const [render, setRender] = useState(false);
-  const [problem, setProblem] = useState<string | null>(null);
+  const [problem, setProblem] = useFormError();
   const [busy, setBusy] = useState(false);
   const field = useRef<HTMLInputElement>(null);
   const name = typed ?? nameFor(filename, clips);

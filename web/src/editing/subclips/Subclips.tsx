@@ -1,4 +1,4 @@
-// The list of subclips: play, sort, rename, render, download, delete, export.
+// The list of subclips: play, sort, rename, render, download and delete.
 
 import "./subclips.css";
 import { useState, type DragEvent, type KeyboardEvent, type RefObject } from "react";
@@ -19,7 +19,6 @@ import { Icon, type IconName } from "../../ui/Icon";
 import { NameField } from "../../ui/NameField";
 import { copyLink } from "../../playback/video-page/copyLink";
 import type { PlayerHandle } from "../../playback/player/Player";
-import { SubclipForm } from "./SubclipForm";
 import type { Editor } from "../../playback/video-page/useEditor";
 
 const STATUS_STYLES: Record<ClipStatus, [Tone, IconName]> = {
@@ -38,8 +37,8 @@ interface SubclipsProps {
   label: (frame: number) => string;
 }
 
-export function Subclips({ video, editor, player, label }: SubclipsProps) {
-  const { clips, chosen } = editor;
+export default function Subclips({ video, editor, player, label }: SubclipsProps) {
+  const { clips, chosen, can } = editor;
   const onPlay = (clip: Clip) => {
     editor.choose(clip);
     player.current?.play({ in: clip.in_frame, out: clip.out_frame });
@@ -74,7 +73,7 @@ export function Subclips({ video, editor, player, label }: SubclipsProps) {
   const byTime = [...clips].sort((a, b) => a.in_frame - b.in_frame || a.out_frame - b.out_frame);
   const isArranged = byTime.some((clip, index) => clips[index]?.in_frame !== clip.in_frame);
   const drag = (clip: Clip, index: number): Drag => ({
-    movable: clips.length > 1,
+    movable: can.edit && clips.length > 1,
     state: dragged === clip.id ? "carried" : dropTarget === clip.id ? "over" : null,
     onMove: (by) => move(clip.id, index + by),
     onDrag: (active) => {
@@ -89,12 +88,12 @@ export function Subclips({ video, editor, player, label }: SubclipsProps) {
     },
   });
   return (
-    <section className="subclips" aria-label={SUBCLIPS.title}>
+    <>
       <span className="sr-only" role="status">
         {announcement}
       </span>
       <div className="panel-scroll">
-        {isArranged && (
+        {can.edit && isArranged && (
           <button
             className="button button-small button-quiet"
             type="button"
@@ -107,13 +106,15 @@ export function Subclips({ video, editor, player, label }: SubclipsProps) {
           </button>
         )}
         {clips.length === 0 ? (
-          <p className="panel-empty hint">{SUBCLIPS.none}</p>
+          <p className="panel-empty hint">{can.edit ? SUBCLIPS.none : SUBCLIPS.noneToView}</p>
         ) : (
           <ul>
             {clips.map((clip, index) => (
               <ClipRow
                 key={clip.id}
                 clip={clip}
+                can={can}
+                label={label}
                 chosen={clip.id === chosen}
                 drag={drag(clip, index)}
                 onPlay={onPlay}
@@ -122,14 +123,7 @@ export function Subclips({ video, editor, player, label }: SubclipsProps) {
           </ul>
         )}
       </div>
-      <SubclipForm
-        filename={video.filename}
-        frames={video.duration_frames ?? 0}
-        editor={editor}
-        player={player}
-        label={label}
-      />
-    </section>
+    </>
   );
 }
 
@@ -145,12 +139,14 @@ interface Drag {
 
 interface ClipRowProps {
   clip: Clip;
+  can: Editor["can"];
+  label: SubclipsProps["label"];
   chosen: boolean;
   drag: Drag;
   onPlay: (clip: Clip) => void;
 }
 
-function ClipRow({ clip, chosen, drag, onPlay }: ClipRowProps) {
+function ClipRow({ clip, can, label, chosen, drag, onPlay }: ClipRowProps) {
   const client = useQueryClient();
   const [renaming, setRenaming] = useState(false);
   const [busy, setBusy] = useState(false);
@@ -191,7 +187,7 @@ function ClipRow({ clip, chosen, drag, onPlay }: ClipRowProps) {
       failed: SUBCLIPS.deleteFailed,
     });
   const onKeyDown = (event: KeyboardEvent) => {
-    if ((event.target as HTMLElement).closest("input")) return;
+    if (!can.edit || (event.target as HTMLElement).closest("input")) return;
     if (event.altKey && drag.movable && event.key === "ArrowUp") drag.onMove(-1);
     else if (event.altKey && drag.movable && event.key === "ArrowDown") drag.onMove(1);
     else if (event.key === "F2") setRenaming(true);
@@ -254,13 +250,15 @@ function ClipRow({ clip, chosen, drag, onPlay }: ClipRowProps) {
             onDone={(name) => void rename(name)}
           />
         ) : (
-          <span className="clip-title" onDoubleClick={() => setRenaming(true)}>
+          <span className="clip-title" onDoubleClick={() => setRenaming(can.edit)}>
             {clip.name}
           </span>
         )}
         <span className="clip-range hint numeric">
-          {clip.in_frame_number ?? clip.in ?? SUBCLIPS.frame(clip.in_frame)}
-          <span className="clip-out"> – {outPoint(clip)}</span> · {PLAYER.frames(clip.duration_frames)}
+          <span>
+            {label(clip.in_frame)} – {label(clip.out_frame - 1)}
+          </span>
+          <span>{PLAYER.frames(clip.duration_frames)}</span>
         </span>
         {clip.error && <span className="bad">{clip.error.message}</span>}
       </div>
@@ -271,29 +269,30 @@ function ClipRow({ clip, chosen, drag, onPlay }: ClipRowProps) {
         )}
       </Chip>
       <div className="clip-actions">
-        {clip.status === "ready" ? (
-          <a
-            className="button button-small"
-            href={clipUrl(clip.id)}
-            download
-            aria-label={SUBCLIPS.downloadLabel(clip.name, clip.size_bytes)}
-          >
-            <Icon name="download" />
-            {clip.size_bytes === null ? SUBCLIPS.download : bytes(clip.size_bytes)}
-          </a>
-        ) : (
-          (clip.status === "virtual" || clip.status === "failed") && (
-            <button
-              className="button button-small"
-              type="button"
-              disabled={busy}
-              aria-label={SUBCLIPS.renderLabel(clip.name)}
-              onClick={() => void render()}
-            >
-              {SUBCLIPS.render}
-            </button>
-          )
-        )}
+        {clip.status === "ready"
+          ? can.download && (
+              <a
+                className="button button-small"
+                href={clipUrl(clip.id)}
+                download
+                aria-label={SUBCLIPS.downloadLabel(clip.name, clip.size_bytes)}
+              >
+                <Icon name="download" />
+                {clip.size_bytes === null ? SUBCLIPS.download : bytes(clip.size_bytes)}
+              </a>
+            )
+          : can.edit &&
+            (clip.status === "virtual" || clip.status === "failed") && (
+              <button
+                className="button button-small"
+                type="button"
+                disabled={busy}
+                aria-label={SUBCLIPS.renderLabel(clip.name)}
+                onClick={() => void render()}
+              >
+                {SUBCLIPS.render}
+              </button>
+            )}
         <button
           className="icon-button"
           type="button"
@@ -303,42 +302,43 @@ function ClipRow({ clip, chosen, drag, onPlay }: ClipRowProps) {
         >
           <Icon name="link" />
         </button>
-        <button
-          className="icon-button"
-          type="button"
-          aria-label={LINKS.shareLabel(clip.name)}
-          title={LINKS.shareLabel(clip.name)}
-          onClick={() => setSharing(true)}
-        >
-          <Icon name="export" />
-        </button>
+        {can.share && (
+          <button
+            className="icon-button"
+            type="button"
+            aria-label={LINKS.shareLabel(clip.name)}
+            title={LINKS.shareLabel(clip.name)}
+            onClick={() => setSharing(true)}
+          >
+            <Icon name="export" />
+          </button>
+        )}
         {isSharing && (
           <LazyShareDialog name={clip.name} items={[{ clip: clip.id }]} onClose={() => setSharing(false)} />
         )}
-        <button
-          className="icon-button"
-          type="button"
-          aria-label={SUBCLIPS.rename(clip.name)}
-          title={`${SUBCLIPS.rename(clip.name)} (F2)`}
-          onClick={() => setRenaming(true)}
-        >
-          <Icon name="pencil" />
-        </button>
-        <button
-          className="icon-button"
-          type="button"
-          aria-label={SUBCLIPS.delete(clip.name)}
-          title={`${SUBCLIPS.delete(clip.name)} (Delete)`}
-          onClick={remove}
-        >
-          <Icon name="trash" />
-        </button>
+        {can.edit && (
+          <>
+            <button
+              className="icon-button"
+              type="button"
+              aria-label={SUBCLIPS.rename(clip.name)}
+              title={`${SUBCLIPS.rename(clip.name)} (F2)`}
+              onClick={() => setRenaming(true)}
+            >
+              <Icon name="pencil" />
+            </button>
+            <button
+              className="icon-button"
+              type="button"
+              aria-label={SUBCLIPS.delete(clip.name)}
+              title={`${SUBCLIPS.delete(clip.name)} (Delete)`}
+              onClick={remove}
+            >
+              <Icon name="trash" />
+            </button>
+          </>
+        )}
       </div>
     </li>
   );
-}
-
-/** A timecode is that of the first frame after the subclip, as in an EDL. A range of frame numbers includes its end. */
-function outPoint({ out, out_frame, out_frame_number }: Clip): string | number {
-  return typeof out_frame_number === "number" ? out_frame_number - 1 : (out ?? SUBCLIPS.frame(out_frame));
 }

@@ -6,6 +6,7 @@ import { bytes } from "../../lib/format";
 export const SUBCLIPS = texts("SUBCLIPS", {
   title: "Subclips",
   none: "No subclips yet. Press I and O to mark in and out, then Enter to name and save a subclip.",
+  noneToView: "No subclips yet.",
   export: "Export",
   exportLabel: "Export subclips and comments",
   exportNone: "Nothing to export yet. Save a subclip or add a comment first.",
@@ -25,7 +26,6 @@ export const SUBCLIPS = texts("SUBCLIPS", {
   deleted: (name: string) => `${name} deleted.`,
   deleteFailed: "Could not delete the subclip.",
   nameLabel: "New name",
-  frame: (frame: number) => `frame ${frame}`,
   states: {
     virtual: "Not rendered",
     queued: "Queued",

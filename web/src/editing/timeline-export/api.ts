@@ -2,6 +2,7 @@
 
 import { encode, send } from "../../api/client";
 import type { ExportFormat } from "../../api/types";
+import { exportName } from "./names";
 
 /** A document for edit software. */
 export interface Exported {
@@ -27,7 +28,8 @@ export function exportVideos(ids: readonly string[], format: ExportFormat): Prom
 async function exported(path: string, format: ExportFormat, query: Record<string, string> = {}) {
   // Excel recognises UTF-8 by the mark only.
   const bom = format === "csv" ? { bom: "true" } : {};
-  return attached(await send("GET", path, { format, ...bom, ...query }, {}));
+  const file = await attached(await send("GET", path, { format, ...bom, ...query }, {}));
+  return { ...file, name: file.name && exportName(file.name, format) };
 }
 
 /** The document that a response contains. */

@@ -5,6 +5,7 @@ import type { Candidate, CutLine, CutMatch } from "../../api/types";
 import { Chip, type Tone } from "../../ui/StateChip";
 import { Link } from "../../lib/router";
 import { placeUrl } from "../../playback/video-page/deepLink";
+import { PLAYER } from "../../playback/strings";
 import { IMPORT as I } from "./strings";
 import { Icon, type IconName } from "../../ui/Icon";
 import { chosenOf, matchOf, type Choice } from "./choices";
@@ -133,7 +134,7 @@ function urlOf({ video_id, in_frame, out_frame }: Candidate): string {
 
 /** `tabIndex`: only where the name is a link. */
 function Found({ candidate, tabIndex }: { candidate: Candidate; tabIndex?: number }) {
-  const { video_id, filename, card, in_frame, start, end, reason } = candidate;
+  const { video_id, filename, card, in_frame, out_frame, start, reason } = candidate;
   return (
     <span className="cut-video">
       <CutPicture video={video_id} frame={in_frame} />
@@ -146,7 +147,7 @@ function Found({ candidate, tabIndex }: { candidate: Candidate; tabIndex?: numbe
           </Link>
         )}
         <span className="hint numeric">
-          {start} – {end}
+          {start} · {PLAYER.frames(out_frame - in_frame)}
           {card && ` · ${I.onCard(card)}`}
         </span>
         {reason && <span className="hint">{reason}</span>}

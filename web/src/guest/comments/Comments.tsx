@@ -2,6 +2,7 @@
 
 import { useState, type ReactNode } from "react";
 import { ago, dayAndTime } from "../../lib/format";
+import { CommentIcon } from "../../review/comments/CommentIcon";
 import { Icon } from "../../ui/Icon";
 import { useValue, type Cell } from "../cell";
 import type { Pending } from "../changes";
@@ -63,7 +64,7 @@ function Note({ session, visit, film, note, pending, mayWrite, onShow }: NotePro
     <>
       <Written session={session} visit={visit} of="notes" item={note} pending={pending} mayWrite={mayWrite}>
         {film.still ? (
-          note.strokes.length > 0 && <Icon name="pencil" />
+          note.strokes.length > 0 && <CommentIcon name="draw" />
         ) : isOnWhole(film, note) ? (
           <span className="note-place">{W.wholeVideo}</span>
         ) : (
@@ -74,7 +75,7 @@ function Note({ session, visit, film, note, pending, mayWrite, onShow }: NotePro
             onClick={() => onShow(note.in_frame)}
           >
             {place}
-            {note.strokes.length > 0 && <Icon name="pencil" />}
+            {note.strokes.length > 0 && <CommentIcon name="draw" />}
           </button>
         )}
         {note.resolved_at && (

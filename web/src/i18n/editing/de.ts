@@ -82,7 +82,7 @@ export default {
     button: (name) => `LUT: ${name}`,
     off: "Aus",
     unnamed: "Benutzerdefiniert",
-    none: "Dieses Video hat keine LUT. Wählen Sie eine unter Qualität → LUT aus.",
+    none: "Dieses Video hat keine LUT. Wählen Sie eine mit der Schaltfläche LUT unter der Timeline aus.",
     hdr: "LUTs können nicht auf HDR-Videos oder Audiodateien angewendet werden.",
     applyTo: (name) => `${name} anwenden auf`,
     turnOffFor: "LUT ausschalten für",
@@ -106,6 +106,7 @@ export default {
       missing:
         "Die LUT konnte nicht geladen werden. Wählen Sie sie noch einmal aus, um es erneut zu versuchen.",
     },
+    choose: "LUT auswählen",
   },
   SUBCLIPS: {
     title: "Subclips",
@@ -130,7 +131,6 @@ export default {
     deleted: (name) => `${name} gelöscht.`,
     deleteFailed: "Der Subclip konnte nicht gelöscht werden.",
     nameLabel: "Neuer Name",
-    frame: (frame) => `Frame ${frame}`,
     states: {
       virtual: "Nicht gerendert",
       queued: QUEUED,
@@ -138,6 +138,7 @@ export default {
       ready: READY,
       failed: FAILED,
     },
+    noneToView: "Noch keine Subclips.",
   },
   PROXIES: {
     title: "Proxys",
@@ -326,5 +327,16 @@ export default {
     removeNote: "Vorhandene Proxys bleiben erhalten.",
     removed: (name) => `Regel ${name} gelöscht.`,
     removeFailed: "Die Regel konnte nicht gelöscht werden.",
+  },
+  EXPORT: {
+    hint: "Exportieren Sie Subclips als Timeline oder Kommentare als Marker.",
+    others: "Andere Software",
+    comments: "Kommentare",
+    print: "Drucken oder als PDF",
+    frame: "Aktueller Frame",
+    still: "Standbild (PNG)",
+    capturing: "Frame wird erfasst…",
+    stillFailed:
+      "Dieser Frame konnte nicht erfasst werden. Prüfen Sie, ob das Video abspielbar ist, und versuchen Sie es erneut.",
   },
 } satisfies Translation;

@@ -83,7 +83,7 @@ export default {
     button: (name) => `LUT : ${name}`,
     off: "Désactivée",
     unnamed: "Personnalisée",
-    none: "Cette vidéo n’a pas de LUT. Choisissez-en une dans Qualité → LUT.",
+    none: "Cette vidéo n’a pas de LUT. Choisissez-en une avec le bouton LUT sous la timeline.",
     hdr: "Les LUT ne s’appliquent ni aux vidéos HDR ni aux fichiers audio.",
     applyTo: (name) => `Appliquer ${name} à`,
     turnOffFor: "Désactiver la LUT pour",
@@ -108,6 +108,7 @@ export default {
       lost: "Le GPU ne répond plus. La vidéo est affichée telle qu’elle a été tournée. Rechargez la page pour réessayer.",
       missing: "Impossible de charger la LUT. Sélectionnez-la de nouveau pour réessayer.",
     },
+    choose: "Choisir une LUT",
   },
   SUBCLIPS: {
     title: "Sous-clips",
@@ -131,8 +132,8 @@ export default {
     deleted: (name) => `${name} supprimé.`,
     deleteFailed: "Impossible de supprimer le sous-clip.",
     nameLabel: "Nouveau nom",
-    frame: (frame) => `image ${frame}`,
     states: { virtual: "Non rendu", queued: QUEUED, rendering: RENDERING, ready: READY, failed: FAILED },
+    noneToView: "Aucun sous-clip pour le moment.",
   },
   PROXIES: {
     title: "Proxys",
@@ -326,5 +327,15 @@ export default {
     removeNote: "Les proxys existants sont conservés.",
     removed: (name) => `Règle ${name} supprimée.`,
     removeFailed: "Impossible de supprimer la règle.",
+  },
+  EXPORT: {
+    hint: "Exportez les sous-clips en timeline, ou les commentaires en marqueurs.",
+    others: "Autres logiciels",
+    comments: "Commentaires",
+    print: "Imprimer ou PDF",
+    frame: "Image actuelle",
+    still: "Image fixe (PNG)",
+    capturing: "Capture en cours…",
+    stillFailed: "Impossible de capturer cette image. Vérifiez que la vidéo est lisible, puis réessayez.",
   },
 } satisfies Translation;

@@ -6,11 +6,13 @@ import type { LUTS } from "../../editing/luts/strings";
 import type { PROXIES, REPORT, RELINK_RULES } from "../../editing/edit-proxies/strings";
 import type { PROXY_RULES } from "../../editing/proxy-rules/strings";
 import type { FORMATS } from "../../editing/timeline-export/strings";
+import type { EXPORT } from "../../editing/timeline-export/dialogStrings";
 import type { AUDIO_SYNC } from "../../editing/audio-sync/strings";
 import type { Text } from "../text";
 
 export interface Translation {
   AUDIO_SYNC: Text<typeof AUDIO_SYNC>;
+  EXPORT: Text<typeof EXPORT>;
   /** Names of formats are the same everywhere. */
   FORMATS: Partial<Text<typeof FORMATS>>;
   IMPORT: Text<typeof IMPORT>;

@@ -44,7 +44,6 @@ export default {
     name: "Name des Videos",
     rename: "Umbenennen",
     labels: "Tags und Bins bearbeiten",
-    printComments: "Kommentare drucken",
     copy: "Kopieren",
     copied: "Kopiert",
     jobs: "Jobs",
@@ -181,6 +180,7 @@ export default {
       goToLabel: "Frame. Geben Sie eine Frame-Nummer oder einen Versatz wie +10 oder -10 ein.",
       limits: (first, last) => `Geben Sie eine Frame-Nummer zwischen ${first} und ${last} ein.`,
     },
+    duration: "Dauer",
   },
   PROBLEMS: {
     noHls: "Dieser Browser kann keine HLS-Streams abspielen. Verwenden Sie einen anderen Browser.",
@@ -191,10 +191,8 @@ export default {
   MARKS: {
     markIn: "In setzen",
     markOut: "Out setzen",
-    outNote: "Der angezeigte Timecode ist wie in einer EDL der erste Frame nach dem Bereich",
     loop: "Loop von In bis Out",
     clear: "In und Out löschen",
-    commentAdded: "Kommentar hinzugefügt.",
     hint: "Mit I und O setzen Sie In und Out",
     save: "Subclip speichern",
     saving: "Wird gespeichert",
@@ -211,6 +209,8 @@ export default {
     noneChosen: "Wählen Sie zuerst einen Subclip zum Trimmen aus.",
     nothingLeft: (name) => `Trimmen ist hier nicht möglich: ${name} hätte keine Frames mehr.`,
     trimmed: (name) => `${name} getrimmt.`,
+    in: "In",
+    out: "Out",
   },
   TRACKS: {
     label: "Audiospuren",

@@ -45,7 +45,6 @@ export default {
     name: "Nom de la vidéo",
     rename: "Renommer",
     labels: "Modifier les tags et chutiers",
-    printComments: "Imprimer les commentaires",
     copy: "Copier",
     copied: "Copié",
     jobs: "Tâches",
@@ -183,6 +182,7 @@ export default {
       goToLabel: "Image. Saisissez un numéro d’image, ou un décalage comme +10 ou -10.",
       limits: (first, last) => `Saisissez un numéro d’image entre ${first} et ${last}.`,
     },
+    duration: "Durée",
   },
   PROBLEMS: {
     noHls: "Ce navigateur ne peut pas lire les flux HLS. Essayez un autre navigateur.",
@@ -193,10 +193,8 @@ export default {
   MARKS: {
     markIn: "Marquer l’entrée",
     markOut: "Marquer la sortie",
-    outNote: "Le timecode affiché est celui de la première image après la plage, comme dans une EDL",
     loop: "Lire en boucle de l’entrée à la sortie",
     clear: "Effacer l’entrée et la sortie",
-    commentAdded: "Commentaire ajouté.",
     hint: "Appuyez sur I et O pour marquer l’entrée et la sortie",
     save: "Enregistrer",
     saving: "Enregistrement",
@@ -213,6 +211,8 @@ export default {
     noneChosen: "Sélectionnez d’abord le sous-clip à ajuster.",
     nothingLeft: (name) => `Impossible d’ajuster ici : ${name} ne contiendrait plus aucune image.`,
     trimmed: (name) => `${name} ajusté.`,
+    in: "In",
+    out: "Out",
   },
   TRACKS: {
     label: "Pistes audio",

@@ -29,11 +29,12 @@ export default {
   },
   REVIEWERS: {
     waitsFor: "Wartet auf Freigabe von",
-    ask: "Freigabe anfordern",
     askThem: "Anfordern",
     name: "Name des Reviewers",
     remove: (name) => `Freigabeanfrage an ${name} zurückziehen`,
     byLink: (link) => `Über den Review-Link „${link}“`,
+    reviewer: "Reviewer",
+    ask: "Freigabe bei einem Reviewer anfordern",
   },
   VERSIONS: {
     label: "Versionen",
@@ -50,6 +51,13 @@ export default {
     yes: "Ja",
     no: "Nein",
     stacked: (name, older) => `${name} ist jetzt die nächste Version von ${older}.`,
+    upload: "Neue Version hochladen",
+    dropped: (name) => `${name} kann die nächste Version werden oder ein eigenes Video bleiben.`,
+    add: "Als neue Version hinzufügen",
+    keepSeparate: "Getrennt lassen",
+    duplicate: (name) =>
+      `${name} ist bereits in der Bibliothek und wurde nicht als neue Version hinzugefügt.`,
+    open: "Öffnen",
   },
   REVIEW_LINKS: {
     title: "Review-Links",
@@ -117,6 +125,8 @@ export default {
     deleteFailed: "Der Link konnte nicht gelöscht werden.",
     restricted:
       "Dieser Link erlaubt den Download von Originalen, wozu Sie nicht berechtigt sind. Nur Manager können ihn kopieren, bearbeiten oder aktivieren.",
+    loopback:
+      "Dieser Link funktioniert nur auf diesem Computer. Öffnen Sie Reelmesh unter einer Adresse, die Ihre Reviewer erreichen, und kopieren Sie den Link dort.",
   },
   PRINT: {
     title: (video) => `Kommentare zu ${video}`,
@@ -205,6 +215,16 @@ export default {
     sendInternal: "Intern senden",
     internal: "Intern",
     deletedKeepingReplies: "Kommentar gelöscht. Antworten anderer Benutzer bleiben erhalten.",
+    noneToRead: "Noch keine Kommentare.",
+    added: "Kommentar hinzugefügt.",
+    goToDrawing: (place) => `Zu ${place} springen und die Zeichnung anzeigen`,
+    replace: "Durch meinen Text ersetzen",
+    discardEdit: "Meinen Text verwerfen",
+    actions: (text) => `Aktionen für ${text}`,
+    editTitle: "Bearbeiten",
+    deleteTitle: "Löschen",
+    makeVisible: "Intern. Für Gäste sichtbar machen",
+    makeInternal: "Für Gäste sichtbar. Intern machen",
   },
   OUTBOX: {
     title: "Nicht gesendete Kommentare",

@@ -29,11 +29,12 @@ export default {
   },
   REVIEWERS: {
     waitsFor: "En attente de validation par",
-    ask: "Demander une validation",
     askThem: "Demander",
     name: "Nom du réviseur",
     remove: (name) => `Annuler la demande de validation envoyée à ${name}`,
     byLink: (link) => `Via le lien de révision « ${link} »`,
+    reviewer: "Réviseur",
+    ask: "Demander une validation à un réviseur",
   },
   VERSIONS: {
     label: "Versions",
@@ -50,6 +51,13 @@ export default {
     yes: "Oui",
     no: "Non",
     stacked: (name, older) => `${name} est maintenant la version suivante de ${older}.`,
+    upload: "Importer une nouvelle version",
+    dropped: (name) => `${name} peut devenir sa version suivante ou rester une vidéo distincte.`,
+    add: "Ajouter comme version",
+    keepSeparate: "Garder à part",
+    duplicate: (name) =>
+      `${name} est déjà dans la bibliothèque et n’a pas été ajouté comme nouvelle version.`,
+    open: "Ouvrir",
   },
   REVIEW_LINKS: {
     title: "Liens de révision",
@@ -117,6 +125,8 @@ export default {
     deleteFailed: "Impossible de supprimer le lien.",
     restricted:
       "Ce lien permet de télécharger les originaux, ce que vous n’avez pas l’autorisation de faire. Seul un gestionnaire peut le copier, le modifier ou l’activer.",
+    loopback:
+      "Ce lien ne fonctionne que sur cet ordinateur. Pour le partager, ouvrez Reelmesh à une adresse accessible à vos réviseurs et copiez-y le lien.",
   },
   PRINT: {
     title: (video) => `Commentaires sur ${video}`,
@@ -205,6 +215,16 @@ export default {
     sendInternal: "Envoyer en interne",
     internal: "Interne",
     deletedKeepingReplies: "Commentaire supprimé. Les réponses des autres utilisateurs sont conservées.",
+    noneToRead: "Aucun commentaire pour le moment.",
+    added: "Commentaire ajouté.",
+    goToDrawing: (place) => `Aller à ${place} et afficher le dessin`,
+    replace: "Remplacer par mon texte",
+    discardEdit: "Abandonner mon texte",
+    actions: (text) => `Actions pour ${text}`,
+    editTitle: "Modifier",
+    deleteTitle: "Supprimer",
+    makeVisible: "Interne. Montrer aux invités",
+    makeInternal: "Visible par les invités. Rendre interne",
   },
   OUTBOX: {
     title: "Commentaires non envoyés",

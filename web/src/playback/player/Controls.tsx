@@ -1,14 +1,12 @@
 // The row of controls below the timeline.
 
 import type { FrameRate } from "../../api/types";
-import { clock, durationSeconds, grouped } from "../../lib/format";
-import { LookMenu } from "../../editing/luts/LutMenu";
-import type { Look } from "../../editing/luts/useLook";
-import { LUTS } from "../../editing/luts/strings";
+import { grouped } from "../../lib/format";
+import { LutControls } from "../../editing/luts/LutControls";
 import { MARKS, PLAYER, TIMELINE, TRACKS } from "../strings";
 import { Icon, type IconName } from "../../ui/Icon";
-import { Menu, type More } from "../../ui/Menu";
-import { secondsAt } from "../timecode";
+import { Menu } from "../../ui/Menu";
+import { timecodeAt } from "../timecode";
 import { TimecodeField } from "./TimecodeField";
 import type { Playback } from "./usePlayback";
 import { VolumeControl } from "../audio/VolumeControl";
@@ -30,6 +28,8 @@ export function Controls({ playback, frames, rate, hasAudio, trackList, refocus 
   const { frame } = state;
   const isSequence = playback.first !== undefined;
   const position = isSequence ? PLAYER.byNumber : PLAYER;
+  const markIn = marks.in === null ? null : label(marks.in);
+  const markOut = marks.out === null ? null : label(marks.out - 1);
   const isPlaying = !state.paused || playback.shuttleSpeed !== 0;
   return (
     <div className="player-row">
@@ -68,15 +68,16 @@ export function Controls({ playback, frames, rate, hasAudio, trackList, refocus 
           limits={position.limits(label(0), label(frames - 1))}
           onGo={playback.goTo}
         />
+        {!isSequence && (
+          <span className="player-duration hint" title={PLAYER.duration}>
+            / {timecodeAt(frames, rate, null)}
+          </span>
+        )}
         <span className="player-frames hint">
           <span>
             {isSequence ? `${label(0)}–${label(frames - 1)}` : PLAYER.frame(grouped(frame), grouped(frames))}
           </span>
-          <span className={isSequence ? "player-source-timecode" : "player-clock"}>
-            {isSequence
-              ? playback.timecode(frame)
-              : `${clock(secondsAt(frame, rate))} / ${clock(durationSeconds(frames, rate))}`}
-          </span>
+          {isSequence && <span className="player-source-timecode">{playback.timecode(frame)}</span>}
         </span>
       </div>
       <div className="player-group player-marks numeric">
@@ -84,19 +85,22 @@ export function Controls({ playback, frames, rate, hasAudio, trackList, refocus 
           icon="markIn"
           label={MARKS.markIn}
           keys="I"
-          time={marks.in === null ? null : label(marks.in)}
-          testId="mark-in"
+          time={markIn}
           onPress={() => act({ kind: "mark", what: "in" })}
         />
         <Button
           icon="markOut"
           label={MARKS.markOut}
-          note={isSequence ? "" : MARKS.outNote}
           keys="O"
-          time={marks.out === null ? null : label(isSequence ? marks.out - 1 : marks.out)}
-          testId="mark-out"
+          time={markOut}
           onPress={() => act({ kind: "mark", what: "out" })}
         />
+        <span className="mark-times" aria-hidden="true">
+          <span>{MARKS.in}</span>
+          <span data-testid="mark-in">{markIn ?? "–"}</span>
+          <span>{MARKS.out}</span>
+          <span data-testid="mark-out">{markOut ?? "–"}</span>
+        </span>
         <button
           className="control"
           type="button"
@@ -131,7 +135,7 @@ export function Controls({ playback, frames, rate, hasAudio, trackList, refocus 
         )}
         {playback.tracks.all.length > 1 && (
           <button
-            className="control control-text"
+            className="control control-text control-tracks"
             type="button"
             aria-expanded={playback.tracksOpen}
             aria-controls={playback.tracksOpen ? trackList : undefined}
@@ -143,19 +147,7 @@ export function Controls({ playback, frames, rate, hasAudio, trackList, refocus 
             <span>{heardName(playback)}</span>
           </button>
         )}
-        {look.look && (
-          <button
-            className="control control-look"
-            type="button"
-            aria-pressed={look.isOn && !look.problem}
-            disabled={look.problem !== null}
-            aria-label={LUTS.button(look.name)}
-            title={`${LUTS.button(look.name)} (D)`}
-            onClick={() => act({ kind: "look" })}
-          >
-            <Icon name="look" />
-          </button>
-        )}
+        <LutControls look={look} />
         <StreamMenus playback={playback} />
         <span className="player-zoom">
           <Button
@@ -185,28 +177,21 @@ interface ButtonProps {
   label: string;
   /** The shortcut. */
   keys: string;
-  note?: string;
   /** The marked timecode; `null` if none is marked. */
   time?: string | null;
-  testId?: string;
   onPress: () => void;
 }
 
-function Button({ icon, label, keys, note, time, testId, onPress }: ButtonProps) {
+function Button({ icon, label, keys, time, onPress }: ButtonProps) {
   return (
     <button
       className="control"
       type="button"
       aria-label={time ? `${label}: ${time}` : label}
-      title={`${label} (${keys})${note ? `. ${note}` : ""}`}
+      title={`${label} (${keys})`}
       onClick={onPress}
     >
       <Icon name={icon} />
-      {time !== undefined && (
-        <span className="mark-time" data-set={time !== null} data-testid={testId}>
-          {time ?? "–"}
-        </span>
-      )}
     </button>
   );
 }
@@ -218,20 +203,8 @@ function heardName({ tracks: { all, heard } }: Playback): string {
   return heard.length === 1 ? (all[first]?.name ?? "") : TRACKS.several(heard.length);
 }
 
-/** The looks, behind the last entry of the menu for quality. */
-function lookMenu(look: Look): More | null {
-  const { footage } = look;
-  return (
-    footage && {
-      label: LUTS.label,
-      value: look.isOn ? look.name : LUTS.off,
-      render: (controls) => <LookMenu look={look} footage={footage} {...controls} />,
-    }
-  );
-}
-
-/** Subtitles, speed, and quality with the look. */
-function StreamMenus({ playback: { stream, look, speed, changeSpeed } }: { playback: Playback }) {
+/** Subtitles, speed and quality. */
+function StreamMenus({ playback: { stream, speed, changeSpeed } }: { playback: Playback }) {
   const levelName = (index: number | null) => stream.levels.find((level) => level.index === index)?.name;
   const activeName = levelName(stream.active);
   return (
@@ -279,7 +252,6 @@ function StreamMenus({ playback: { stream, look, speed, changeSpeed } }: { playb
               .map(({ index, name }) => ({ value: index as number | null, name })),
           ]}
           onChoose={stream.choose}
-          more={lookMenu(look)}
         />
       )}
     </>

@@ -33,6 +33,8 @@ export interface PlayerHandle {
   pause: () => void;
   /** Gives the keyboard back to the player, after a form or field is closed. */
   focus: () => void;
+  /** The curve or LUT that is being applied. */
+  lut?: () => string | null;
 }
 
 interface PlayerProps extends Source {
@@ -86,9 +88,12 @@ export function Player(props: PlayerProps) {
     },
     pause: playback.pause,
     focus,
+    lut: () => (look.isOn && !look.problem ? look.look : null),
   }));
   useCommands(
-    COMMANDS.map(({ name, key, action }) => ({ name: COMMAND_NAMES[name], key, run: () => act(action) })),
+    COMMANDS.filter(
+      ({ name }) => (name !== "save" || editor.can.edit) && (name !== "comment" || editor.can.comment),
+    ).map(({ name, key, action }) => ({ name: COMMAND_NAMES[name], key, run: () => act(action) })),
   );
   const quality = stream.levels.find(({ index }) => index === stream.active)?.name;
   return (
@@ -193,10 +198,13 @@ export function Player(props: PlayerProps) {
             playable={state.playable}
             buffered={state.buffered}
             rate={props.rate}
+            startTimecode={props.startTimecode}
+            first={first}
             spritesUrl={fullscreen.on ? null : props.spritesUrl}
             peaksUrl={fullscreen.on ? null : props.peaksUrl}
             privateId={props.stream.privateId}
             clips={editor.clips}
+            chosen={editor.chosen}
             markers={editor.markers}
             marks={playback.marks}
             range={range}
@@ -212,6 +220,10 @@ export function Player(props: PlayerProps) {
             onSeek={playback.seek}
             onHold={playback.hold}
             onMarks={playback.setMarks}
+            onComment={({ id, in_frame }) => {
+              editor.showComment(id);
+              playback.show(in_frame);
+            }}
             onView={playback.tracksOpen ? showView : undefined}
           />
         </div>

@@ -15,6 +15,7 @@ import type { Action } from "../shortcuts/keys";
 import {
   editPoint,
   isAtEnd,
+  markedAround,
   marksAround,
   neighbour,
   rangeOf,
@@ -105,7 +106,6 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
   const idle = useIdle(root, fullscreen.on && !paused);
   const { marks, setMarks } = editor;
   const range = rangeOf(marks, frames);
-  const markedRange = marks.in !== null && marks.out !== null ? range : null;
 
   /** A seek by the user: it ends the playback of a range that it leaves. */
   const seek = (to: number) => {
@@ -230,7 +230,7 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
         if (action.what === "clip") return setMarks(marksAround(editor.clips, here, frames));
         return setMarks(action.what === "in" ? withIn(marks, here) : withOut(marks, here));
       case "trim":
-        return editor.trim(action.what, here);
+        return editor.can.edit ? editor.trim(action.what, here) : undefined;
       case "unmark":
         return setMarks(action.what === "both" ? UNMARKED : { ...marks, [action.what]: null });
       case "goto": {
@@ -241,6 +241,7 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
         if (action.mode === "loop" && rangeMode === "loop") return setRangeMode(null);
         return start(action.mode, range?.in ?? 0);
       case "save":
+        if (!editor.can.edit) return;
         return range ? write("subclips") : notify(MARKS.unmarked);
       case "clip": {
         const next = neighbour(editor.clips, editor.chosen, here, action.by);
@@ -249,7 +250,7 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
         return seek(next.in_frame);
       }
       case "marker":
-        return write("comments");
+        return editor.can.comment ? write("comments") : undefined;
       case "to-marker": {
         const next =
           action.by > 0
@@ -259,12 +260,10 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
       }
       case "zoom":
         return timeline.current?.zoom(action.by);
-      case "link":
-        // Here is the marked range, or else the frame.
-        return void copyLink(
-          id,
-          markedRange ? { kind: "range", ...markedRange } : { kind: "frame", frame: here },
-        );
+      case "link": {
+        const around = markedAround(marks, here);
+        return void copyLink(id, around ? { kind: "range", ...around } : { kind: "frame", frame: here });
+      }
       case "export":
         return editor.exportButton.current?.click();
       case "timecode":

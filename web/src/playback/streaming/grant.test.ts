@@ -37,6 +37,7 @@ it("renews the grant until it is stopped, also after a failure", async () => {
   const fetched = vi.fn(() => answers[fetched.mock.calls.length - 1]?.());
   vi.stubGlobal("fetch", fetched);
   const renewal = new GrantRenewal("v", grant("a", 60_000));
+  renewal.onRenew = vi.fn();
   expect(renewal.url("/hls/v/x")).toBe("/hls/s/a/v/x");
   await vi.advanceTimersByTimeAsync(60_000);
   expect(renewal.url("/hls/v/x")).toBe("/hls/s/a/v/x");
@@ -47,4 +48,5 @@ it("renews the grant until it is stopped, also after a failure", async () => {
   renewal.stop();
   await vi.advanceTimersByTimeAsync(1_000_000);
   expect(fetched).toHaveBeenCalledTimes(3);
+  expect(renewal.onRenew).toHaveBeenCalledTimes(2);
 });

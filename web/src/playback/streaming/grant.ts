@@ -19,6 +19,8 @@ export function withGrant(url: string, prefix: string): string {
 
 /** Renews a grant until it is stopped. */
 export class GrantRenewal {
+  /** Called after each renewal. */
+  onRenew: (() => void) | null = null;
   private prefix: string;
   private timer: ReturnType<typeof setTimeout> | undefined;
   private stopped = false;
@@ -50,6 +52,7 @@ export class GrantRenewal {
     try {
       const grant = await requestGrant(this.video);
       this.prefix = grant.prefix;
+      if (!this.stopped) this.onRenew?.();
       wait = Date.parse(grant.renew_at) - Date.now();
     } catch {
       // The current grant is still valid: it is renewed after half of its time.

@@ -10,6 +10,7 @@ import { PLAYER, PROBLEMS } from "../strings";
 import { play } from "../player/useShuttle";
 import { mediaUrl } from "./api";
 import { requestGrant, GrantRenewal } from "./grant";
+import { followUrl } from "./native";
 import type { OnDemand } from "./onDemand";
 import { countSubtitles, needsReload, type StreamSource } from "./source";
 import { Route } from "./route";
@@ -109,7 +110,7 @@ export function useHls(
     if (!element || !latest.current) return;
     attached.current = latest.current;
     const { url, privateId, isPortable, numbering } = latest.current;
-    let stopped = false;
+    const stopped = new AbortController();
     let timer: ReturnType<typeof setTimeout> | undefined;
     let hls: Hls | null = null;
     let update: typeof import("../sequence/update") | null = null;
@@ -123,7 +124,7 @@ export function useHls(
     );
     void Promise.all([scripts, grantRequest]).then(
       ([[{ default: Engine }, { OnDemand }, loadedUpdate], grant]) => {
-        if (stopped) return;
+        if (stopped.signal.aborted) return;
         update = loadedUpdate;
         if (privateId !== null && grant) renewal = new GrantRenewal(privateId, grant);
         const signed = (plain: string) => renewal?.url(plain) ?? plain;
@@ -137,6 +138,7 @@ export function useHls(
         if (!Engine.isSupported()) {
           if (!element.canPlayType("application/vnd.apple.mpegurl")) return setProblem(PROBLEMS.noHls);
           element.src = at(signed(url));
+          if (renewal) renewal.onRenew = followUrl(element, () => at(signed(url)), stopped.signal);
           if (position > 0) element.currentTime = position;
           if (resumes) void play(element);
           return;
@@ -240,7 +242,7 @@ export function useHls(
     );
 
     return () => {
-      stopped = true;
+      stopped.abort();
       clearTimeout(timer);
       renewal?.stop();
       // Not if the stream is replaced before it has begun.

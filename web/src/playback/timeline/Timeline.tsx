@@ -1,5 +1,5 @@
-// The timeline: position, what is loaded and rendered, subclips, comments and the marked range on one scale, with one
-// playhead. It zooms, and the filmstrip and the waveform come when they are loaded.
+// The zoomable timeline. From the top: the ruler, comments, the filmstrip with the waveform, and subclips. The playhead
+// and the marked range cross all of them.
 
 import "./timeline.css";
 import {
@@ -13,18 +13,20 @@ import {
   type ReactNode,
   type Ref,
 } from "react";
-import type { Clip, FrameRate, Marker } from "../../api/types";
+import type { Clip, Marker } from "../../api/types";
 import { usePosterPainted } from "../../lib/posterPainted";
 import { PLAYER } from "../strings";
 import { withIn, withOut, type Marks, type Range } from "./marks";
 import { frameUnder, nearest, pinched, resized, scrolled, withFrame, zoomed, type View } from "./zoom";
+import { Ruler } from "./Ruler";
+import type { Scale } from "./ticks";
 import TimelineMedia from "./TimelineMedia";
 
 export interface TimelineHandle {
   zoom: (by: 1 | -1) => void;
 }
 
-interface TimelineProps {
+interface TimelineProps extends Scale {
   ref: Ref<TimelineHandle>;
   frame: number;
   frames: number;
@@ -32,12 +34,13 @@ interface TimelineProps {
   playable: number;
   /** Buffered ranges in frames. */
   buffered: readonly (readonly [start: number, end: number])[];
-  rate: FrameRate;
   spritesUrl: string | null;
   peaksUrl: string | null;
   /** The id of a private video, otherwise `null`. */
   privateId: string | null;
   clips: readonly Clip[];
+  /** The id of the selected subclip. */
+  chosen: string | null;
   markers: readonly Marker[];
   marks: Marks;
   range: Range | null;
@@ -49,6 +52,7 @@ interface TimelineProps {
   /** Called when dragging starts and ends. */
   onHold: (held: boolean) => void;
   onMarks: (marks: Marks) => void;
+  onComment: (comment: Marker) => void;
   /** Called with what is shown, and its width in pixels. */
   onView?: ((view: View, width: number) => void) | undefined;
 }
@@ -136,7 +140,10 @@ export function Timeline(props: TimelineProps) {
     event.currentTarget.setPointerCapture(event.pointerId);
     if (event.pointerType === "touch") fingers.current.set(event.pointerId, event.clientX);
     if (fingers.current.size > 1) return;
-    const edge = (event.target as HTMLElement).dataset["edge"] as "in" | "out" | undefined;
+    const { dataset } = event.target as HTMLElement;
+    const pinned = markers.find(({ id }) => id === dataset["comment"]);
+    if (pinned) return props.onComment(pinned);
+    const edge = dataset["edge"] as "in" | "out" | undefined;
     dragged.current = edge ?? "playhead";
     if (edge) return;
     onHold(true);
@@ -195,43 +202,71 @@ export function Timeline(props: TimelineProps) {
       onPointerLeave={() => setHovered(null)}
       onKeyDown={onKeyDown}
     >
-      <div className="timeline-strip">
-        {showsMedia && width > 0 && (props.spritesUrl || props.peaksUrl) && (
-          <TimelineMedia
-            view={view}
-            width={width}
-            rate={props.rate}
-            spritesUrl={props.spritesUrl}
-            peaksUrl={props.peaksUrl}
-            privateId={props.privateId}
-            hovered={hovered}
-          />
-        )}
-        {playable < frames && <span className="timeline-unrendered" style={place(playable, frames)} />}
-        <span className="timeline-line">
-          {props.buffered.map(([start, end]) => (
-            <span key={start} className="timeline-buffered" style={place(start, end)} />
+      <div className="timeline-lanes">
+        <Ruler
+          view={view}
+          width={width}
+          rate={props.rate}
+          startTimecode={props.startTimecode}
+          first={props.first}
+        />
+        <div className="timeline-comments">
+          {visible(markers).map(({ id, in_frame, out_frame, colour, resolved_at }) => (
+            <span
+              key={id}
+              className="timeline-marker"
+              data-colour={colour}
+              data-resolved={resolved_at !== null}
+              style={place(in_frame + 0.5, Math.max(out_frame - 0.5, in_frame + 0.5))}
+            >
+              <span data-comment={id} />
+            </span>
           ))}
-        </span>
-        {props.overlay(view)}
+        </div>
+        <div className="timeline-strip">
+          {showsMedia && width > 0 && (props.spritesUrl || props.peaksUrl) && (
+            <TimelineMedia
+              view={view}
+              width={width}
+              rate={props.rate}
+              spritesUrl={props.spritesUrl}
+              peaksUrl={props.peaksUrl}
+              privateId={props.privateId}
+              hovered={hovered}
+            />
+          )}
+          {playable < frames && <span className="timeline-unrendered" style={place(playable, frames)} />}
+          <span className="timeline-line">
+            {props.buffered.map(([start, end]) => (
+              <span key={start} className="timeline-buffered" style={place(start, end)} />
+            ))}
+          </span>
+          {props.overlay(view)}
+          {range && (
+            <>
+              <span className="timeline-outside" style={place(0, range.in)} />
+              <span className="timeline-outside" style={place(range.out, frames)} />
+            </>
+          )}
+        </div>
+        <div className="timeline-clips">
+          {visible(clips).map(({ id, name, in_frame, out_frame }) => (
+            <span
+              key={id}
+              className="timeline-clip"
+              data-chosen={id === props.chosen}
+              style={place(Math.max(in_frame, view.from), Math.min(out_frame, view.to))}
+            >
+              {name}
+            </span>
+          ))}
+        </div>
         {range && (
           <span className="timeline-range" style={place(range.in, range.out)}>
             <span className="timeline-edge" data-edge="in" />
             <span className="timeline-edge" data-edge="out" />
           </span>
         )}
-        {visible(clips).map(({ id, in_frame, out_frame }) => (
-          <span key={id} className="timeline-clip" style={place(in_frame, out_frame)} />
-        ))}
-        {visible(markers).map(({ id, in_frame, out_frame, colour, resolved_at }) => (
-          <span
-            key={id}
-            className="timeline-marker"
-            data-colour={colour}
-            data-resolved={resolved_at !== null}
-            style={place(in_frame, Math.max(out_frame, in_frame + 1))}
-          />
-        ))}
         {hovered !== null && (
           <span className="timeline-pointed" style={{ left: `${share(hovered) * 100}%` }} />
         )}

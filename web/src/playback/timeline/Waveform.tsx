@@ -5,7 +5,7 @@ import { useQuery } from "@tanstack/react-query";
 import { mediaUrl } from "../streaming/api";
 import type { FrameRate } from "../../api/types";
 import { fetchLevel, fetchWaveforms } from "./waveformApi";
-import { levelFor, peaksPerPixel, sampleAt, type View } from "./zoom";
+import { levelFor, peaksPerPixel, perceived, sampleAt, type View } from "./zoom";
 
 interface WaveformProps {
   /** Of the index of all waveforms. */
@@ -55,8 +55,8 @@ export function Waveform({ url, track: name, privateId, view, width, height, rat
     const columns = peaksPerPixel(data, track.channels, level.samples_per_bucket, from, to, pixels);
     context.fillStyle = getComputedStyle(canvas.current).color;
     for (let column = 0; column < pixels; column += 1) {
-      const low = columns[column * 2] ?? 0;
-      const high = columns[column * 2 + 1] ?? 0;
+      const low = perceived(columns[column * 2] ?? 0);
+      const high = perceived(columns[column * 2 + 1] ?? 0);
       const top = Math.round((1 - high) * (lines / 2));
       context.fillRect(column, top, 1, Math.max(1, Math.round((1 - low) * (lines / 2)) - top));
     }

@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import {
   editPoint,
   isAtEnd,
+  markedAround,
   marksAround,
   nameFor,
   neighbour,
@@ -87,4 +88,10 @@ it("trims a subclip, but never to nothing", () => {
   expect(trimmed(clip, "out", 25)).toEqual({ in: 20, out: 26 });
   expect(trimmed(clip, "in", 30)).toBeNull();
   expect(trimmed(clip, "out", 19)).toBeNull();
+});
+
+it("uses the marked range for a comment only while the playhead is inside it", () => {
+  const marks = { in: 50, out: 101 };
+  expect([49, 50, 100, 101].map((frame) => markedAround(marks, frame))).toEqual([null, marks, marks, null]);
+  expect(markedAround({ in: 50, out: null }, 60)).toBeNull();
 });

@@ -31,6 +31,17 @@ export function rangeOf(marks: Marks, frames: number): Range | null {
   return { in: marks.in ?? 0, out: Math.min(marks.out ?? frames, frames) };
 }
 
+/** The range between both marks, if it contains the frame. Marks elsewhere may be left over from earlier work. */
+export function markedAround(marks: Marks, frame: number): Range | null {
+  if (marks.in === null || marks.out === null) return null;
+  return frame >= marks.in && frame < marks.out ? { in: marks.in, out: marks.out } : null;
+}
+
+/** The label of a single frame, or those of the first and last frames of a range. */
+export function placeText(range: Range, label: (frame: number) => string): string {
+  return range.out - range.in > 1 ? `${label(range.in)} – ${label(range.out - 1)}` : label(range.in);
+}
+
 /** The marks around the subclip at this frame, the shortest if there are several, otherwise around the whole video. */
 export function marksAround(
   clips: readonly Pick<Clip, "in_frame" | "out_frame">[],

@@ -4,6 +4,7 @@ import {
   levelFor,
   nearest,
   peaksPerPixel,
+  perceived,
   pinched,
   resized,
   sampleAt,
@@ -88,4 +89,9 @@ it("follows the length of a sequence, and keeps a zoom", () => {
   expect(resized({ from: 0, to: 100 }, 100, 130)).toEqual({ from: 0, to: 130 });
   expect(resized({ from: 60, to: 90 }, 100, 130)).toEqual({ from: 60, to: 90 });
   expect(resized({ from: 60, to: 90 }, 100, 70)).toEqual({ from: 40, to: 70 });
+});
+
+it("draws a peak at -20 dBFS at about half the height, and silence flat", () => {
+  expect(perceived(0.1)).toBeCloseTo(0.54);
+  expect([-1, 0, 1].map(perceived)).toEqual([-1, 0, 1]);
 });

@@ -125,3 +125,8 @@ export function peaksPerPixel(
   }
   return columns;
 }
+
+/** The height of a peak from -1 to 1 in the waveform (μ-law). On a linear scale, a mix that peaks at -20 dBFS looks flat. */
+export function perceived(peak: number): number {
+  return (Math.sign(peak) * Math.log1p(127 * Math.abs(peak))) / Math.log1p(127);
+}

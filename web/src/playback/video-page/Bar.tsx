@@ -3,7 +3,6 @@
 import { lazy, Suspense, useState, type RefObject } from "react";
 import { deleteVideo } from "../../api/client";
 import { useMe } from "../../access/api";
-import { useHasLevel } from "../../access/projectRole";
 import type { Video } from "../../api/types";
 import { useRenderVideo } from "../../render/queries";
 import { VideoChip } from "../../ui/StateChip";
@@ -18,6 +17,9 @@ import { LIBRARY } from "../../library/strings";
 import { SHELL } from "../../app/strings";
 import { LINKS, RENDER_AGAIN, VIDEO } from "./strings";
 import { ActionMenu } from "../../ui/ActionMenu";
+import { PROXIES } from "../../editing/edit-proxies/strings";
+import { VERSIONS } from "../../review/versions/strings";
+import { useNewVersion } from "../../review/versions/useNewVersion";
 import { VersionMenu } from "../../review/versions/VersionMenu";
 import { copyLink } from "./copyLink";
 import { Download } from "../../library/downloads/Download";
@@ -26,6 +28,9 @@ import { Name } from "./Name";
 import { Neighbours } from "./Neighbours";
 
 const LabelDialog = lazy(() => import("../../library/tags/LabelDialog"));
+const ProxyDialog = lazy(() => import("../../editing/edit-proxies/ProxyDialog"));
+
+type DialogName = "labels" | "proxies";
 
 interface BarProps {
   video: Video;
@@ -35,27 +40,36 @@ interface BarProps {
 
 export function Bar({ video, editor, heading }: BarProps) {
   const [renaming, setRenaming] = useState(false);
-  const [labelsOpen, setLabelsOpen] = useState(false);
+  const [dialog, setDialog] = useState<DialogName | null>(null);
+  const newVersion = useNewVersion(video);
   return (
     <PageBar>
       <Name video={video} heading={heading} editing={renaming} onEdit={setRenaming} />
       <VideoChip video={video} />
-      {video.versions > 1 && <VersionMenu video={video} onCompare={editor.compare} />}
+      {video.versions > 1 && (
+        <VersionMenu video={video} onCompare={editor.compare} onUpload={newVersion.choose} />
+      )}
       <span className="page-bar-space" />
       <Neighbours video={video.id} />
+      {editor.can.download && hasOriginal(video) && <Download video={video} />}
       <Share video={video} editor={editor} />
-      {hasOriginal(video) && <Download video={video} />}
-      <Actions video={video} onRename={() => setRenaming(true)} onLabels={() => setLabelsOpen(true)} />
-      {labelsOpen && (
-        <Suspense fallback={null}>
-          <LabelDialog videos={[video]} onClose={() => setLabelsOpen(false)} />
-        </Suspense>
-      )}
+      <Actions
+        video={video}
+        mayEdit={editor.can.edit}
+        onRename={() => setRenaming(true)}
+        onDialog={setDialog}
+        onUpload={newVersion.choose}
+      />
+      <Suspense fallback={null}>
+        {dialog === "labels" && <LabelDialog videos={[video]} onClose={() => setDialog(null)} />}
+        {dialog === "proxies" && <ProxyDialog video={video} onClose={() => setDialog(null)} />}
+        {newVersion.dialog}
+      </Suspense>
     </PageBar>
   );
 }
 
-function Share({ video: { id: video, filename, project }, editor }: { video: Video; editor: Editor }) {
+function Share({ video: { id: video, filename }, editor }: { video: Video; editor: Editor }) {
   const [isSharing, setSharing] = useState(false);
   const { marks, playhead } = editor;
   const range = marks.in !== null && marks.out !== null ? { in: marks.in, out: marks.out } : null;
@@ -64,10 +78,10 @@ function Share({ video: { id: video, filename, project }, editor }: { video: Vid
     name: LINKS[key],
     run: () => void run(),
   });
-  const mayShare = useHasLevel(project, "editor");
+  const mayShare = editor.can.share;
   useCommands(mayShare ? [{ name: LINKS.guests, run: () => setSharing(true) }] : []);
   return (
-    <>
+    <div className="share-menu">
       <ActionMenu
         label={LINKS.share}
         text={LINKS.share}
@@ -85,17 +99,19 @@ function Share({ video: { id: video, filename, project }, editor }: { video: Vid
         ]}
       />
       {isSharing && <LazyShareDialog name={filename} items={[{ video }]} onClose={() => setSharing(false)} />}
-    </>
+    </div>
   );
 }
 
 interface ActionsProps {
   video: Video;
   onRename: () => void;
-  onLabels: () => void;
+  mayEdit: boolean;
+  onDialog: (name: DialogName) => void;
+  onUpload: (() => void) | null;
 }
 
-function Actions({ video, onRename, onLabels }: ActionsProps) {
+function Actions({ video, mayEdit, onRename, onDialog, onUpload }: ActionsProps) {
   const render = useRenderVideo();
   const renderAgain = (missing: boolean) =>
     render.mutate(
@@ -125,10 +141,11 @@ function Actions({ video, onRename, onLabels }: ActionsProps) {
     });
     navigate("/");
   };
-  const mayEdit = useHasLevel(video.project, "editor");
   const me = useMe().data;
   const canRepair = me?.is_admin || me?.has_people === false;
   const { missing, missingNote, all, allNote, lazyNote } = RENDER_AGAIN;
+  if (!mayEdit) return null;
+  const hasProxies = video.duration_frames !== null && !video.is_still && hasOriginal(video);
   return (
     <ActionMenu
       label={VIDEO.more}
@@ -136,14 +153,11 @@ function Actions({ video, onRename, onLabels }: ActionsProps) {
       icon="dots"
       down
       items={[
-        ...(mayEdit
-          ? [
-              { key: "rename", name: VIDEO.rename, run: onRename },
-              { key: "labels", name: VIDEO.labels, run: onLabels },
-            ]
-          : []),
-        { key: "notes", name: VIDEO.printComments, run: () => navigate(`/videos/${video.id}/notes`) },
-        ...(mayEdit && video.status === "ready"
+        ...(onUpload ? [{ key: "version", name: VERSIONS.upload, run: onUpload }] : []),
+        { key: "rename", name: VIDEO.rename, run: onRename },
+        { key: "labels", name: VIDEO.labels, run: () => onDialog("labels") },
+        ...(hasProxies ? [{ key: "proxies", name: PROXIES.title, run: () => onDialog("proxies") }] : []),
+        ...(video.status === "ready"
           ? [
               ...(canRepair
                 ? [{ key: "missing", name: missing, note: missingNote, run: () => renderAgain(true) }]
@@ -154,7 +168,7 @@ function Actions({ video, onRename, onLabels }: ActionsProps) {
               { key: "all", name: all, note: allNote, run: () => renderAgain(false) },
             ]
           : []),
-        ...(mayEdit ? [{ key: "delete", name: VIDEO.delete, run: remove }] : []),
+        { key: "delete", name: VIDEO.delete, run: remove },
       ]}
     />
   );

@@ -19,7 +19,7 @@ interface MissingProps {
   heading: RefObject<HTMLHeadingElement | null>;
 }
 
-export function Missing({ id, name: known, heading }: MissingProps) {
+export default function Missing({ id, name: known, heading }: MissingProps) {
   const client = useQueryClient();
   const [busy, setBusy] = useState(false);
   // Fails for people who may not see it: then the page only says that the video is gone.

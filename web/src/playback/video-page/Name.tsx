@@ -2,6 +2,7 @@
 
 import type { RefObject } from "react";
 import { useQueryClient } from "@tanstack/react-query";
+import { useHasLevel } from "../../access/projectRole";
 import { changeVideo } from "../../api/events";
 import { renameVideo } from "../../library/api";
 import type { Video } from "../../api/types";
@@ -18,6 +19,7 @@ interface NameProps {
 
 export function Name({ video, heading, editing, onEdit }: NameProps) {
   const client = useQueryClient();
+  const canRename = useHasLevel(video.project, "editor");
   // Optimistic, and rolled back if the node rejects the name.
   const rename = async (filename: string) => {
     onEdit(false);
@@ -37,7 +39,7 @@ export function Name({ video, heading, editing, onEdit }: NameProps) {
         ref={heading}
         tabIndex={-1}
         title={video.filename}
-        onDoubleClick={() => onEdit(true)}
+        onDoubleClick={() => onEdit(canRename)}
         className={editing ? "sr-only" : ""}
       >
         {video.filename}

@@ -1,25 +1,19 @@
 // The tabs beside the player: comments, subclips and information.
 
 import "./panel.css";
-import { lazy, Suspense, type KeyboardEvent, type RefObject } from "react";
-import { useHasLevel } from "../../access/projectRole";
-import { EXPORT_FORMATS, type ExportFormat, type Video } from "../../api/types";
-import { exportVideo } from "../../editing/timeline-export/api";
-import { download } from "../../lib/download";
+import { lazy, Suspense, useState, type KeyboardEvent, type RefObject } from "react";
+import type { Video } from "../../api/types";
 import { useDelay } from "../../lib/hooks";
 import { waitingText } from "../../render/waiting";
 import { Icon } from "../../ui/Icon";
 import { hasPointerFocus } from "../../lib/pointerFocus";
-import { notify } from "../../ui/notify";
 import { Comments } from "../../review/comments/Comments";
 import type { PlayerHandle } from "../player/Player";
-import { Subclips } from "../../editing/subclips/Subclips";
+import { SubclipForm } from "../../editing/subclips/SubclipForm";
 import { timecodeAt } from "../timecode";
 import type { Editor, Tab } from "./useEditor";
 import { SUBCLIPS } from "../../editing/subclips/strings";
-import { FORMATS } from "../../editing/timeline-export/strings";
 import { TABS } from "./strings";
-import { ActionMenu } from "../../ui/ActionMenu";
 import { Question as SoundQuestion } from "../../editing/audio-sync/Question";
 import { LeftNotes } from "../../review/versions/EarlierComments";
 import { NextVersion } from "../../review/versions/NextVersion";
@@ -29,6 +23,8 @@ import { OriginalNote } from "../../library/originals/OriginalNote";
 import { Warnings } from "./Warnings";
 import { OtherTracks } from "../../editing/audio-sync/OtherTracks";
 
+const ExportDialog = lazy(() => import("../../editing/timeline-export/ExportDialog"));
+const Subclips = lazy(() => import("../../editing/subclips/Subclips"));
 const Info = lazy(() => import("../../library/video-info/Info"));
 
 export interface PanelProps {
@@ -44,7 +40,6 @@ function tabsOf(video: Video): readonly Tab[] {
 }
 
 export function Panel({ video, editor, player }: PanelProps) {
-  const mayEdit = useHasLevel(video.project, "editor");
   const tabs = tabsOf(video);
   const tab = tabs.includes(editor.tab) ? editor.tab : "info";
   const counts = { comments: editor.markers.length, subclips: editor.clips.length, info: 0 };
@@ -62,11 +57,11 @@ export function Panel({ video, editor, player }: PanelProps) {
     event.currentTarget.querySelector<HTMLElement>(`[data-tab="${next}"]`)?.focus();
   };
   return (
-    <aside className="panel" aria-label={TABS.label}>
+    <aside className="panel surround" aria-label={TABS.label}>
       <OriginalNote video={video} />
       <Warnings video={video} />
       {isPlayable(video) && video.waiting_because.length > 0 && <WaitingNote video={video} />}
-      {mayEdit && !video.waiting_to_sync && <NextVersion video={video} />}
+      {editor.can.edit && !video.waiting_to_sync && <NextVersion video={video} />}
       <SoundQuestion video={video} onListen={() => player.current?.pause()} />
       {isPlayable(video) && !video.waiting_to_sync && <Verdicts video={video} />}
       <div className="panel-head">
@@ -87,7 +82,7 @@ export function Panel({ video, editor, player }: PanelProps) {
             </button>
           ))}
         </div>
-        {tabs.includes("subclips") && <Export video={video} editor={editor} />}
+        {isPlayable(video) && <Export video={video} editor={editor} player={player} />}
       </div>
       <div className="panel-body" id="panel" role="tabpanel" aria-labelledby={`tab-${tab}`}>
         {tab === "comments" && (
@@ -103,7 +98,23 @@ export function Panel({ video, editor, player }: PanelProps) {
           </>
         )}
         {tab === "subclips" && <OtherTracks video={video.id} />}
-        {tab === "subclips" && <Subclips video={video} editor={editor} player={player} label={label} />}
+        {tab === "subclips" && (
+          <section className="subclips" aria-label={SUBCLIPS.title}>
+            <Suspense fallback={<div className="panel-scroll" />}>
+              <Subclips video={video} editor={editor} player={player} label={label} />
+            </Suspense>
+            {/* Not loaded on demand: the name is typed right after Enter. */}
+            {editor.can.edit && (
+              <SubclipForm
+                filename={video.filename}
+                frames={video.duration_frames ?? 0}
+                editor={editor}
+                player={player}
+                label={label}
+              />
+            )}
+          </section>
+        )}
         {tab === "info" && (
           <Suspense fallback={null}>
             <Info video={video} />
@@ -129,31 +140,33 @@ function WaitingNote({ video }: { video: Video }) {
   );
 }
 
-function Export({ video, editor }: { video: Video; editor: Editor }) {
-  const exportAs = async (format: ExportFormat) => {
-    if (editor.clips.length + editor.markers.length + (video.verdicts ?? []).length === 0)
-      return notify(SUBCLIPS.exportNone);
-    try {
-      const { name, blob, remarks } = await exportVideo(video.id, format);
-      download(blob, name ?? `${video.filename.replace(/\.[^.]+$/, "")}.${format}`);
-      if (remarks) notify(remarks);
-    } catch (error) {
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
-    }
-  };
+function Export({ video, editor, player }: PanelProps) {
+  const [isOpen, setOpen] = useState(false);
   return (
-    <ActionMenu
-      label={SUBCLIPS.exportLabel}
-      text={SUBCLIPS.export}
-      icon="export"
-      buttonRef={editor.exportButton}
-      down
-      items={EXPORT_FORMATS.map((format) => ({
-        key: format,
-        name: FORMATS[format].name,
-        note: FORMATS[format].note,
-        run: () => void exportAs(format),
-      }))}
-    />
+    <>
+      <button
+        ref={editor.exportButton}
+        className="button button-small"
+        type="button"
+        aria-haspopup="dialog"
+        onClick={() => {
+          player.current?.pause();
+          setOpen(true);
+        }}
+      >
+        <Icon name="export" />
+        {SUBCLIPS.export}
+      </button>
+      {isOpen && (
+        <Suspense fallback={null}>
+          <ExportDialog
+            video={video}
+            editor={editor}
+            lut={player.current?.lut?.() ?? null}
+            onClose={() => setOpen(false)}
+          />
+        </Suspense>
+      )}
+    </>
   );
 }

@@ -1,6 +1,7 @@
 // The player, or a poster with the status until the video is playable.
 
 import { lazy, Suspense, useEffect, type RefObject } from "react";
+import { useHasLevel } from "../../access/projectRole";
 import type { Video } from "../../api/types";
 import { useJobs, useRetryJobs } from "../../render/queries";
 import { waitingText } from "../../render/waiting";
@@ -103,6 +104,7 @@ function PendingNote({ video }: { video: Video }) {
 export function FailureNote({ video }: { video: Video }) {
   const jobs = useJobs({ video: video.id });
   const retry = useRetryJobs();
+  const canRetry = useHasLevel(video.project, "editor");
   const failed = (jobs.data?.pages.flatMap((page) => page.items) ?? []).filter(
     ({ state }) => state === "failed",
   );
@@ -118,15 +120,17 @@ export function FailureNote({ video }: { video: Video }) {
         </details>
       )}
       {error?.retryable ? (
-        <button
-          className="button"
-          type="button"
-          disabled={failed.length === 0 || retry.isPending}
-          onClick={() => retry.mutate(failed.map(({ id }) => id))}
-        >
-          <Icon name="retry" />
-          {retry.isPending ? VIDEO.retrying : VIDEO.retry}
-        </button>
+        canRetry && (
+          <button
+            className="button"
+            type="button"
+            disabled={failed.length === 0 || retry.isPending}
+            onClick={() => retry.mutate(failed.map(({ id }) => id))}
+          >
+            <Icon name="retry" />
+            {retry.isPending ? VIDEO.retrying : VIDEO.retry}
+          </button>
+        )
       ) : (
         <p className="hint">{VIDEO.notRetryable}</p>
       )}

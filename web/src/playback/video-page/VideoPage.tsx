@@ -2,7 +2,7 @@
 
 import "../player/player.css";
 import "./video.css";
-import { useEffect, useRef, type RefObject } from "react";
+import { lazy, Suspense, useEffect, useRef, type RefObject } from "react";
 import { ApiError } from "../../api/client";
 import type { Video } from "../../api/types";
 import { useVideo } from "../../library/useVideo";
@@ -15,12 +15,13 @@ import { useEditor } from "./useEditor";
 import { VIDEO } from "./strings";
 import { Failed } from "../../ui/states";
 import { Bar } from "./Bar";
-import { Missing } from "./Missing";
 import { openPlace } from "./openPlace";
 import { Panel } from "./Panel";
 import { Stage } from "./Stage";
 import { useEarlyRender } from "./useEarlyRender";
 import { navigate } from "../../lib/router";
+
+const Missing = lazy(() => import("./Missing"));
 
 export default function VideoPage({ id }: { id: string }) {
   const query = useVideo(id);
@@ -33,7 +34,11 @@ export default function VideoPage({ id }: { id: string }) {
   }, [whole]);
   // 400 is a malformed id. Retrying helps in neither case.
   if (query.error instanceof ApiError && [400, 404].includes(query.error.status))
-    return <Missing id={id} name={video?.filename ?? null} heading={heading} />;
+    return (
+      <Suspense fallback={null}>
+        <Missing id={id} name={video?.filename ?? null} heading={heading} />
+      </Suspense>
+    );
   if (query.isError && !video) {
     return <Failed what={VIDEO.loadFailed} error={query.error} onRetry={() => void query.refetch()} />;
   }
@@ -57,7 +62,11 @@ function VideoArticle(props: { video: Video; heading: RefObject<HTMLHeadingEleme
         player={player}
         onOpen={(place) => openPlace(place, editor, player.current)}
       />
-      {showsPanel ? <Panel video={video} editor={editor} player={player} /> : <aside className="panel" />}
+      {showsPanel ? (
+        <Panel video={video} editor={editor} player={player} />
+      ) : (
+        <aside className="panel surround" />
+      )}
     </article>
   );
 }
@@ -71,7 +80,7 @@ function VideoSkeleton() {
         {VIDEO.loading}
       </p>
       <span className="surround" />
-      <span className="panel" />
+      <span className="panel surround" />
     </div>
   );
 }

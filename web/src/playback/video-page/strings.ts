@@ -44,7 +44,6 @@ export const VIDEO = texts("VIDEO", {
   name: "Video name",
   rename: "Rename",
   labels: "Edit tags and bins",
-  printComments: "Print comments",
   copy: "Copy",
   copied: "Copied",
   jobs: "Jobs",

@@ -18,6 +18,7 @@ import { useDrawing, type Drawing, type NoteStroke } from "../../review/drawings
 import { usePlayhead, type Playhead } from "../player/playhead";
 import { trimmed, UNMARKED, type Marks, type Range } from "../timeline/marks";
 import { parseCompared } from "./deepLink";
+import { usePermissions, type Permissions } from "./permissions";
 import { shifted } from "../sequence/numbers";
 import { useShift } from "../sequence/useShift";
 
@@ -40,6 +41,7 @@ export interface MarkerOptions {
 export type Tab = "comments" | "subclips" | "info";
 
 export interface Editor {
+  can: Permissions;
   /** Whether the video is a still image, whose comments have no timecode. */
   isStill: boolean;
   /** The number of the frame at index 0, which is 0 unless the video is a sequence. */
@@ -83,6 +85,7 @@ const NO_MARKERS: readonly Marker[] = [];
 
 export function useEditor(video: Video): Editor {
   const client = useQueryClient();
+  const can = usePermissions(video.project);
   const hidden = useDeletedIds();
   const query = useMarkers(video.id);
   const markers = query.data?.items ?? NO_MARKERS;
@@ -121,6 +124,7 @@ export function useEditor(video: Video): Editor {
     }
   };
   return {
+    can,
     isStill: video.is_still,
     first,
     tab,
@@ -167,7 +171,7 @@ export function useEditor(video: Video): Editor {
         const body = { ...options, in_frame: range.in, out_frame: range.out };
         const marker = await submit(client, { video: video.id, thread: null, body });
         if (marker) setShownComment(marker.id);
-        notify(marker ? MARKS.commentAdded : OUTBOX.queued);
+        else notify(OUTBOX.queued);
         return null;
       } catch (error) {
         return error instanceof Error ? error.message : String(error);

@@ -17,6 +17,7 @@ import { Reviewers } from "./Reviewers";
 import { decide } from "../versions/versions";
 
 const DECISIONS = ["approved", "needs_changes"] as const;
+const ICONS = { approved: "check", needs_changes: "retry" } as const;
 
 export function Verdicts({ video }: { video: Video }) {
   const mayDecide = useHasLevel(video.project, "reviewer");
@@ -54,23 +55,21 @@ export function Verdicts({ video }: { video: Video }) {
   };
   return (
     <section className="verdicts" aria-label={V.title}>
-      {mayDecide && (
-        <div className="verdict-buttons">
-          {DECISIONS.map((decision) => (
-            <button
-              key={decision}
-              className="button button-small"
-              type="button"
-              data-decision={decision}
-              aria-pressed={own === decision}
-              onClick={() => choose(decision)}
-            >
-              <Icon name={decision === "approved" ? "check" : "pencil"} />
-              {decision === "approved" ? V.approve : V.requestChanges}
-            </button>
-          ))}
-        </div>
-      )}
+      {mayDecide &&
+        DECISIONS.map((decision) => (
+          <button
+            key={decision}
+            className="button button-small"
+            type="button"
+            data-decision={decision}
+            aria-pressed={own === decision}
+            onClick={() => choose(decision)}
+          >
+            <Icon name={ICONS[decision]} />
+            {decision === "approved" ? V.approve : V.requestChanges}
+          </button>
+        ))}
+      <Reviewers video={video} />
       {nameless && (
         <form className="verdict-name" onSubmit={saveName}>
           <input
@@ -92,7 +91,7 @@ export function Verdicts({ video }: { video: Video }) {
         <ul>
           {verdicts.map(({ name, decision, link, at }) => (
             <li key={`${name} ${link} ${at}`} data-decision={decision} title={dayAndTime(at)}>
-              <Icon name={decision === "approved" ? "check" : "pencil"} />
+              <Icon name={ICONS[decision]} />
               <span title={link === null ? undefined : `${REVIEWERS.byLink(link)}, ${dayAndTime(at)}`}>
                 {approvalText({ name, decision, link })}
               </span>
@@ -100,7 +99,6 @@ export function Verdicts({ video }: { video: Video }) {
           ))}
         </ul>
       )}
-      <Reviewers video={video} />
     </section>
   );
 }

@@ -42,37 +42,11 @@ export function Reviewers({ video }: { video: Video }) {
     void change({ name: String(new FormData(event.currentTarget).get("name")) }, true);
   };
   return (
-    <div className="reviewers">
-      {awaited.length > 0 && <span className="hint">{R.waitsFor}</span>}
-      {awaited.map((who) =>
-        // A guest is waited for as long as the link works.
-        mayAsk && who.link === null ? (
-          <button
-            key={who.person ?? who.name}
-            className="label"
-            type="button"
-            aria-label={R.remove(who.name)}
-            title={R.remove(who.name)}
-            onClick={() => void change(who, false)}
-          >
-            {who.name}
-            <Icon name="cancel" />
-          </button>
-        ) : (
-          <span
-            key={`${who.link} ${who.name}`}
-            className="label"
-            title={who.link === null ? undefined : R.byLink(who.link)}
-          >
-            {who.link !== null && <Icon name="link" />}
-            {who.name}
-          </span>
-        ),
-      )}
+    <>
       {mayAsk && hasPeople && others.length > 0 && (
         <ActionMenu
           label={R.ask}
-          text={R.ask}
+          text={R.reviewer}
           icon="plus"
           down
           items={others.map((who) => ({
@@ -83,9 +57,15 @@ export function Reviewers({ video }: { video: Video }) {
         />
       )}
       {mayAsk && !hasPeople && !isNaming && (
-        <button className="button button-small" type="button" onClick={() => setNaming(true)}>
+        <button
+          className="button button-small button-quiet"
+          type="button"
+          aria-label={R.ask}
+          title={R.ask}
+          onClick={() => setNaming(true)}
+        >
           <Icon name="plus" />
-          {R.ask}
+          {R.reviewer}
         </button>
       )}
       {isNaming && (
@@ -106,6 +86,36 @@ export function Reviewers({ video }: { video: Video }) {
           </button>
         </form>
       )}
-    </div>
+      {awaited.length > 0 && (
+        <div className="reviewers">
+          <span className="hint">{R.waitsFor}</span>
+          {awaited.map((who) =>
+            // A guest is waited for as long as the link works.
+            mayAsk && who.link === null ? (
+              <button
+                key={who.person ?? who.name}
+                className="label"
+                type="button"
+                aria-label={R.remove(who.name)}
+                title={R.remove(who.name)}
+                onClick={() => void change(who, false)}
+              >
+                {who.name}
+                <Icon name="cancel" />
+              </button>
+            ) : (
+              <span
+                key={`${who.link} ${who.name}`}
+                className="label"
+                title={who.link === null ? undefined : R.byLink(who.link)}
+              >
+                {who.link !== null && <Icon name="link" />}
+                {who.name}
+              </span>
+            ),
+          )}
+        </div>
+      )}
+    </>
   );
 }

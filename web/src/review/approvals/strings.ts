@@ -15,7 +15,8 @@ export const APPROVALS = texts("APPROVALS", {
 
 export const REVIEWERS = texts("REVIEWERS", {
   waitsFor: "Awaiting approval from",
-  ask: "Request approval",
+  reviewer: "Reviewer",
+  ask: "Request approval from a reviewer",
   askThem: "Request",
   name: "Reviewer’s name",
   remove: (name: string) => `Cancel approval request for ${name}`,

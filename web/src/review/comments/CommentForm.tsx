@@ -7,10 +7,12 @@ import { useDraftText } from "../../lib/drafts";
 import { MentionField } from "../mentions/MentionField";
 import { COMMENTS as M } from "./strings";
 import { Icon } from "../../ui/Icon";
-import type { Range } from "../../playback/timeline/marks";
+import { markedAround, placeText, type Range } from "../../playback/timeline/marks";
 import type { PlayerHandle } from "../../playback/player/Player";
 import { useRestingFrame } from "../../playback/player/playhead";
 import type { Editor } from "../../playback/video-page/useEditor";
+import { CommentIcon } from "./CommentIcon";
+import { useFormError } from "./useFormError";
 import { useWriter } from "./useWriter";
 
 interface CommentFormProps {
@@ -30,20 +32,30 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
   const [name, setName] = useState(author);
   const writer = useWriter();
   const [isNaming, setNaming] = useState(() => author() === "");
-  const [problem, setProblem] = useState<string | null>(null);
+  const [problem, setProblem] = useFormError();
+  const [announcement, setAnnouncement] = useState("");
+  /** Whether the form is in use. On a phone, it is otherwise folded to one line. */
+  const [isActive, setActive] = useState(false);
+  const form = useRef<HTMLFormElement>(null);
   const [busy, setBusy] = useState(false);
   const field = useRef<HTMLTextAreaElement>(null);
   const { marks, asked, drawing } = editor;
-  const here: Range =
-    marks.in !== null && marks.out !== null
-      ? { in: marks.in, out: marks.out }
-      : { in: frame, out: frame + 1 };
+  const here = markedAround(marks, frame) ?? { in: frame, out: frame + 1 };
   const range = drawing.range ?? parseRange(begun, editor.first) ?? here;
-  const place = range.out - range.in > 1 ? `${label(range.in)} – ${label(range.out - 1)}` : label(range.in);
+  const title = editor.isStill ? M.onImage : M.at(placeText(range, label));
 
   useLayoutEffect(() => {
     if (asked?.tab === "comments") field.current?.focus({ preventScroll: true });
   }, [asked]);
+
+  // Not on blur: Safari doesn't focus a button that is tapped, so the form would fold before the tap ends.
+  useLayoutEffect(() => {
+    const onClick = (event: MouseEvent) => {
+      if (form.current && !event.composedPath().includes(form.current)) setActive(false);
+    };
+    addEventListener("click", onClick);
+    return () => removeEventListener("click", onClick);
+  }, []);
 
   const submit = async (event?: FormEvent) => {
     event?.preventDefault();
@@ -62,6 +74,8 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
     setBusy(false);
     setProblem(error);
     if (error !== null) return field.current?.focus();
+    setAnnouncement(M.added);
+    setActive(false);
     setText("");
     setBegun("");
     drawing.clear();
@@ -69,17 +83,20 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
   };
   return (
     <form
+      ref={form}
       className="composer"
+      data-folded={!isActive && text === "" && drawing.range === null}
       onSubmit={(event) => void submit(event)}
       onKeyDown={(event) => {
         if (event.key !== "Escape") return;
         event.stopPropagation();
+        setActive(false);
         player.current?.focus();
       }}
     >
       <div className="composer-head">
         <label htmlFor="comment" className="numeric">
-          {editor.isStill ? M.onImage : M.at(place)}
+          {title}
         </label>
         {writer.name !== null ? (
           <span className="composer-name">{writer.name}</span>
@@ -107,16 +124,23 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
       <MentionField
         video={video}
         id="comment"
+        // The folded form hides the label.
+        aria-label={title}
         field={field}
         value={text}
         rows={2}
         maxLength={4000}
         placeholder={M.placeholder}
-        onFocus={() => player.current?.pause()}
+        onFocus={() => {
+          setActive(true);
+          setAnnouncement("");
+          player.current?.pause();
+        }}
         onText={(next) => {
           if (text === "" && next !== "") setBegun(`${editor.first + here.in}-${editor.first + here.out}`);
           if (next === "") setBegun("");
           setText(next);
+          setProblem(null);
         }}
         onKeyDown={(event) => {
           // As in chats, Enter submits and Shift Enter starts a new line.
@@ -150,7 +174,7 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
             drawing.begin(range);
           }}
         >
-          <Icon name="pencil" />
+          <CommentIcon name="draw" />
           {M.draw}
         </button>
       </div>
@@ -169,6 +193,9 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
           {problem}
         </p>
       )}
+      <span className="sr-only" role="status">
+        {announcement}
+      </span>
     </form>
   );
 }

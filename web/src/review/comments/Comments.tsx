@@ -12,7 +12,9 @@ import { COMMENTS as M } from "./strings";
 import { Icon } from "../../ui/Icon";
 import { CommentForm } from "./CommentForm";
 import type { PlayerHandle } from "../../playback/player/Player";
+import { placeText } from "../../playback/timeline/marks";
 import { Thread } from "./Thread";
+import { Avatar } from "./ThreadParts";
 import type { Editor } from "../../playback/video-page/useEditor";
 import { useWriter } from "./useWriter";
 import { QueuedMessage } from "../outbox/QueuedMessage";
@@ -34,6 +36,7 @@ interface CommentsProps {
 export function Comments({ video, project, editor, player, label }: CommentsProps) {
   const client = useQueryClient();
   const user = { id: useWriter().id, isManager: useHasLevel(project, "manager") };
+  const canComment = editor.can.comment;
   const now = useNow(30_000);
   const [hideResolved, setHideResolved] = useState(false);
   const list = useRef<HTMLUListElement>(null);
@@ -69,31 +72,35 @@ export function Comments({ video, project, editor, player, label }: CommentsProp
   return (
     <section className="comments" aria-label={M.title}>
       <div className="panel-scroll">
-        {hasGuests && (
-          <label className="select comments-readers">
-            <span className="sr-only">{M.readersLabel}</span>
-            <select value={readers} onChange={(event) => setReaders(event.target.value as Readers)}>
-              {READERS.map((each) => (
-                <option key={each} value={each}>
-                  {M.readers[each]}
-                </option>
-              ))}
-            </select>
-            <Icon name="chevronDown" />
-          </label>
-        )}
-        {open.length < markers.length && (
-          <label className="check">
-            <input
-              type="checkbox"
-              checked={hideResolved}
-              onChange={(event) => setHideResolved(event.target.checked)}
-            />
-            {M.hideResolved}
-          </label>
-        )}
+        <div className="comments-filters">
+          {hasGuests && (
+            <label className="select">
+              <span className="sr-only">{M.readersLabel}</span>
+              <select value={readers} onChange={(event) => setReaders(event.target.value as Readers)}>
+                {READERS.map((each) => (
+                  <option key={each} value={each}>
+                    {M.readers[each]}
+                  </option>
+                ))}
+              </select>
+              <Icon name="chevronDown" />
+            </label>
+          )}
+          {open.length < markers.length && (
+            <label className="check">
+              <input
+                type="checkbox"
+                checked={hideResolved}
+                onChange={(event) => setHideResolved(event.target.checked)}
+              />
+              {M.hideResolved}
+            </label>
+          )}
+        </div>
         {markers.length + unsent.length === 0 ? (
-          <p className="panel-empty hint">{editor.isStill ? M.noneOnImage : M.none}</p>
+          <p className="panel-empty hint">
+            {!canComment ? M.noneToRead : editor.isStill ? M.noneOnImage : M.none}
+          </p>
         ) : rows.length === 0 ? (
           <p className="panel-empty hint">{open.length === 0 ? M.allResolved : M.noneOfThese}</p>
         ) : (
@@ -101,15 +108,13 @@ export function Comments({ video, project, editor, player, label }: CommentsProp
             {rows.map((row) =>
               "key" in row ? (
                 <li key={row.key} className="thread">
-                  <span
-                    className="thread-dot"
-                    data-colour={row.thread === null ? row.body.colour : undefined}
-                  />
+                  <Avatar name={row.body.author} />
                   <QueuedMessage item={row}>
                     {row.thread === null ? (
                       !editor.isStill && (
                         <button
-                          className="link numeric"
+                          className="thread-place numeric"
+                          data-colour={row.body.colour}
                           type="button"
                           aria-label={M.goTo(label(row.body.in_frame))}
                           onClick={() => player.current?.show(row.body.in_frame)}
@@ -127,7 +132,8 @@ export function Comments({ video, project, editor, player, label }: CommentsProp
                   key={row.id}
                   marker={row}
                   unsent={unsent.filter(({ thread }) => thread === row.id)}
-                  user={user}
+                  user={canComment ? user : null}
+                  place={placeText({ in: row.in_frame, out: row.out_frame }, label)}
                   isStill={editor.isStill}
                   isShown={row.id === shownComment}
                   now={now}
@@ -143,7 +149,7 @@ export function Comments({ video, project, editor, player, label }: CommentsProp
           </ul>
         )}
       </div>
-      <CommentForm video={video} editor={editor} player={player} label={label} />
+      {canComment && <CommentForm video={video} editor={editor} player={player} label={label} />}
     </section>
   );
 }

@@ -6,13 +6,12 @@ import { changeComment, changeMarker, deleteComment, deleteMarker, setCommentSha
 import type { Marker } from "../../api/types";
 import { author } from "./author";
 import { readDraft, saveDraftText } from "../../lib/drafts";
-import { ago, dayAndTime } from "../../lib/format";
 import { deleteWithUndo, unhide, useDeletedIds } from "../../lib/undoableDelete";
 import { MentionText } from "../mentions/MentionText";
 import { COMMENTS as M } from "./strings";
 import { SHELL } from "../../app/strings";
 import { LINKS } from "../../playback/video-page/strings";
-import { Icon, type IconName } from "../../ui/Icon";
+import { Icon } from "../../ui/Icon";
 import { copyLink } from "../../playback/video-page/copyLink";
 import { Carried } from "./Carried";
 import {
@@ -23,6 +22,8 @@ import {
   type CommentUser,
 } from "./commentRules";
 import type { Playhead } from "../../playback/player/playhead";
+import { CommentIcon } from "./CommentIcon";
+import { Avatar, Byline, Tool, Tools, VisibilityTool, type Badge } from "./ThreadParts";
 import { ReplyForm, TextForm } from "./ThreadForms";
 import { QueuedMessage } from "../outbox/QueuedMessage";
 import { submit } from "../outbox/sender";
@@ -35,7 +36,10 @@ interface ThreadProps {
   marker: Marker;
   /** The user's replies that haven't been sent. */
   unsent: readonly Queued[];
-  user: CommentUser;
+  /** `null` if the user can't comment. */
+  user: CommentUser | null;
+  /** The timecode of the frame, or those of the range. */
+  place: string;
   /** Whether the player went to it last. */
   isShown: boolean;
   isStill: boolean;
@@ -45,7 +49,8 @@ interface ThreadProps {
   onGo: () => void;
 }
 
-export function Thread({ marker, unsent, user, isShown, isStill, now, playhead, update, onGo }: ThreadProps) {
+export function Thread(props: ThreadProps) {
+  const { marker, unsent, user, place, isShown, isStill, now, playhead, update, onGo } = props;
   const hidden = useDeletedIds();
   const client = useQueryClient();
   /** What is edited, and its text when that began. */
@@ -53,7 +58,7 @@ export function Thread({ marker, unsent, user, isShown, isStill, now, playhead, 
   // A reply that was begun is open again after a reload.
   const [replying, setReplying] = useState(() => `reply:${marker.id}` in readDraft(marker.video_id).texts);
   const { id, text, colour, comments, resolved_at, resolved_by } = marker;
-  const place = marker.in_frame_number?.toString() ?? marker.in ?? M.frame(marker.in_frame);
+  const hasDrawing = marker.strokes?.length > 0;
   const name = text.split("\n")[0]?.slice(0, 60) || (isStill ? M.untitled : `${M.untitled} ${place}`);
   const toggleResolved = () => {
     const resolved = resolved_at === null;
@@ -86,7 +91,7 @@ export function Thread({ marker, unsent, user, isShown, isStill, now, playhead, 
         await client.invalidateQueries({ queryKey: ["markers", marker.video_id], refetchType: "all" });
         unhide([id]);
       },
-      text: keepsReplies(user, comments) ? M.deletedKeepingReplies : M.deleted,
+      text: user && keepsReplies(user, comments) ? M.deletedKeepingReplies : M.deleted,
       undo: SHELL.undo,
       failed: M.deleteFailed,
     });
@@ -122,52 +127,59 @@ export function Thread({ marker, unsent, user, isShown, isStill, now, playhead, 
   /** What somebody else has made of the text that is being edited. */
   const changed = (current: string) => (editing && editing.text !== current ? current : null);
   const onKeyDown = (event: KeyboardEvent) => {
-    if ((event.target as HTMLElement).closest("input, textarea")) return;
+    if (!user || (event.target as HTMLElement).closest("input, textarea")) return;
     if (event.key === "F2" && canEditText(user, marker)) setEditing({ id, text });
     else if (event.key === "Delete" && canModerate(user, marker)) remove();
     else return;
     event.preventDefault();
   };
+  const linkTool = (
+    <Tool
+      title={LINKS.copy}
+      label={LINKS.copyLabel(name)}
+      onPress={() => void copyLink(marker.video_id, { kind: "comment", id })}
+    >
+      <Icon name="link" />
+    </Tool>
+  );
   const shown = comments.filter((comment) => !hidden.has(comment.id));
   return (
     <li className="thread" data-resolved={resolved_at !== null} aria-current={isShown} onKeyDown={onKeyDown}>
-      <span className="thread-dot" data-colour={colour} />
+      <Avatar name={marker.author} />
       <div className="thread-body">
-        <div className="thread-head">
-          {isStill ? (
-            marker.strokes.length > 0 && (
-              <button className="link" type="button" onClick={onGo}>
-                {M.showDrawing}
-              </button>
-            )
-          ) : (
-            <button className="link numeric" type="button" aria-label={M.goTo(place)} onClick={onGo}>
-              {place}
+        <Byline item={marker} badge={badgeOf(marker)} now={now} />
+        <div className="thread-message">
+          {(hasDrawing || !isStill) && (
+            <button
+              className="thread-place numeric"
+              type="button"
+              data-colour={colour}
+              aria-label={isStill ? M.showDrawing : hasDrawing ? M.goToDrawing(place) : M.goTo(place)}
+              onClick={onGo}
+            >
+              {isStill ? M.showDrawing : place}
+              {hasDrawing && <CommentIcon name="draw" />}
             </button>
           )}
-          <Byline note={marker} badge={badgeOf(marker)} now={now} />
-          {marker.out_frame - marker.in_frame > 1 && (
-            <span className="hint numeric">{M.frames(marker.out_frame - marker.in_frame)}</span>
+          {editing?.id === id ? (
+            <TextForm
+              video={marker.video_id}
+              id={id}
+              label={M.edit(name)}
+              text={editing.text}
+              allowEmpty
+              changed={changed(text)}
+              onDone={(newText) => void save(marker, newText ?? text, { ...marker, text: newText ?? text })}
+            />
+          ) : (
+            text && (
+              <p className="thread-text">
+                <MentionText video={marker.video_id} text={text} />
+              </p>
+            )
           )}
         </div>
-        {editing?.id === id ? (
-          <TextForm
-            video={marker.video_id}
-            id={id}
-            label={M.edit(name)}
-            text={editing.text}
-            allowEmpty
-            changed={changed(text)}
-            onDone={(newText) => void save(marker, newText ?? text, { ...marker, text: newText ?? text })}
-          />
-        ) : (
-          text && (
-            <p className="thread-text">
-              <MentionText video={marker.video_id} text={text} />
-            </p>
-          )
-        )}
-        {marker.is_doubtful && <Carried marker={marker} playhead={playhead} onSettle={settle} />}
+        {marker.is_doubtful && user && <Carried marker={marker} playhead={playhead} onSettle={settle} />}
         {resolved_at !== null && (
           <p className="thread-resolved">
             <Icon name="check" />
@@ -178,41 +190,44 @@ export function Thread({ marker, unsent, user, isShown, isStill, now, playhead, 
           <ul className="thread-replies" aria-label={M.replies(shown.length + unsent.length)}>
             {shown.map((comment) => (
               <li key={comment.id}>
-                <div className="thread-head">
-                  <Byline note={comment} badge={replyBadgeOf(comment, marker)} now={now} />
+                <Avatar name={comment.author} />
+                <div className="thread-body">
+                  <Byline item={comment} badge={replyBadgeOf(comment, marker)} now={now} />
+                  {editing?.id === comment.id ? (
+                    <TextForm
+                      video={marker.video_id}
+                      id={comment.id}
+                      label={M.edit(comment.text)}
+                      text={editing.text}
+                      changed={changed(comment.text)}
+                      onDone={(newText) => (newText ? saveReply(comment, newText) : setEditing(null))}
+                    />
+                  ) : (
+                    <p className="thread-text">
+                      <MentionText video={marker.video_id} text={comment.text} />
+                    </p>
+                  )}
                 </div>
-                {editing?.id === comment.id ? (
-                  <TextForm
-                    video={marker.video_id}
-                    id={comment.id}
-                    label={M.edit(comment.text)}
-                    text={editing.text}
-                    changed={changed(comment.text)}
-                    onDone={(newText) => (newText ? saveReply(comment, newText) : setEditing(null))}
-                  />
-                ) : (
-                  <p className="thread-text">
-                    <MentionText video={marker.video_id} text={comment.text} />
-                  </p>
-                )}
-                {canModerate(user, comment) && (
-                  <span className="thread-tools">
+                {user && canModerate(user, comment) && (
+                  <Tools name={comment.text}>
                     {marker.shared && canEditText(user, comment) && (
-                      <VisibilityButton
+                      <VisibilityTool
                         name={comment.text}
                         shared={comment.shared}
                         onPress={() => toggleReplyShared(comment)}
                       />
                     )}
                     {canEditText(user, comment) && (
-                      <ToolButton
-                        icon="pencil"
+                      <Tool
+                        title={M.editTitle}
                         label={M.edit(comment.text)}
                         onPress={() => setEditing({ id: comment.id, text: comment.text })}
-                      />
+                      >
+                        <Icon name="pencil" />
+                      </Tool>
                     )}
-                    <ToolButton
-                      icon="trash"
+                    <Tool
+                      title={M.deleteTitle}
                       label={M.delete(comment.text)}
                       onPress={() =>
                         deleteWithUndo({
@@ -223,19 +238,22 @@ export function Thread({ marker, unsent, user, isShown, isStill, now, playhead, 
                           failed: M.deleteFailed,
                         })
                       }
-                    />
-                  </span>
+                    >
+                      <Icon name="trash" />
+                    </Tool>
+                  </Tools>
                 )}
               </li>
             ))}
             {unsent.map((item) => (
               <li key={item.key}>
+                <Avatar name={item.body.author} />
                 <QueuedMessage item={item} />
               </li>
             ))}
           </ul>
         )}
-        {replying && (
+        {replying && user && (
           <ReplyForm
             video={marker.video_id}
             id={id}
@@ -247,37 +265,35 @@ export function Thread({ marker, unsent, user, isShown, isStill, now, playhead, 
           />
         )}
       </div>
-      <span className="thread-tools">
-        <button
-          className="button button-small button-quiet"
-          type="button"
-          aria-expanded={replying}
-          aria-label={M.replyTo(name)}
-          onClick={() => setReplying((open) => !open)}
-        >
-          {M.reply}
-        </button>
-        <button className="button button-small button-quiet" type="button" onClick={toggleResolved}>
-          {resolved_at === null ? M.resolve : M.reopen}
-        </button>
-        {!marker.guest && canModerate(user, marker) && (
-          <VisibilityButton name={name} shared={marker.shared} onPress={toggleShared} />
-        )}
-        <ToolButton
-          icon="link"
-          label={LINKS.copyLabel(name)}
-          onPress={() => void copyLink(marker.video_id, { kind: "comment", id })}
-        />
-        {canEditText(user, marker) && (
-          <ToolButton icon="pencil" label={M.edit(name)} onPress={() => setEditing({ id, text })} />
-        )}
-        {canModerate(user, marker) && <ToolButton icon="trash" label={M.delete(name)} onPress={remove} />}
-      </span>
+      {user ? (
+        <Tools name={name}>
+          <Tool title={M.reply} label={M.replyTo(name)} onPress={() => setReplying((open) => !open)}>
+            <CommentIcon name="reply" />
+          </Tool>
+          <Tool title={resolved_at === null ? M.resolve : M.reopen} onPress={toggleResolved}>
+            <Icon name={resolved_at === null ? "check" : "loop"} />
+          </Tool>
+          {!marker.guest && canModerate(user, marker) && (
+            <VisibilityTool name={name} shared={marker.shared} onPress={toggleShared} />
+          )}
+          {linkTool}
+          {canEditText(user, marker) && (
+            <Tool title={M.editTitle} label={M.edit(name)} onPress={() => setEditing({ id, text })}>
+              <Icon name="pencil" />
+            </Tool>
+          )}
+          {canModerate(user, marker) && (
+            <Tool title={M.deleteTitle} label={M.delete(name)} onPress={remove}>
+              <Icon name="trash" />
+            </Tool>
+          )}
+        </Tools>
+      ) : (
+        <Tools name={name}>{linkTool}</Tools>
+      )}
     </li>
   );
 }
-
-type Badge = "guest" | "visible" | "internal" | null;
 
 const badgeOf = ({ guest, shared }: Marker | Reply): Badge => (guest ? "guest" : shared ? "visible" : null);
 
@@ -285,46 +301,4 @@ const badgeOf = ({ guest, shared }: Marker | Reply): Badge => (guest ? "guest" :
 function replyBadgeOf(reply: Reply, thread: Marker): Badge {
   if (thread.shared) return badgeOf(reply) ?? "internal";
   return reply.guest ? "guest" : null;
-}
-
-function Byline({ note, badge, now }: { note: Marker | Reply; badge: Badge; now: number }) {
-  const { author: by, created_at: at } = note;
-  const edited = note.edited_at !== null;
-  return (
-    <>
-      <span className="thread-author">{by || M.anonymous}</span>
-      {badge && (
-        <span className="thread-badge" data-badge={badge}>
-          {M[badge]}
-        </span>
-      )}
-      <time className="hint" dateTime={at} title={dayAndTime(at)}>
-        {ago(at, now)}
-        {edited ? `, ${M.edited}` : ""}
-      </time>
-    </>
-  );
-}
-
-function VisibilityButton({ name, shared, onPress }: { name: string; shared: boolean; onPress: () => void }) {
-  return (
-    <button
-      className="icon-button"
-      type="button"
-      aria-pressed={shared}
-      aria-label={M.visibleLabel(name)}
-      title={M.visible}
-      onClick={onPress}
-    >
-      <Icon name="eye" />
-    </button>
-  );
-}
-
-function ToolButton({ icon, label, onPress }: { icon: IconName; label: string; onPress: () => void }) {
-  return (
-    <button className="icon-button" type="button" aria-label={label} title={label} onClick={onPress}>
-      <Icon name={icon} />
-    </button>
-  );
 }

@@ -30,8 +30,10 @@ export function TextForm(props: TextFormProps) {
     setText(old);
     onDone(next);
   });
-  // Somebody else may change the text while the field is open. Whoever types nothing changes nothing.
-  const submit = () => finish((text.trim() || allowEmpty) && text !== old ? text.trim() : null);
+  const typed = (text.trim() || allowEmpty) && text !== old ? text.trim() : null;
+  // In a conflict, only the buttons decide. Enter or a click elsewhere would overwrite the other user's text.
+  const isConflict = changed !== null && typed !== null;
+  const submit = () => isConflict || finish(typed);
   const hint = useId();
   return (
     <>
@@ -55,9 +57,21 @@ export function TextForm(props: TextFormProps) {
         }}
       />
       {changed !== null && (
-        <p className="hint" id={hint}>
-          {M.changedTo(changed)}
-        </p>
+        <div className="thread-carried">
+          <p className="warn break" id={hint} role="alert">
+            {M.changedTo(changed)}
+          </p>
+          {isConflict && (
+            <>
+              <button className="button button-small" type="button" onClick={() => finish(typed)}>
+                {M.replace}
+              </button>
+              <button className="button button-small" type="button" onClick={() => finish(null)}>
+                {M.discardEdit}
+              </button>
+            </>
+          )}
+        </div>
       )}
     </>
   );

@@ -9,6 +9,7 @@ import { Link } from "../../lib/router";
 import { REVIEW_LINKS as S } from "./strings";
 import { Dialog } from "../../ui/Dialog";
 import { copyShare } from "./copyShare";
+import { isLoopback } from "./loopback";
 import { enteredShare, ShareFields } from "./ShareFields";
 import { createShare } from "./api";
 
@@ -62,6 +63,11 @@ function Made({ share, isCopied, onClose }: { share: Share; isCopied: boolean; o
         autoFocus
         onFocus={(event) => event.currentTarget.select()}
       />
+      {isLoopback(share.url) && (
+        <p className="warn" role="alert">
+          {S.loopback}
+        </p>
+      )}
       <div className="dialog-actions">
         <Link className="button button-quiet" to="/links">
           {S.all}

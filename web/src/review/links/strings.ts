@@ -27,6 +27,8 @@ export const REVIEW_LINKS = texts("REVIEW_LINKS", {
   creating: "Creating link",
   createdCopied: "Link copied to the clipboard. Send it to your reviewers.",
   createdOnly: "Copy the link and send it to your reviewers.",
+  loopback:
+    "This link works only on this computer. To share it, open Reelmesh at an address that your reviewers can reach, and copy the link there.",
   address: "Review link URL",
   copy: "Copy link",
   copied: "Link copied.",

@@ -16,11 +16,15 @@ interface CameraProps {
   frames: number;
   /** The frame to take. */
   wanted: number;
+  /** The rendition closest to this height is used. */
+  lines?: number;
+  /** Replaces the default, a JPEG image for printing. */
+  encode?: (element: HTMLVideoElement) => Promise<Blob | null>;
   /** `null` if there is no picture of exactly this frame. */
   onPicture: (frame: number, picture: Blob | null) => void;
 }
 
-export function Camera({ video, rate, frames, wanted, onPicture }: CameraProps) {
+export function Camera({ video, rate, frames, wanted, lines = LINES, encode, onPicture }: CameraProps) {
   const element = useRef<HTMLVideoElement>(null);
   // The stream starts at the first wanted frame, so that position 0 isn't rendered for nothing.
   const [startS] = useState(() => middleOf(wanted, rate) / 1_000_000);
@@ -32,20 +36,24 @@ export function Camera({ video, rate, frames, wanted, onPicture }: CameraProps) 
   const [isReady, setIsReady] = useState(false);
   const report = useRef(onPicture);
   report.current = onPicture;
+  const encoder = useRef(encode);
+  encoder.current = encode;
 
   useEffect(() => {
-    const away = ({ height }: { height: number }) => Math.abs(height - LINES);
+    const away = ({ height }: { height: number }) => Math.abs(height - lines);
     const best = levels.toSorted((one, other) => away(one) - away(other))[0];
     if (best) choose(best.index);
-  }, [levels, choose]);
+  }, [levels, lines, choose]);
 
   useEffect(() => {
     if (problem) return report.current(wanted, null);
     if (!isReady || !element.current) return;
     const stopped = new AbortController();
-    void capture({ element: element.current, rate, frames }, wanted, stopped.signal).then((picture) => {
-      if (!stopped.signal.aborted) report.current(wanted, picture);
-    });
+    void capture({ element: element.current, rate, frames }, wanted, stopped.signal, encoder.current).then(
+      (picture) => {
+        if (!stopped.signal.aborted) report.current(wanted, picture);
+      },
+    );
     return () => stopped.abort();
   }, [isReady, problem, wanted, rate, frames]);
 

@@ -18,11 +18,16 @@ export interface Film {
 }
 
 /** A picture of exactly this frame; `null` if the browser does not stop there, or the work was aborted. */
-export async function capture(film: Film, frame: number, signal: AbortSignal): Promise<Blob | null> {
+export async function capture(
+  film: Film,
+  frame: number,
+  signal: AbortSignal,
+  encode = drawn,
+): Promise<Blob | null> {
   for (let attempt = 0; attempt < TRIES && !signal.aborted; attempt += 1) {
     if (attempt > 0) await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS * attempt));
     const shown = await seek(film, frame, signal);
-    if (shown === frame) return signal.aborted ? null : drawn(film.element);
+    if (shown === frame) return signal.aborted ? null : encode(film.element);
   }
   return null;
 }

@@ -8,6 +8,9 @@ import { grouped } from "../../lib/format";
 import { footageOf } from "../../editing/luts/selection";
 import { LookLayer } from "../../editing/luts/LutLayer";
 import { useLook } from "../../editing/luts/useLook";
+import { hasPointerFocus } from "../../lib/pointerFocus";
+import { useMarkers } from "../comments/queries";
+import { carriedOffset, isSameRate } from "./alignment";
 import { PLAYER } from "../../playback/strings";
 import { COMPARE as C, VERSIONS as V } from "./strings";
 import { Icon } from "../../ui/Icon";
@@ -65,7 +68,10 @@ interface ComparisonProps {
 function Comparison({ here, other, frames, rate, main, isPlain, onChoose }: ComparisonProps) {
   const layout = useCompareView();
   const { view, style } = layout;
-  const [offset, setOffset] = useState(0);
+  const [typedOffset, setOffset] = useState<number | null>(null);
+  const [ownComments, otherComments] = [useMarkers(here.id).data?.items, useMarkers(other.id).data?.items];
+  const isAlignable = !here.sequence && !other.sequence && isSameRate(main.rate, rate);
+  const offset = typedOffset ?? (isAlignable ? carriedOffset(ownComments ?? [], otherComments ?? []) : 0);
   const [ownFirst, first] = [here.sequence?.frames?.first, other.sequence?.frames?.first];
   // Sequences are aligned by frame number.
   const shift = ownFirst === undefined || first === undefined ? 0 : ownFirst - first;
@@ -111,26 +117,33 @@ function Comparison({ here, other, frames, rate, main, isPlain, onChoose }: Comp
         status={problem ?? `${nameOf(other)}: ${status}`}
         onChoose={onChoose}
       >
-        <fieldset className="compare-group" aria-label={C.audio}>
-          <Icon name="volume" />
-          {[here, other].map((video) => (
-            <button
-              key={video.id}
-              className="button button-small"
-              type="button"
-              aria-pressed={isOther === (video === other)}
-              onClick={() => listen(video === other)}
-            >
-              {nameOf(video)}
-            </button>
-          ))}
-        </fieldset>
-        <span className="compare-group" title={C.offset}>
+        <label className="compare-group">
+          <span className="hint">{C.audio}</span>
+          <select
+            className="compare-choice"
+            value={isOther ? other.id : here.id}
+            onChange={({ currentTarget }) => {
+              listen(currentTarget.value === other.id);
+              // A focused list would keep the player's keys.
+              if (hasPointerFocus()) currentTarget.blur();
+            }}
+          >
+            {[here, other].map((video) => (
+              <option key={video.id} value={video.id}>
+                {nameOf(video)}
+              </option>
+            ))}
+          </select>
+        </label>
+        <span className="compare-group">
+          <label className="hint" htmlFor="compare-offset">
+            {C.offset}
+          </label>
           <Step label={C.earlier} icon="minus" onPress={() => setOffset(offset - 1)} />
           <input
             className="compare-offset numeric"
             type="number"
-            aria-label={C.offset}
+            id="compare-offset"
             value={offset}
             onChange={(event) => setOffset(Math.trunc(Number(event.currentTarget.value)) || 0)}
           />

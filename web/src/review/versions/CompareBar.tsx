@@ -29,6 +29,11 @@ export function CompareBar({ here, other, layout, status, onChoose, children }: 
   const versions = useVersions(here).data?.versions ?? [];
   return (
     <>
+      {[here, other].map((video) => (
+        <span key={video.id} className="compare-label" data-place={video === here ? "main" : view}>
+          {video.version > 0 && <b>{V.short(video.version)}</b>} {video.filename}
+        </span>
+      ))}
       {view === "wipe" && (
         <input
           className="compare-border"

@@ -15,9 +15,11 @@ interface VersionMenuProps {
   video: Video;
   /** Opens the comparison with another video. */
   onCompare: (video: string) => void;
+  /** `null` if the user can't upload a new version. */
+  onUpload: (() => void) | null;
 }
 
-export function VersionMenu({ video, onCompare }: VersionMenuProps) {
+export function VersionMenu({ video, onCompare, onUpload }: VersionMenuProps) {
   const client = useQueryClient();
   const mayEdit = useHasLevel(video.project, "editor");
   const all = useVersions(video).data?.versions ?? [];
@@ -46,6 +48,7 @@ export function VersionMenu({ video, onCompare }: VersionMenuProps) {
             }))
             .reverse(),
           ...(compare ? [{ key: "compare", ...compare }] : []),
+          ...(onUpload ? [{ key: "upload", name: V.upload, run: onUpload }] : []),
           ...(mayEdit
             ? [{ key: "out", name: V.unstack, note: V.unstackNote, run: () => void takeOut(client, video) }]
             : []),

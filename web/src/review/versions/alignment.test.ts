@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { frameBeside, speedToFollow } from "./alignment";
+import { carriedOffset, frameBeside, speedToFollow } from "./alignment";
 
 const side = (num: number, frames: number, den = 1) => ({ rate: { num, den }, frames });
 
@@ -19,4 +19,19 @@ test("frames stand beside each other at equal and at different rates", () => {
 test("a version that lags plays faster, and jumps if it lags much", () => {
   expect([speedToFollow(0, 2), speedToFollow(0.05, 1), speedToFollow(-0.3, 1)]).toEqual([2, 1.05, 0.9]);
   expect([speedToFollow(0.5, 1), speedToFollow(-3, 1)]).toEqual([null, null]);
+});
+
+test("takes the offset from comments that were carried over, unless they disagree", () => {
+  const at = (id: string, in_frame: number, carried_from: string | null = null, is_doubtful = false) => ({
+    id,
+    in_frame,
+    carried_from,
+    is_doubtful,
+  });
+  const older = [at("a", 168), at("b", 200)];
+  const newer = [at("c", 144, "a"), at("d", 10, "b", true), at("e", 3)];
+  expect(carriedOffset(newer, older)).toBe(24);
+  expect(carriedOffset(older, newer)).toBe(-24);
+  expect(carriedOffset([at("c", 144, "a"), at("d", 10, "b")], older)).toBe(0);
+  expect(carriedOffset([], older)).toBe(0);
 });

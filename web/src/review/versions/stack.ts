@@ -43,6 +43,18 @@ export function stack(client: QueryClient, older: Named, newer: Named) {
   });
 }
 
+/** Makes an uploaded video the latest version of `video`. */
+export function stackOnLatest(client: QueryClient, video: string, uploaded: Named) {
+  return run(client, async () => {
+    const latest = (await fetchVersions(video)).versions.findLast((each) => each.video !== uploaded.id);
+    if (!latest) return;
+    await addVersion(latest.video, uploaded.id);
+    notify(V.stacked(uploaded.filename, latest.filename), {
+      link: { name: V.open, to: `/videos/${uploaded.id}` },
+    });
+  });
+}
+
 export async function stackSelected(client: QueryClient, [first, second]: readonly Video[]) {
   if (first && second) await stack(client, ...inOrder(first, second));
 }

@@ -16,6 +16,12 @@ export const VERSIONS = texts("VERSIONS", {
   /** Followed by a link to that version. */
   cutComments: (number: number) =>
     `${count(number, "open comment is on a shot that was", "open comments are on shots that were")} cut:`,
+  upload: "Upload new version",
+  dropped: (name: string) => `${name} can become its next version, or stay a separate video.`,
+  add: "Add as new version",
+  keepSeparate: "Keep separate",
+  duplicate: (name: string) => `${name} is already in the library, so it wasn’t added as a new version.`,
+  open: "Open",
   yes: "Yes",
   no: "No",
   stacked: (name: string, older: string) => `${name} is now a new version of ${older}.`,

@@ -1,0 +1,14 @@
+// Texts of the export dialog.
+
+import { texts } from "../../i18n/language";
+
+export const EXPORT = texts("EXPORT", {
+  hint: "Export subclips as a timeline, or comments as markers.",
+  others: "Other software",
+  comments: "Comments",
+  print: "Print or save as PDF",
+  frame: "Current frame",
+  still: "Download still (PNG)",
+  capturing: "Capturing frame…",
+  stillFailed: "Could not capture this frame. Check that the video plays, then try again.",
+} as const);

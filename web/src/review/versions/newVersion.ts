@@ -1,0 +1,37 @@
+// Adds an upload to a video's versions when it has finished, also if the user has left the video's page by then.
+
+import type { QueryClient } from "@tanstack/react-query";
+import type { Video } from "../../api/types";
+import { notify } from "../../ui/notify";
+import { addFiles, sessions } from "../../upload/queue/queue";
+import type { Session } from "../../upload/session";
+import { stackOnLatest } from "./stack";
+import { VERSIONS as V } from "./strings";
+
+const POLL_MS = 500;
+
+export function sessionOf(all: readonly Session[], { name, size }: File): Session | undefined {
+  return all.findLast(({ filename, sizeBytes }) => filename === name && sizeBytes === size);
+}
+
+export function uploadVersion(client: QueryClient, video: Video, file: File) {
+  addFiles([file]);
+  const session = sessionOf(sessions(), file);
+  if (session) stackWhenUploaded(client, video, session.key);
+}
+
+/** Stops if the upload is removed from the queue. */
+export function stackWhenUploaded(client: QueryClient, video: Video, key: string) {
+  let isReported = false;
+  const timer = setInterval(() => {
+    const session = sessions().find((each) => each.key === key);
+    if (session?.phase === "known" && !isReported) {
+      isReported = true;
+      notify(V.duplicate(session.filename), { tone: "bad" });
+    }
+    if (session && session.phase !== "done") return;
+    clearInterval(timer);
+    if (session?.videoId)
+      void stackOnLatest(client, video.id, { id: session.videoId, filename: session.filename });
+  }, POLL_MS);
+}
