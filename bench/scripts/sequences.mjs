@@ -106,13 +106,13 @@ class Studio {
   }
 
   /** Polls until the shot is a video for which `isDone` is true, and returns that. */
-  waitFor(what, isDone, everyMs = 100) {
+  waitFor(what, isDone) {
     const poll = async () => {
       const [video] = (await this.cluster.api("videos")).items;
       assert.equal(video?.error ?? null, null);
       return video && isDone(video) && video;
     };
-    return until(what, poll, LIMIT_SECONDS, everyMs);
+    return until(what, poll, LIMIT_SECONDS, 100);
   }
 
   async waitUntilCurrent(frames) {
@@ -135,7 +135,7 @@ async function timeFrame(studio, before, index, file, isMarked) {
   for (let video = before; ; ) {
     const { generation } = video;
     const isNew = (it) => it.generation !== generation && it.duration_frames > index;
-    video = await studio.waitFor(`frame ${FIRST + index} plays`, isNew, 25);
+    video = await studio.waitFor(`frame ${FIRST + index} plays`, isNew);
     const { videos } = await renditionsOf(new URL(video.hls_url, studio.node.url));
     const segment = await segmentAt(videos.at(-1), (index + 0.5) / FPS);
     const bytes = await fetchSegments([segment]);
@@ -151,7 +151,7 @@ async function latency() {
   const [chance, rows] = [seeded(1), []];
   for (const kind of options.folders) {
     const studio = await Studio.start({ kind });
-    let frames = Math.max(2 * FPS, options.samples);
+    let frames = Math.max(5 * FPS, options.samples);
     const spacing = Math.floor(frames / options.samples);
     // Rewriting a hard link would change the cache.
     makeShot(studio.staging, files, frames, copyFileSync);

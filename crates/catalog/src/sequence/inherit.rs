@@ -101,7 +101,9 @@ pub(super) fn plan(
     let numbers: Vec<_> = pieces.map(|it| ranges::numbers(all.first, *it)).collect();
     let stale = stale_pieces(base, &numbers, sequence);
     let (mut units, mut changed, mut postponed) = (BTreeSet::new(), Vec::new(), Vec::new());
-    let mut keeps_poster = base.pieces == planned.pieces;
+    // The poster stays while the last piece grows, so it can be from any length since its start.
+    let mut keeps_poster = base.pieces.len() == planned.pieces.len();
+    let shortest = planned.pieces.last().map_or(0, |piece| piece.start);
     for ((position, piece), unit) in planned
         .pieces
         .iter()
@@ -117,7 +119,8 @@ pub(super) fn plan(
             changed.extend(dirty);
             let mut posters = POSITIONS_PERMILLE.iter();
             keeps_poster &= !posters.any(|permille| {
-                (piece.start..piece.end).contains(&(probe.video.frames * permille / 1000))
+                piece.start <= probe.video.frames * permille / 1000
+                    && shortest * permille / 1000 < piece.end
             });
         }
     }

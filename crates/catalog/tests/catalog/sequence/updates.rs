@@ -62,6 +62,20 @@ fn a_rewritten_frame_renders_only_its_piece() {
 }
 
 #[test]
+fn a_growing_shot_keeps_its_poster_until_it_gets_another_piece() {
+    let mut shot = Shot::playing(1001, 1240);
+    shot.write(1241..=1251);
+    assert_eq!(shot.queued(), [Unit::Piece(9)]);
+    shot.settle();
+    // The poster can still be frame 1169, although the positions have moved on.
+    shot.write([1169]);
+    assert!(shot.queued().contains(&Unit::Stills));
+    shot.settle();
+    shot.write([1252]);
+    assert!(shot.queued().contains(&Unit::Stills));
+}
+
+#[test]
 fn frames_that_arrive_during_an_update_wait_for_the_next() {
     let mut shot = Shot::playing(1001, 1048);
     shot.write(1049..=1072);
