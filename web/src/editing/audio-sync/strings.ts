@@ -17,7 +17,12 @@ export const AUDIO_SYNC = texts("AUDIO_SYNC", {
     `The take’s other files are included in exported timelines, but not in playback, edit proxies or subclip files: ${names}`,
   unconfirmed: "unconfirmed",
   unused: "not used",
-  foundBy: { timecode: "Synced by timecode", listening: "Synced by waveform", person: "Synced manually" },
+  foundBy: {
+    timecode: "Synced by timecode",
+    listening: "Synced by waveform",
+    person: "Synced manually",
+    name: "Matched by name",
+  },
   /** After how it was found. */
   before: (time: string) => `starts ${time} before the video`,
   after: (time: string) => `starts ${time} into the video`,

@@ -38,6 +38,7 @@ export default {
       timecode: "Per Timecode synchronisiert",
       listening: "Per Wellenform synchronisiert",
       person: "Manuell synchronisiert",
+      name: "Per Name zugeordnet",
     },
     before: (time) => `beginnt ${time} vor dem Video`,
     after: (time) => `beginnt ${time} nach Videobeginn`,

@@ -39,6 +39,7 @@ export default {
       timecode: "Synchronisé par timecode",
       listening: "Synchronisé par forme d’onde",
       person: "Synchronisé manuellement",
+      name: "Associé par nom",
     },
     before: (time) => `commence ${time} avant la vidéo`,
     after: (time) => `commence ${time} après le début de la vidéo`,
