@@ -255,8 +255,10 @@ async function long() {
   for (const frames of [10 * FPS, options["long-frames"]]) {
     // Without slots, the catalogue gets only the video and its probe job.
     const listed = await importTiny(frames, 0, (video) => video.sequence.files === frames);
-    const planned = await importTiny(frames, "auto", (video) => video.duration_frames === frames);
-    rows.push([frames, "imported", ...listed], [frames, "analysed, with all jobs queued", ...planned]);
+    // The first frames are imported and rendered by themselves. The jobs for the others follow.
+    const isPlayable = (video) => video.sequence.files === frames && video.status === "ready";
+    const planned = await importTiny(frames, "auto", isPlayable);
+    rows.push([frames, "imported", ...listed], [frames, "playable, with all jobs queued", ...planned]);
   }
   printTable(["Frames", "State", "Time", "Growth of the catalogue", "Peak memory of the node"], rows);
 }
