@@ -37,7 +37,7 @@ inEachLayout(() => {
     await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
     await api.post(`/videos/${videos.main.id}/render`, { missing: false });
     for (const [id, selector] of [
-      [videos.main.id, '.page-bar .chip:has-text("Rendering")'],
+      [videos.main.id, '.page-bar .chip:has-text("Queued")'],
       [videos.failed.id, ".stage-note"],
       ["00000000-0000-7000-8000-000000000000", ".notice"],
     ]) {

@@ -27,7 +27,7 @@ test("renders a finished video again", { tag: "@long" }, async ({ page, api, vid
   await drain(api);
   await chooseFromMenu(page, "More actions", /^Re-render/);
   await expectText(page, "Re-rendering the video.");
-  await expectText(page.locator(".page-bar"), "Rendering");
+  await expectText(page.locator(".page-bar"), "Queued");
   await drain(api, false);
   await expectText(page.locator(".page-bar"), "Ready");
 });

@@ -111,5 +111,6 @@ test("an animated GIF plays", async ({ page, node, api }) => {
   await press(page, "k", "End");
   await expectFrame(page, 29);
   await page.getByRole("link", { name: "Library", exact: true }).click();
-  await expectText(page.locator("a.card"), "160×90 · 10 fps · GIF");
+  await button(page, "List").click();
+  await expectText(page.locator("a.row"), "160×90 · 10 fps · GIF");
 });

@@ -1,23 +1,25 @@
-// What the user may do in a project.
+// The user's roles in projects. They decide which actions are offered; the node checks each request itself.
 
 import { useMe } from "./api";
 import type { AccessLevel, Me } from "../api/types";
 
 export const LEVELS: readonly AccessLevel[] = ["viewer", "reviewer", "editor", "manager"];
 
-/** Whether the user has at least this level in a project. In a cluster without people, everybody may do everything. */
-export function useHasLevel(project: string, least: AccessLevel): boolean {
-  const me = useMe().data;
+/**
+ * Whether the user has at least this role in a project or, without `project`, in any project.
+ * In a cluster without users, there are no restrictions.
+ */
+export function hasRole(me: Me | undefined, least: AccessLevel, project?: string | null): boolean {
   if (!me?.has_people) return true;
-  const own = me.projects.find(({ id }) => id === project)?.level;
-  return own ? LEVELS.indexOf(own) >= LEVELS.indexOf(least) : false;
+  return me.projects.some(
+    ({ id, level }) => (project ?? id) === id && LEVELS.indexOf(level) >= LEVELS.indexOf(least),
+  );
 }
 
-/** Whether the user is an editor or manager of any project. */
-export function canUpload(me: Me): boolean {
-  return (
-    !me.has_people ||
-    me.is_admin ||
-    me.projects.some(({ level }) => LEVELS.indexOf(level) >= LEVELS.indexOf("editor"))
-  );
+export function useHasLevel(project: string, least: AccessLevel): boolean {
+  return hasRole(useMe().data, least, project);
+}
+
+export function canUpload(me: Me | undefined): boolean {
+  return me?.is_admin || hasRole(me, "editor");
 }

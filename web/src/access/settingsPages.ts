@@ -1,9 +1,9 @@
 // Pure: the pages of the settings, and which of them a user can open.
 
 import type { Me } from "../api/types";
-import { canUpload } from "./projectRole";
+import { canUpload, hasRole } from "./projectRole";
 
-const canManage = (me: Me) => me.is_admin || me.projects.some(({ level }) => level === "manager");
+const canManage = (me: Me) => me.is_admin || (me.has_people && hasRole(me, "manager"));
 
 const PAGES = [
   { path: "/account", name: "account", icon: "gear", isFor: () => true },

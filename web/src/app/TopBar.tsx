@@ -92,7 +92,7 @@ function isCurrent(path: string, page: string): boolean {
 function UploadButton({ isPrimary }: { isPrimary: boolean }) {
   const { active, permille } = useUploadSummary();
   const me = useMe();
-  if (me.data && !canUpload(me.data) && active === 0) return null;
+  if (!canUpload(me.data) && active === 0) return null;
   return (
     <Link
       className={isPrimary ? "button button-primary topbar-upload" : "button topbar-upload"}

@@ -4,7 +4,7 @@
 
 import { useLayoutEffect } from "react";
 
-export type Shown = "cut-bar" | "library" | "selection" | "uploads" | "video";
+export type Shown = "cut-bar" | "selection" | "uploads" | "video";
 
 const counts = new Map<Shown, number>();
 

@@ -6,7 +6,7 @@ import { Notice } from "../ui/states";
 import { NoProject } from "../upload/NotAllowed";
 import { PickButton } from "../upload/PickButton";
 import { UPLOAD } from "../upload/strings";
-import { hasRole } from "./permissions";
+import { hasRole } from "../access/projectRole";
 
 export default function EmptyLibrary() {
   const me = useMe().data;

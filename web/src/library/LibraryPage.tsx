@@ -11,14 +11,13 @@ import { useDelay, useMedia, usePageTitle } from "../lib/hooks";
 import { deleteWithUndo, useDeletedIds } from "../lib/undoableDelete";
 import { navigate, useSearch } from "../lib/router";
 import { allSelected, restrictedTo, EMPTY_SELECTION, type Selection } from "./selection/selection";
-import { useShown } from "../app/shown";
 import { urlOf, countFilters, parseView, withoutFilters, type View } from "./search/viewUrl";
 import type { MenuRequest } from "./video-list/Browser";
 import { Grid, useTileSize } from "./video-list/Grid";
 import { Filters } from "./search/Filters";
 import { titleOf } from "./search/title";
 import { useFacets } from "./tags/queries";
-import { hasRole } from "./permissions";
+import { hasRole } from "../access/projectRole";
 import { LIBRARY } from "./strings";
 import { SHELL } from "../app/strings";
 import { Icon } from "../ui/Icon";
@@ -37,7 +36,6 @@ const PlacesDialog = lazy(() => import("./sidebar/SidebarDialog"));
 const PLACES_QUERY = "(min-width: 1100px)";
 
 export function Library() {
-  useShown("library");
   const search = useSearch();
   const view = useMemo(() => parseView(search), [search]);
   const me = useMe().data;

@@ -2,7 +2,7 @@
 
 import { lazy, Suspense, useState } from "react";
 import { useMe } from "../access/api";
-import { hasRole } from "../library/permissions";
+import { hasRole } from "../access/projectRole";
 import { useCancelJob, usePrioritiseJob, useRetryJobs } from "./queries";
 import type { Job, Priority } from "../api/types";
 import { notify } from "../ui/notify";

@@ -1,7 +1,7 @@
-// A button that opens a menu with one selected option, and perhaps a second menu behind its last entry.
+// A button that opens a menu with one selected option.
 
 import "./styles/menu.css";
-import { useId, useLayoutEffect, useRef, useState, type KeyboardEvent, type ReactNode } from "react";
+import { useId, useLayoutEffect, useRef, useState, type CSSProperties, type KeyboardEvent } from "react";
 import { Icon, type IconName } from "./Icon";
 import { MENU_ITEMS, onMenuKey, onPressOutside } from "./menuKeys";
 
@@ -14,7 +14,7 @@ interface Choices<T> {
   onChoose: (value: T) => void;
 }
 
-/** What a menu gets that is drawn in the place of the first one. */
+/** For a menu that renders its own entries. */
 export interface MenuControls {
   close: () => void;
   /** This and `onKeyDown` belong to the element with the role of a menu. */
@@ -22,48 +22,35 @@ export interface MenuControls {
   onKeyDown: (event: KeyboardEvent) => void;
 }
 
-/** A second menu. */
-export interface More {
-  label: string;
-  /** The selected option, in words. */
-  value: string;
-  render: (controls: MenuControls) => ReactNode;
-}
-
 interface MenuProps<T> extends Choices<T> {
   icon: IconName;
-  more?: More | null;
 }
 
-/** The bar at the top of the page, and some air. */
-const ABOVE = 58;
+/** The top bar and a margin. */
+const ABOVE_PX = 58;
 
-export function Menu<T extends string | number | null>({ icon, more = null, ...choices }: MenuProps<T>) {
-  const [open, setOpen] = useState<"first" | "more" | null>(null);
+/** The height that a menu can have above its button. */
+export function roomAbove(button: HTMLElement | null): CSSProperties {
+  const top = button?.getBoundingClientRect().top ?? 0;
+  return { maxHeight: `${Math.max(150, top - ABOVE_PX)}px` };
+}
+
+export function Menu<T extends string | number | null>(props: MenuProps<T>) {
+  const { icon, label, value, options, chosen, onChoose } = props;
+  const [open, setOpen] = useState(false);
   const root = useRef<HTMLDivElement>(null);
   const button = useRef<HTMLButtonElement>(null);
   const id = useId();
-  const second = open === "more" ? more : null;
-  const { label, value, options, chosen, onChoose } = choices;
 
   useLayoutEffect(() => {
     if (!open) return;
-    const top = root.current?.getBoundingClientRect().top ?? 0;
-    root.current?.style.setProperty("--room", `${Math.max(150, top - ABOVE)}px`);
     focusChosen(root.current);
-    return onPressOutside(root.current, () => setOpen(null));
+    return onPressOutside(root.current, () => setOpen(false));
   }, [open]);
 
   const close = () => {
-    setOpen(null);
+    setOpen(false);
     button.current?.focus();
-  };
-  const onKeyDown = (event: KeyboardEvent) => {
-    if (event.key === "ArrowRight" && document.activeElement?.ariaHasPopup) setOpen("more");
-    else if (event.key === "ArrowLeft" && second) setOpen("first");
-    else return onMenuKey(event, close);
-    event.stopPropagation();
-    event.preventDefault();
   };
 
   return (
@@ -73,46 +60,27 @@ export function Menu<T extends string | number | null>({ icon, more = null, ...c
         className="control control-text"
         type="button"
         aria-haspopup="menu"
-        aria-expanded={open !== null}
+        aria-expanded={open}
         aria-controls={open ? id : undefined}
         aria-label={`${label}: ${value}`}
         title={label}
-        onClick={() => setOpen((was) => (was ? null : "first"))}
+        onClick={() => setOpen(!open)}
       >
         <Icon name={icon} />
         <span className="numeric">{value}</span>
       </button>
       {open && (
-        <div className="menu-list menu-choices">
-          {second ? (
-            second.render({ close, id, onKeyDown })
-          ) : (
-            <div className="menu-items" role="menu" id={id} aria-label={label} onKeyDown={onKeyDown}>
-              <Options
-                options={options}
-                chosen={chosen}
-                onChoose={(next) => {
-                  onChoose(next);
-                  close();
-                }}
-              />
-              {more && (
-                <button
-                  className="menu-more"
-                  type="button"
-                  role="menuitem"
-                  aria-haspopup="menu"
-                  tabIndex={-1}
-                  onClick={() => setOpen("more")}
-                >
-                  <Icon name="check" />
-                  <span>{more.label}</span>
-                  <span className="hint">{more.value}</span>
-                  <Icon name="chevronRight" />
-                </button>
-              )}
-            </div>
-          )}
+        <div className="menu-list menu-choices" style={roomAbove(button.current)}>
+          <div className="menu-items" role="menu" id={id} aria-label={label} onKeyDown={(event) => onMenuKey(event, close)}>
+            <Options
+              options={options}
+              chosen={chosen}
+              onChoose={(next) => {
+                onChoose(next);
+                close();
+              }}
+            />
+          </div>
         </div>
       )}
     </div>

@@ -3,6 +3,7 @@
 import type { JobState, ReviewState, Video, VideoStatus } from "../api/types";
 import { percent } from "../lib/format";
 import { isListed } from "../library/inPlace";
+import { isQueued } from "../library/video-list/status";
 import { JOB_WORDS, STATUS_WORDS } from "./statusStrings";
 import { Icon, type IconName } from "./Icon";
 import { reviewText } from "../review/approvals/reviewText";
@@ -28,7 +29,7 @@ const JOB_LOOKS: Record<JobState, [Tone, IconName]> = {
 };
 
 export function VideoChip({ video }: { video: Video }) {
-  if (isListed(video)) return <JobChip state="waiting" permille={0} />;
+  if (isListed(video) || isQueued(video)) return <JobChip state="waiting" permille={0} />;
   const [tone, icon] = STATUS_LOOKS[video.status];
   const hasProgress = video.status === "uploading" || video.status === "rendering";
   return (
@@ -41,7 +42,7 @@ export function VideoChip({ video }: { video: Video }) {
 
 const VERDICT_LOOKS: Record<ReviewState, [Tone, IconName]> = {
   approved: ["good", "check"],
-  needs_changes: ["bad", "pencil"],
+  needs_changes: ["bad", "retry"],
   waiting: ["idle", "clock"],
 };
 

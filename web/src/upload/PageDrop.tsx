@@ -2,7 +2,7 @@
 
 import { useLayoutEffect, useState } from "react";
 import { useMe } from "../access/api";
-import { hasRole } from "../library/permissions";
+import { hasRole } from "../access/projectRole";
 import { SHELL } from "../app/strings";
 import { Icon } from "../ui/Icon";
 import { uploadFiles } from "./summary";

@@ -3,7 +3,7 @@
 import "./upload.css";
 import { useEffect, useState } from "react";
 import { useMe } from "../access/api";
-import { hasRole } from "../library/permissions";
+import { hasRole } from "../access/projectRole";
 import { ProgressBar } from "../ui/ProgressBar";
 import { bytes, percent } from "../lib/format";
 import { usePageTitle } from "../lib/hooks";

@@ -41,7 +41,7 @@ const links = (me: Me | undefined): Entry[] => [
   link(PALETTE.nodes, "/nodes", "node"),
   link(PALETTE.trash, "/trash", "trash"),
   link(PALETTE.audioSync, "/sound", "volume"),
-  ...(me && !canUpload(me) ? [] : [link(PALETTE.upload, "/upload", "upload")]),
+  ...(canUpload(me) ? [link(PALETTE.upload, "/upload", "upload")] : []),
   link(PALETTE.importTimeline, "/import", "queue"),
   link(PALETTE.failedVideos, "/?status=failed", "alert"),
   link(PALETTE.renderingVideos, "/?status=rendering", "progress"),

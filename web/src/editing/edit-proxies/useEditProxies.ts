@@ -6,7 +6,7 @@ import { changeProxies, withProxy } from "../../api/events";
 import { createProxy, useProxies } from "./api";
 import type { EditProxy, Preset, Video } from "../../api/types";
 import { useDeletedIds } from "../../lib/undoableDelete";
-import { usePermissions, type Permissions } from "../../playback/video-page/permissions";
+import { usePermissions, type Permissions } from "../../access/permissions";
 import { notify } from "../../ui/notify";
 import { presetName, PROXIES } from "./strings";
 import { usePresetsFor } from "./usePresetsFor";
@@ -27,7 +27,7 @@ export interface EditProxies {
 /** `enabled`: not before the video has been analysed. */
 export function useEditProxies({ id: video, project }: Video, enabled: boolean): EditProxies {
   const client = useQueryClient();
-  const can = usePermissions(project);
+  const can = usePermissions([project]);
   const query = useProxies(video, enabled);
   const { presets, usual } = usePresetsFor([project], enabled);
   const hidden = useDeletedIds();

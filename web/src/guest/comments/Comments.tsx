@@ -2,7 +2,6 @@
 
 import { useState, type ReactNode } from "react";
 import { ago, dayAndTime } from "../../lib/format";
-import { CommentIcon } from "../../review/comments/CommentIcon";
 import { Icon } from "../../ui/Icon";
 import { useValue, type Cell } from "../cell";
 import type { Pending } from "../changes";
@@ -64,7 +63,7 @@ function Note({ session, visit, film, note, pending, mayWrite, onShow }: NotePro
     <>
       <Written session={session} visit={visit} of="notes" item={note} pending={pending} mayWrite={mayWrite}>
         {film.still ? (
-          note.strokes.length > 0 && <CommentIcon name="draw" />
+          note.strokes.length > 0 && <Icon name="draw" />
         ) : isOnWhole(film, note) ? (
           <span className="note-place">{W.wholeVideo}</span>
         ) : (
@@ -75,7 +74,7 @@ function Note({ session, visit, film, note, pending, mayWrite, onShow }: NotePro
             onClick={() => onShow(note.in_frame)}
           >
             {place}
-            {note.strokes.length > 0 && <CommentIcon name="draw" />}
+            {note.strokes.length > 0 && <Icon name="draw" />}
           </button>
         )}
         {note.resolved_at && (

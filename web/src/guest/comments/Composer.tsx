@@ -1,7 +1,6 @@
 // The box to write a note in. To write pauses the film, and the first letter pins the note to the frame on the screen.
 
 import { useLayoutEffect, type RefObject } from "react";
-import { CommentIcon } from "../../review/comments/CommentIcon";
 import { Icon } from "../../ui/Icon";
 import { useValue, type Cell } from "../cell";
 import { isEmpty, type Draft, type Pin } from "./draft";
@@ -92,7 +91,7 @@ export function Composer({ film, draft, rest, field, onChange, ...props }: Compo
           aria-pressed={props.isDrawing}
           onClick={props.onDraw}
         >
-          <CommentIcon name="draw" />
+          <Icon name="draw" />
         </button>
         <textarea
           ref={field}

@@ -2,8 +2,8 @@
 
 import "./actions.css";
 import { useLayoutEffect, useRef, useState, type KeyboardEvent } from "react";
-import { Icon } from "../../ui/Icon";
-import { LibraryIcon, type LibraryIconName } from "../LibraryIcon";
+import { Icon, type IconName } from "../../ui/Icon";
+import { MENU_ITEMS, onMenuKey } from "../../ui/menuKeys";
 import { SELECTION } from "../selection/strings";
 import { menuPosition, type Anchor } from "./position";
 
@@ -11,7 +11,7 @@ export interface MenuEntry {
   key: string;
   name: string;
   note?: string;
-  icon?: LibraryIconName;
+  icon?: IconName;
   /** Either this or `items`. */
   run?: () => void;
   items?: readonly MenuEntry[];
@@ -24,14 +24,12 @@ interface NestedMenuProps {
   onClose: () => void;
 }
 
-const ITEMS = "[role=menuitem]";
-
 export function NestedMenu({ label, anchor, items, onClose }: NestedMenuProps) {
   const menu = useRef<HTMLDivElement>(null);
   const [openKey, setOpenKey] = useState<string | null>(null);
   const lastKey = useRef<string | null>(null);
   const parent = items.find(({ key }) => key === openKey);
-  const entries = () => [...(menu.current?.querySelectorAll<HTMLElement>(ITEMS) ?? [])];
+  const entries = () => [...(menu.current?.querySelectorAll<HTMLElement>(MENU_ITEMS) ?? [])];
 
   // After each render, because entries can arrive while the menu is open.
   useLayoutEffect(() => {
@@ -80,15 +78,12 @@ export function NestedMenu({ label, anchor, items, onClose }: NestedMenuProps) {
     const all = entries();
     const focused = document.activeElement as HTMLElement;
     const at = all.indexOf(focused);
-    const next = { ArrowDown: (at + 1) % all.length, ArrowUp: at - 1, Home: 0, End: -1 }[key];
-    if (next !== undefined) all.at(next)?.focus();
-    else if (key === "Escape" || key === "Tab") close();
-    else if (key === "ArrowLeft") setOpenKey(null);
+    if (key === "ArrowLeft") setOpenKey(null);
     else if (key === "ArrowRight" && focused.ariaHasPopup) focused.click();
     else if (/^\S$/.test(key) && !event.ctrlKey && !event.metaKey) {
       const following = [...all.slice(at + 1), ...all.slice(0, at)];
       following.find(({ textContent }) => textContent?.toLowerCase().startsWith(key.toLowerCase()))?.focus();
-    } else return;
+    } else return onMenuKey(event, close);
     event.preventDefault();
   };
 
@@ -123,7 +118,7 @@ export function NestedMenu({ label, anchor, items, onClose }: NestedMenuProps) {
           aria-haspopup={entry.items && "menu"}
           onClick={() => choose(entry)}
         >
-          {entry.icon && <LibraryIcon name={entry.icon} />}
+          {entry.icon && <Icon name={entry.icon} />}
           <span>{entry.name}</span>
           {entry.note && <span className="hint numeric">{entry.note}</span>}
           {entry.items && <Icon name="chevronRight" />}

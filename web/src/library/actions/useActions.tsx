@@ -2,7 +2,7 @@
 
 import { lazy, Suspense, useEffect, useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { useMe, useProjects } from "../../access/api";
+import { useMe } from "../../access/api";
 import { EXPORT_FORMATS, type ExportFormat, type Video } from "../../api/types";
 import { createProxies } from "../../editing/edit-proxies/bulk";
 import { codecNote, presetName } from "../../editing/edit-proxies/strings";
@@ -26,7 +26,7 @@ import { managed } from "../move/moveVideos";
 import { useMove } from "../move/useMove";
 import { filesOf, hasOriginal } from "../parts";
 import { SELECTION } from "../selection/strings";
-import { allowedIn } from "./allowed";
+import { usePermissions } from "../../access/permissions";
 import { exportSubclips, isExportable, retryFailedJobs } from "./bulk";
 
 const loadLabels = () => import("../tags/LabelDialog");
@@ -60,7 +60,7 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
   const client = useQueryClient();
   const me = useMe().data;
   const homes = videos.map(({ project }) => project);
-  const allowed = allowedIn(homes, me, useProjects().data?.items ?? []);
+  const allowed = usePermissions(homes);
   const projects = managed(me);
   const { move, moveDialog } = useMove();
   const { presets } = usePresetsFor(homes);
@@ -167,7 +167,7 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
         }),
       ],
     }),
-    ...only<Action>(allowed.proxies && analysed.length > 0, {
+    ...only<Action>(allowed.download && analysed.length > 0, {
       key: "proxies",
       name: SELECTION.proxies,
       icon: "film",

@@ -2,7 +2,7 @@
 
 import { useId, useRef, useState, type RefObject } from "react";
 import { useMe } from "../../access/api";
-import { hasRole } from "../permissions";
+import { hasRole } from "../../access/projectRole";
 import { BINS as B } from "./strings";
 import { SIDEBAR as P } from "../sidebar/strings";
 import { Icon } from "../../ui/Icon";

@@ -11,7 +11,7 @@ import { ruleUrl } from "../../editing/proxy-rules/filter";
 import { FILTERS as F } from "./strings";
 import { STATUS_WORDS, APPROVAL_WORDS } from "../../ui/statusStrings";
 import { Icon } from "../../ui/Icon";
-import { hasRole } from "../permissions";
+import { hasRole } from "../../access/projectRole";
 import { useBins } from "../bins/useBins";
 import { NO_FILTERS, type View } from "./viewUrl";
 import { CardSafety } from "../originals/CardSafety";

@@ -10,7 +10,7 @@ import { deleteWithUndo, useDeletedIds } from "../../lib/undoableDelete";
 import { SEARCHES as S } from "../sidebar/strings";
 import { SHELL } from "../../app/strings";
 import { Icon } from "../../ui/Icon";
-import { hasRole } from "../permissions";
+import { hasRole } from "../../access/projectRole";
 import { NameForm } from "../sidebar/NameForm";
 import { PlaceLink } from "../sidebar/SidebarLink";
 import { countFilters, DEFAULT_VIEW, parseView, urlOf, type View } from "./viewUrl";

@@ -4,7 +4,7 @@
 import type { View } from "./viewUrl";
 import { useFacets } from "../tags/queries";
 import { FILTERS as F } from "./strings";
-import { LibraryIcon, type LibraryIconName } from "../LibraryIcon";
+import { Icon, type IconName } from "../../ui/Icon";
 import { matching } from "../../app/command-palette/match";
 import { useBins } from "../bins/useBins";
 
@@ -20,7 +20,7 @@ interface SuggestionsProps {
 export default function Suggestions({ text, view, onChoose }: SuggestionsProps) {
   const facets = useFacets().data;
   const bins = useBins().all;
-  const all: { name: string; kind: string; icon: LibraryIconName; part: Partial<View> }[] = [
+  const all: { name: string; kind: string; icon: IconName; part: Partial<View> }[] = [
     ...(facets?.tags ?? [])
       .filter(({ name }) => !view.tags.includes(name))
       .map(({ name }) => ({ name, kind: F.tag, icon: "tag" as const, part: { tags: [...view.tags, name] } })),
@@ -63,7 +63,7 @@ export default function Suggestions({ text, view, onChoose }: SuggestionsProps) 
       {found.map(({ name, kind, icon, part }) => (
         <li key={`${kind} ${name}`}>
           <button type="button" onClick={() => onChoose({ ...part, q: "" })}>
-            <LibraryIcon name={icon} />
+            <Icon name={icon} />
             {name}
             <span className="hint">{kind}</span>
           </button>

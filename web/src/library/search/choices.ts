@@ -4,14 +4,14 @@ import type { Facets } from "../../api/types";
 import { frameRate } from "../../lib/format";
 import { APPROVAL_WORDS, STATUS_WORDS } from "../../ui/statusStrings";
 import type { PlacedBin } from "../bins/binTree";
-import type { LibraryIconName } from "../LibraryIcon";
+import type { IconName } from "../../ui/Icon";
 import { ORIGINALS } from "../originals/strings";
 import { ORIGINAL_FILTERS, rateText, REVIEW_STATES, VIDEO_STATUSES } from "./filter";
 import { FILTERS as F } from "./strings";
 import type { View } from "./viewUrl";
 
 type Value = [name: string, part: Partial<View>, videos?: number];
-type Choice = [name: string, icon: LibraryIconName, values: Value[]];
+type Choice = [name: string, icon: IconName, values: Value[]];
 
 /** Leaves out filters that have no values, or that couldn't narrow the list. */
 export function filterChoices(view: View, facets: Partial<Facets>, bins: readonly PlacedBin[]): Choice[] {

@@ -18,7 +18,7 @@ import { changeLabels } from "../tags/labels";
 import { PlaceLink } from "./SidebarLink";
 import { SavedSearches } from "../search/SavedSearches";
 import { Storages } from "./ExternalStorage";
-import { hasRole } from "../permissions";
+import { hasRole } from "../../access/projectRole";
 import { cardsBehind } from "./cards";
 import { useMove } from "../move/useMove";
 import { daysAgo, DEFAULT_VIEW, urlOf, type View } from "../search/viewUrl";

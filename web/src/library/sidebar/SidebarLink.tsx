@@ -3,14 +3,14 @@
 import type { DragEvent } from "react";
 import { grouped } from "../../lib/format";
 import { Link } from "../../lib/router";
-import { LibraryIcon, type LibraryIconName } from "../LibraryIcon";
+import { Icon, type IconName } from "../../ui/Icon";
 import { useDrop, type Drop } from "./drag";
 
 interface PlaceLinkProps {
   to: string;
   /** The address of the current view. */
   here: string;
-  icon: LibraryIconName;
+  icon: IconName;
   name: string;
   title?: string;
   /** How many it has. */
@@ -40,7 +40,7 @@ export function PlaceLink({
       {...handlers}
       {...rest}
     >
-      <LibraryIcon name={icon} />
+      <Icon name={icon} />
       <span className="place-name">{name}</span>
       {videos !== undefined && <span className="hint numeric">{grouped(videos)}</span>}
     </Link>

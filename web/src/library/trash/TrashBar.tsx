@@ -6,7 +6,7 @@ import { useChange } from "../../api/useChange";
 import { unhide } from "../../lib/undoableDelete";
 import { Icon } from "../../ui/Icon";
 import { notify } from "../../ui/notify";
-import { hasRole } from "../permissions";
+import { hasRole } from "../../access/projectRole";
 import { SELECTION } from "../selection/strings";
 import { deleteForGood, purgeComment, restoreComment, restoreVideo } from "./api";
 import { applyToAll, type TrashItem } from "./bulk";

@@ -10,7 +10,6 @@ import { VIDEO } from "../../playback/video-page/strings";
 import { Section as SyncedSound } from "../../editing/audio-sync/Section";
 import { Icon } from "../../ui/Icon";
 import { useHasLevel } from "../../access/projectRole";
-import { LibraryIcon } from "../LibraryIcon";
 import { Facts } from "./Facts";
 import { FailureNote } from "../../playback/video-page/Stage";
 import { WhoSees } from "../../access/projects/VideoAccess";
@@ -59,7 +58,7 @@ function Labels({ video }: { video: Video }) {
         .filter(({ id }) => video.bins.includes(id))
         .map(({ id, path }) => (
           <Link key={id} className="label" to={`/?bin=${encodeURIComponent(id)}`}>
-            <LibraryIcon name="folder" />
+            <Icon name="folder" />
             {path}
           </Link>
         ))}

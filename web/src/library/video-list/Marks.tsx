@@ -1,7 +1,7 @@
 // The state of the work on a video: its comments, subclips and tags, or the subclip that a search found.
 
 import type { Clip, Video } from "../../api/types";
-import { LibraryIcon } from "../LibraryIcon";
+import { Icon } from "../../ui/Icon";
 import { LIBRARY } from "../strings";
 
 const TAGS_MAX = 3;
@@ -15,7 +15,7 @@ export function Counts({ video: { open_markers, clips } }: { video: Video }) {
     ([icon, number, text]) =>
       number > 0 && (
         <span key={icon} className="mark" role="img" aria-label={text(number)} title={text(number)}>
-          <LibraryIcon name={icon} />
+          <Icon name={icon} />
           {number}
         </span>
       ),
@@ -26,7 +26,7 @@ export function Tags({ video: { tags }, match }: { video: Video; match: Clip | u
   if (match) {
     return (
       <span className="mark mark-match">
-        <LibraryIcon name="subclip" />
+        <Icon name="subclip" />
         <span>{match.name}</span> {match.in}
       </span>
     );

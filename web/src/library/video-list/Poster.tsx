@@ -4,7 +4,7 @@ import { at, useEndpoint } from "../../api/endpoint";
 import type { Video } from "../../api/types";
 import { useScrollSettled } from "./fastScroll";
 import { StillLook } from "../../editing/luts/StillLut";
-import { LibraryIcon } from "../LibraryIcon";
+import { Icon } from "../../ui/Icon";
 import { posters } from "../../playback/still/image";
 
 interface PosterProps {
@@ -24,7 +24,7 @@ export function Poster({ video, sizes, eager = false }: PosterProps) {
   if (!largest || isAudio) {
     return (
       <span className={isAudio ? "poster-empty poster-audio" : "poster-empty"}>
-        <LibraryIcon name={video.status === "failed" ? "alert" : isAudio ? "waveform" : "film"} />
+        <Icon name={video.status === "failed" ? "alert" : isAudio ? "waveform" : "film"} />
       </span>
     );
   }

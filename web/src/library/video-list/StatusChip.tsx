@@ -2,9 +2,9 @@
 
 import { useMemo } from "react";
 import type { Video } from "../../api/types";
-import { Chip, JobChip, VideoChip } from "../../ui/StateChip";
+import { Chip, VideoChip } from "../../ui/StateChip";
 import { LIBRARY } from "../strings";
-import { isIncomplete, isQueued } from "./status";
+import { isIncomplete } from "./status";
 
 export function StatusChip({ video, nowMs = 0 }: { video: Video; nowMs?: number }) {
   // biome-ignore lint/correctness/useExhaustiveDependencies: the time at which the progress last changed.
@@ -16,5 +16,5 @@ export function StatusChip({ video, nowMs = 0 }: { video: Video; nowMs?: number 
       </Chip>
     );
   }
-  return isQueued(video) ? <JobChip state="waiting" permille={0} /> : <VideoChip video={video} />;
+  return <VideoChip video={video} />;
 }

@@ -18,7 +18,7 @@ import { useDrawing, type Drawing, type NoteStroke } from "../../review/drawings
 import { usePlayhead, type Playhead } from "../player/playhead";
 import { trimmed, UNMARKED, type Marks, type Range } from "../timeline/marks";
 import { parseCompared } from "./deepLink";
-import { usePermissions, type Permissions } from "./permissions";
+import { usePermissions, type Permissions } from "../../access/permissions";
 import { shifted } from "../sequence/numbers";
 import { useShift } from "../sequence/useShift";
 
@@ -85,7 +85,7 @@ const NO_MARKERS: readonly Marker[] = [];
 
 export function useEditor(video: Video): Editor {
   const client = useQueryClient();
-  const can = usePermissions(video.project);
+  const can = usePermissions([video.project]);
   const hidden = useDeletedIds();
   const query = useMarkers(video.id);
   const markers = query.data?.items ?? NO_MARKERS;

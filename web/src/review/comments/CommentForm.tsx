@@ -11,7 +11,6 @@ import { markedAround, placeText, type Range } from "../../playback/timeline/mar
 import type { PlayerHandle } from "../../playback/player/Player";
 import { useRestingFrame } from "../../playback/player/playhead";
 import type { Editor } from "../../playback/video-page/useEditor";
-import { CommentIcon } from "./CommentIcon";
 import { useFormError } from "./useFormError";
 import { useWriter } from "./useWriter";
 
@@ -174,7 +173,7 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
             drawing.begin(range);
           }}
         >
-          <CommentIcon name="draw" />
+          <Icon name="draw" />
           {M.draw}
         </button>
       </div>

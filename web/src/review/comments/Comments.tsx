@@ -14,7 +14,7 @@ import { CommentForm } from "./CommentForm";
 import type { PlayerHandle } from "../../playback/player/Player";
 import { placeText } from "../../playback/timeline/marks";
 import { Thread } from "./Thread";
-import { Avatar } from "./ThreadParts";
+import { Avatar } from "../../ui/Avatar";
 import type { Editor } from "../../playback/video-page/useEditor";
 import { useWriter } from "./useWriter";
 import { QueuedMessage } from "../outbox/QueuedMessage";

@@ -22,8 +22,8 @@ import {
   type CommentUser,
 } from "./commentRules";
 import type { Playhead } from "../../playback/player/playhead";
-import { CommentIcon } from "./CommentIcon";
-import { Avatar, Byline, Tool, Tools, VisibilityTool, type Badge } from "./ThreadParts";
+import { Avatar } from "../../ui/Avatar";
+import { Byline, Tool, Tools, VisibilityTool, type Badge } from "./ThreadParts";
 import { ReplyForm, TextForm } from "./ThreadForms";
 import { QueuedMessage } from "../outbox/QueuedMessage";
 import { submit } from "../outbox/sender";
@@ -158,7 +158,7 @@ export function Thread(props: ThreadProps) {
               onClick={onGo}
             >
               {isStill ? M.showDrawing : place}
-              {hasDrawing && <CommentIcon name="draw" />}
+              {hasDrawing && <Icon name="draw" />}
             </button>
           )}
           {editing?.id === id ? (
@@ -268,7 +268,7 @@ export function Thread(props: ThreadProps) {
       {user ? (
         <Tools name={name}>
           <Tool title={M.reply} label={M.replyTo(name)} onPress={() => setReplying((open) => !open)}>
-            <CommentIcon name="reply" />
+            <Icon name="reply" />
           </Tool>
           <Tool title={resolved_at === null ? M.resolve : M.reopen} onPress={toggleResolved}>
             <Icon name={resolved_at === null ? "check" : "loop"} />

@@ -1,22 +1,12 @@
-// The parts that comments and replies share: the avatar, the byline and the toolbar.
+// The parts that comments and replies share: the byline and the toolbar.
 
 import { useState, type ReactNode } from "react";
 import type { Marker } from "../../api/types";
 import { ago, dayAndTime } from "../../lib/format";
 import { Icon } from "../../ui/Icon";
-import { CommentIcon } from "./CommentIcon";
-import { initials } from "./initials";
 import { COMMENTS as M } from "./strings";
 
 export type Badge = "guest" | "visible" | "internal" | null;
-
-export function Avatar({ name }: { name: string }) {
-  return (
-    <span className="thread-avatar" aria-hidden="true">
-      {initials(name)}
-    </span>
-  );
-}
 
 interface BylineProps {
   item: Pick<Marker, "author" | "created_at" | "edited_at">;
@@ -100,7 +90,7 @@ export function VisibilityTool({
       pressed={shared}
       onPress={onPress}
     >
-      {shared ? <Icon name="eye" /> : <CommentIcon name="eyeOff" />}
+      <Icon name={shared ? "eye" : "eyeOff"} />
     </Tool>
   );
 }

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { Me } from "../../api/types";
-import { allowedIn, type Settings } from "./allowed";
+import type { Me } from "../api/types";
+import { allowedIn, type Settings } from "./permissions";
 
 const me = {
   has_people: true,
@@ -14,18 +14,18 @@ const check = (projects: string[], expected: string, settings: Partial<Settings>
 
 it("allows what the role includes", () => {
   check(["viewer"], "");
-  check(["reviewer"], "");
-  check(["editor"], "edit share originals proxies");
-  check(["manager"], "edit move share originals proxies");
-  check(["other"], "edit move share originals proxies", {}, { ...me, has_people: false });
+  check(["reviewer"], "comment");
+  check(["editor"], "comment edit share originals download");
+  check(["manager"], "comment edit move share originals download");
+  check(["other"], "comment edit move share originals download", {}, { ...me, has_people: false });
 });
 
 it("follows the settings of the project", () => {
-  check(["viewer"], "proxies", { viewers_download: true });
-  check(["editor"], "edit proxies", { editors_share: false, editors_download_originals: false });
+  check(["viewer"], "download", { viewers_download: true });
+  check(["editor"], "comment edit download", { editors_share: false, editors_download_originals: false });
 });
 
 it("uses the lowest role for videos of several projects", () => {
-  check(["manager", "editor"], "edit share originals proxies");
+  check(["manager", "editor"], "comment edit share originals download");
   check(["manager", "viewer"], "");
 });
