@@ -166,7 +166,7 @@ test.describe("with users", () => {
         for (const event of ["requestfinished", "requestfailed"])
           page.on(event, (request) => pending.delete(request));
         const paths = ["", "upload", "jobs", "nodes", "people", "projects", "trash", "history", "account"];
-        for (const path of [...paths, `videos/${videos.main.id}`]) {
+        for (const path of [...paths, "links", "rules", `videos/${videos.main.id}`]) {
           await page.goto(`/${path}`);
           await expect(page.getByRole("heading", { level: 1 })).toBeAttached();
           // A response may cause further requests after the next render.

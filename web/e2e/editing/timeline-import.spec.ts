@@ -187,9 +187,6 @@ test("renders only the visible part of 10,000 events", { tag: "@long" }, async (
   await expect(event(page, 1)).toBeFocused();
 });
 
-// Known bug: at 360 px, the "Render as files" menu is 14 px wider than the window.
-const PHONE_WIDTH = 390;
-
 inEachLayout(() => {
   test("timeline import is accessible", async ({ page }) => {
     await page.goto("/import");
@@ -207,4 +204,4 @@ inEachLayout(() => {
     await button(page, "Export timeline…").click();
     await expectAccessibleWith(page, "dialog");
   });
-}, PHONE_WIDTH);
+});

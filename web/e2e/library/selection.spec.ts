@@ -1,17 +1,6 @@
 import { expect, poll, test } from "../support/fixtures.mjs";
 import { VIDEO_COUNT } from "../support/seeds.mjs";
-import {
-  button,
-  chooseFromMenu,
-  download,
-  expectText,
-  expectVideoCount,
-  menuItem,
-  openLibrary,
-  press,
-  selectionBar,
-  selectVideos,
-} from "../support/ui.mjs";
+import { button, chooseFromMenu, download, dropFiles, expectText, expectVideoCount, menuItem, openLibrary, press, runCommand, selectVideos, selectionBar } from "../support/ui.mjs";
 
 test("selects with mouse and keyboard, and deletes with undo", async ({ page, api }) => {
   await openLibrary(page);
@@ -131,6 +120,11 @@ test.describe("with users", () => {
     await page.locator("a.card").first().click({ button: "right" });
     await expect(page.getByRole("menuitem")).toHaveText(["Open in new tab", "Copy link"]);
     await expect(button(page, "New bin")).toHaveCount(0);
+    await press(page, "Escape");
+    await dropFiles(page, [["take.mov", "frames"]]);
+    await runCommand(page, "Import timeline");
+    await expectText(page, "Drop a timeline here");
+    await expect(page.getByText("take.mov")).toHaveCount(0);
 
     node.command(["projects", "member", "Library", "kim@studio.example", "none"]);
     await page.reload();

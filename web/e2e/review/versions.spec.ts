@@ -77,10 +77,15 @@ test(
   },
 );
 
+test.describe("with users", () => {
+  test.use({ seed: "team" });
+
 test(
-  "uploads new versions from the menu and by dropping a file",
+  "uploads new versions to the video's project",
   { tag: "@long" },
-  async ({ page, node, videos }) => {
+  async ({ page, node, api, videos }) => {
+    const coast = (await api.list("/projects")).find(({ name }) => name === "Coast");
+    await api.post(`/projects/${coast.id}/videos`, { videos: [videos.main.id] });
     await openVideo(page, videos.main);
     const chooser = page.waitForEvent("filechooser");
     await chooseFromMenu(page, "More actions", "Upload new version");
@@ -94,6 +99,7 @@ test(
     await expect(button(page, "Version 1 of 3")).toBeVisible();
   },
 );
+});
 
 test("approves, requests changes and asks for approval", async ({ page, api, videos }) => {
   const path = `/videos/${videos.main.id}`;

@@ -1,22 +1,24 @@
-// Makes the whole page a drop zone, for videos and cut lists.
+// Makes the whole page a drop zone, for videos and timelines.
 
 import { useLayoutEffect, useState } from "react";
 import { useMe } from "../access/api";
-import { hasRole } from "../access/projectRole";
+import { canUpload } from "../access/projectRole";
 import { SHELL } from "../app/strings";
 import { Icon } from "../ui/Icon";
+import { dropTarget, fileProjects } from "./project";
 import { uploadFiles } from "./summary";
 
 const loadDropped = () => import("./dropped");
 
 export function PageDrop() {
   const [isOver, setOver] = useState(false);
+  const isAllowed = canUpload(useMe().data);
   useLayoutEffect(() => {
     // `dragenter` of a child comes before `dragleave` of its parent. The pointer is outside when the depth is 0.
     let depth = 0;
     const hasFiles = (event: DragEvent) => event.dataTransfer?.types.includes("Files") ?? false;
     const onDragEnter = (event: DragEvent) => {
-      if (!hasFiles(event)) return;
+      if (!hasFiles(event) || !isAllowed) return;
       event.preventDefault();
       depth += 1;
       setOver(true);
@@ -28,7 +30,10 @@ export function PageDrop() {
       if (depth === 0) setOver(false);
     };
     const onDragOver = (event: DragEvent) => {
-      if (hasFiles(event)) event.preventDefault();
+      if (!event.dataTransfer || !hasFiles(event) || event.defaultPrevented) return;
+      // Also cancelled for a user who can't upload, or the browser would leave the page to open the file.
+      event.preventDefault();
+      if (!isAllowed) event.dataTransfer.dropEffect = "none";
     };
     const onDrop = (event: DragEvent) => {
       if (!hasFiles(event)) return;
@@ -36,10 +41,11 @@ export function PageDrop() {
       depth = 0;
       setOver(false);
       const data = event.dataTransfer;
-      if (!data) return;
+      if (!data || !isAllowed) return;
       // The entries are readable only during this event, so this part cannot be in the lazy-loaded module.
       const entries = [...data.items].map((item) => item.webkitGetAsEntry?.() ?? null);
       const files = [...data.files];
+      if (files[0] && files.length === 1 && dropTarget.project) fileProjects.set(files[0], dropTarget.project);
       void loadDropped().then(
         ({ takeEntries, takeFiles }) =>
           entries.some((entry) => entry?.isDirectory)
@@ -58,9 +64,8 @@ export function PageDrop() {
       removeEventListener("dragover", onDragOver);
       removeEventListener("drop", onDrop);
     };
-  }, []);
-  const me = useMe().data;
-  if (!isOver || !hasRole(me, "editor")) return null;
+  }, [isAllowed]);
+  if (!isOver || !isAllowed) return null;
   return (
     <div className="page-drop">
       <div>

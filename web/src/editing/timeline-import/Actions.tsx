@@ -1,6 +1,8 @@
 // The bar below a cut list: handles, and what is made of the chosen lines.
 
 import { useState } from "react";
+import { useMe } from "../../access/api";
+import { canUpload } from "../../access/projectRole";
 import type { ClipMode } from "../../api/types";
 import { useShown } from "../../app/shown";
 import { notify } from "../../ui/notify";
@@ -19,6 +21,8 @@ export function Actions({ list, chosen }: { list: OpenList; chosen: number }) {
   const [typed, setTyped] = useState(String(settings.handles));
   const [isSaving, setSaving] = useState(false);
   const { making } = list;
+  // An event doesn't name its project, so an editor of any project gets the buttons.
+  const canCreate = canUpload(useMe().data);
   useShown("cut-bar");
   const isOff = chosen === 0 || making !== null;
   const make = (files: ClipMode | null) =>
@@ -52,6 +56,7 @@ export function Actions({ list, chosen }: { list: OpenList; chosen: number }) {
         <button className="button" type="button" disabled={isOff} onClick={() => setSaving(true)}>
           {I.save}
         </button>
+        {canCreate && (<>
         <ActionMenu
           label={I.render}
           text={I.render}
@@ -72,6 +77,7 @@ export function Actions({ list, chosen }: { list: OpenList; chosen: number }) {
         >
           {making ? I.making(making.done, making.all) : I.make}
         </button>
+</>)}
       </div>
       {isSaving && (
         <SaveDialog

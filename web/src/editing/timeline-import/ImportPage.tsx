@@ -2,7 +2,9 @@
 
 import "../../upload/upload.css";
 import "./import.css";
-import type { ReactNode } from "react";
+import type { DragEvent, ReactNode } from "react";
+import { useMe } from "../../access/api";
+import { canUpload } from "../../access/projectRole";
 import { usePageTitle } from "../../lib/hooks";
 import { IMPORT as I } from "./strings";
 import { FORMATS } from "../timeline-export/strings";
@@ -12,12 +14,19 @@ import { Failed, Notice } from "../../ui/states";
 import { focusHeading, Lines, summaryOf } from "./Lines";
 import { closeList, openLists, readList, showList, useLists, type OpenList } from "./lists";
 
+/** For users who can't upload. They can still match and export a timeline. */
+const OWN_DROP = {
+  onDragOver: (event: DragEvent) => event.preventDefault(),
+  onDrop: (event: DragEvent) => openLists([...event.dataTransfer.files]),
+};
+
 export default function Import() {
   const { all, shown } = useLists();
   const list = all.find(({ key }) => key === shown);
   const heading = usePageTitle(list?.file.name ?? I.title);
+  const hasPageDrop = canUpload(useMe().data);
   return (
-    <section className="import">
+    <section className="import" {...(!hasPageDrop && OWN_DROP)}>
       <div className="library-head">
         <h1 ref={heading} tabIndex={-1}>
           {list?.file.name ?? I.title}

@@ -1,4 +1,4 @@
-// The downloads of a video: the original, its hash list, and edit proxies.
+// The downloads of a video: the original, its checksum file, and edit proxies.
 
 import { lazy, Suspense } from "react";
 import type { Video } from "../../api/types";
@@ -18,7 +18,6 @@ const Proxies = lazy(() => import("../../editing/edit-proxies/Proxies"));
 
 export function Download({ video }: { video: Video }) {
   const hasProxies = video.duration_frames !== null && !video.is_still;
-  const isSpanned = filesOf(video).length > 1;
   const editProxies = useEditProxies(video, hasProxies);
   useCommands(
     (hasProxies ? editProxies.presets : []).map(({ name }) => ({
@@ -26,8 +25,25 @@ export function Download({ video }: { video: Video }) {
       run: () => void editProxies.create(name),
     })),
   );
+  const { can } = editProxies;
+  if (!can.originals && !hasProxies) return null;
   return (
     <Popover label={VIDEO.download} icon="download">
+      {can.originals && <Original video={video} />}
+      {hasProxies && (
+        <Suspense fallback={null}>
+          <Proxies {...editProxies} />
+          <OtherTracks video={video.id} />
+        </Suspense>
+      )}
+    </Popover>
+  );
+}
+
+function Original({ video }: { video: Video }) {
+  const isSpanned = filesOf(video).length > 1;
+  return (
+    <>
       {isSpanned ? (
         <AllFiles video={video} />
       ) : (
@@ -49,13 +65,7 @@ export function Download({ video }: { video: Video }) {
           <span className="hint">{isSpanned ? VIDEO.checksumsOfFirst : VIDEO.checksumsNote}</span>
         </span>
       </a>
-      {hasProxies && (
-        <Suspense fallback={null}>
-          <Proxies {...editProxies} />
-          <OtherTracks video={video.id} />
-        </Suspense>
-      )}
-    </Popover>
+    </>
   );
 }
 

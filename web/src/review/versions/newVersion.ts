@@ -3,6 +3,7 @@
 import type { QueryClient } from "@tanstack/react-query";
 import type { Video } from "../../api/types";
 import { notify } from "../../ui/notify";
+import { fileProjects } from "../../upload/project";
 import { addFiles, sessions } from "../../upload/queue/queue";
 import type { Session } from "../../upload/session";
 import { stackOnLatest } from "./stack";
@@ -15,6 +16,8 @@ export function sessionOf(all: readonly Session[], { name, size }: File): Sessio
 }
 
 export function uploadVersion(client: QueryClient, video: Video, file: File) {
+  // All versions of a video must be in the same project.
+  fileProjects.set(file, video.project);
   addFiles([file]);
   const session = sessionOf(sessions(), file);
   if (session) stackWhenUploaded(client, video, session.key);

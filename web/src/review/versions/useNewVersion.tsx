@@ -2,30 +2,34 @@
 
 import { lazy, useLayoutEffect, useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { useMe } from "../../access/api";
+import { useHasLevel } from "../../access/projectRole";
 import type { Video } from "../../api/types";
 import { useCommands } from "../../app/command-palette/commands";
 import { SHELL } from "../../app/strings";
 import { notify } from "../../ui/notify";
+import { dropTarget } from "../../upload/project";
 import { VERSIONS as V } from "./strings";
-import { uploadsInto } from "./uploadProject";
 
 const DropDialog = lazy(() => import("./DropDialog"));
 
 /** `choose` opens the file picker, and is `null` if the user can't upload a version. `dialog` can suspend. */
 export function useNewVersion(video: Video) {
   const client = useQueryClient();
-  const isAllowed = uploadsInto(useMe().data, video.project) && !video.waiting_to_sync;
+  const isAllowed = useHasLevel(video.project, "editor") && !video.waiting_to_sync;
   const [dropped, setDropped] = useState<File | null>(null);
   useLayoutEffect(() => {
     if (!isAllowed) return;
     // The page's drop zone starts the upload.
+    dropTarget.project = video.project;
     const onDrop = ({ dataTransfer }: DragEvent) => {
       if (dataTransfer?.files.length === 1) setDropped(dataTransfer.files[0] ?? null);
     };
     addEventListener("drop", onDrop);
-    return () => removeEventListener("drop", onDrop);
-  }, [isAllowed]);
+    return () => {
+      dropTarget.project = null;
+      removeEventListener("drop", onDrop);
+    };
+  }, [isAllowed, video.project]);
   const choose = () => {
     const picker = document.createElement("input");
     picker.type = "file";

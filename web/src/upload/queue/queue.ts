@@ -9,6 +9,7 @@ import { at, loadEndpoints, type Endpoint } from "../../api/endpoint";
 import type { Problem } from "../../api/types";
 import { UPLOAD } from "../strings";
 import { addToCard, placeOf, type Place } from "../cards";
+import { fileProjects } from "../project";
 import { sendAhead } from "./indexFirst";
 import { totalOf } from "./progress";
 import { findResumable } from "./resumable";
@@ -228,6 +229,7 @@ function newUpload(file: File, key: string, plan?: Plan): Upload {
   /** The node that has just taken over the new upload. */
   let nearest: Endpoint | null = null;
   const place = placeOf(file);
+  const project = fileProjects.get(file);
   // The progress of a sequence counts its frames, without the headers of the packs.
   const [storedBytes, frameBytes] = [plan?.storedBytes ?? 0, totalSize(plan?.packs[0] ?? [file])];
   return new Upload(file, {
@@ -240,6 +242,7 @@ function newUpload(file: File, key: string, plan?: Plan): Upload {
       filetype: file.type || "application/octet-stream",
       // A recording that the card already has is added once its hash is known, which shows the node that it is the same.
       ...(place && !place.isStored && cardMetadata(place)),
+      ...(project && { project }),
       ...(plan && { sequence: plan.video }),
     },
     // After a reload, a sequence resumes with the frames that the node lacks.
