@@ -1,5 +1,6 @@
 import { inEachLayout, expectAccessible } from "../support/accessibility.mjs";
 import { expect, poll, test } from "../support/fixtures.mjs";
+import { createLink } from "../support/guest.mjs";
 import { PASSWORD } from "../support/seeds.mjs";
 import {
   button,
@@ -142,6 +143,7 @@ inEachLayout(() => {
     await api.post("/groups", { name: "Grading" });
     await api.post("/rules", { name: "Selects", preset: "dnxhr-lb", filter: { tags: "Select" } });
     await api.post("/api-tokens", { name: "edit bay" });
+    await createLink(api, [videos.main]);
     await api.delete(`/videos/${videos.second.id}`);
     // A real webhook would need a server to deliver to.
     const list = (item) => (route) => route.fulfill({ json: { items: [item], total: 1, next_cursor: null } });
@@ -154,17 +156,21 @@ inEachLayout(() => {
       [`/projects?project=${videos.main.project}`, "Ben Ito"],
       ["/trash", videos.second.filename],
       ["/history", videos.second.filename],
+      ["/links", "Harbour, cut 3"],
       ["/rules", "Selects"],
       ["/webhooks", "hooks.example"],
     ]) {
       await page.goto(path);
       await expectText(page.getByRole("main"), text);
-      for (const summary of await page.locator(".team summary").all()) await summary.click();
+      for (const summary of await page.locator(".settings-page summary").all()) await summary.click();
       await expectAccessible(page);
     }
     await chooseFromMenu(page, "Actions for hooks.example", "Recent deliveries");
     await expectText(page.getByRole("dialog"), FAILED_DELIVERY.subject);
     await expectAccessible(page, "deliveries");
+    await page.goto("/rules");
+    await button(page, "Add rule").click();
+    await expectAccessible(page, "new rule");
   });
 
   test("the sign-in page is accessible", async ({ page, context }) => {

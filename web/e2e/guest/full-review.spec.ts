@@ -116,12 +116,12 @@ test("guests and the team review two versions through one link", async ({
     await expectText(ana, "2 replies");
     await button(ana, `Restore: “${TEXT}”`).click();
     await expectText(jon, "darker in the next cut");
-    await expect(ana.locator(".team-rows li")).toHaveCount(2);
+    await expect(ana.locator(".trash-row")).toHaveCount(2);
     await button(ana, /^Delete permanently/)
       .first()
       .click();
     await button(ana.getByRole("dialog"), "Delete permanently").click();
-    await expect(ana.locator(".team-rows li")).toHaveCount(1);
+    await expect(ana.locator(".trash-row")).toHaveCount(1);
   });
 
   await test.step("a new version replaces the old one and keeps its open comments", async () => {

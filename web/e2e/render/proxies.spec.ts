@@ -65,16 +65,17 @@ test.describe("with users", () => {
       const filter = poll(async () => (await api.list("/rules"))[0]?.filter);
       await page.goto("/?tag=Take+1&hdr=false");
       await page.getByRole("link", { name: "Create proxy rule…" }).click();
-      const form = page.locator("form.rule-form");
+      const form = page.getByRole("dialog");
       await expect(form.getByLabel("Tag")).toHaveValue("Take 1");
       await form.getByLabel("Name").fill("Selects");
       await form.getByRole("combobox", { name: "Preset" }).selectOption("dnxhr-lb");
       await form.getByLabel("Also apply to existing videos").check();
       await expectText(form, "Will create 2 proxies now");
       await form.getByLabel("Card").fill("A*");
-      await button(form, "Add rule").click();
-      const rule = page.getByRole("region", { name: "Selects" });
-      await expectText(rule, "Card A* · Tag Take 1 · Dynamic range SDR → DNxHR LB");
+      await button(form, "Add").click();
+      const rule = page.getByRole("row", { name: "Selects" });
+      await expectText(rule, "Card A* · Tag Take 1 · Dynamic range SDR");
+      await expectText(rule, "DNxHR LB");
       await filter.toEqual({ card: "A*", tags: "Take 1", hdr: "false" });
 
       await chooseFromMenu(page, "Actions for Selects", "Disable");
@@ -82,7 +83,7 @@ test.describe("with users", () => {
       await chooseFromMenu(page, "Actions for Selects", "Edit");
       await form.getByLabel("Card").fill("");
       await button(form, "Save").click();
-      await expectText(rule, /^Tag Take 1 · Dynamic range SDR → DNxHR LB/);
+      await expectText(rule, /^Tag Take 1 · Dynamic range SDR$/);
       await filter.toEqual({ tags: "Take 1", hdr: "false" });
 
       await chooseFromMenu(page, "Actions for Selects", "Delete");

@@ -63,7 +63,7 @@ test("creates, edits and revokes a review link with the keyboard", async ({ page
   await expect(dialog).toHaveCount(0);
   expect(await stored()).toMatchObject({ has_passphrase: false, comments: false, ends_at: link.ends_at });
 
-  await button(page, "Disable link: Cut 3").press("Enter");
+  await chooseFromMenu(page, "Actions for Cut 3", "Disable link");
   await expectText(page, "Link “Cut 3” disabled.");
   expect(await stored()).toMatchObject({ is_open: false });
   await press(page, "Control+z");
@@ -116,12 +116,19 @@ test.describe("with users", () => {
     await page.goto("/links");
     await expectText(page, "Only a manager can copy, edit or enable this link");
     await button(page, "Actions for Masters").click();
-    await expect(menuItem(page, /./)).toHaveText([/^Delete/]);
+    await expect(menuItem(page, /./)).toHaveText(["Disable link", /^Delete/]);
     await press(page, "Escape");
-    const forbidden = button(page, /^(Copy link|Enable|Undo)/);
+    const forbidden = button(page, /^(Copy link|Undo)/);
     await expect(forbidden).toHaveCount(0);
-    await button(page, "Disable link: Masters").click();
-    await expect(page.getByRole("heading", { name: "Inactive" })).toBeVisible();
+    await chooseFromMenu(page, "Actions for Masters", "Disable link");
+    await expectText(page.getByRole("table"), /^Disabled/);
     await expect(forbidden).toHaveCount(0);
+    await button(page, "Actions for Masters").click();
+    await expect(menuItem(page, /./)).toHaveText([/^Delete/]);
+
+    await openVideo(page, videos.main);
+    await button(page, "Download").click();
+    await expect(button(page, "Create proxy")).toBeVisible();
+    await expect(page.getByRole("link", { name: /^(Original|Checksum)/ })).toHaveCount(0);
   });
 });

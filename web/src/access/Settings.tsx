@@ -43,7 +43,7 @@ export function Settings({ children, ...header }: PageHeaderProps & { children: 
           );
         })}
       </nav>
-      <div className="team">
+      <div className="settings-page">
         <PageHeader {...(isForbidden ? { title: header.title } : header)} />
         {isForbidden ? (
           <Notice icon="info" title={ACCESS.forbidden}>

@@ -14,10 +14,12 @@ interface FormDialogProps {
   refetch: readonly string[];
   onSubmit: (fields: FormData) => Promise<unknown>;
   onClose: () => void;
+  wide?: boolean;
   children: ReactNode;
 }
 
-export function FormDialog({ title, action, refetch, onSubmit, onClose, children }: FormDialogProps) {
+export function FormDialog({ action, refetch, onSubmit, children, ...dialog }: FormDialogProps) {
+  const { onClose } = dialog;
   const client = useQueryClient();
   const [busy, setBusy] = useState(false);
   const [problem, setProblem] = useState<string | null>(null);
@@ -36,7 +38,7 @@ export function FormDialog({ title, action, refetch, onSubmit, onClose, children
     for (const key of refetch) void client.invalidateQueries({ queryKey: [key] });
   };
   return (
-    <Dialog title={title} onClose={onClose}>
+    <Dialog {...dialog}>
       <form className="form-stack" onSubmit={(event) => void submit(event)}>
         {children}
         {problem && (

@@ -1,64 +1,43 @@
-// Rules by which edit proxies are made, with a form for new ones.
+// The settings page that lists the proxy rules.
 
 import "./rules.css";
 import { useState } from "react";
-import { useRules } from "./api";
-import type { ProxyRule } from "../../api/types";
-import { LoadFailed } from "../../ui/LoadFailed";
-import { Team } from "../../access/Team";
+import { Settings } from "../../access/Settings";
 import { useDeletedIds } from "../../lib/undoableDelete";
-import { PROXY_RULES as R } from "./strings";
 import { Icon } from "../../ui/Icon";
-import { RuleBox } from "./RuleBox";
-import { RuleForm, type Draft } from "./RuleForm";
+import { LoadFailed } from "../../ui/LoadFailed";
+import { useRules } from "./api";
+import { RuleDialog, type Draft } from "./RuleDialog";
+import { RuleTable } from "./RuleTable";
+import { PROXY_RULES as R } from "./strings";
 
-/** The filters with which the library leads here. */
-function fromAddress(): Draft {
-  const { project = "", ...filter } = Object.fromEntries(new URLSearchParams(location.search));
-  return { name: "", project, filter, preset: null, past: false, priority: "low" };
-}
-
-const draftOf = ({ name, project, filter, preset, past, priority }: ProxyRule): Draft => ({
-  name,
-  project: project ?? "",
-  filter,
-  preset,
-  past,
-  priority,
-});
+const BLANK: Draft = { name: "", project: null, filter: {}, preset: null, past: false, priority: "low" };
 
 export default function Rules() {
   const rules = useRules();
   const hidden = useDeletedIds();
-  const [begun] = useState(fromAddress);
-  const [editing, setEditing] = useState<string | null>(null);
-  const [isNew, setNew] = useState(Object.keys(begun.filter).length > 0);
-  const shown = rules.data?.items.filter(({ id }) => !hidden.has(id));
+  const [draft, setDraft] = useState(draftInUrl);
   return (
-    <Team title={R.title}>
-      <p className="hint">{R.hint}</p>
-      {isNew || shown?.length === 0 ? (
-        <RuleForm draft={begun} onDone={() => setNew(false)} />
-      ) : (
-        <button className="button rule-new" type="button" onClick={() => setNew(true)}>
+    <Settings
+      title={R.title}
+      hint={R.hint}
+      actions={
+        <button className="button button-primary" type="button" onClick={() => setDraft(BLANK)}>
           <Icon name="plus" />
           {R.add}
         </button>
-      )}
+      }
+    >
       <LoadFailed query={rules} />
-      {shown?.map((rule) =>
-        rule.id === editing ? (
-          <RuleForm
-            key={rule.id}
-            id={rule.id}
-            draft={draftOf(rule)}
-            onDone={() => setEditing(null)}
-            onCancel={() => setEditing(null)}
-          />
-        ) : (
-          <RuleBox key={rule.id} rule={rule} onEdit={() => setEditing(rule.id)} />
-        ),
-      )}
-    </Team>
+      {rules.data && <RuleTable rules={rules.data.items.filter(({ id }) => !hidden.has(id))} onEdit={setDraft} />}
+      {draft && <RuleDialog draft={draft} onClose={() => setDraft(null)} />}
+    </Settings>
   );
+}
+
+/** The library links to this page with its filters in the URL. */
+function draftInUrl(): Draft | null {
+  if (!location.search) return null;
+  const { project = null, ...filter } = Object.fromEntries(new URLSearchParams(location.search));
+  return { ...BLANK, project, filter };
 }

@@ -10,7 +10,7 @@ export function ProjectDefaults({ project }: { project: string }) {
   const [isOpen, setOpen] = useState(false);
   if (!useHasLevel(project, "editor")) return null;
   return (
-    <details className="team-more" onToggle={(event) => setOpen(event.currentTarget.open)}>
+    <details className="settings-more" onToggle={(event) => setOpen(event.currentTarget.open)}>
       <summary>{S.defaults}</summary>
       {isOpen && <Defaults project={project} />}
     </details>

@@ -19,7 +19,8 @@ import { TRASH as T } from "./strings";
 import { COMMENTS } from "../../review/comments/strings";
 import { Notice } from "../../ui/states";
 import { LoadFailed } from "../../ui/LoadFailed";
-import { Team } from "../../access/Team";
+import { PageHeader, Section } from "../../ui/PageHeader";
+import { SHELL } from "../../app/strings";
 import type { TrashItem } from "./bulk";
 import { TrashBar } from "./TrashBar";
 import { TrashRow } from "./TrashRow";
@@ -62,7 +63,8 @@ export default function Trash() {
     return itemsWith(result.data?.pages.flatMap((page) => page.items));
   };
   return (
-    <Team title={ACCESS.trash}>
+    <div className="trash">
+<PageHeader title={ACCESS.trash} parent={{ name: SHELL.pages.library, to: "/" }} />
       <LoadFailed query={videoQuery.error ? videoQuery : commentQuery} />
       {videos?.length === 0 && comments?.length === 0 && (
         <Notice icon="trash" title={T.empty}>
@@ -78,9 +80,8 @@ export default function Trash() {
         />
       )}
       {videos && videos.length > 0 && (
-        <section className="team-box" aria-labelledby="trashed-videos">
-          <h2 id="trashed-videos">{T.videos}</h2>
-          <ul className="team-rows">
+        <Section title={T.videos}>
+          <ul className="settings-card">
             {videos.map((video) => (
               <TrashRow
                 key={video.id}
@@ -96,17 +97,16 @@ export default function Trash() {
               />
             ))}
           </ul>
-        </section>
+        </Section>
       )}
       {comments && comments.length > 0 && (
-        <section className="team-box" aria-labelledby="trashed-comments">
-          <h2 id="trashed-comments">{COMMENTS.title}</h2>
-          <ul className="team-rows">
+        <Section title={COMMENTS.title}>
+          <ul className="settings-card">
             {comments.map((comment) => (
               <CommentRow key={comment.id} comment={comment} {...selectionOf(comment.id)} />
             ))}
           </ul>
-        </section>
+        </Section>
       )}
       {commentQuery.hasNextPage && (
         <button
@@ -118,7 +118,7 @@ export default function Trash() {
           {T.moreComments}
         </button>
       )}
-    </Team>
+    </div>
   );
 }
 

@@ -41,7 +41,7 @@ export function TrashRow(props: TrashRowProps) {
     notify(restoredText);
   };
   return (
-    <li>
+    <li className="trash-row">
       <input
         className="checkbox"
         type="checkbox"
@@ -50,7 +50,7 @@ export function TrashRow(props: TrashRowProps) {
         aria-label={LIBRARY.select(name)}
         onChange={props.onToggle}
       />
-      <span className="team-name">
+      <span className="trash-name">
         {name}
         {detail && <span className="hint">{detail}</span>}
         {heldBecause && <span className="warn">{heldBecause}</span>}

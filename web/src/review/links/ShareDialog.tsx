@@ -1,13 +1,13 @@
-// The dialog that makes a link for guests, and copies its address.
+// The dialog that creates a review link and copies its URL.
 
 import "./share.css";
-import { useState, type FormEvent } from "react";
-import { useChange } from "../../api/useChange";
+import { useRef, useState } from "react";
 import type { Share, ShareItem } from "../../api/types";
 import { copyText } from "../../lib/copy";
 import { Link } from "../../lib/router";
 import { REVIEW_LINKS as S } from "./strings";
 import { Dialog } from "../../ui/Dialog";
+import { FormDialog } from "../../ui/FormDialog";
 import { copyShare } from "./copyShare";
 import { isLoopback } from "./loopback";
 import { enteredShare, ShareFields } from "./ShareFields";
@@ -21,39 +21,29 @@ interface ShareDialogProps {
 }
 
 export default function ShareDialog({ name, items, onClose }: ShareDialogProps) {
-  const { busy, run } = useChange("shares");
   const [made, setMade] = useState<{ share: Share; isCopied: boolean } | null>(null);
-  const create = async (event: FormEvent<HTMLFormElement>) => {
-    event.preventDefault();
-    const entered = enteredShare(event.currentTarget, items);
-    const share = await run(() => createShare(entered));
-    if (share) setMade({ share, isCopied: await copyText(share.url) });
+  // The form closes itself after it has created the link, but the link is shown next.
+  const isCreated = useRef(false);
+  const create = async (fields: FormData) => {
+    const share = await createShare(enteredShare(fields, items));
+    setMade({ share, isCopied: await copyText(share.url) });
+    isCreated.current = true;
   };
-  return (
+  return made ? (
     <Dialog title={S.dialog(name)} onClose={onClose}>
-      {made ? (
-        <Made {...made} onClose={onClose} />
-      ) : (
-        <form className="share-form" onSubmit={(event) => void create(event)}>
-          <ShareFields title={name} items={items} share={null} />
-          <div className="dialog-actions">
-            <button className="button" type="button" onClick={onClose}>
-              {S.cancel}
-            </button>
-            <button className="button button-primary" type="submit" disabled={busy}>
-              {busy ? S.creating : S.create}
-            </button>
-          </div>
-        </form>
-      )}
+      <Made {...made} onClose={onClose} />
     </Dialog>
+  ) : (
+    <FormDialog title={S.dialog(name)} action={S.create} refetch={["shares"]} onSubmit={create} onClose={() => isCreated.current || onClose()}>
+      <ShareFields title={name} items={items} share={null} />
+    </FormDialog>
   );
 }
 
 /** Some browsers copy only after a click, so the address is there with a button of its own. */
 function Made({ share, isCopied, onClose }: { share: Share; isCopied: boolean; onClose: () => void }) {
   return (
-    <div className="share-form">
+    <div className="form-stack">
       <p role="status">{isCopied ? S.createdCopied : S.createdOnly}</p>
       <input
         className="text-field"

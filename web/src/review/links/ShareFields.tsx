@@ -1,6 +1,7 @@
 // The fields of a link, for a new one and for one that is changed.
 
 import type { NewShare, Share, ShareDownload, ShareItem } from "../../api/types";
+import { Choice, Choices, Field } from "../../ui/Field";
 import { REVIEW_LINKS as S } from "./strings";
 import { endOf, lastDay } from "./endDay";
 
@@ -16,49 +17,27 @@ interface ShareFieldsProps {
 
 export function ShareFields({ title, items, share }: ShareFieldsProps) {
   const only = items.length === 1 ? items[0] : undefined;
-  const allowed = (name: string, text: string, isOn: boolean, value = "on") => (
-    <label className="share-check">
-      <input type="checkbox" name={name} value={value} defaultChecked={isOn} />
-      {text}
-    </label>
-  );
   return (
     <>
-      <label>
-        {S.name}
-        <input
-          className="text-field"
-          name="title"
-          defaultValue={title}
-          maxLength={200}
-          autoComplete="off"
-          required
-        />
-      </label>
+      <Field label={S.name}>
+        <input className="text-field" name="title" defaultValue={title} maxLength={200} autoComplete="off" required />
+      </Field>
       {only && (only.video || only.newest_of) && (
-        <fieldset>
-          <legend>{S.shown}</legend>
+        <Choices label={S.shown}>
           {(["video", "newest_of"] as const).map((kind) => (
-            <label key={kind} className="share-check">
-              <input type="radio" name="shown" value={kind} defaultChecked={Boolean(only[kind])} />
-              {kind === "video" ? S.thisOne : S.newest}
-            </label>
+            <Choice key={kind} type="radio" name="shown" value={kind} label={kind === "video" ? S.thisOne : S.newest} defaultChecked={Boolean(only[kind])} />
           ))}
-        </fieldset>
+        </Choices>
       )}
-      <fieldset>
-        <legend>{S.allowed}</legend>
-        {allowed("comments", S.comments, share?.comments ?? true)}
-        {allowed("verdicts", S.approvals, share?.verdicts ?? true)}
+      <Choices label={S.allowed}>
+        <Choice name="comments" label={S.comments} defaultChecked={share?.comments ?? true} />
+        <Choice name="verdicts" label={S.approvals} defaultChecked={share?.verdicts ?? true} />
         {DOWNLOADS.map((kind) => (
-          <span key={kind}>
-            {allowed("download", S.downloads[kind], share?.download.includes(kind) ?? false, kind)}
-          </span>
+          <Choice key={kind} name="download" value={kind} label={S.downloads[kind]} defaultChecked={share?.download.includes(kind) ?? false} />
         ))}
-      </fieldset>
+      </Choices>
       <div className="share-pair">
-        <label>
-          {S.password}
+        <Field label={S.password}>
           <input
             className="text-field"
             name="passphrase"
@@ -68,9 +47,8 @@ export function ShareFields({ title, items, share }: ShareFieldsProps) {
             autoComplete="off"
             spellCheck="false"
           />
-        </label>
-        <label>
-          {S.expires}
+        </Field>
+        <Field label={S.expires}>
           <input
             className="text-field"
             name="day"
@@ -78,26 +56,18 @@ export function ShareFields({ title, items, share }: ShareFieldsProps) {
             min={share ? undefined : lastDay(new Date().toISOString())}
             defaultValue={lastDay(share?.ends_at ?? null)}
           />
-        </label>
+        </Field>
       </div>
-      {share?.has_passphrase && allowed("open", S.removePassword, false)}
-      <label>
-        {S.message}
-        <textarea
-          className="text-field"
-          name="welcome"
-          rows={2}
-          maxLength={2000}
-          defaultValue={share?.welcome ?? ""}
-        />
-      </label>
+      {share?.has_passphrase && <Choice name="open" label={S.removePassword} />}
+      <Field label={S.message}>
+        <textarea className="text-field share-message" name="welcome" rows={2} maxLength={2000} defaultValue={share?.welcome ?? ""} />
+      </Field>
     </>
   );
 }
 
 /** What was entered. The passphrase is missing if the field was left empty. */
-export function enteredShare(form: HTMLFormElement, items: readonly ShareItem[]): NewShare {
-  const fields = new FormData(form);
+export function enteredShare(fields: FormData, items: readonly ShareItem[]): NewShare {
   const text = (name: string) => String(fields.get(name) ?? "").trim();
   const only = items[0]?.video ?? items[0]?.newest_of;
   const shown = text("shown");

@@ -1,25 +1,29 @@
-// The form for a new rule, or for another version of one.
+// The dialog that adds or edits a proxy rule.
 
-import { useId, useState, type FormEvent } from "react";
+import { Fragment, useId, useState } from "react";
 import { useMe } from "../../access/api";
+import { hasRole } from "../../access/projectRole";
 import { changeRule, createRule, useEstimate } from "./api";
 import type { NewProxyRule, Priority } from "../../api/types";
 import { useFacets } from "../../library/tags/queries";
-import { useChange } from "../../api/useChange";
 import { useDebounced } from "../../lib/hooks";
 import { bytes, span } from "../../lib/format";
 import { usePresetsFor } from "../edit-proxies/usePresetsFor";
 import { ACCESS } from "../../access/strings";
 import { presetName } from "../edit-proxies/strings";
 import { PROXY_RULES as R } from "./strings";
+import { Choice, Choices, Field as FormField } from "../../ui/Field";
+import { FormDialog } from "../../ui/FormDialog";
 import { Select } from "../../ui/Select";
 import { FIELDS, nameOfFilter, valueOfFilter, type Field, type RuleFilter } from "./filter";
 import { usePlaceNames } from "./usePlaceNames";
 
 export interface Draft {
+  /** Set for an existing rule. */
+  id?: string;
   name: string;
-  /** Empty: all projects. */
-  project: string;
+  /** `null`: all projects. */
+  project: string | null;
   filter: RuleFilter;
   /** `null`: that of the project. */
   preset: string | null;
@@ -27,22 +31,13 @@ export interface Draft {
   priority: Priority;
 }
 
-interface RuleFormProps {
-  /** Of the rule that is changed. */
-  id?: string;
-  draft: Draft;
-  onDone: () => void;
-  onCancel?: () => void;
-}
-
 const TYPED_MS = 400;
 const PRIORITIES: readonly Priority[] = ["low", "normal", "high"];
 
-export function RuleForm({ id, draft, onDone, onCancel }: RuleFormProps) {
-  const fields = useId();
+export function RuleDialog({ draft, onClose }: { draft: Draft; onClose: () => void }) {
+  const { id } = draft;
   const me = useMe().data;
-  const { busy, run } = useChange("rules");
-  const projects = me?.projects.filter(({ level }) => level === "editor" || level === "manager") ?? [];
+  const projects = me?.projects.filter((project) => hasRole(me, "editor", project.id)) ?? [];
   const [rule, setRule] = useState(draft);
   const change = (part: Partial<Draft>) => setRule((before) => ({ ...before, ...part }));
   const project = rule.project || (me?.is_admin === false ? (projects[0]?.id ?? "") : "");
@@ -57,35 +52,31 @@ export function RuleForm({ id, draft, onDone, onCancel }: RuleFormProps) {
     past: rule.past,
     priority: rule.priority,
   };
-  const send = async (event: FormEvent) => {
-    event.preventDefault();
-    const { project: _, ...changed } = wanted;
-    if (await run(() => (id ? changeRule(id, changed) : createRule(wanted)))) onDone();
-  };
+  const { project: _, ...changed } = wanted;
   return (
-    <form className="team-box team-form rule-form" onSubmit={(event) => void send(event)}>
-      <label>
-        {R.name}
-        <input
-          className="text-field"
-          maxLength={100}
-          autoComplete="off"
-          placeholder={R.nameExample}
-          value={rule.name}
-          onChange={(event) => change({ name: event.currentTarget.value })}
-          required
-        />
-      </label>
-      <Which filter={rule.filter} onChange={(filter) => change({ filter })} />
+    <FormDialog
+      title={id ? R.editTitle(draft.name) : R.add}
+      action={id ? ACCESS.save : ACCESS.add}
+      refetch={["rules"]}
+      wide
+      onSubmit={() => (id ? changeRule(id, changed) : createRule(wanted))}
+      onClose={onClose}
+    >
       <div className="rule-fields">
+        <FormField label={R.name}>
+          <input
+            className="text-field"
+            maxLength={100}
+            autoComplete="off"
+            placeholder={R.nameExample}
+            value={rule.name}
+            onChange={(event) => change({ name: event.currentTarget.value })}
+            required
+          />
+        </FormField>
         {projects.length > 0 && !id && (
-          <label htmlFor={`${fields}project`}>
-            {R.project}
-            <Select
-              id={`${fields}project`}
-              value={project}
-              onChange={(event) => change({ project: event.currentTarget.value })}
-            >
+          <FormField label={R.project}>
+            <Select value={project} onChange={(event) => change({ project: event.currentTarget.value })}>
               {me?.is_admin && <option value="">{R.allProjects}</option>}
               {projects.map(({ id, name }) => (
                 <option key={id} value={id}>
@@ -93,57 +84,31 @@ export function RuleForm({ id, draft, onDone, onCancel }: RuleFormProps) {
                 </option>
               ))}
             </Select>
-          </label>
+          </FormField>
         )}
-        <label htmlFor={`${fields}preset`}>
-          {R.preset}
-          <Select
-            id={`${fields}preset`}
-            value={preset}
-            onChange={(event) => change({ preset: event.currentTarget.value })}
-          >
+        <FormField label={R.preset}>
+          <Select value={preset} onChange={(event) => change({ preset: event.currentTarget.value })}>
             {presets.map(({ name }) => (
               <option key={name} value={name}>
                 {presetName(name)}
               </option>
             ))}
           </Select>
-        </label>
-        <label htmlFor={`${fields}priority`}>
-          {R.when}
-          <Select
-            id={`${fields}priority`}
-            value={rule.priority}
-            onChange={(event) => change({ priority: event.currentTarget.value as Priority })}
-          >
+        </FormField>
+        <FormField label={R.when}>
+          <Select value={rule.priority} onChange={(event) => change({ priority: event.currentTarget.value as Priority })}>
             {PRIORITIES.map((priority) => (
               <option key={priority} value={priority}>
                 {R.priority[priority]}
               </option>
             ))}
           </Select>
-        </label>
+        </FormField>
       </div>
-      <label className="team-check">
-        <input
-          type="checkbox"
-          checked={rule.past}
-          onChange={(event) => change({ past: event.currentTarget.checked })}
-        />
-        {R.past}
-      </label>
+      <Which filter={rule.filter} onChange={(filter) => change({ filter })} />
+      <Choice label={R.past} checked={rule.past} onChange={(event) => change({ past: event.currentTarget.checked })} />
       {rule.past && <Estimate rule={wanted} />}
-      <div className="rule-buttons">
-        <button className="button button-primary" type="submit" disabled={busy}>
-          {id ? ACCESS.save : R.add}
-        </button>
-        {onCancel && (
-          <button className="button" type="button" onClick={onCancel}>
-            {ACCESS.cancel}
-          </button>
-        )}
-      </div>
-    </form>
+    </FormDialog>
   );
 }
 
@@ -164,43 +129,41 @@ function Which({ filter, onChange }: { filter: RuleFilter; onChange: (filter: Ru
   const isField = (name: string) => FIELDS.some((field) => field === name);
   const others = Object.keys(filter).filter((name) => !isField(name));
   return (
-    <fieldset className="rule-which">
-      <legend>{R.which}</legend>
+    <Choices label={R.which}>
+      <p className="hint rule-hint">{R.whichHint}</p>
       <div className="rule-fields">
         {FIELDS.map((name) => (
-          <label key={name}>
-            {nameOfFilter(name)}
-            <input
-              className="text-field"
-              maxLength={500}
-              autoComplete="off"
-              list={known[name].length > 0 ? `${list}${name}` : undefined}
-              value={valueOfField(name, filter, places)}
-              onChange={(event) => onChange({ ...filter, [name]: event.currentTarget.value })}
-            />
+          <Fragment key={name}>
+            <FormField label={nameOfFilter(name)}>
+              <input
+                className="text-field"
+                maxLength={500}
+                autoComplete="off"
+                list={known[name].length > 0 ? `${list}${name}` : undefined}
+                value={valueOfField(name, filter, places)}
+                onChange={(event) => onChange({ ...filter, [name]: event.currentTarget.value })}
+              />
+            </FormField>
             <datalist id={`${list}${name}`}>
               {[...new Set(known[name])].map((value) => (
                 <option key={value} value={value} />
               ))}
             </datalist>
-          </label>
+          </Fragment>
         ))}
       </div>
       {others.map((name) => (
-        <label key={name} className="team-check">
-          <input
-            type="checkbox"
-            checked
-            onChange={() => {
-              const { [name]: _, ...rest } = filter;
-              onChange(rest);
-            }}
-          />
-          {nameOfFilter(name)}: {valueOfFilter(name, filter[name] ?? "", places)}
-        </label>
+        <Choice
+          key={name}
+          label={`${nameOfFilter(name)}: ${valueOfFilter(name, filter[name] ?? "", places)}`}
+          checked
+          onChange={() => {
+            const { [name]: _, ...rest } = filter;
+            onChange(rest);
+          }}
+        />
       ))}
-      <p className="hint">{R.whichHint}</p>
-    </fieldset>
+    </Choices>
   );
 }
 
