@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { expectAccessible, inEachLayout } from "../support/accessibility.mjs";
 import { expect, poll, test } from "../support/fixtures.mjs";
-import { createLink, openLink } from "../support/guest.mjs";
+import { createLink, giveName, openLink } from "../support/guest.mjs";
 import { makeFrames, PATTERN, uploadFrames } from "../support/sequence.mjs";
 import {
   button,
@@ -82,6 +82,10 @@ test("new frames appear for users and guests, who keep their place", async ({ pa
   await press(guest, "ArrowRight", "ArrowRight", "ArrowRight");
   await expectText(guest, MISSING);
   await expect(missingMarks(guest)).toHaveCount(1);
+  await button(guest, "Approve").click();
+  await giveName(guest, "Mia");
+  await poll(async () => (await api.get(`/videos/${id}`)).verdicts).toHaveLength(1);
+  await expect(page).toHaveURL(`/videos/${id}?frame_number=1003`);
 
   // Frame 1000 moves every index.
   await uploadFrames(await newPage(), frames(1000, 1004, 1007));
@@ -99,6 +103,11 @@ test("new frames appear for users and guests, who keep their place", async ({ pa
   await expect(position).toHaveAttribute("max", "7", RENDERED);
   await expect(position).toHaveAttribute("aria-valuetext", "1004");
   await expect(guest.getByText(MISSING)).toHaveCount(0);
+  await expectText(guest, "Your approval was withdrawn because the frames have changed.");
+  await expect(guest.getByText("You approved this video.")).toHaveCount(0);
+
+  await page.goto(`/videos/${id}?frame_number=1005`);
+  await expect(counter(page)).toHaveText("1005");
 });
 
 test("asks before it replaces frames", async ({ page, api, node }) => {

@@ -1,19 +1,24 @@
 // "Approve" and "Request changes", and what others think.
 
+import { useLayoutEffect } from "react";
 import { Icon } from "../ui/Icon";
 import { withName } from "./name";
 import type { Session } from "./session";
-import { tell } from "./toast";
+import { dismiss, tell } from "./toast";
 import type { Decision, ReviewVideo } from "./types";
 import { W } from "./i18n";
 
 interface VerdictProps {
   session: Session;
   video: ReviewVideo;
+  isWithdrawn: boolean;
 }
 
-export function Verdict({ session, video: { id, verdicts } }: VerdictProps) {
+export function Verdict({ session, video: { id, verdicts }, isWithdrawn }: VerdictProps) {
   const mine = verdicts.find(({ is_mine }) => is_mine)?.decision ?? null;
+  useLayoutEffect(() => {
+    if (isWithdrawn) dismiss(W.approved);
+  }, [isWithdrawn]);
   const decide = (decision: Decision | null, isUndo = false) =>
     withName((name) => {
       session.change({ kind: "verdict", video: id, decision, name });
@@ -39,6 +44,8 @@ export function Verdict({ session, video: { id, verdicts } }: VerdictProps) {
         {button("approved", W.approve)}
         {button("needs_changes", W.requestChanges)}
       </div>
+      {isWithdrawn && mine === null && (
+<p className="withdrawn" role="alert">{W.approvalWithdrawn}</p>)}
       {verdicts
         .filter(({ is_mine }) => !is_mine)
         .map(({ name, decision, at }) => (

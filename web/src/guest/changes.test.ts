@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { requestOf, withAnswer, withIds, withPending, type Change, type Pending } from "./changes";
+import { requestOf, withAnswer, withdrawnApprovals, withIds, withPending, type Change, type Pending } from "./changes";
 import type { Review, ReviewNote, ReviewVideo } from "./types";
 
 const pending = (key: string, change: Change): Pending => ({ key, change, atMs: 0, notBeforeMs: 0 });
@@ -62,4 +62,16 @@ test("deleting a comment keeps the replies of others", () => {
   const known = withAnswer(review, pending("a", write("Too dark")), note);
   const deleted = withPending(known, [pending("b", { kind: "delete", of: "notes", id: "1" })]);
   expect(textsOf(deleted)).toEqual(["[deleted]", "Fixed"]);
+});
+
+test("an approval counts as withdrawn only if the frames changed", () => {
+  const shot = (isApproved: boolean, generation: number, is_updating = false) => {
+    const verdicts = isApproved ? [{ decision: "approved", is_mine: true }] : [];
+    return { videos: [{ id: "shot", verdicts, generation, sequence: { is_updating } }] } as unknown as Review;
+  };
+  expect(withdrawnApprovals(shot(true, 1), shot(false, 1, true))).toEqual(["shot"]);
+  expect(withdrawnApprovals(shot(true, 1), shot(false, 2))).toEqual(["shot"]);
+  expect(withdrawnApprovals(shot(true, 1), shot(false, 1))).toEqual([]);
+  expect(withdrawnApprovals(shot(true, 1), shot(true, 2))).toEqual([]);
+  expect(withdrawnApprovals(shot(false, 1), shot(false, 2))).toEqual([]);
 });

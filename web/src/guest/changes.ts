@@ -155,6 +155,17 @@ export function withIds(pending: readonly Pending[], { key, change }: Pending, a
   });
 }
 
+/** The videos whose approval by this guest the node has withdrawn, because their frames changed. */
+export function withdrawnApprovals(before: Review | null, after: Review): string[] {
+  const decisionIn = (video: Video | undefined) => video?.verdicts.find(({ is_mine }) => is_mine)?.decision;
+  return after.videos.flatMap((video) => {
+    const old = before?.videos.find(({ id }) => id === video.id);
+    // Otherwise, the guest removed the approval, perhaps in another tab.
+    const hasChanged = video.sequence && (video.sequence.is_updating || video.generation !== old?.generation);
+    return hasChanged && decisionIn(old) === "approved" && !decisionIn(video) ? video.id : [];
+  });
+}
+
 const idOf = (answer: unknown) => (answer as { id?: string } | undefined)?.id;
 
 type Video = Review["videos"][number];

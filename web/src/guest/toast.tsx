@@ -21,6 +21,11 @@ export function tell(text: string, undo: (() => void) | null = null, isBad = fal
   current.set({ text, undo, isBad });
 }
 
+/** Closes the toast if it still shows this text. */
+export function dismiss(text: string) {
+  if (current.get()?.text === text) current.set(null);
+}
+
 export function Toasts() {
   const toast = useValue(current);
   useEffect(() => {

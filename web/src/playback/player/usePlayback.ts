@@ -61,7 +61,7 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
   const video = useRef<HTMLVideoElement>(null);
   const timeline = useRef<TimelineHandle>(null);
   /** A place that the address names is shown at once, without waiting for an interaction. */
-  const [place] = useState(() => parsePlace(location.search, frames));
+  const [place] = useState(() => parsePlace(location.search, frames, first));
   // The stream would start at position 0 while the frame of a comment is unknown.
   const isStartKnown = place?.kind !== "comment" || editor.isLoaded;
   const stream = useHls(video, isStartKnown ? source.stream : null, place !== null);
@@ -90,7 +90,7 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
   // The element still has the duration of the upload preview until the first segment arrives.
   const playable = isOnDemand ? frames : state.playable;
   const { compared, isLoaded: hasComments } = editor;
-  useAddress({ video: id, frames, frame, paused, open: source.onOpen, compared, hasComments });
+  useAddress({ video: id, frames, first, frame, paused, open: source.onOpen, compared, hasComments });
   const { rest } = editor.playhead;
   useLayoutEffect(() => {
     if (paused) rest(frame);
@@ -262,7 +262,7 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
         return timeline.current?.zoom(action.by);
       case "link": {
         const around = markedAround(marks, here);
-        return void copyLink(id, around ? { kind: "range", ...around } : { kind: "frame", frame: here });
+        return void copyLink(id, around ? { kind: "range", ...around } : { kind: "frame", frame: here }, first);
       }
       case "export":
         return editor.exportButton.current?.click();

@@ -69,7 +69,8 @@ export function Bar({ video, editor, heading }: BarProps) {
   );
 }
 
-function Share({ video: { id: video, filename }, editor }: { video: Video; editor: Editor }) {
+function Share({ video: { id: video, filename, sequence }, editor }: { video: Video; editor: Editor }) {
+  const first = sequence?.frames?.first;
   const [isSharing, setSharing] = useState(false);
   const { marks, playhead } = editor;
   const range = marks.in !== null && marks.out !== null ? { in: marks.in, out: marks.out } : null;
@@ -93,8 +94,8 @@ function Share({ video: { id: video, filename }, editor }: { video: Video; edito
             : []),
           ...(editor.isStill
             ? []
-            : [link("frame", () => copyLink(video, { kind: "frame", frame: playhead.frame() }))]),
-          ...(range ? [link("range", () => copyLink(video, { kind: "range", ...range }))] : []),
+            : [link("frame", () => copyLink(video, { kind: "frame", frame: playhead.frame() }, first))]),
+          ...(range ? [link("range", () => copyLink(video, { kind: "range", ...range }, first))] : []),
           link("video", () => copyLink(video, null)),
         ]}
       />

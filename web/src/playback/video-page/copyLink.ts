@@ -6,8 +6,9 @@ import { placeUrl, type Place } from "./deepLink";
 import { LINKS } from "./strings";
 import { withBase } from "../../lib/basePath";
 
-export async function copyLink(video: string, place: Place | null) {
-  const url = location.origin + withBase(placeUrl(video, place));
+/** `first` is the number of an image sequence's first frame. */
+export async function copyLink(video: string, place: Place | null, first?: number) {
+  const url = location.origin + withBase(placeUrl(video, place, first));
   if (await copyText(url)) notify(LINKS.copied[place?.kind ?? "video"]);
   else notify(LINKS.notCopied(url), { tone: "bad" });
 }

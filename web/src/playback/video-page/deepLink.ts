@@ -1,5 +1,7 @@
-// Pure: places within a video, as its address names them: a frame, a range, a subclip or a comment. Times are frame
-// numbers, which are exact at every frame rate.
+// Pure: the place in a video that a URL points to: a frame, a range, a subclip or a comment.
+//
+// Times are frame indexes, which are exact at every frame rate. URLs of an image sequence use its frame numbers instead,
+// because the indexes shift when an earlier frame arrives. `first` is the number of its first frame.
 
 import type { Range } from "../timeline/marks";
 
@@ -10,11 +12,12 @@ export type Place =
   | { kind: "clip"; id: string }
   | { kind: "comment"; id: string };
 
-/** Frames outside the video are moved to its end. `null` if the address names no place. */
-export function parsePlace(search: string, frames: number): Place | null {
+/** Frames outside the video are moved to its nearest end. `null` if the address names no place. */
+export function parsePlace(search: string, frames: number, first?: number): Place | null {
   const parameters = new URLSearchParams(search);
-  const number = (name: string) => {
-    const text = parameters.get(name) ?? "";
+  const index = (name: string) => {
+    const [text, number] = [parameters.get(name) ?? "", parameters.get(`${name}_number`) ?? ""];
+    if (first !== undefined && /^-?\d{1,12}$/.test(number)) return Math.max(0, Number(number) - first);
     return /^\d{1,12}$/.test(text) ? Number(text) : null;
   };
   for (const kind of ["clip", "comment"] as const) {
@@ -22,7 +25,7 @@ export function parsePlace(search: string, frames: number): Place | null {
     if (id) return { kind, id };
   }
   const last = Math.max(0, frames - 1);
-  const [start, end, frame] = [number("in"), number("out"), number("frame")];
+  const [start, end, frame] = [index("in"), index("out"), index("frame")];
   if (start !== null && end !== null && start < end && start <= last)
     return { kind: "range", in: start, out: Math.min(end, frames) };
   return frame === null ? null : { kind: "frame", frame: Math.min(frame, last) };
@@ -39,14 +42,16 @@ export function withCompared(url: string, compared: string | null): string {
 }
 
 /** The address of a place. The first frame is where a video opens anyway. */
-export function placeUrl(video: string, place: Place | null): string {
+export function placeUrl(video: string, place: Place | null, first?: number): string {
   const path = `/videos/${encodeURIComponent(video)}`;
   if (place === null) return path;
+  const parameter = (name: string, index: number) =>
+    first === undefined ? `${name}=${index}` : `${name}_number=${first + index}`;
   switch (place.kind) {
     case "frame":
-      return place.frame === 0 ? path : `${path}?frame=${place.frame}`;
+      return place.frame === 0 && first === undefined ? path : `${path}?${parameter("frame", place.frame)}`;
     case "range":
-      return `${path}?in=${place.in}&out=${place.out}`;
+      return `${path}?${parameter("in", place.in)}&${parameter("out", place.out)}`;
     default:
       return `${path}?${place.kind}=${encodeURIComponent(place.id)}`;
   }

@@ -11,6 +11,8 @@ const SETTLED_MS = 400;
 interface AddressOptions {
   video: string;
   frames: number;
+  /** The first frame number of an image sequence. */
+  first: number | undefined;
   frame: number;
   paused: boolean;
   /** Shows a place. Returns its frame; `null` if it does not exist (any more). */
@@ -22,7 +24,7 @@ interface AddressOptions {
 }
 
 export function useAddress(options: AddressOptions) {
-  const { video, frames, frame, paused, open, compared, hasComments } = options;
+  const { video, frames, first, frame, paused, open, compared, hasComments } = options;
   /** The frame that the address stands for. An address of a comment stays until the playhead leaves it. */
   const named = useRef(0);
   const written = useRef<string | null>(null);
@@ -33,23 +35,23 @@ export function useAddress(options: AddressOptions) {
   });
   useEffect(() => {
     const openAddress = () => {
-      const place = parsePlace(location.search, frames);
+      const place = parsePlace(location.search, frames, first);
       if (location.search === written.current || (place?.kind === "comment" && !hasComments)) return;
       written.current = location.search;
       if (place) named.current = latest.current(place) ?? -1;
     };
     openAddress();
     return onNavigate(openAddress);
-  }, [hasComments, frames]);
+  }, [hasComments, frames, first]);
   useEffect(() => {
     const isNamed = frame === named.current && compared === beside.current;
     if (written.current === null || !paused || isNamed) return;
     const timer = setTimeout(() => {
       named.current = frame;
       beside.current = compared;
-      replaceAddress(withCompared(placeUrl(video, { kind: "frame", frame }), compared));
+      replaceAddress(withCompared(placeUrl(video, { kind: "frame", frame }, first), compared));
       written.current = location.search;
     }, SETTLED_MS);
     return () => clearTimeout(timer);
-  }, [video, frame, paused, compared]);
+  }, [video, first, frame, paused, compared]);
 }
