@@ -1,6 +1,19 @@
 import { expect, poll, test } from "../support/fixtures.mjs";
 import { VIDEO_COUNT } from "../support/seeds.mjs";
-import { button, chooseFromMenu, download, dropFiles, expectText, expectVideoCount, menuItem, openLibrary, press, runCommand, selectVideos, selectionBar } from "../support/ui.mjs";
+import {
+  button,
+  chooseFromMenu,
+  download,
+  dropFiles,
+  expectText,
+  expectVideoCount,
+  menuItem,
+  openLibrary,
+  press,
+  runCommand,
+  selectVideos,
+  selectionBar,
+} from "../support/ui.mjs";
 
 test("selects with mouse and keyboard, and deletes with undo", async ({ page, api }) => {
   await openLibrary(page);

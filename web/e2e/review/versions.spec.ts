@@ -80,25 +80,25 @@ test(
 test.describe("with users", () => {
   test.use({ seed: "team" });
 
-test(
-  "uploads new versions to the video's project",
-  { tag: "@long" },
-  async ({ page, node, api, videos }) => {
-    const coast = (await api.list("/projects")).find(({ name }) => name === "Coast");
-    await api.post(`/projects/${coast.id}/videos`, { videos: [videos.main.id] });
-    await openVideo(page, videos.main);
-    const chooser = page.waitForEvent("filechooser");
-    await chooseFromMenu(page, "More actions", "Upload new version");
-    await (await chooser).setFiles(await makeVideo(`${node.folder}/graded.mov`, { seconds: 1 }));
-    await expectText(page, "graded.mov is now a new version of A003_C012.mov.");
+  test(
+    "uploads new versions to the video's project",
+    { tag: "@long" },
+    async ({ page, node, api, videos }) => {
+      const coast = (await api.list("/projects")).find(({ name }) => name === "Coast");
+      await api.post(`/projects/${coast.id}/videos`, { videos: [videos.main.id] });
+      await openVideo(page, videos.main);
+      const chooser = page.waitForEvent("filechooser");
+      await chooseFromMenu(page, "More actions", "Upload new version");
+      await (await chooser).setFiles(await makeVideo(`${node.folder}/graded.mov`, { seconds: 1 }));
+      await expectText(page, "graded.mov is now a new version of A003_C012.mov.");
 
-    const file = await makeVideo(`${node.folder}/mixed.mov`, { seconds: 2 });
-    await dropFiles(page, [["mixed.mov", readFileSync(file)]]);
-    await button(page.getByRole("dialog"), "Add as new version").click();
-    await expectText(page, "mixed.mov is now a new version of graded.mov.");
-    await expect(button(page, "Version 1 of 3")).toBeVisible();
-  },
-);
+      const file = await makeVideo(`${node.folder}/mixed.mov`, { seconds: 2 });
+      await dropFiles(page, [["mixed.mov", readFileSync(file)]]);
+      await button(page.getByRole("dialog"), "Add as new version").click();
+      await expectText(page, "mixed.mov is now a new version of graded.mov.");
+      await expect(button(page, "Version 1 of 3")).toBeVisible();
+    },
+  );
 });
 
 test("approves, requests changes and asks for approval", async ({ page, api, videos }) => {

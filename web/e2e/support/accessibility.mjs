@@ -29,12 +29,12 @@ export async function expectAccessibleWith(page, selector) {
  * Declares the tests in `declare` once for each window width and theme. The default set covers both widths and both
  * themes, and the long set has the other two combinations.
  */
-export function inEachLayout(declare, phoneWidth = 360) {
+export function inEachLayout(declare) {
   for (const [width, colorScheme, tag] of [
     [1440, "dark", []],
-    [phoneWidth, "light", []],
+    [360, "light", []],
     [1440, "light", "@long"],
-    [phoneWidth, "dark", "@long"],
+    [360, "dark", "@long"],
   ])
     test.describe(`${width} px, ${colorScheme}`, { tag }, () => {
       test.use({

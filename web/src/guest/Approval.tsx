@@ -45,7 +45,10 @@ export function Verdict({ session, video: { id, verdicts }, isWithdrawn }: Verdi
         {button("needs_changes", W.requestChanges)}
       </div>
       {isWithdrawn && mine === null && (
-<p className="withdrawn" role="alert">{W.approvalWithdrawn}</p>)}
+        <p className="withdrawn" role="alert">
+          {W.approvalWithdrawn}
+        </p>
+      )}
       {verdicts
         .filter(({ is_mine }) => !is_mine)
         .map(({ name, decision, at }) => (

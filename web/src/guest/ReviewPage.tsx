@@ -235,7 +235,9 @@ function FilmView({ session, state, review, video, film, player, together, visit
         <Refused link={session.link} />
         {parts.welcome && <p className="welcome">{parts.welcome}</p>}
         {!film.hasSound && !film.still && film.url && <p className="hint">{W.noAudio}</p>}
-        {review.verdicts && film.url && <Verdict session={session} video={video} isWithdrawn={state.withdrawn.includes(video.id)} />}
+        {review.verdicts && film.url && (
+          <Verdict session={session} video={video} isWithdrawn={state.withdrawn.includes(video.id)} />
+        )}
         <Notes
           session={session}
           visit={visit}

@@ -1,5 +1,13 @@
 import { expect, test } from "vitest";
-import { requestOf, withAnswer, withdrawnApprovals, withIds, withPending, type Change, type Pending } from "./changes";
+import {
+  requestOf,
+  withAnswer,
+  withdrawnApprovals,
+  withIds,
+  withPending,
+  type Change,
+  type Pending,
+} from "./changes";
 import type { Review, ReviewNote, ReviewVideo } from "./types";
 
 const pending = (key: string, change: Change): Pending => ({ key, change, atMs: 0, notBeforeMs: 0 });

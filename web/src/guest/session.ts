@@ -1,7 +1,15 @@
 // What is behind a link, kept up to date, and what the guest changes: shown at once, sent in order, and kept on the device
 // until the node has it.
 
-import { requestOf, withAnswer, withdrawnApprovals, withIds, withPending, type Change, type Pending } from "./changes";
+import {
+  requestOf,
+  withAnswer,
+  withdrawnApprovals,
+  withIds,
+  withPending,
+  type Change,
+  type Pending,
+} from "./changes";
 import { load, store } from "./storage";
 import { clockOffset } from "./live-review/sync";
 import type { Leading, Review } from "./types";
@@ -139,7 +147,8 @@ export class Session {
       atMs,
       notBeforeMs: atMs + delayMs,
     };
-    if (change.kind === "verdict") this.set({ withdrawn: this.state.withdrawn.filter((id) => id !== change.video) });
+    if (change.kind === "verdict")
+      this.set({ withdrawn: this.state.withdrawn.filter((id) => id !== change.video) });
     this.setPending([...this.state.pending, pending]);
     this.send();
     return pending.key;

@@ -71,7 +71,13 @@ export function Menu<T extends string | number | null>(props: MenuProps<T>) {
       </button>
       {open && (
         <div className="menu-list menu-choices" style={roomAbove(button.current)}>
-          <div className="menu-items" role="menu" id={id} aria-label={label} onKeyDown={(event) => onMenuKey(event, close)}>
+          <div
+            className="menu-items"
+            role="menu"
+            id={id}
+            aria-label={label}
+            onKeyDown={(event) => onMenuKey(event, close)}
+          >
             <Options
               options={options}
               chosen={chosen}

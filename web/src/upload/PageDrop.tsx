@@ -45,7 +45,8 @@ export function PageDrop() {
       // The entries are readable only during this event, so this part cannot be in the lazy-loaded module.
       const entries = [...data.items].map((item) => item.webkitGetAsEntry?.() ?? null);
       const files = [...data.files];
-      if (files[0] && files.length === 1 && dropTarget.project) fileProjects.set(files[0], dropTarget.project);
+      if (files[0] && files.length === 1 && dropTarget.project)
+        fileProjects.set(files[0], dropTarget.project);
       void loadDropped().then(
         ({ takeEntries, takeFiles }) =>
           entries.some((entry) => entry?.isDirectory)

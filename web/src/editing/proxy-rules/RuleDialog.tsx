@@ -96,7 +96,10 @@ export function RuleDialog({ draft, onClose }: { draft: Draft; onClose: () => vo
           </Select>
         </FormField>
         <FormField label={R.when}>
-          <Select value={rule.priority} onChange={(event) => change({ priority: event.currentTarget.value as Priority })}>
+          <Select
+            value={rule.priority}
+            onChange={(event) => change({ priority: event.currentTarget.value as Priority })}
+          >
             {PRIORITIES.map((priority) => (
               <option key={priority} value={priority}>
                 {R.priority[priority]}
@@ -106,7 +109,11 @@ export function RuleDialog({ draft, onClose }: { draft: Draft; onClose: () => vo
         </FormField>
       </div>
       <Which filter={rule.filter} onChange={(filter) => change({ filter })} />
-      <Choice label={R.past} checked={rule.past} onChange={(event) => change({ past: event.currentTarget.checked })} />
+      <Choice
+        label={R.past}
+        checked={rule.past}
+        onChange={(event) => change({ past: event.currentTarget.checked })}
+      />
       {rule.past && <Estimate rule={wanted} />}
     </FormDialog>
   );

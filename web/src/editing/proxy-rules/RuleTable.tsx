@@ -35,7 +35,9 @@ export function RuleTable({ rules, onEdit }: RuleTableProps) {
         {
           name: R.name,
           cell: ({ name, project }) => (
-            <NameCell detail={me?.projects.find(({ id }) => id === project)?.name ?? R.allProjects}>{name}</NameCell>
+            <NameCell detail={me?.projects.find(({ id }) => id === project)?.name ?? R.allProjects}>
+              {name}
+            </NameCell>
           ),
         },
         { name: R.which, cell: (rule) => conditionsOf(rule).join(" · ") || R.anything },
@@ -61,7 +63,12 @@ function canChange(me: Me | undefined, { project }: ProxyRule): boolean {
 }
 
 function Status({ rule: { is_on, problem, videos, ready, waiting, failed } }: { rule: ProxyRule }) {
-  const counts = [R.videos(videos), R.ready(ready), waiting > 0 && R.waiting(waiting), failed > 0 && R.failed(failed)];
+  const counts = [
+    R.videos(videos),
+    R.ready(ready),
+    waiting > 0 && R.waiting(waiting),
+    failed > 0 && R.failed(failed),
+  ];
   return (
     <div>
       {!is_on && <p className="warn">{R.off}</p>}
@@ -90,7 +97,11 @@ function Actions({ rule: { id, name, is_on }, onEdit }: { rule: ProxyRule; onEdi
       down
       items={[
         { key: "edit", name: R.edit, run: onEdit },
-        { key: "toggle", run: toggle, ...(is_on ? { name: R.turnOff } : { name: R.turnOn, note: R.turnOnNote }) },
+        {
+          key: "toggle",
+          run: toggle,
+          ...(is_on ? { name: R.turnOff } : { name: R.turnOn, note: R.turnOnNote }),
+        },
         { key: "remove", name: ACCESS.remove, note: R.removeNote, run: remove },
       ]}
     />

@@ -29,7 +29,9 @@ export default function Rules() {
       }
     >
       <LoadFailed query={rules} />
-      {rules.data && <RuleTable rules={rules.data.items.filter(({ id }) => !hidden.has(id))} onEdit={setDraft} />}
+      {rules.data && (
+        <RuleTable rules={rules.data.items.filter(({ id }) => !hidden.has(id))} onEdit={setDraft} />
+      )}
       {draft && <RuleDialog draft={draft} onClose={() => setDraft(null)} />}
     </Settings>
   );

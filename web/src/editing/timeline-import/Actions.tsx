@@ -56,28 +56,30 @@ export function Actions({ list, chosen }: { list: OpenList; chosen: number }) {
         <button className="button" type="button" disabled={isOff} onClick={() => setSaving(true)}>
           {I.save}
         </button>
-        {canCreate && (<>
-        <ActionMenu
-          label={I.render}
-          text={I.render}
-          icon="film"
-          large
-          disabled={isOff}
-          items={(Object.keys(MARKS.modes) as ClipMode[]).map((mode) => ({
-            key: mode,
-            name: MARKS.modes[mode],
-            run: () => make(mode),
-          }))}
-        />
-        <button
-          className="button button-primary numeric"
-          type="button"
-          disabled={isOff}
-          onClick={() => make(null)}
-        >
-          {making ? I.making(making.done, making.all) : I.make}
-        </button>
-</>)}
+        {canCreate && (
+          <>
+            <ActionMenu
+              label={I.render}
+              text={I.render}
+              icon="film"
+              large
+              disabled={isOff}
+              items={(Object.keys(MARKS.modes) as ClipMode[]).map((mode) => ({
+                key: mode,
+                name: MARKS.modes[mode],
+                run: () => make(mode),
+              }))}
+            />
+            <button
+              className="button button-primary numeric"
+              type="button"
+              disabled={isOff}
+              onClick={() => make(null)}
+            >
+              {making ? I.making(making.done, making.all) : I.make}
+            </button>
+          </>
+        )}
       </div>
       {isSaving && (
         <SaveDialog

@@ -45,7 +45,8 @@ export default {
   approved: "Sie haben dieses Video freigegeben.",
   changesRequested: "Sie haben Änderungen angefordert.",
   approvalRemoved: "Freigabestatus zurückgesetzt.",
-  approvalWithdrawn: "Ihre Freigabe wurde zurückgezogen, weil sich die Frames geändert haben. Bitte prüfen Sie dieses Video erneut.",
+  approvalWithdrawn:
+    "Ihre Freigabe wurde zurückgezogen, weil sich die Frames geändert haben. Bitte prüfen Sie dieses Video erneut.",
   approvedBy: (name) => `${name} hat dieses Video freigegeben.`,
   changesBy: (name) => `${name} hat Änderungen angefordert.`,
   comments: "Kommentare",

@@ -44,7 +44,8 @@ export const en = {
   approved: "You approved this video.",
   changesRequested: "You requested changes.",
   approvalRemoved: "Approval removed.",
-  approvalWithdrawn: "Your approval was withdrawn because the frames have changed. Please review this video again.",
+  approvalWithdrawn:
+    "Your approval was withdrawn because the frames have changed. Please review this video again.",
   approvedBy: (name: string) => `${name} approved this video.`,
   changesBy: (name: string) => `${name} requested changes.`,
 

@@ -46,7 +46,8 @@ export default {
   approved: "Vous avez validé cette vidéo.",
   changesRequested: "Vous avez demandé des modifications.",
   approvalRemoved: "Validation retirée.",
-  approvalWithdrawn: "Votre validation a été retirée, car les images ont changé. Veuillez revoir cette vidéo.",
+  approvalWithdrawn:
+    "Votre validation a été retirée, car les images ont changé. Veuillez revoir cette vidéo.",
   approvedBy: (name) => `${name} a validé cette vidéo.`,
   changesBy: (name) => `${name} a demandé des modifications.`,
 

@@ -64,7 +64,7 @@ export default function Trash() {
   };
   return (
     <div className="trash">
-<PageHeader title={ACCESS.trash} parent={{ name: SHELL.pages.library, to: "/" }} />
+      <PageHeader title={ACCESS.trash} parent={{ name: SHELL.pages.library, to: "/" }} />
       <LoadFailed query={videoQuery.error ? videoQuery : commentQuery} />
       {videos?.length === 0 && comments?.length === 0 && (
         <Notice icon="trash" title={T.empty}>

@@ -262,7 +262,11 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
         return timeline.current?.zoom(action.by);
       case "link": {
         const around = markedAround(marks, here);
-        return void copyLink(id, around ? { kind: "range", ...around } : { kind: "frame", frame: here }, first);
+        return void copyLink(
+          id,
+          around ? { kind: "range", ...around } : { kind: "frame", frame: here },
+          first,
+        );
       }
       case "export":
         return editor.exportButton.current?.click();

@@ -12,7 +12,7 @@ interface AddressOptions {
   video: string;
   frames: number;
   /** The first frame number of an image sequence. */
-  first: number | undefined;
+  first?: number | undefined;
   frame: number;
   paused: boolean;
   /** Shows a place. Returns its frame; `null` if it does not exist (any more). */

@@ -176,7 +176,13 @@ function EditDialog({ share, onClose }: { share: Share; onClose: () => void }) {
     });
   };
   return (
-    <FormDialog title={S.editTitle(share.title)} action={ACCESS.save} refetch={["shares"]} onSubmit={save} onClose={onClose}>
+    <FormDialog
+      title={S.editTitle(share.title)}
+      action={ACCESS.save}
+      refetch={["shares"]}
+      onSubmit={save}
+      onClose={onClose}
+    >
       <ShareFields title={share.title} items={share.items} share={share} />
     </FormDialog>
   );

@@ -34,7 +34,13 @@ export default function ShareDialog({ name, items, onClose }: ShareDialogProps) 
       <Made {...made} onClose={onClose} />
     </Dialog>
   ) : (
-    <FormDialog title={S.dialog(name)} action={S.create} refetch={["shares"]} onSubmit={create} onClose={() => isCreated.current || onClose()}>
+    <FormDialog
+      title={S.dialog(name)}
+      action={S.create}
+      refetch={["shares"]}
+      onSubmit={create}
+      onClose={() => isCreated.current || onClose()}
+    >
       <ShareFields title={name} items={items} share={null} />
     </FormDialog>
   );

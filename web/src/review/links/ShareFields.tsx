@@ -20,12 +20,26 @@ export function ShareFields({ title, items, share }: ShareFieldsProps) {
   return (
     <>
       <Field label={S.name}>
-        <input className="text-field" name="title" defaultValue={title} maxLength={200} autoComplete="off" required />
+        <input
+          className="text-field"
+          name="title"
+          defaultValue={title}
+          maxLength={200}
+          autoComplete="off"
+          required
+        />
       </Field>
       {only && (only.video || only.newest_of) && (
         <Choices label={S.shown}>
           {(["video", "newest_of"] as const).map((kind) => (
-            <Choice key={kind} type="radio" name="shown" value={kind} label={kind === "video" ? S.thisOne : S.newest} defaultChecked={Boolean(only[kind])} />
+            <Choice
+              key={kind}
+              type="radio"
+              name="shown"
+              value={kind}
+              label={kind === "video" ? S.thisOne : S.newest}
+              defaultChecked={Boolean(only[kind])}
+            />
           ))}
         </Choices>
       )}
@@ -33,7 +47,13 @@ export function ShareFields({ title, items, share }: ShareFieldsProps) {
         <Choice name="comments" label={S.comments} defaultChecked={share?.comments ?? true} />
         <Choice name="verdicts" label={S.approvals} defaultChecked={share?.verdicts ?? true} />
         {DOWNLOADS.map((kind) => (
-          <Choice key={kind} name="download" value={kind} label={S.downloads[kind]} defaultChecked={share?.download.includes(kind) ?? false} />
+          <Choice
+            key={kind}
+            name="download"
+            value={kind}
+            label={S.downloads[kind]}
+            defaultChecked={share?.download.includes(kind) ?? false}
+          />
         ))}
       </Choices>
       <div className="share-pair">
@@ -60,7 +80,13 @@ export function ShareFields({ title, items, share }: ShareFieldsProps) {
       </div>
       {share?.has_passphrase && <Choice name="open" label={S.removePassword} />}
       <Field label={S.message}>
-        <textarea className="text-field share-message" name="welcome" rows={2} maxLength={2000} defaultValue={share?.welcome ?? ""} />
+        <textarea
+          className="text-field share-message"
+          name="welcome"
+          rows={2}
+          maxLength={2000}
+          defaultValue={share?.welcome ?? ""}
+        />
       </Field>
     </>
   );
