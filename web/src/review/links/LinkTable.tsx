@@ -68,10 +68,13 @@ function Permissions({ share }: { share: Share }) {
     share.comments && S.comments,
     share.verdicts && S.approvals,
     ...share.download.map((kind) => S.downloads[kind]),
-  ].filter(Boolean);
+  ].filter((text) => text !== false);
   return (
     <div className="share-permissions">
-      <p>{allowed.join(" · ") || S.viewOnly}</p>
+      {allowed.length === 0 && <p>{S.viewOnly}</p>}
+      {allowed.map((text) => (
+        <p key={text}>{text}</p>
+      ))}
       {isRestricted(share) && <p className="warn">{S.restricted}</p>}
     </div>
   );
