@@ -73,8 +73,8 @@ test(
     await poll(() => api.list("/videos?q=take 07")).toMatchObject([{ clips: ranges }]);
 
     await press(page, "e");
-    await expect(menuItem(page, /^EDL/)).toBeFocused();
-    const { text } = await download(page, () => press(page, "Enter"));
+    const edl = button(page.getByRole("group", { name: "Media Composer" }), "EDL");
+    const { text } = await download(page, () => edl.press("Enter"));
     expect(text.match(/^\d{3} /gm)).toHaveLength(10);
     expect(text).toContain("Opening");
     await expectAccessible(page);
