@@ -140,7 +140,7 @@ test.describe("with users", () => {
     await expect(page.getByText("take.mov")).toHaveCount(0);
 
     node.command(["projects", "member", "Library", "kim@studio.example", "none"]);
-    await page.reload();
+    await page.goto("/");
     await expectText(page, "You are not in a project yet");
     await expect(page.getByRole("searchbox")).toHaveCount(0);
   });
