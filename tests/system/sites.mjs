@@ -152,13 +152,16 @@ async function assertRefused(response, code, detail) {
   assert.match(problem.detail, detail);
 }
 
-/** The number of probe, piece and audio jobs that the nodes have run since they started. */
+/**
+ * The number of probe, piece and audio jobs that the nodes have run since they started. Stopped attempts don't count:
+ * a node that catches up can briefly start a job that was assigned to it just after the link was cut.
+ */
 async function renderAttempts() {
   let total = 0;
   for (const node of cluster.nodes) {
     const response = await cluster.client(node).request("/metrics");
     assert.ok(response.ok);
-    const counters = /^reelmesh_job_attempts_total\{.*kind="(?:probe|piece|audio)".*\} (\d+)$/gm;
+    const counters = /^reelmesh_job_attempts_total\{.*kind="(?:probe|piece|audio)",outcome="(?:done|failed)".*\} (\d+)$/gm;
     for (const [, count] of (await response.text()).matchAll(counters)) total += Number(count);
   }
   return total;
