@@ -27,6 +27,10 @@ test("the web UI fails over to another node during playback, and returns", async
   const file = await makeFilm(`${cluster.folder}/reel.mp4`, `testsrc2=s=480x270:r=25:d=${SECONDS}`, 50);
   const { id } = await api.waitForVideo(await api.upload(file));
 
+  // On a busy machine, the node at the other site can seem nearer, and would serve the video from the start.
+  await page.addInitScript(() =>
+    localStorage.setItem("reelmesh-nearest", JSON.stringify({ nearest: null, atMs: Date.now() })),
+  );
   const servedElsewhere = [];
   page.on("response", (response) => {
     if (response.ok() && !response.url().startsWith(home.url) && !response.url().endsWith("/ping"))
