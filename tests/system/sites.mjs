@@ -161,7 +161,8 @@ async function renderAttempts() {
   for (const node of cluster.nodes) {
     const response = await cluster.client(node).request("/metrics");
     assert.ok(response.ok);
-    const counters = /^reelmesh_job_attempts_total\{.*kind="(?:probe|piece|audio)",outcome="(?:done|failed)".*\} (\d+)$/gm;
+    const counters =
+      /^reelmesh_job_attempts_total\{.*kind="(?:probe|piece|audio)",outcome="(?:done|failed)".*\} (\d+)$/gm;
     for (const [, count] of (await response.text()).matchAll(counters)) total += Number(count);
   }
   return total;
