@@ -13,7 +13,7 @@ use protocol::cluster::format_level::{Only, Since};
 use protocol::http::editing::proxy::{Lut, Preset, PresetChange, Presets};
 use protocol::http::problem::Problem;
 use protocol::id::BlobHash;
-use protocol::preset::{self, Overlays};
+use protocol::preset::{self, EditCodec, Overlays};
 use serde::Deserialize;
 
 use crate::cluster::format_level::require_third;
@@ -25,11 +25,25 @@ use crate::state::Api;
 /// reads, is about 60 MB.
 pub(crate) const CUBE_MAX_BYTES: usize = 80 << 20;
 
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct PresetQuery {
+    /// Also list the presets with the codec `h264`, which older clients can't read.
+    #[serde(default)]
+    all_codecs: bool,
+}
+
 /// List edit proxy presets by name
-#[utoipa::path(get, path = "/api/v1/presets", tag = "presets",
+#[utoipa::path(get, path = "/api/v1/presets", tag = "presets", params(PresetQuery),
     responses((status = 200, body = Presets)))]
-pub(crate) async fn list(State(api): State<Api>) -> axum::Json<Presets> {
-    axum::Json(all(&api))
+pub(crate) async fn list(
+    State(api): State<Api>,
+    Query(query): Query<PresetQuery>,
+) -> axum::Json<Presets> {
+    let mut items = all(&api).items;
+    items.retain(|preset| query.all_codecs || preset.codec != EditCodec::H264);
+    let total = items.len() as u64;
+    axum::Json(Presets { items, total })
 }
 
 pub(crate) fn all(api: &Api) -> Presets {

@@ -105,7 +105,7 @@ pub(super) async fn run(
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
-    let presets: Presets = client.fetch("/presets", &[]).await?;
+    let presets = fetch_all(client).await?;
     let mut rows = Vec::new();
     for preset in &presets.items {
         if shared.json {
@@ -141,7 +141,7 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
 }
 
 async fn set(shared: &Shared, client: &Client, args: SetArgs) -> Result<(), Error> {
-    let presets: Presets = client.fetch("/presets", &[]).await?;
+    let presets = fetch_all(client).await?;
     let start = args.from.as_ref().unwrap_or(&args.name);
     let base = presets.items.into_iter().find(|it| it.name == *start);
     if base.is_none() && args.from.is_some() {
@@ -293,6 +293,11 @@ fn ratio(text: &str) -> Result<(u16, u16), &'static str> {
         Some((format!("{whole}{decimals}").parse::<u16>().ok()?, height))
     };
     fraction().ok_or("use a ratio such as 2.39 or 4:3")
+}
+
+async fn fetch_all(client: &Client) -> Result<Presets, Error> {
+    let query = [("all_codecs", "true".to_owned())];
+    client.fetch("/presets", &query).await
 }
 
 #[cfg(test)]

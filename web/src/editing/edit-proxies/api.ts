@@ -34,7 +34,8 @@ export function usePresets(enabled = true) {
   return useQuery({
     enabled,
     queryKey: ["presets"],
-    queryFn: ({ signal }) => request<Page<Preset>>("GET", "/presets", { signal }),
+    queryFn: ({ signal }) =>
+      request<Page<Preset>>("GET", "/presets", { query: { all_codecs: "true" }, signal }),
     staleTime: 60_000,
   });
 }

@@ -67,6 +67,8 @@ async fn an_edit_proxy_is_made_downloaded_reported_on_and_removed() {
 async fn presets_and_luts_are_saved_checked_and_removed() {
     let node = Node::new().await;
     let presets: Presets = node.get("/api/v1/presets").await.json();
+    assert_eq!(presets.total, 4, "released clients know only four codecs");
+    let presets: Presets = node.get("/api/v1/presets?all_codecs=true").await.json();
     assert_eq!(presets.total, 6);
     assert!(presets.items.iter().all(|preset| preset.built_in));
     let save = async |name: &str, body: &str| {
