@@ -26,6 +26,7 @@ use crate::media::probe::Probe;
 use crate::media::{FrameRange, Rendition, Resolution, waveform};
 use crate::preset::{Lut, Preset};
 use crate::sequence::FrameNumber;
+use crate::stringout::{Format, Piece};
 use crate::subclip::Mode;
 
 /// Maximum size of a record on a blocking pipe. It fits a task with the largest LUT.
@@ -106,6 +107,10 @@ pub enum Task {
     /// Generates sample sources in `output`, renders each on this GPU and in software, and compares
     /// the results. `input` is not used.
     GpuReport(Box<Gpu>) = 10,
+    /// Renders one piece of a string-out. For a gap, `input` is not used.
+    StringoutPiece(Box<StringoutPieceTask>) = 11,
+    /// Encodes the audio of a whole string-out. `input` is its PCM.
+    StringoutAudio(StringoutAudioTask) = 12,
 }
 
 impl Task {
@@ -118,6 +123,7 @@ impl Task {
             Self::Clip(task) => Some(&task.probe),
             Self::Proxy(task) => Some(&task.probe),
             Self::Subtitles(task) => Some(&task.probe),
+            Self::StringoutPiece(task) => task.probe.as_ref(),
             _ => None,
         }
     }
@@ -127,6 +133,7 @@ impl Task {
         match self {
             Self::Clip(task) => task.recording.as_deref(),
             Self::Proxy(task) => task.recording.as_deref(),
+            Self::StringoutPiece(task) => task.recording.as_deref(),
             _ => None,
         }
     }
@@ -135,6 +142,7 @@ impl Task {
         match self {
             Self::Clip(task) => task.recording.as_deref_mut(),
             Self::Proxy(task) => task.recording.as_deref_mut(),
+            Self::StringoutPiece(task) => task.recording.as_deref_mut(),
             _ => None,
         }
     }
@@ -443,6 +451,64 @@ pub struct ProxyTask {
     pub size: Resolution,
     /// Number of threads for the decoder and the encoders together.
     pub threads: u16,
+}
+
+/// Renders a piece to a track for each rendition, a poster, and PCM unless it is silent.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+pub struct StringoutPieceTask {
+    pub piece: Piece,
+    /// `None` for a gap.
+    pub probe: Option<Probe>,
+    pub lut: Option<Lut>,
+    /// Synced audio, which replaces the video's own.
+    pub recording: Option<Box<Recording>>,
+    /// Highest first.
+    pub renditions: Vec<Rendition>,
+    /// Frames between IDR frames, counted from the start of the piece; divides `segment_frames`.
+    pub gop_frames: u32,
+    pub segment_frames: u32,
+    pub threads: u16,
+}
+
+impl StringoutPieceTask {
+    /// Maximum width of the poster in pixels.
+    pub const POSTER_WIDTH: u32 = 640;
+
+    /// The frames of the result, which starts at time 0.
+    pub const fn frames(&self) -> FrameRange {
+        FrameRange {
+            start: 0,
+            end: self.piece.offsets.len(),
+        }
+    }
+}
+
+/// Encodes raw PCM to one AAC track.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+pub struct StringoutAudioTask {
+    pub format: Format,
+    /// Duration of the string-out in video frames.
+    pub frames: u64,
+    pub kbps: u32,
+    /// Duration of a full segment in video frames.
+    pub segment_frames: u32,
+}
+
+impl StringoutAudioTask {
+    /// Name of the track.
+    pub const TRACK: &'static str = "audio";
+    /// Size of one stereo sample in a string-out's PCM, which is 16-bit little-endian.
+    pub const SAMPLE_BYTES: u64 = 4;
+
+    pub fn samples(&self) -> u64 {
+        self.format.sample_at(self.frames)
+    }
+
+    /// The duration in AAC frames, rounded to the nearest as for a video. At least 1.
+    pub fn aac_frames(&self) -> u64 {
+        let frame = AudioTask::FRAME_SAMPLES;
+        (self.samples().saturating_add(frame / 2) / frame).max(1)
+    }
 }
 
 /// A message from the worker. Append only.

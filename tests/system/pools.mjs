@@ -86,6 +86,12 @@ await until("the video says why it waits", async () => (await cluster.api(`video
 await runAsNobody(program, "resume");
 await cluster.assertRendered(second);
 
+console.log("A worker renders the pieces of a string-out.");
+const items = [{ video: first, in_frame: 3, out_frame: 9 }];
+const stringout = `stringouts/${(await cluster.post("stringouts", { name: "Selects", items })).id}`;
+await cluster.post(`${stringout}/render`);
+await until("the piece is published", async () => (await cluster.api(stringout)).progress_permille >= 950, 60);
+
 console.log("Revoking a token removes its workers, and admits no more.");
 const [{ id: tokenId }] = (await cluster.api("pools/night")).tokens;
 await cluster.cli("tokens", "rm", tokenId);

@@ -19,6 +19,7 @@ pub mod probe;
 pub mod proxy;
 pub mod sequence;
 mod span;
+mod stringout;
 pub mod subclip;
 pub mod subtitles;
 pub mod thumbnails;
@@ -206,6 +207,10 @@ fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Out
             &output,
             &mut progress,
         )?,
+        Task::StringoutPiece(task) => stringout::run(task, &request.input, &output, &mut progress)?,
+        Task::StringoutAudio(task) => {
+            audio::stringout::encode(task, &request.input, &output, &mut progress)?
+        }
         Task::Signatures => return video::signatures::run(&request.input).map(Output::Signatures),
         Task::Sound => {
             audio::decode::run(&request.input, &request.output)?;

@@ -336,6 +336,12 @@ impl Running {
             .map_err(|_| internal("the sink is not an appsink"))
     }
 
+    pub(super) fn app_source(&self) -> Result<gst_app::AppSrc, Failure> {
+        self.element(Pipeline::SOURCE)?
+            .downcast()
+            .map_err(|_| internal("the source is not an appsrc"))
+    }
+
     pub(super) fn failure_slot(&self) -> FailureSlot {
         self.failure_slot.clone()
     }

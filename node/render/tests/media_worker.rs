@@ -628,6 +628,7 @@ impl Site {
             early: node_render::preview::uploading::Handle::none(),
             so_far: node_render::preview::rendering::Handle::default(),
             handover: None,
+            origin: None,
         };
         let hold = options.status.hold.clone();
         let (service, media) = node_render::Service::new(

@@ -224,7 +224,7 @@ pub struct Manifest {
     pub frame_map: Option<Vec<u32>>,
     pub tracks: Vec<Track>,
     pub stills: Vec<Still>,
-    /// The file of a subclip.
+    /// The file of a subclip, or the PCM of a piece of a string-out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub clip: Option<Object>,
     /// An edit proxy.

@@ -68,10 +68,13 @@ fn check(unit: Unit, manifest: &Manifest) -> Result<(), Error> {
         Unit::Piece(_) | Unit::Audio(_) if !manifest.stills.is_empty() => return content("stills"),
         Unit::Stills if !manifest.tracks.is_empty() => return content("tracks"),
         Unit::Stills if manifest.stills.is_empty() => return content("no poster image"),
-        Unit::Clip if !manifest.tracks.is_empty() || !manifest.stills.is_empty() => {
+        // With tracks, it is a piece or the audio of a string-out.
+        Unit::Clip if manifest.tracks.is_empty() && !manifest.stills.is_empty() => {
             return content("more than the output file");
         }
-        Unit::Clip if manifest.clip.is_none() => return content("no file"),
+        Unit::Clip if manifest.tracks.is_empty() && manifest.clip.is_none() => {
+            return content("no file");
+        }
         Unit::Piece(_) | Unit::Audio(_) | Unit::Stills if manifest.clip.is_some() => {
             return content("a subclip file");
         }
@@ -107,7 +110,7 @@ fn check(unit: Unit, manifest: &Manifest) -> Result<(), Error> {
     }
     for track in &manifest.tracks {
         let audio = matches!(track.kind, TrackKind::Audio { .. });
-        if audio != matches!(unit, Unit::Audio(_)) {
+        if unit != Unit::Clip && audio != matches!(unit, Unit::Audio(_)) {
             return content("a track of the wrong type");
         }
         check_track(track)?;
@@ -140,7 +143,7 @@ fn check(unit: Unit, manifest: &Manifest) -> Result<(), Error> {
         check_object(file, &[Kind::Manifest])?;
     }
     if let Some(file) = &manifest.clip {
-        check_object(file, &[Kind::Init, Kind::Movie, Kind::Sound])?;
+        check_object(file, clip_kinds(manifest))?;
     }
     if let Some(proxy) = &manifest.proxy {
         check_object(&proxy.object, &[Kind::Init, Kind::Movie])?;
@@ -159,6 +162,15 @@ fn check(unit: Unit, manifest: &Manifest) -> Result<(), Error> {
         }
     }
     Ok(())
+}
+
+/// The kinds of file that [`Manifest::clip`] can be: a subclip, or PCM beside a string-out's tracks.
+fn clip_kinds(manifest: &Manifest) -> &'static [Kind] {
+    if manifest.tracks.is_empty() {
+        &[Kind::Init, Kind::Movie, Kind::Sound]
+    } else {
+        &[Kind::Pcm]
+    }
 }
 
 fn check_outlines(unit: Unit, manifest: &Manifest) -> Result<(), Error> {

@@ -47,6 +47,8 @@ pub enum Kind {
     Init,
     Manifest,
     Movie,
+    /// The raw audio of a piece of a string-out.
+    Pcm,
     Peaks,
     Playlist,
     Segment,
@@ -69,6 +71,7 @@ impl Kind {
             "m4s" => Self::Segment,
             "mov" => Self::Movie,
             "mp4" => Self::Init,
+            "pcm" => Self::Pcm,
             "vtt" => Self::Text,
             "wav" => Self::Sound,
             "webp" => Self::WebP,
@@ -82,7 +85,7 @@ impl Kind {
             Self::Init | Self::Segment => "video/mp4",
             Self::Index | Self::Manifest => "application/json",
             Self::Movie => "video/quicktime",
-            Self::Peaks => "application/octet-stream",
+            Self::Pcm | Self::Peaks => "application/octet-stream",
             Self::Playlist => "application/vnd.apple.mpegurl",
             Self::Sound => "audio/wav",
             Self::Text => "text/vtt",
@@ -123,6 +126,7 @@ pub const fn cache_control(kind: Kind) -> &'static str {
         Kind::Image
         | Kind::Init
         | Kind::Movie
+        | Kind::Pcm
         | Kind::Peaks
         | Kind::Segment
         | Kind::Sound

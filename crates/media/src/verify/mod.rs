@@ -6,6 +6,7 @@
 
 pub mod jpeg;
 mod sheets;
+mod stringout;
 mod subtitles;
 mod tracks;
 pub mod waveform;
@@ -154,6 +155,11 @@ pub fn unit(folder: &Path, task: &Task) -> Result<Manifest, Error> {
         Task::Subtitles(task) => subtitles::check(folder, &manifest, task)?,
         Task::Clip(task) => clip(folder, &manifest, task)?,
         Task::Proxy(task) => proxy(folder, &manifest, task)?,
+        Task::StringoutPiece(task) => {
+            stringout::piece(folder, &mut manifest, task)?;
+            write_manifest(folder, &manifest)?;
+        }
+        Task::StringoutAudio(task) => stringout::audio(folder, &manifest, task)?,
         _ => return Err(Error::WrongOutput),
     }
     Ok(manifest)

@@ -1,12 +1,13 @@
 //! Parses CMAF tracks and compares their timestamps with the source.
 
 use std::fs::File;
+use std::ops::Range;
 use std::path::Path;
 
-use protocol::media::Rendition;
 use protocol::media::isobmff::Header;
 use protocol::media::isobmff::fragment::{self, Defaults, Fragment, Init};
 use protocol::media::manifest::{KeyframeRange, Manifest, Segment, Track, TrackKind};
+use protocol::media::{FrameRange, FrameRate, Rendition};
 use protocol::worker::{AudioTask, LadderTask};
 
 use super::{Error, io_error, read_at, read_bounded, read_head};
@@ -15,6 +16,17 @@ use super::{Error, io_error, read_at, read_bounded, read_head};
 const HEADER_MAX: u64 = 16 << 20;
 /// Samples per AAC frame.
 pub(super) const AAC_SAMPLES: u64 = 1024;
+
+/// The frames that video tracks must have, and where their segments can start.
+pub(super) struct Grid<'a> {
+    pub(super) rate: FrameRate,
+    pub(super) frames: FrameRange,
+    /// First frames of all segments; empty if segments have a fixed length.
+    pub(super) cuts: &'a [u64],
+    pub(super) segment_frames: u32,
+    /// The end of the first segment, if that can be shorter than the others.
+    pub(super) short_first: Option<u64>,
+}
 
 /// Start times of a track's segments and the end of the last, in ticks.
 #[derive(Debug, PartialEq, Eq)]
@@ -37,19 +49,38 @@ pub(super) fn ladder(
     task: &LadderTask,
 ) -> Result<(), Error> {
     Error::unless_equal("the number of posters", &0, &manifest.stills.len())?;
-    let range = |frames: &Option<protocol::media::FrameRange>| match frames {
+    let range = |frames: &Option<FrameRange>| match frames {
         Some(frames) => format!("frames {} to {}", frames.start, frames.end),
         None => "no frames".to_owned(),
     };
     let wanted = range(&Some(task.frames));
     Error::unless_equal("the covered range", &wanted, &range(&manifest.frames))?;
     frame_map(manifest.frame_map.as_deref(), task)?;
-    let (wanted, found) = (task.all().count(), manifest.tracks.len());
+    let grid = Grid {
+        rate: task.probe.video.frame_rate,
+        frames: task.frames,
+        cuts: &task.cuts,
+        segment_frames: task.segment_frames,
+        // When a video is rendered in one piece, its first GOP is a separate segment.
+        short_first: (!task.by_index).then_some(task.gop_frames.into()),
+    };
+    let all: Vec<Rendition> = task.all().cloned().collect();
+    renditions(folder, manifest, &all, &grid)
+}
+
+/// Checks that the manifest has a track on `grid` for each of `all`. Adds the positions of keyframes.
+pub(super) fn renditions(
+    folder: &Path,
+    manifest: &mut Manifest,
+    all: &[Rendition],
+    grid: &Grid<'_>,
+) -> Result<(), Error> {
+    let (wanted, found) = (all.len(), manifest.tracks.len());
     Error::unless_equal("the number of tracks", &wanted, &found)?;
 
     let mut first: Option<(u32, Times, Vec<u64>)> = None;
-    for (rendition, track) in task.all().zip(&mut manifest.tracks) {
-        let times = video(folder, track, rendition, task)?;
+    for (rendition, track) in all.iter().zip(&mut manifest.tracks) {
+        let times = video(folder, track, rendition, grid)?;
         let keys = keys_of(track);
         match &first {
             None => first = Some((track.timescale, times, keys)),
@@ -114,12 +145,11 @@ fn video(
     folder: &Path,
     track: &mut Track,
     rendition: &Rendition,
-    task: &LadderTask,
+    grid: &Grid<'_>,
 ) -> Result<Times, Error> {
-    let source = &task.probe.video;
     let name = &track.name;
     Error::unless_equal("the name of the track", &rendition.name, name)?;
-    let frame_rate = rendition.frame_rate(source.frame_rate);
+    let frame_rate = rendition.frame_rate(grid.rate);
     let wanted = format!("{} at {frame_rate} fps", rendition.resolution);
     let found = match &track.kind {
         TrackKind::Video {
@@ -142,23 +172,23 @@ fn video(
     }
     let what = format!("the number of frames of {}", track.name);
     if rendition.step() == 1 {
-        Error::unless_equal(what, &task.frames.len(), &track.frames())?;
+        Error::unless_equal(what, &grid.frames.len(), &track.frames())?;
     } else {
-        let wanted = thinned(track, &times, rendition, task);
+        let wanted = thinned(track, &times, rendition, grid);
         Error::unless_equal(what, &wanted, &track.frames())?;
     }
-    on_the_grid(track, &times, rendition, task)?;
-    if !task.cuts.is_empty() {
+    on_the_grid(track, &times, rendition, grid)?;
+    if !grid.cuts.is_empty() {
         let what = format!("the number of segments of {}", track.name);
-        Error::unless_equal(what, &task.cuts.len(), &track.segments.len())?;
+        Error::unless_equal(what, &grid.cuts.len(), &track.segments.len())?;
     }
     Ok(times)
 }
 
 /// The expected frame count of a rendition with a reduced frame rate, in which each GOP keeps its
 /// first frame and every `step`th frame after it.
-fn thinned(track: &Track, times: &Times, rendition: &Rendition, task: &LadderTask) -> u64 {
-    let rate = task.probe.video.frame_rate;
+fn thinned(track: &Track, times: &Times, rendition: &Rendition, grid: &Grid<'_>) -> u64 {
+    let rate = grid.rate;
     let frame_ticks = u64::from(rate.den()) * u64::from(track.timescale) / u64::from(rate.num());
     let keys = keys_of(track);
     let ends = keys.iter().skip(1).copied();
@@ -178,26 +208,25 @@ fn on_the_grid(
     track: &Track,
     times: &Times,
     rendition: &Rendition,
-    task: &LadderTask,
+    grid: &Grid<'_>,
 ) -> Result<(), Error> {
-    let mut frame = task.frames.start;
+    let mut frame = grid.frames.start;
     for (segment, start) in track.segments.iter().zip(&times.starts) {
         let name = &segment.object.name;
-        at_frame(format!("the start of {name}"), frame, *start, track, task)?;
-        let (fits, expected) = if task.cuts.is_empty() {
-            let segment = u64::from(task.segment_frames.max(1));
+        at_frame(format!("the start of {name}"), frame, *start, track, grid)?;
+        let (fits, expected) = if grid.cuts.is_empty() {
+            let segment = u64::from(grid.segment_frames.max(1));
             let expected = format!("a multiple of {segment}");
             // A piece may begin within a segment of the grid; its first segment then begins there.
-            let begins = frame == task.frames.start;
-            // When a video is rendered in one piece, its first GOP is a separate segment.
-            let is_second = !task.by_index && frame == u64::from(task.gop_frames);
+            let begins = frame == grid.frames.start;
+            let is_second = grid.short_first == Some(frame);
             (
                 begins || is_second || frame.is_multiple_of(segment),
                 expected,
             )
         } else {
             let expected = "a keyframe of the source".to_owned();
-            (task.cuts.binary_search(&frame).is_ok(), expected)
+            (grid.cuts.binary_search(&frame).is_ok(), expected)
         };
         if !fits {
             return Err(Error::mismatch(
@@ -209,11 +238,11 @@ fn on_the_grid(
         frame = frame.saturating_add(if rendition.step() == 1 {
             u64::from(segment.frames)
         } else {
-            track.frames_in(segment.duration, task.probe.video.frame_rate)
+            track.frames_in(segment.duration, grid.rate)
         });
     }
     let what = format!("the end of {}", track.name);
-    at_frame(what, task.frames.end, times.end, track, task)
+    at_frame(what, grid.frames.end, times.end, track, grid)
 }
 
 /// Checks that `ticks` is the start of frame `frame`, within one tick if the timescale is inexact.
@@ -222,9 +251,9 @@ fn at_frame(
     frame: u64,
     ticks: u64,
     track: &Track,
-    task: &LadderTask,
+    grid: &Grid<'_>,
 ) -> Result<(), Error> {
-    let rate = task.probe.video.frame_rate;
+    let rate = grid.rate;
     let (num, den) = (u128::from(rate.num()), u128::from(rate.den()));
     let exact = u128::from(frame) * u128::from(track.timescale) * den;
     let off = (u128::from(ticks) * num).abs_diff(exact);
@@ -246,24 +275,34 @@ pub(super) fn audio(folder: &Path, manifest: &Manifest, task: &AudioTask) -> Res
     let (wanted, found) = (task.outputs.len(), manifest.tracks.len());
     Error::unless_equal("the number of audio renditions", &wanted, &found)?;
     for (output, track) in task.outputs.iter().zip(&manifest.tracks) {
-        let name = &track.name;
-        Error::unless_equal("the name of the audio rendition", &output.name, name)?;
-        let TrackKind::Audio { sample_rate, .. } = track.kind else {
-            return Err(Error::mismatch("the track", "sound", "pictures"));
-        };
-        let what = format!("the timescale of {name}");
-        Error::unless_equal(what, &sample_rate, &track.timescale)?;
-        let init = init(folder, track, *b"soun")?;
-        let (times, _) = read(folder, track, &init)?;
-        let at = |frame: u64| frame.saturating_mul(AAC_SAMPLES);
-        let (start, end) = (at(task.frames.start), at(task.frames.end));
-        Error::unless_equal(format!("the start of {name}"), &start, &times.start())?;
-        Error::unless_equal(format!("the end of {name}"), &end, &times.end)?;
-        let what = format!("the number of frames of {name}");
-        let wanted = task.frames.end - task.frames.start;
-        Error::unless_equal(what, &wanted, &track.frames())?;
+        aac(folder, track, &output.name, &task.frames)?;
     }
     Ok(())
+}
+
+/// Checks that `track` is the audio rendition `wanted`, with the AAC frames `frames`.
+pub(super) fn aac(
+    folder: &Path,
+    track: &Track,
+    wanted: &str,
+    frames: &Range<u64>,
+) -> Result<(), Error> {
+    let name = &track.name;
+    Error::unless_equal("the name of the audio rendition", &wanted, &name.as_str())?;
+    let TrackKind::Audio { sample_rate, .. } = track.kind else {
+        return Err(Error::mismatch("the track", "sound", "pictures"));
+    };
+    let what = format!("the timescale of {name}");
+    Error::unless_equal(what, &sample_rate, &track.timescale)?;
+    let init = init(folder, track, *b"soun")?;
+    let (times, _) = read(folder, track, &init)?;
+    let at = |frame: u64| frame.saturating_mul(AAC_SAMPLES);
+    let (start, end) = (at(frames.start), at(frames.end));
+    Error::unless_equal(format!("the start of {name}"), &start, &times.start())?;
+    Error::unless_equal(format!("the end of {name}"), &end, &times.end)?;
+    let what = format!("the number of frames of {name}");
+    let wanted = frames.end - frames.start;
+    Error::unless_equal(what, &wanted, &track.frames())
 }
 
 fn init(folder: &Path, track: &Track, handler: [u8; 4]) -> Result<Init, Error> {

@@ -26,6 +26,8 @@ const BLOCK: usize = 48_000;
 pub(super) struct MixGraph {
     /// Position of the first encoded sample on the video's timeline.
     start: u64,
+    /// Number of buffers that the decoders have output, including those before `start`.
+    pub(super) decoded: u64,
     tracks: Vec<Track>,
     outputs: Vec<Mix>,
 }
@@ -105,6 +107,7 @@ impl MixGraph {
         });
         Ok(Self {
             start: samples.start,
+            decoded: 0,
             tracks: task.tracks().into_iter().map(track).collect(),
             outputs: outputs.collect::<Result<_, Failure>>()?,
         })
@@ -131,6 +134,7 @@ impl MixGraph {
         caps: &gst::CapsRef,
         samples: &[f32],
     ) -> Result<(), Failure> {
+        self.decoded += 1;
         let track = self
             .tracks
             .iter_mut()

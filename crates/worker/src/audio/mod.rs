@@ -25,6 +25,7 @@ pub(crate) mod pcm;
 pub mod pipeline;
 pub mod shift;
 pub(crate) mod stereo_file;
+pub(crate) mod stringout;
 mod timeline;
 mod track;
 pub mod waveform;

@@ -184,6 +184,17 @@ pub(crate) fn encode(kbps: u32) -> Pipeline {
     Pipeline { text }
 }
 
+/// Like [`encode`], but outputs 16-bit little-endian PCM.
+pub(crate) fn quantise() -> Pipeline {
+    let text = format!(
+        "appsrc name={} format=time caps={} ! audioconvert dithering=none ! audio/x-raw,format=S16LE ! appsink name={} sync=false async=false wait-on-eos=false",
+        Pipeline::SOURCE,
+        pcm_caps(),
+        Pipeline::sink(0),
+    );
+    Pipeline { text }
+}
+
 fn pcm_caps() -> String {
     format!(
         "\"audio/x-raw,format=F32LE,layout=interleaved,rate={SAMPLE_RATE},channels={CHANNELS}\""

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 
 use protocol::failure::Failure;
 use protocol::media::manifest::TrackKind;
-use protocol::worker::{AudioOutput, AudioTask};
+use protocol::worker::{AudioOutput, AudioTask, StringoutAudioTask};
 
 use super::{CHANNELS, FRAME, PRIMING_FRAMES, SAMPLE_RATE, lock};
 use crate::encode::gop::SegmentGrid;
@@ -78,13 +78,28 @@ impl AacTrack {
                 SegmentGrid::irregular(&task.cuts_ns, &task.cuts_ns, 0)
             },
             done: AtomicU64::new(0),
-            state: Mutex::new(Some(State {
-                writer: TrackWriter::new(output.clone(), wanted.name.clone(), SAMPLE_RATE),
-                has_init: false,
-                encoded: 0,
-                open: Vec::new(),
-                number: 0,
-            })),
+            state: Mutex::new(Some(State::new(output, &wanted.name))),
+        }
+    }
+
+    pub(super) fn of_stringout(task: &StringoutAudioTask, output: &Output) -> Self {
+        let duration_ns = task.format.rate.frame_to_ns(task.frames);
+        let segment_ns = task.format.rate.frame_to_ns(task.segment_frames.into());
+        Self {
+            frames: 0..task.aac_frames(),
+            first_encoded: 0,
+            lists_progress: false,
+            kbps: task.kbps,
+            kind: TrackKind::Audio {
+                channels: CHANNELS,
+                sample_rate: SAMPLE_RATE,
+                language: None,
+                label: None,
+            },
+            language: "und".to_owned(),
+            grid: SegmentGrid::new(duration_ns, segment_ns, segment_ns, SHORTEST_SEGMENT_NS),
+            done: AtomicU64::new(0),
+            state: Mutex::new(Some(State::new(output, StringoutAudioTask::TRACK))),
         }
     }
 
@@ -176,6 +191,16 @@ impl AacTrack {
 }
 
 impl State {
+    fn new(output: &Output, name: &str) -> Self {
+        Self {
+            writer: TrackWriter::new(output.clone(), name.to_owned(), SAMPLE_RATE),
+            has_init: false,
+            encoded: 0,
+            open: Vec::new(),
+            number: 0,
+        }
+    }
+
     fn flush(&mut self, end: u64) -> Result<(), Failure> {
         if self.open.is_empty() {
             return Ok(());

@@ -82,7 +82,7 @@ pub(crate) fn describe(
         let _ = write!(
             graph.text,
             " {tee}. ! {QUEUE} ! {}{encoder} ! appsink name={} sync=false async=false max-buffers=8",
-            software::fewer_frames(index, rendition, video),
+            software::fewer_frames(index, rendition, video.frame_rate),
             Pipeline::sink(index),
         );
         last = Some((tee, memory, rendition.resolution));

@@ -69,6 +69,9 @@ pub fn unused_because(task: &Task, gpu: &Gpu) -> Option<String> {
             let reason = proxy_encoder(task, gpu).err();
             (&task.probe, false, reason.unwrap_or_default())
         }
+        Task::StringoutPiece(_) => {
+            return unused("the pieces of a string-out are all encoded with x264");
+        }
         _ => return unused("this job encodes no video"),
     };
     if probe.is_audio() {

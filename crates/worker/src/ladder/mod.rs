@@ -1,6 +1,7 @@
 //! Encodes a video to all renditions of its ladder in one pass.
 
 pub mod cmaf;
+pub(crate) mod decoding;
 pub(crate) mod fragments;
 mod opening;
 pub(crate) mod passthrough;
@@ -14,7 +15,7 @@ use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass};
 use protocol::gpu::Gpu;
 use protocol::media::manifest::{Manifest, Sheet, Track, TrackKind};
-use protocol::media::{FrameRange, FrameRate, Rendition, SHORTEST_SEGMENT_MS, VideoCodec};
+use protocol::media::{FrameRate, Rendition, SHORTEST_SEGMENT_MS, VideoCodec};
 use protocol::worker::LadderTask;
 
 use super::input::Input;
@@ -28,9 +29,8 @@ use crate::subtitles::captions;
 use crate::thumbnails::sprites::SpriteCapture;
 use crate::verify::fingerprint::Fingerprint;
 use crate::verify::frame_check::FrameCheck;
-use crate::video::constant_rate;
-use crate::video::frame_range::{self, FrameNumbering, Timing};
 use cmaf::{Coding, Colour, Media, Sample};
+use decoding::Decoding;
 
 /// Renders `task` from `input` into `output`, and reports the number of encoded frames.
 pub(super) fn run(
@@ -78,49 +78,24 @@ pub(super) fn run_pipeline(
     begun: &[Track],
 ) -> Result<(Manifest, Vec<Fingerprint>), Failure> {
     let video = &task.probe.video;
-    let variable = video.variable_frame_rate;
     let source = Input::new(input, &task.probe);
-    let stored = stored_frames(task);
-    let (frames, numbering, map) = source_frames(task, source)?;
-    let running = source.open_video(pipeline, frames)?;
+    let (running, decoding) = Decoding::open(source, pipeline, task.frames, task.by_index)?;
     let clock = TrackClock::new(task);
-    let gate_pad = pad(&running, Pipeline::GATE, "src")?;
-    frame_range::install(
-        &gate_pad,
-        Timing {
-            rate: video.frame_rate,
-            variable,
-            frames: if variable { ALL_FRAMES } else { stored },
-            numbering,
-        },
-    );
-    let schedule = (variable || stored != task.frames)
-        .then(|| constant_rate::install(&gate_pad, video.frame_rate, task.frames));
-    let after_gate = gate_pad.peer();
-    let after_gate = after_gate.ok_or_else(|| internal("the gate is not linked"))?;
     let gop_clock = clock.clone();
-    let frame_check =
-        FrameCheck::attach(&after_gate, all_fingerprints, move |ns| gop_clock.gop(ns));
+    let frame_check = FrameCheck::attach(&decoding.output, all_fingerprints, move |ns| {
+        gop_clock.gop(ns)
+    });
     let rungs = task
         .renditions
         .iter()
         .enumerate()
         .map(|(index, rendition)| {
-            if rendition.step() > 1 {
-                let thinner = pad(&running, &Pipeline::thinner(index), "src")?;
-                leave_out_frames(&thinner, clock.clone(), rendition.step());
-            }
-            let sink = pad(&running, &Pipeline::encoder(index), "sink")?;
-            let gop_clock = clock.clone();
-            request_keyframes(&sink, move |ns| gop_clock.gop(ns))?;
             let mut rung = Rung::new(rendition, task.frames.end, clock.clone(), output);
             rung.is_listed = !task.by_index;
             if let Some(track) = begun.iter().find(|track| track.name == rendition.name) {
                 rung.continue_from(track);
             }
-            let rung = Arc::new(rung);
-            rung.attach(&running.sink(index)?, running.failure_slot());
-            Ok(rung)
+            rung.connect(&running, index)
         })
         .collect::<Result<Vec<_>, Failure>>()?;
     let cells = task
@@ -134,10 +109,7 @@ pub(super) fn run_pipeline(
         true
     })?;
     drop(running);
-    let schedule = schedule.map(|schedule| schedule.map());
-    if !variable && let Some(shown) = &schedule {
-        check_hold(shown, stored)?;
-    }
+    let frame_map = decoding.finish()?;
     let mut captions = BTreeMap::new();
     let encoded = rungs.iter().map(|rung| rung.finish(&mut captions));
     let encoded = encoded.collect::<Result<Vec<_>, Failure>>()?;
@@ -151,7 +123,7 @@ pub(super) fn run_pipeline(
         .collect::<Result<Vec<_>, Failure>>()?;
     let manifest = Manifest {
         frames: Some(task.frames),
-        frame_map: map.or(schedule).filter(|_| variable),
+        frame_map,
         tracks,
         captions,
         sheets: cells.map_or_else(|| Ok(Vec::new()), |cells| sheets(&cells, output))?,
@@ -168,78 +140,6 @@ fn sheets(capture: &SpriteCapture, output: &Output) -> Result<Vec<Sheet>, Failur
         Ok(Vec::new())
     })
 }
-
-/// The frames of a constant-rate source that `task` shows. Held frames show the last one.
-fn stored_frames(task: &LadderTask) -> FrameRange {
-    if *task.probe.video.held_frames == 0 {
-        return task.frames;
-    }
-    let own = task.probe.frames_before_hold();
-    FrameRange {
-        start: task.frames.start.min(own.saturating_sub(1)),
-        end: task.frames.end.min(own),
-    }
-}
-
-/// Checks that the held frame is the last of `stored`, so that holding doesn't hide lost frames.
-/// `shown` has the position among the decoded frames for each output frame.
-fn check_hold(shown: &[u32], stored: FrameRange) -> Result<(), Failure> {
-    let (found, wanted) = (
-        shown.last().map_or(0, |last| u64::from(*last) + 1),
-        stored.len(),
-    );
-    if found == wanted {
-        return Ok(());
-    }
-    Err(Failure::new(
-        FailureClass::Verification,
-        "result_mismatch",
-        format!(
-            "The rendered output failed verification: {found} of {wanted} frames were decoded."
-        ),
-        "",
-    ))
-}
-
-/// The source frames to decode for a task, or `None` for all; how the gate numbers them; and the
-/// source frame that each output frame shows, if an index gives that.
-type SourceFrames = (Option<FrameRange>, FrameNumbering, Option<Vec<u32>>);
-
-fn source_frames(task: &LadderTask, source: Input<'_>) -> Result<SourceFrames, Failure> {
-    /// Frames on either side that the deinterlacer needs to give the same result as in one pass.
-    const NEIGHBOURS: u64 = 2;
-    let video = &task.probe.video;
-    let FrameRange { start, end } = task.frames;
-    if !task.by_index {
-        return Ok((None, FrameNumbering::Arrival, None));
-    }
-    if video.variable_frame_rate {
-        let (starts, rate) = (source.starts(task.frames)?, video.frame_rate);
-        let shown = |frame| u32::try_from(starts.source(rate, frame)).unwrap_or(u32::MAX);
-        let map = (start..end).map(shown).collect();
-        let frames = starts.sources(rate, task.frames);
-        return Ok((Some(frames), FrameNumbering::Time, Some(map)));
-    }
-    let stored = stored_frames(task);
-    if pipeline::is_progressive(video) {
-        return Ok((Some(stored), FrameNumbering::Time, None));
-    }
-    // Count the frames, because the deinterlacer changes the first and last timestamp.
-    let first = stored.start.saturating_sub(NEIGHBOURS);
-    let frames = FrameRange {
-        start: first,
-        end: end
-            .saturating_add(NEIGHBOURS)
-            .min(task.probe.frames_before_hold()),
-    };
-    Ok((Some(frames), FrameNumbering::ArrivalFrom(first), None))
-}
-
-/// The gate passes all frames of a variable-rate source; [`constant_rate`] then selects the range.
-const ALL_FRAMES: FrameRange = FrameRange {
-    start: 0,
-    end: u64::MAX,
-};
 
 /// Converts timestamps of frames after the gate to ticks, GOPs and segments.
 #[derive(Debug, Clone)]
@@ -272,17 +172,21 @@ impl TrackClock {
         }
     }
 
+    pub(super) const fn with_grid(rate: FrameRate, grid: SegmentGrid) -> Self {
+        Self { rate, grid }
+    }
+
     /// Ticks per second. This is the numerator of the frame rate, so that each frame lasts a whole
     /// number of ticks and no time is rounded.
     pub(super) fn timescale(&self) -> u32 {
         self.rate.num()
     }
 
-    fn ticks(&self, ns: u64) -> u64 {
+    pub(super) fn ticks(&self, ns: u64) -> u64 {
         self.frame_ticks(self.rate.ns_to_frame(ns))
     }
 
-    fn gop(&self, ns: u64) -> u64 {
+    pub(super) fn gop(&self, ns: u64) -> u64 {
         self.grid.gop(self.rate.ns_to_frame(ns))
     }
 
@@ -378,7 +282,7 @@ fn leave_out_frames(pad: &gst::Pad, clock: TrackClock, step: u32) {
 }
 
 /// A rendition that is being encoded.
-struct Rung {
+pub(super) struct Rung {
     rendition: Rendition,
     /// Exclusive end of the range of frames to render.
     end: u64,
@@ -387,7 +291,7 @@ struct Rung {
     /// by index are short, and do not need this.
     is_listed: bool,
     /// Number of source frames that have been encoded.
-    done: AtomicU64,
+    pub(super) done: AtomicU64,
     state: Mutex<Option<State>>,
 }
 
@@ -403,7 +307,7 @@ struct State {
 }
 
 impl Rung {
-    fn new(rendition: &Rendition, end: u64, clock: TrackClock, output: &Output) -> Self {
+    pub(super) fn new(rendition: &Rendition, end: u64, clock: TrackClock, output: &Output) -> Self {
         let (output, name) = (output.clone(), rendition.name.clone());
         let writer = TrackWriter::new(output, name, clock.timescale());
         Self {
@@ -427,6 +331,21 @@ impl Rung {
         if let Some(state) = state.unwrap_or_else(PoisonError::into_inner) {
             state.writer.continue_from(track);
         }
+    }
+
+    /// Controls encoder `index` of `running`, and receives its output.
+    pub(super) fn connect(self, running: &Running, index: usize) -> Result<Arc<Self>, Failure> {
+        let step = self.rendition.step();
+        if step > 1 {
+            let thinner = pad(running, &Pipeline::thinner(index), "src")?;
+            leave_out_frames(&thinner, self.clock.clone(), step);
+        }
+        let sink = pad(running, &Pipeline::encoder(index), "sink")?;
+        let clock = self.clock.clone();
+        request_keyframes(&sink, move |ns| clock.gop(ns))?;
+        let rung = Arc::new(self);
+        rung.attach(&running.sink(index)?, running.failure_slot());
+        Ok(rung)
     }
 
     fn attach(self: &Arc<Self>, sink: &gst_app::AppSink, failure_slot: FailureSlot) {
@@ -524,7 +443,10 @@ impl Rung {
         }
     }
 
-    fn finish(&self, captions: &mut BTreeMap<String, Vec<String>>) -> Result<Track, Failure> {
+    pub(super) fn finish(
+        &self,
+        captions: &mut BTreeMap<String, Vec<String>>,
+    ) -> Result<Track, Failure> {
         let state = self
             .state
             .lock()
@@ -560,7 +482,7 @@ impl State {
     }
 }
 
-fn pad(running: &Running, element: &str, name: &str) -> Result<gst::Pad, Failure> {
+pub(super) fn pad(running: &Running, element: &str, name: &str) -> Result<gst::Pad, Failure> {
     running
         .element(element)?
         .static_pad(name)

@@ -13,8 +13,8 @@ use std::fmt::Write as _;
 
 use gst_video::VideoFormat;
 use protocol::gpu::{Gpu, Stages};
-use protocol::media::Rendition;
 use protocol::media::probe::{Probe, VideoTrack};
+use protocol::media::{FrameRate, Rendition};
 use protocol::worker::{LadderTask, Urgency};
 
 use crate::elements::{
@@ -104,7 +104,7 @@ impl Threads {
 
     /// Frame threads often wait for each other's reference frames, so it takes three to keep two
     /// cores busy.
-    fn new(cores: u16, urgency: Urgency) -> Self {
+    pub(crate) fn new(cores: u16, urgency: Urgency) -> Self {
         if urgency == Urgency::Requested {
             // A single GOP has too few frames for more threads.
             let all = cores.saturating_add(cores / 2).clamp(1, 8);
@@ -173,6 +173,17 @@ fn in_software(
     threads: Threads,
 ) -> Result<Pipeline, Error> {
     let top = ladder.first().ok_or(Error::NoRenditions)?;
+    let encoders = encoders(ladder, renditions, probe.video.frame_rate, keys, threads);
+    let text = decode_to_top(probe, top, threads)? + &encoders;
+    Ok(Pipeline { text })
+}
+
+/// Decodes the video to upright, progressive 8-bit SDR frames with the size of `top`. Ends with `!`.
+pub(crate) fn decode_to_top(
+    probe: &Probe,
+    top: &Rendition,
+    threads: Threads,
+) -> Result<String, Error> {
     let video = &probe.video;
     source(&probe.container)?;
     let is_cropped = !video.geometry.crop.is_empty() || !crop_to_even(video, top).is_empty();
@@ -192,11 +203,22 @@ fn in_software(
     } else {
         (decoder, normalise(video), to_top(video, top))
     };
-    let mut text = format!(
+    Ok(format!(
         "{} ! {decoder} ! {before_gate}identity name={} silent=true ! {after_gate}",
         entry(),
         Pipeline::GATE,
-    );
+    ))
+}
+
+/// Takes frames with the first size of `ladder`, and encodes `renditions` to one sink each.
+pub(crate) fn encoders(
+    ladder: &[Rendition],
+    renditions: &[Rendition],
+    rate: FrameRate,
+    keys: KeyframeInterval,
+    threads: Threads,
+) -> String {
+    let mut text = String::new();
     let mut steps = ladder.iter().enumerate();
     for (index, rendition) in renditions.iter().enumerate() {
         if index > 0 {
@@ -213,7 +235,7 @@ fn in_software(
         let _ = write!(
             text,
             "tee name=tee{index} tee{index}. ! {QUEUE} ! {}{} ! appsink name={} sync=false async=false max-buffers=8",
-            fewer_frames(index, rendition, video),
+            fewer_frames(index, rendition, rate),
             encoder::software(
                 index,
                 rendition,
@@ -223,7 +245,7 @@ fn in_software(
             Pipeline::sink(index),
         );
     }
-    Ok(Pipeline { text })
+    text
 }
 
 /// Whether the frames of `video` need another bit depth or chroma subsampling, but no change that
@@ -286,11 +308,11 @@ pub(crate) fn to_top(video: &VideoTrack, top: &Rendition) -> String {
 
 /// Elements for a rendition with a reduced frame rate: one at which the worker drops frames, and
 /// one that sets the new rate for the encoder. Ends with `!`, or is empty.
-pub(crate) fn fewer_frames(index: usize, rendition: &Rendition, video: &VideoTrack) -> String {
+pub(crate) fn fewer_frames(index: usize, rendition: &Rendition, rate: FrameRate) -> String {
     if rendition.step() == 1 {
         return String::new();
     }
-    let rate = rendition.frame_rate(video.frame_rate);
+    let rate = rendition.frame_rate(rate);
     format!(
         "identity name={} silent=true ! capssetter caps=\"video/x-raw,framerate={}/{}\" ! ",
         Pipeline::thinner(index),

@@ -18,6 +18,7 @@ use protocol::worker::{ProxyTask, Request, Task};
 
 use self::file::Audio;
 use self::pipeline::Plan;
+pub(crate) use self::video::install_lut;
 use super::input::Input;
 use super::output::Output;
 use super::probe;

@@ -12,7 +12,7 @@ use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass};
 use protocol::media::probe::Colour;
 use protocol::media::{FrameRange, FrameRate, VideoCodec};
-use protocol::preset::EditCodec;
+use protocol::preset::{EditCodec, Lut};
 use protocol::subclip::Clock;
 
 use super::effects::{self, Painter};
@@ -199,6 +199,11 @@ fn install_lut_and_name(task: &Plan, filename: &str, running: &Running) -> Resul
     }
     let lut = task.lut.clone();
     let lut = lut.ok_or_else(|| internal("the preset's LUT is missing from the task"))?;
+    install_lut(lut, running)
+}
+
+/// Applies `lut` to the frames that leave [`Pipeline::LUT`].
+pub(crate) fn install_lut(lut: Lut, running: &Running) -> Result<(), Failure> {
     let pad = running.element(Pipeline::LUT)?.static_pad("src");
     let pad = pad.ok_or_else(|| internal("the LUT element has no source pad"))?;
     pad.add_probe(gst::PadProbeType::BUFFER, move |pad, info| {

@@ -100,6 +100,7 @@ impl Sequence {
             Task::Ladder(task) => task.threads,
             Task::Clip(task) => task.threads,
             Task::Proxy(task) => task.threads,
+            Task::StringoutPiece(task) => task.threads,
             _ => 1,
         };
         *lock(&self.state) = TaskState {

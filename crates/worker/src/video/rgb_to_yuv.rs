@@ -17,7 +17,7 @@ use protocol::media::probe::VideoTrack;
 
 use crate::pipeline::internal;
 
-const NAME: &str = "reelmeshrgbtoyuv";
+pub(crate) const NAME: &str = "reelmeshrgbtoyuv";
 /// Alpha has been applied by then. `videoconvert` repacks other RGB formats.
 const INPUTS: [VideoFormat; 8] = [
     VideoFormat::Rgb,

@@ -19,4 +19,5 @@ mod requested;
 mod review_files;
 mod seeking;
 mod sequences;
+mod stringouts;
 mod subclips;

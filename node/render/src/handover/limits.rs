@@ -44,6 +44,11 @@ impl Limits {
                 (tracks(probe.subtitles.len(), probe.video.frames), false)
             }
             Task::Stills(task) => (task.widths.len() as u64 * 2 + 1, false),
+            // The poster and the PCM count as another track.
+            Task::StringoutPiece(task) => (
+                tracks(task.renditions.len() + 1, task.frames().len()),
+                false,
+            ),
             Task::Clip(_) => (1, true),
             _ => (1, false),
         };

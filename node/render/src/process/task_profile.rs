@@ -30,6 +30,13 @@ impl TimeLimits {
             Task::Subtitles(task) => task.probe.video.duration_ns,
             // Frames before the in point may have to be decoded too, up to the whole source.
             Task::Clip(task) => task.probe.video.duration_ns,
+            // The same applies to a source without random access. A gap has no source.
+            Task::StringoutPiece(task) => {
+                let own_ns = task.piece.format.rate.frame_to_ns(task.frames().end);
+                let source_ns = task.probe.as_ref().map_or(0, |it| it.video.duration_ns);
+                own_ns.saturating_add(source_ns)
+            }
+            Task::StringoutAudio(task) => task.format.rate.frame_to_ns(task.frames),
             // One pass to encode, one to read the result back, and one for each audio track.
             Task::Proxy(task) => {
                 let recorded = task.recording.as_ref();
@@ -78,9 +85,13 @@ pub(super) fn urgency(task: &Task) -> Urgency {
         Task::Clip(_) | Task::Hardware { .. } | Task::GpuReport(_) | Task::Probe => {
             Urgency::Opening
         }
-        Task::Stills(_) | Task::Subtitles(_) | Task::Proxy(_) | Task::Signatures | Task::Sound => {
-            Urgency::Background
-        }
+        Task::Stills(_)
+        | Task::Subtitles(_)
+        | Task::Proxy(_)
+        | Task::StringoutPiece(_)
+        | Task::StringoutAudio(_)
+        | Task::Signatures
+        | Task::Sound => Urgency::Background,
     }
 }
 
@@ -100,7 +111,14 @@ pub(super) fn niceness(task: &Task) -> i32 {
         (_, Task::Ladder(task)) if task.frames.start < u64::from(task.segment_frames) => NEXT,
         // Updates of a sequence that users are watching must not get the idle policy.
         (_, Task::Ladder(task)) if task.probe.sequence().is_some() => NEXT,
-        (_, Task::Audio(_) | Task::Stills(_) | Task::Subtitles(_)) => NEXT,
+        (
+            _,
+            Task::Audio(_)
+            | Task::Stills(_)
+            | Task::Subtitles(_)
+            | Task::StringoutPiece(_)
+            | Task::StringoutAudio(_),
+        ) => NEXT,
         _ => LATER,
     }
 }

@@ -1,7 +1,7 @@
 //! Runs one attempt, from an empty folder to a verified result in an outbox.
 
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -9,6 +9,7 @@ use catalog::command::JobResult;
 use catalog::sequence::unavailable::failure as frames_unavailable;
 use coordinator::raft;
 use media::verify;
+use node_core::origin::Origin;
 use node_core::{blob, sequence};
 use protocol::cluster::node_status::PauseReason;
 use protocol::failure::{Failure, FailureClass};
@@ -24,6 +25,7 @@ use tracing::warn;
 use super::fetched_frames::FetchedFrames;
 use super::fetched_parts::FetchedParts;
 use super::gpu_lease::SharedPool;
+use super::joined_pcm;
 use super::processor::may_be_caused_by_gpu;
 use crate::handover;
 use crate::job_log::Logs;
@@ -42,6 +44,7 @@ pub(super) struct AttemptContext {
     pub(super) outbox: Outbox,
     /// Set on a pool worker, whose results go to another node's outbox.
     pub(super) handover: Option<handover::Sender>,
+    pub(super) origin: Option<Origin>,
     pub(super) originals: blob::Fetcher,
     /// Disk space to leave free.
     pub(super) disk_reserve_bytes: u64,
@@ -239,6 +242,7 @@ impl AttemptContext {
         }
         let here = match parts {
             None if attempt.sequence.is_some() => "Fetching the required frames while rendering.",
+            None if attempt.originals.is_empty() => "This job reads no original.",
             None => "The original is available on this node.",
             Some(_) => "Fetching the required parts of the original while rendering.",
         };
@@ -291,6 +295,24 @@ impl AttemptContext {
         }
     }
 
+    /// Writes the input of a string-out's audio job into `folder`, and returns its path.
+    async fn join_pcm(
+        &self,
+        attempt: &AttemptTask,
+        folder: &Path,
+        stop: &CancellationToken,
+    ) -> Result<Option<PathBuf>, StopReason> {
+        let Task::StringoutAudio(task) = &attempt.task else {
+            return Ok(None);
+        };
+        self.log_line(attempt.job, "Fetching the audio of the pieces.");
+        let (origin, inputs) = (self.origin.as_ref(), &attempt.audio_inputs);
+        let written = joined_pcm::write(&self.catalogue, origin, inputs, task.samples(), folder);
+        let written = stop.run_until_cancelled(Box::pin(written)).await;
+        written.ok_or(StopReason::Stopped)??;
+        Ok(Some(folder.join(joined_pcm::FILE_NAME)))
+    }
+
     /// Ensures that an original is on this node.
     async fn fetch(
         &self,
@@ -314,9 +336,13 @@ impl AttemptContext {
         on_progress: impl FnMut(Progress),
         stop: &CancellationToken,
     ) -> Result<JobResult, StopReason> {
+        let pcm = self.join_pcm(attempt, folder, stop).await?;
         let output = self
-            .render(attempt, parts, folder, on_progress, stop)
+            .render(attempt, parts, pcm.as_deref(), folder, on_progress, stop)
             .await?;
+        if let Some(pcm) = pcm {
+            blocking(move || std::fs::remove_file(pcm)).await?;
+        }
         match (output, attempt.unit) {
             (Output::Probe(mut probe), None) => {
                 let recording = std::mem::take(&mut *probe.found.recording);
@@ -399,6 +425,7 @@ impl AttemptContext {
         &self,
         attempt: &AttemptTask,
         parts: Option<&FetchedParts>,
+        pcm: Option<&Path>,
         folder: &Path,
         on_progress: impl FnMut(Progress),
         stop: &CancellationToken,
@@ -408,7 +435,7 @@ impl AttemptContext {
             recording.input = self.path_of(hash).await?;
         }
         let frames = self.frames(attempt, stop).await?;
-        let mut paths = Vec::new();
+        let mut paths = Vec::from_iter(pcm.map(absolute).transpose()?);
         if let Some(frames) = &frames {
             paths.push(self.path_of(frames.list_hash).await?);
         }
@@ -538,7 +565,7 @@ fn absolute(path: &Path) -> Result<String, StopReason> {
 }
 
 /// Runs blocking disk IO on the blocking thread pool.
-async fn blocking<T: Send + 'static>(
+pub(super) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> Result<T, Failure> {
     match tokio::task::spawn_blocking(work).await {

@@ -15,6 +15,7 @@ mod fetched_parts;
 mod gpu_lease;
 mod gpu_monitor;
 mod in_place_advice;
+mod joined_pcm;
 mod processor;
 mod reconcile;
 mod release;
@@ -31,6 +32,7 @@ use catalog::command::RenewLease;
 use coordinator::raft;
 use node_base::config::YieldPolicy;
 use node_base::runtime::Reading;
+use node_core::origin::Origin;
 use node_core::{blob, node_status};
 use protocol::cluster::node_status::PauseReason;
 use protocol::cluster::throughput::Processor;
@@ -88,6 +90,8 @@ pub struct Options {
     pub so_far: rendering::Handle,
     /// Set on a pool worker, which sends its results and job logs to other nodes.
     pub handover: Option<handover::Sender>,
+    /// Where the pieces of string-outs are read from. A pool worker has no origin.
+    pub origin: Option<Origin>,
 }
 
 /// Jobs that run on this node, with their current progress.
@@ -225,6 +229,7 @@ impl Service {
             launcher: Launcher::new(options.process.clone())?,
             outbox,
             handover: options.handover.clone(),
+            origin: options.origin.clone(),
             originals,
             disk_reserve_bytes: options.disk_reserve_bytes,
             stall: options.stall,

@@ -6,9 +6,12 @@
     clippy::iter_over_hash_type
 )]
 
+mod stringout;
+
 use std::sync::Arc;
 
 use catalog::Catalog;
+use catalog::editing::stringout::render::{AudioInput, Content};
 use catalog::library::video::Video;
 use catalog::render::generation::Generation;
 use catalog::render::job::{Job, Kind};
@@ -86,6 +89,8 @@ pub struct AttemptTask {
     pub sequence: Option<SequenceInput>,
     /// The synced audio recording. Its path is added to the task once it is on this node.
     pub recording: Option<BlobHash>,
+    /// The pieces whose PCM is the input, if it encodes the audio of a string-out.
+    pub audio_inputs: Vec<AudioInput>,
     pub task: Task,
     /// Disk space that the result may need.
     pub needed_bytes: u64,
@@ -114,6 +119,7 @@ impl AttemptTask {
             .map(|file| Some((file.blob?, file.size_bytes)))
             .collect();
         let originals = originals.ok_or_else(|| missing("its original"))?;
+        let content = catalog.recipe_of_job(job).map(|recipe| &recipe.content);
         let (unit, task) = match job.kind {
             Kind::Probe => (None, Task::Probe),
             Kind::Unit { generation, unit } => {
@@ -121,7 +127,12 @@ impl AttemptTask {
                     .generation(generation)
                     .ok_or_else(|| missing("its generation"))?;
                 let task = match (unit, record.on_demand()) {
-                    (Unit::Clip, _) => clip(catalog, video, generation, resources)?,
+                    (Unit::Clip, _) => match content {
+                        Some(content) => {
+                            stringout::task(catalog, video, record, content, resources)?
+                        }
+                        None => clip(catalog, video, generation, resources)?,
+                    },
                     (Unit::Proxy, _) => proxy(catalog, video, generation, resources)?,
                     (_, Some(source)) => {
                         on_demand_task(catalog, record, source, *job.urgency, resources)?
@@ -134,6 +145,7 @@ impl AttemptTask {
         let recording = task.recording().and_then(|_| recording(catalog, video));
         let sequence = video
             .sequence()
+            .filter(|_| content.is_none_or(Content::reads_original))
             .map(|_| SequenceInput::new(catalog, job, &task));
         Ok(Self {
             job: job.id,
@@ -144,6 +156,10 @@ impl AttemptTask {
             originals,
             sequence: sequence.transpose()?,
             recording: recording.map(|(hash, _)| hash),
+            audio_inputs: match content {
+                Some(Content::Audio(audio)) => audio.inputs.clone(),
+                _ => Vec::new(),
+            },
             task,
             needed_bytes: estimate::result_bytes(catalog, job),
             processor: job.processor(),
@@ -166,6 +182,8 @@ impl AttemptTask {
                 let is_raw = matches!(task.probe.container.as_str(), "wav" | "aiff");
                 task.is_independent && (is_raw || task.probe.is_read_in_parts())
             }
+            Task::StringoutPiece(task) => (task.probe.as_ref())
+                .is_some_and(|probe| probe.video.random_access && probe.is_read_in_parts()),
             _ => false,
         }
     }

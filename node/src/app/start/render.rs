@@ -46,6 +46,7 @@ pub(crate) fn start(
         options.early = uploading.clone();
     }
     let origin = &origin.as_class(node_core::link::Class::Proxy);
+    options.origin = Some(origin.clone());
     let comments = carry_comments::Service::new(&options, catalog.clone(), origin.clone())
         .context("cannot initialise version comparison")?;
     let audio = audio_sync::Service::new(&options, catalog.clone(), origin.clone())
@@ -143,6 +144,7 @@ pub(crate) fn options(
         early: uploading::Handle::none(),
         so_far: rendering::Handle::default(),
         handover: None,
+        origin: None,
     }
 }
 

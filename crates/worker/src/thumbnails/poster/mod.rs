@@ -101,7 +101,7 @@ pub(crate) fn run(
 }
 
 /// Scales `size` down to `width`, with even sides; never up.
-fn fit_width(size: Resolution, width: u32) -> Resolution {
+pub(crate) fn fit_width(size: Resolution, width: u32) -> Resolution {
     if size.width <= width {
         return size;
     }

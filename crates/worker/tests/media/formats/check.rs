@@ -64,6 +64,7 @@ pub(super) fn check(path: &Path, expect: &str) -> Vec<String> {
         ("stills", video.stills()),
         ("proxy", video.edit_proxy()),
         ("clip", video.clip()),
+        ("string-out", video.stringout()),
     ] {
         match part {
             Ok(part) => parts.extend(part.map(|part| (name, part))),
@@ -377,8 +378,34 @@ impl<'a> Rendered<'a> {
         }
         let (folder, file) = cut(self.path, self.found, range, Mode::Encode)
             .map_err(|failure| format!("{} {}", failure.code, failure.detail))?;
+        Ok(Some(self.excerpt(range, file, folder)))
+    }
+
+    /// Only `make long-test` renders a piece of a string-out, to keep `make test` short.
+    fn stringout(self) -> Result<Option<Part<'a>>, String> {
+        if ["REELMESH_SEEDS", "REELMESH_FILMS"]
+            .iter()
+            .all(|name| std::env::var_os(name).is_none())
+        {
+            return Ok(None);
+        }
+        let video = &self.found.video;
+        let (start, end) = (video.frames / 3, (video.frames / 3 + 10).min(video.frames));
+        let task = crate::stringouts::piece(
+            self.found,
+            start..end,
+            video.display.even(),
+            video.frame_rate,
+        );
+        let (folder, manifest) = self.render(&Task::StringoutPiece(Box::new(task)))?;
+        let file = crate::render::joined(folder.path(), &manifest.tracks[0]);
+        Ok(Some(self.excerpt(FrameRange { start, end }, file, folder)))
+    }
+
+    /// Compares `file` with the frames `range` of the source.
+    fn excerpt(self, range: FrameRange, file: PathBuf, folder: TempDir) -> Part<'a> {
         keep(&file);
-        Ok(Some(Part {
+        Part {
             files: vec![Streams::of_result(file, true, 0)],
             compare: Box::new(move |source, results| {
                 let shown = &results[0].pictures;
@@ -392,7 +419,7 @@ impl<'a> Rendered<'a> {
                 same_frames(self.found, images, shown, DIFFERENCE_MAX, source_frame)
             }),
             _folder: folder,
-        }))
+        }
     }
 
     fn render(self, task: &Task) -> Result<(TempDir, Manifest), String> {

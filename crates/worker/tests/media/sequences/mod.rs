@@ -210,6 +210,15 @@ fn posters_subclips_and_proxies_show_the_right_frames() {
 }
 
 #[test]
+fn a_piece_of_a_stringout_shows_the_right_frames() {
+    let shot = Shot::new([1001, 1002, 1004, 1005].map(numbered));
+    let probe = shot.probe();
+    let task = crate::stringouts::piece(&probe, 1..4, probe.video.display, probe.video.frame_rate);
+    let result = crate::stringouts::Rendered::piece(&shot.input, &task);
+    assert_eq!(numbers(&result.file), [1002, 1002, 1004]);
+}
+
+#[test]
 fn a_review_file_has_the_frames_and_colours_of_the_renditions() {
     let red = (1005, png(256, 128, [200, 30, 60]));
     let shot = Shot::new([1001, 1002, 1004].map(numbered).into_iter().chain([red]));

@@ -1,0 +1,149 @@
+//! Decodes a range of a video's frames, at its constant frame rate.
+
+use gst::prelude::*;
+use protocol::failure::{Failure, FailureClass};
+use protocol::media::FrameRange;
+use protocol::media::probe::Probe;
+
+use super::{pad, pipeline};
+use crate::input::Input;
+use crate::pipeline::{Pipeline, Running, internal};
+use crate::video::constant_rate::{self, FrameSchedule};
+use crate::video::frame_range::{self, FrameNumbering, Timing};
+
+/// The state of a pipeline's gate.
+pub(crate) struct Decoding {
+    /// The pad after the gate. It gets each frame of the range once, timed from frame 0.
+    pub(crate) output: gst::Pad,
+    variable: bool,
+    stored: FrameRange,
+    map: Option<Vec<u32>>,
+    schedule: Option<FrameSchedule>,
+}
+
+impl Decoding {
+    /// Builds `pipeline` for `frames` of `source`. It decodes from the start unless `by_index` is set.
+    pub(crate) fn open(
+        source: Input<'_>,
+        pipeline: &Pipeline,
+        frames: FrameRange,
+        by_index: bool,
+    ) -> Result<(Running, Self), Failure> {
+        let video = &source.probe.video;
+        let variable = video.variable_frame_rate;
+        let stored = stored_frames(source.probe, frames);
+        let (decoded, numbering, map) = source_frames(source, frames, by_index)?;
+        let running = source.open_video(pipeline, decoded)?;
+        let gate = pad(&running, Pipeline::GATE, "src")?;
+        frame_range::install(
+            &gate,
+            Timing {
+                rate: video.frame_rate,
+                variable,
+                frames: if variable { ALL_FRAMES } else { stored },
+                numbering,
+            },
+        );
+        let schedule = (variable || stored != frames)
+            .then(|| constant_rate::install(&gate, video.frame_rate, frames));
+        let output = gate.peer();
+        let decoding = Self {
+            output: output.ok_or_else(|| internal("the gate is not linked"))?,
+            variable,
+            stored,
+            map,
+            schedule,
+        };
+        Ok((running, decoding))
+    }
+
+    /// Call this after the pipeline has ended. For a variable frame rate, it returns the stored frame
+    /// that each frame shows.
+    pub(crate) fn finish(self) -> Result<Option<Vec<u32>>, Failure> {
+        let schedule = self.schedule.as_ref().map(FrameSchedule::map);
+        if self.variable {
+            return Ok(self.map.or(schedule));
+        }
+        if let Some(shown) = &schedule {
+            check_hold(shown, self.stored)?;
+        }
+        Ok(None)
+    }
+}
+
+/// The frames of a constant-rate source that `frames` show. Held frames show the last one.
+fn stored_frames(probe: &Probe, frames: FrameRange) -> FrameRange {
+    if *probe.video.held_frames == 0 {
+        return frames;
+    }
+    let own = probe.frames_before_hold();
+    FrameRange {
+        start: frames.start.min(own.saturating_sub(1)),
+        end: frames.end.min(own),
+    }
+}
+
+/// Checks that the held frame is the last of `stored`, so that holding doesn't hide lost frames.
+/// `shown` has the position among the decoded frames for each output frame.
+fn check_hold(shown: &[u32], stored: FrameRange) -> Result<(), Failure> {
+    let (found, wanted) = (
+        shown.last().map_or(0, |last| u64::from(*last) + 1),
+        stored.len(),
+    );
+    if found == wanted {
+        return Ok(());
+    }
+    Err(Failure::new(
+        FailureClass::Verification,
+        "result_mismatch",
+        format!(
+            "The rendered output failed verification: {found} of {wanted} frames were decoded."
+        ),
+        "",
+    ))
+}
+
+/// The source frames to decode for a task, or `None` for all; how the gate numbers them; and the
+/// source frame that each output frame shows, if an index gives that.
+type SourceFrames = (Option<FrameRange>, FrameNumbering, Option<Vec<u32>>);
+
+fn source_frames(
+    source: Input<'_>,
+    frames: FrameRange,
+    by_index: bool,
+) -> Result<SourceFrames, Failure> {
+    /// Frames on either side that the deinterlacer needs to give the same result as in one pass.
+    const NEIGHBOURS: u64 = 2;
+    let probe = source.probe;
+    let video = &probe.video;
+    let FrameRange { start, end } = frames;
+    if !by_index {
+        return Ok((None, FrameNumbering::Arrival, None));
+    }
+    if video.variable_frame_rate {
+        let (starts, rate) = (source.starts(frames)?, video.frame_rate);
+        let shown = |frame| u32::try_from(starts.source(rate, frame)).unwrap_or(u32::MAX);
+        let map = (start..end).map(shown).collect();
+        let frames = starts.sources(rate, frames);
+        return Ok((Some(frames), FrameNumbering::Time, Some(map)));
+    }
+    let stored = stored_frames(probe, frames);
+    if pipeline::is_progressive(video) {
+        return Ok((Some(stored), FrameNumbering::Time, None));
+    }
+    // Count the frames, because the deinterlacer changes the first and last timestamp.
+    let first = stored.start.saturating_sub(NEIGHBOURS);
+    let frames = FrameRange {
+        start: first,
+        end: end
+            .saturating_add(NEIGHBOURS)
+            .min(probe.frames_before_hold()),
+    };
+    Ok((Some(frames), FrameNumbering::ArrivalFrom(first), None))
+}
+
+/// The gate passes all frames of a variable-rate source; [`constant_rate`] then selects the range.
+const ALL_FRAMES: FrameRange = FrameRange {
+    start: 0,
+    end: u64::MAX,
+};

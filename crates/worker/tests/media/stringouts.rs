@@ -1,0 +1,255 @@
+//! Tests the pieces and the audio of string-outs.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use protocol::cluster::format_level::Since;
+use protocol::media::manifest::Manifest;
+use protocol::media::probe::Probe;
+use protocol::media::{FrameRange, FrameRate, Rendition, Resolution};
+use protocol::preset::Lut;
+use protocol::stringout::{Conform, Format, Piece};
+use protocol::worker::{Recording, StringoutAudioTask, StringoutPieceTask, Task};
+use tempfile::TempDir;
+
+use super::audio_files::made;
+use super::numbered::{read, set};
+use super::render::{joined, ladder, probe, rendered};
+use super::subclips::grey;
+
+const SIZE: Resolution = Resolution {
+    width: 128,
+    height: 72,
+};
+
+/// The task for the frames `source` as one piece of a string-out with `size` and `rate`.
+pub(super) fn piece(
+    probe: &Probe,
+    source: Range<u64>,
+    size: Resolution,
+    rate: FrameRate,
+) -> StringoutPieceTask {
+    let Range { start, end } = source;
+    let item = Conform {
+        source: FrameRange { start, end },
+        source_rate: probe.video.frame_rate,
+        rate,
+    };
+    StringoutPieceTask {
+        piece: Piece {
+            format: Format { size, rate },
+            item: Some(item),
+            offsets: FrameRange {
+                start: 0,
+                end: item.frames(),
+            },
+        },
+        probe: Some(probe.clone()),
+        lut: None,
+        recording: None,
+        renditions: vec![Rendition {
+            name: "full".to_owned(),
+            resolution: size,
+            video_kbps: 4000,
+            skipped: Since(0),
+            codec: Since::default(),
+        }],
+        gop_frames: 50,
+        segment_frames: 100,
+        threads: 2,
+    }
+}
+
+/// The verified result of a task, and its first track as a file.
+pub(super) struct Rendered {
+    folder: TempDir,
+    manifest: Manifest,
+    pub(super) file: PathBuf,
+}
+
+impl Rendered {
+    fn of(input: &Path, task: &Task) -> Self {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let manifest = rendered(input, folder.path(), task);
+        let manifest = manifest.unwrap_or_else(|error| panic!("{}: {error}", input.display()));
+        let file = joined(folder.path(), &manifest.tracks[0]);
+        Self {
+            folder,
+            manifest,
+            file,
+        }
+    }
+
+    pub(super) fn piece(input: &Path, task: &StringoutPieceTask) -> Self {
+        Self::of(input, &Task::StringoutPiece(Box::new(task.clone())))
+    }
+
+    fn numbers(&self, rotation: u16) -> Vec<u64> {
+        let frames = grey(&self.file).into_iter();
+        frames
+            .map(|it| read(&it, rotation).expect("a number"))
+            .collect()
+    }
+
+    fn pcm(&self) -> Vec<i16> {
+        let name = &self.manifest.clip.as_ref().expect("it is audible").name;
+        left(&std::fs::read(self.folder.path().join(name)).expect("it was verified"))
+    }
+
+    fn decoded(&self, options: &str) -> Vec<u8> {
+        let mut ffmpeg = Command::new("ffmpeg");
+        ffmpeg.arg("-i").arg(&self.file).args(options.split(' '));
+        ffmpeg
+            .arg("-")
+            .output()
+            .expect("ffmpeg is installed")
+            .stdout
+    }
+}
+
+fn left(pcm: &[u8]) -> Vec<i16> {
+    let samples = pcm.chunks_exact(4);
+    samples
+        .map(|it| i16::from_le_bytes([it[0], it[1]]))
+        .collect()
+}
+
+fn rate(text: &str) -> FrameRate {
+    FrameRate::parse(text).expect("a frame rate")
+}
+
+#[test]
+fn pieces_show_the_conformed_frames_of_the_renditions() {
+    gst::init().unwrap();
+    for case in set().into_iter().filter(|case| case.core) {
+        let path = case.file();
+        let mut probe = probe(&path).unwrap();
+        let end = probe.video.frames;
+        let numbers = if probe.video.variable_frame_rate {
+            let task = Task::Ladder(ladder(&probe, FrameRange { start: 0, end }));
+            Rendered::of(&path, &task).numbers(case.rotation)
+        } else {
+            (0..end).collect()
+        };
+        for (source, to, can_seek) in [
+            (end / 2..end / 2 + 1, "25", true),
+            (end - 7..end, "59.94", true),
+            (2..9, "15", false),
+        ] {
+            probe.video.random_access &= can_seek;
+            let mut task = piece(&probe, source, probe.video.display.even(), rate(to));
+            task.piece.offsets.start = task.piece.offsets.end / 3;
+            let (item, offsets) = (task.piece.item.unwrap(), task.piece.offsets);
+            let wanted: Vec<u64> = (offsets.start..offsets.end)
+                .map(|offset| numbers[usize::try_from(item.source_frame(offset)).unwrap()])
+                .collect();
+            let found = Rendered::piece(&path, &task).numbers(case.rotation);
+            assert_eq!(found, wanted, "{} at {to} fps", case.name);
+        }
+    }
+}
+
+#[test]
+fn pieces_are_padded_bt709_with_one_init_segment() {
+    let folder = tempfile::tempdir().unwrap();
+    let inverting = Lut {
+        name: "negative".to_owned(),
+        size: 2,
+        table: (0..8_u16)
+            .flat_map(|at| [0, 1, 2].map(|bit| (1 - (at >> bit & 1)) * u16::MAX))
+            .collect(),
+    };
+    let mut inits = BTreeSet::new();
+    for (format, lut, is_gap, wanted) in [
+        ("yuv420p", None, false, [40, 200, 60]),
+        ("yuvj420p", None, false, [40, 200, 60]),
+        ("yuv422p10le", None, false, [40, 200, 60]),
+        ("yuv420p", Some(inverting), false, [215, 55, 195]),
+        ("yuv420p", None, true, [0, 0, 0]),
+    ] {
+        let options = format!(
+            "-f lavfi -i color=0x28c83c:s=96x96:d=1 -c:v libx264 -colorspace smpte170m -pix_fmt {format}"
+        );
+        let mut path = made(folder.path(), "a.mp4", &options);
+        let mut task = piece(&probe(&path).unwrap(), 3..4, SIZE, rate("25"));
+        task.lut = lut;
+        if is_gap {
+            (task.piece.item, task.probe, path) = (None, None, PathBuf::new());
+            task.piece.offsets.end = 230;
+        }
+        let result = Rendered::piece(&path, &task);
+        assert_eq!(result.manifest.clip, None);
+        inits.insert(result.manifest.tracks[0].init.name.clone());
+        let rgb = result.decoded(
+            "-frames:v 1 -sws_flags accurate_rnd+full_chroma_int -pix_fmt rgb24 -f rawvideo",
+        );
+        for (x, wanted) in [(14, [0; 3]), (40, wanted), (88, wanted), (114, [0; 3])] {
+            let found = &rgb[(36 * 128 + x) * 3..][..3];
+            let is_close = found.iter().zip(wanted).all(|(a, b)| a.abs_diff(b) <= 4);
+            assert!(is_close, "{format} at {x}: {found:?} instead of {wanted:?}");
+        }
+    }
+    assert_eq!(inits.len(), 1);
+}
+
+#[test]
+fn audio_has_exactly_the_samples_of_the_item() {
+    let folder = tempfile::tempdir().unwrap();
+    let counting = "-f lavfi -i aevalsrc=mod(n\\,30000)/32768:s=48000:d=4 -c:a pcm_s16le";
+    let counted = |range: Range<i32>| range.map(|at| i16::try_from(at % 30_000).unwrap());
+    let silence = |count| std::iter::repeat_n(0, count);
+    let recording = made(folder.path(), "a.wav", counting);
+    for name in ["a.mov", "a.mkv", "a.mxf"] {
+        let options = format!("-f lavfi -i color=gray:s=128x72:d=4 {counting}");
+        let path = made(folder.path(), name, &options);
+        // Three frames last 5,760 samples, and are conformed to 6,000.
+        let mut task = piece(&probe(&path).unwrap(), 75..78, SIZE, rate("24"));
+        task.piece.offsets.start = 1;
+        let wanted = counted(146_000..149_760).chain(silence(240));
+        assert!(wanted.eq(Rendered::piece(&path, &task).pcm()), "{name}");
+
+        let mut synced = |start_ns| {
+            task.recording = Some(Box::new(Recording {
+                input: recording.to_str().unwrap().to_owned(),
+                probe: probe(&recording).unwrap(),
+                start_ns,
+            }));
+            Rendered::piece(&path, &task)
+        };
+        let wanted = silence(2800).chain(counted(0..960)).chain(silence(240));
+        assert!(wanted.eq(synced(3_100_000_000).pcm()));
+        let wanted = counted(189_200..192_000).chain(silence(1200));
+        assert!(wanted.eq(synced(-900_000_000).pcm()));
+        assert_eq!(synced(-60_000_000_000).manifest.clip, None);
+    }
+    // A restricted subclip can be of an audio file.
+    let probe = probe(&recording).unwrap();
+    let second = probe.video.frame_rate.frames_in_ms(1000);
+    let task = piece(&probe, second..2 * second, SIZE, probe.video.frame_rate);
+    assert!(counted(48_000..96_000).eq(Rendered::piece(&recording, &task).pcm()));
+}
+
+#[test]
+fn encoding_does_not_move_the_audio() {
+    gst::init().unwrap();
+    let format = Format {
+        size: SIZE,
+        rate: rate("29.97"),
+    };
+    let task = StringoutAudioTask {
+        format,
+        frames: 75,
+        kbps: 256,
+        segment_frames: 30,
+    };
+    let mut pcm = vec![0; 120_120 * 4];
+    pcm[100_000 * 4 + 1] = 100;
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(file.path(), pcm).unwrap();
+    let result = Rendered::of(file.path(), &Task::StringoutAudio(task));
+    let samples = left(&result.decoded("-f s16le"));
+    let loudest = (0..samples.len()).max_by_key(|at| samples[*at]);
+    assert_eq!(loudest, Some(100_000));
+}

@@ -1,0 +1,68 @@
+//! Pure: builds the tasks for the pieces and the audio of string-outs.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use catalog::Catalog;
+use catalog::editing::stringout::render::Content;
+use catalog::library::video::Video;
+use catalog::render::generation::Generation;
+use protocol::failure::{Failure, FailureClass};
+use protocol::worker::{StringoutAudioTask, StringoutPieceTask, Task};
+
+use super::{Resources, missing, no_encoder, recording};
+use crate::colour_transform;
+
+pub(super) fn task(
+    catalog: &Catalog,
+    video: &Video,
+    generation: &Generation,
+    content: &Content,
+    resources: &Resources,
+) -> Result<Task, Failure> {
+    let piece = match content {
+        Content::Piece(piece) => *piece,
+        Content::Audio(audio) => {
+            return Ok(Task::StringoutAudio(StringoutAudioTask {
+                format: audio.format,
+                frames: audio.frames,
+                kbps: generation.audio_kbps,
+                segment_frames: generation.segment_frames,
+            }));
+        }
+    };
+    resources.encoder.ok_or_else(no_encoder)?;
+    let mut task = StringoutPieceTask {
+        piece,
+        probe: None,
+        lut: None,
+        recording: None,
+        renditions: generation.renditions.clone(),
+        gop_frames: generation.gop_frames,
+        segment_frames: generation.segment_frames,
+        threads: resources.threads,
+    };
+    if piece.item.is_some() {
+        let probe = video.probe.as_deref().cloned();
+        task.probe = Some(probe.ok_or_else(|| missing("its probe result"))?);
+        task.lut = colour_transform::of_video(catalog, video).cloned();
+        if catalog.active_recording(video.id).is_some() {
+            // Don't fall back to the camera's audio, because the piece would be reused with it.
+            let (_, recording) = recording(catalog, video).ok_or_else(recording_unavailable)?;
+            task.recording = Some(Box::new(recording));
+        }
+    }
+    Ok(Task::StringoutPiece(Box::new(task)))
+}
+
+fn recording_unavailable() -> Failure {
+    Failure::new(
+        FailureClass::Resource,
+        "original_missing",
+        "No node can read the audio recording that is synced to this video. Restore its file, or remove the audio sync.",
+        "",
+    )
+}
