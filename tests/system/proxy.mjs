@@ -334,6 +334,7 @@ async function atWork(browser, base) {
     await marker(page);
     await page.getByRole("button", { name: "Play" }).first().click();
     await until("it plays", () => page.evaluate(() => document.querySelector("video")?.currentTime > 0.5));
+    await page.getByRole("link", { name: "Library" }).first().click();
     await page.getByRole("link", { name: "Nodes" }).first().click();
     await page.getByText(node).first().waitFor();
     await page.getByRole("link", { name: "Library" }).first().click();

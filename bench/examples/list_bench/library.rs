@@ -81,6 +81,7 @@ fn video(number: u64, filename: String) -> Video {
         sequence: Since(None),
         pack: Since(None),
         fields: Since::default(),
+        annotation: Since::default(),
     }
 }
 
@@ -130,6 +131,7 @@ fn generation(video: &Video) -> Generation {
         source: Since(None),
         is_lazy: Since(false),
         rendered_offline_on: Since(None),
+        stringout: Since(None),
         update: Since(None),
     }
 }

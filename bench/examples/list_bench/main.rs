@@ -157,6 +157,12 @@ fn report(catalog: &Catalog, order: VideoOrder, wanted: &VideoQuery, filter: &st
                 VideoOrder::Filename | VideoOrder::FilenameDescending => {
                     from.filename.to_lowercase()
                 }
+                VideoOrder::Timecode | VideoOrder::TimecodeDescending => {
+                    from.timecode_ms().to_string()
+                }
+                VideoOrder::Shot | VideoOrder::ShotDescending => {
+                    from.shot_at().as_millis().to_string()
+                }
                 VideoOrder::Length | VideoOrder::LengthDescending => {
                     let probe = from.probe.as_deref();
                     (probe.map_or(0, |probe| probe.video.duration_ns / 1_000_000)).to_string()

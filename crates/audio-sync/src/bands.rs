@@ -29,6 +29,12 @@ const TREND_RADIUS: usize = 40;
 /// Radius in frames of the local variance that normalises an envelope, so that loud passages do not
 /// dominate.
 const VARIANCE_RADIUS: usize = 200;
+/// Envelopes that change by less than this fraction of their level are those of a test tone. Even
+/// steady noise changes several times as much.
+const STEADY_MAX: f32 = 0.01;
+/// Half seconds at each end that don't count for steadiness, because the trend spreads the start and
+/// the end of a tone over them.
+const EDGE_HALVES: usize = 4;
 
 /// The band envelopes of an audio signal. One second takes 4 kB.
 #[derive(Clone)]
@@ -37,6 +43,7 @@ pub struct Bands {
     frames: usize,
     /// How much the envelopes change in each half second.
     activity: Vec<f32>,
+    is_steady: bool,
     /// For each block, the spectrum of each band's envelope.
     blocks: Vec<Vec<Complex<f32>>>,
 }
@@ -66,9 +73,15 @@ impl Bands {
         Self {
             samples,
             frames,
+            is_steady: is_steady(&activity, energies),
             activity,
             blocks,
         }
+    }
+
+    /// Whether the signal is a constant tone, whose normalised envelopes are only rounding noise.
+    pub(crate) fn is_steady(&self) -> bool {
+        self.is_steady
     }
 
     pub(crate) fn frames(&self) -> usize {
@@ -114,6 +127,13 @@ impl fmt::Debug for Bands {
             .field("samples", &self.samples)
             .finish_non_exhaustive()
     }
+}
+
+fn is_steady(activity: &[f32], energies: &[Vec<f32>; BANDS]) -> bool {
+    let levels = energies.iter().flatten().map(|energy| energy.sqrt().sqrt());
+    let limit = STEADY_MAX * levels.sum::<f32>() / activity.len().max(1) as f32;
+    let inner = activity.get(EDGE_HALVES..activity.len().saturating_sub(EDGE_HALVES));
+    inner.is_some_and(|inner| !inner.is_empty() && inner.iter().all(|change| *change < limit))
 }
 
 /// Detrends the energies by subtracting their moving average.

@@ -42,6 +42,9 @@ pub struct Candidate {
 /// The most likely offsets of `video` in `recording`, best first. Returns at most three, and none
 /// if no peak stands out.
 pub fn places(recording: &Bands, video: &Bands) -> Vec<Candidate> {
+    if recording.is_steady() || video.is_steady() {
+        return Vec::new();
+    }
     let mut scores = Scores::new(recording, video);
     std::iter::from_fn(|| scores.next())
         .take_while(|candidate| candidate.prominence >= PROMINENCE_MIN)

@@ -36,6 +36,7 @@ impl Catalog {
             self.index.sequences.updated(Some(&old), None);
             self.index.places.updated(Some(&old), None);
             self.index.texts.remove(id, TextSource::Path);
+            self.index.texts.remove(id, TextSource::Description);
             self.ignore_file(&old);
             if self.has_versions(id) {
                 self.index_versions(id);
@@ -134,6 +135,7 @@ impl Catalog {
     pub(super) fn load_first_video(&mut self, video: Video, unsorted: &mut Unsorted) {
         let new = Arc::new(video);
         self.index.videos.load(&new, unsorted);
+        self.index_description(&new);
         self.index_span(new.id, None, Some(&new));
         self.index.sequences.updated(None, Some(&new));
         if new.in_place.is_some() {
@@ -155,6 +157,7 @@ impl Catalog {
         }
         let old = self.videos.insert(new.id, Arc::clone(&new));
         self.index.videos.updated(old.as_deref(), Some(&new));
+        self.index_description(&new);
         self.index_span(new.id, old.as_deref(), Some(&new));
         self.index.sequences.updated(old.as_deref(), Some(&new));
         if new.sequence.is_some() {
@@ -167,6 +170,13 @@ impl Catalog {
         if self.has_versions(new.id) {
             self.index_versions(new.id);
         }
+    }
+
+    fn index_description(&mut self, video: &Video) {
+        let text = &video.annotation.description;
+        self.index
+            .texts
+            .put(video.id, TextSource::Description, text);
     }
 
     /// Indexes the path of an in-place original.

@@ -76,10 +76,27 @@ static PRELOADS: LazyLock<Preloads> = LazyLock::new(|| {
         .unwrap_or_default()
 });
 
-/// The web UI's routes, apart from those of videos.
-const PAGES: [&str; 14] = [
-    "", "upload", "jobs", "nodes", "people", "projects", "links", "trash", "history", "account",
-    "import", "rules", "webhooks", "sound",
+/// The web UI's routes, apart from those with an id.
+const PAGES: [&str; 19] = [
+    "",
+    "upload",
+    "jobs",
+    "nodes",
+    "people",
+    "projects",
+    "links",
+    "trash",
+    "history",
+    "account",
+    "import",
+    "rules",
+    "webhooks",
+    "upload-links",
+    "branding",
+    "sound",
+    "stringouts",
+    "subclips",
+    "inbox",
 ];
 
 /// The kind of response that a path gets.
@@ -122,7 +139,7 @@ fn target<'a>(path: &'a str, accept: Option<&str>) -> Target<'a> {
     let parts: Vec<&str> = name.split('/').collect();
     let known = match parts.as_slice() {
         [first] => PAGES.contains(first),
-        ["videos", id] | ["videos", id, "notes"] => !id.is_empty(),
+        ["videos" | "stringouts", id] | ["videos", id, "notes"] => !id.is_empty(),
         _ => false,
     };
     let html = accept.is_none_or(|accept| accept.contains("text/html") || accept.contains("*/*"));

@@ -18,7 +18,7 @@ import {
 /** Creates a subclip of one second at a tenth of the video, with the suggested name. */
 async function addSubclip(page, tenth) {
   const count = await page.locator(".clip").count();
-  await press(page, String(tenth), "i", "Shift+ArrowRight", "o", "Enter");
+  await press(page, `Shift+Digit${tenth}`, "i", "Shift+ArrowRight", "o", "Enter");
   await expect(page.getByRole("textbox", { name: "Name" })).toBeFocused();
   await press(page, "Enter");
   await expect(page.locator(".clip")).toHaveCount(count + 1);
@@ -150,7 +150,7 @@ test("reorders subclips and zooms the timeline", { tag: "@long" }, async ({ page
       .first()
       .evaluate((clip) => clip.clientWidth);
   const before = await clipWidth();
-  await press(page, "1", "+", "+");
+  await press(page, "Shift+1", "+", "+");
   await poll(clipWidth).toBeGreaterThan(before * 2);
   await press(page, "-", "-", "-");
   await poll(clipWidth).toBe(before);

@@ -25,7 +25,7 @@ test("J, K and L shuttle the video", async ({ page, videos }) => {
     await speed.toBe(expected);
   }
 
-  await press(page, "5");
+  await press(page, "Shift+5");
   await expectFrame(page, 100);
   await pollVideo(page, "seeking").toBe(false);
   await press(page, "j");
@@ -209,7 +209,7 @@ test.describe("with the clipboard", () => {
       await expect(page).toHaveURL(`/videos/${id}?frame=7`);
       await press(page, "c");
       const frameLink = await copiedLink("this frame");
-      await press(page, "2", "i", "Shift+ArrowRight", "o", "c");
+      await press(page, "Shift+2", "i", "Shift+ArrowRight", "o", "c");
       const rangeLink = await copiedLink("the marked range");
       await page.getByRole("tab", { name: "Subclips" }).click();
       await button(page, "Copy link to Crane").click();

@@ -39,7 +39,7 @@ for (const [rate, framesPerSecond] of [
       for (let frame = 29; frame >= 12; frame -= 1) await step("ArrowLeft", frame);
       await step("Shift+ArrowRight", 12 + framesPerSecond);
       await step("Shift+ArrowLeft", 12);
-      for (const tenth of [5, 9, 3]) await step(String(tenth), (FRAMES * tenth) / 10);
+      for (const tenth of [5, 9, 3]) await step(`Shift+${tenth}`, (FRAMES * tenth) / 10);
       await step("End", FRAMES - 1);
       for (let frame = FRAMES - 2; frame >= FRAMES - 12; frame -= 1) await step(",", frame);
       await step("Home", 0);

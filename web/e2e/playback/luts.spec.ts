@@ -135,7 +135,7 @@ test("an editor chooses a LUT for a video, a camera and a project", async ({ pag
   await chosen(videos.sameCamera).toBeNull();
 
   await test.step("subtitles are shown above the canvas", async () => {
-    await press(page, "3");
+    await press(page, "Shift+3");
     await page.$eval("video", (video) => {
       const track = video.addTextTrack("subtitles", "English", "en");
       track.addCue(new VTTCue(0, 8, "Where is the harbour?"));

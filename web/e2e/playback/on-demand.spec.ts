@@ -77,7 +77,7 @@ test.describe("a video that is still rendering", () => {
 
     await test.step("a slow seek says why, and a later seek doesn't wait for it", async () => {
       const release = await holdRequests(page, SEGMENT, (request) => request.url().includes("part-000900"));
-      await press(page, "5");
+      await press(page, "Shift+5");
       await expect(rendering(page)).toBeVisible();
       await press(page, "9");
       await expectExactFrame(page, 81_000, 81_000 % LOOP);
@@ -129,7 +129,7 @@ test.describe("a video that is still rendering", () => {
       out_frame: 60_170,
     });
     await openLink(page, (await createLink(api, [], { items: [{ clip: clip.id }] })).url);
-    await press(page, "5");
+    await press(page, "Shift+5");
     await expectPosition(60_120, "00:40:04:20");
     await expectRendering(api, video);
   });

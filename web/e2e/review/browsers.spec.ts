@@ -20,7 +20,7 @@ async function withKeyboard(person) {
   await person.sees("2 videos");
   await person.press("Enter", "Enter");
   await person.sees(`of ${FRAMES}`);
-  await person.press("2", "i", "Shift+ArrowRight", "o", "m");
+  await person.press("Shift+2", "i", "Shift+ArrowRight", "o", "m");
   await person.type(TEXT);
   await person.press("Enter");
   await person.sees(TEXT);

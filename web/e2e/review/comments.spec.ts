@@ -36,7 +36,7 @@ test("adds, answers, resolves and deletes comments with the keyboard", async ({ 
   await expect(comment(page, "Boom in shot")).toBeVisible();
   await stored.toMatchObject([{ in_frame: 7, out_frame: 8, colour: "yellow", author: "Ruth" }]);
 
-  await press(page, "2", "i", "Shift+ArrowRight", "o", "m");
+  await press(page, "Shift+2", "i", "Shift+ArrowRight", "o", "m");
   await expect(page.getByRole("textbox", { name: "Comment at 01:00:01:15 – 01:00:02:15" })).toBeFocused();
   await enter(page, "Grade this");
   await expect(comment(page, "Grade this")).toBeVisible();
@@ -91,7 +91,7 @@ test("reviews a take with the keyboard alone", { tag: "@long" }, async ({ page, 
   await expectVideoCount(page, 2);
   await press(page, "Enter", "Enter");
   await playable(page);
-  await press(page, "2", "i", "Shift+ArrowRight", "o", "m");
+  await press(page, "Shift+2", "i", "Shift+ArrowRight", "o", "m");
   await enter(page, "Too dark");
   await expect(comment(page, "Too dark")).toBeVisible();
   await press(page, "c");
@@ -168,7 +168,7 @@ test(
 test("keeps drafts and marks across navigation and reloads", { tag: "@long" }, async ({ page, videos }) => {
   const field = page.getByRole("textbox", { name: /^Comment at/ });
   await openVideo(page, videos.main);
-  await press(page, "2", "i", "m");
+  await press(page, "Shift+2", "i", "m");
   await page.keyboard.type("Half a thou");
   await page.getByRole("link", { name: "Library", exact: true }).click();
   await expect(page.locator("a.card").first()).toBeVisible();

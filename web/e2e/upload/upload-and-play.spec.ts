@@ -68,7 +68,7 @@ test("uploads a file and plays it, during and after rendering", async ({ page, c
 
   await test.step("step by one frame", async () => {
     await pause();
-    await press(page, "5");
+    await press(page, "Shift+5");
     const middle = Math.floor(video.duration_frames / 2);
     await expectFrame(page, middle);
     await press(page, "ArrowRight");

@@ -11,7 +11,7 @@ import { loadChunk, tab } from "./chunks";
 import { ConnectionAlert } from "./Connection";
 import { lazyOverlay } from "./lazyPage";
 import { SHELL } from "./strings";
-import { TopBar } from "./TopBar";
+import { hasPlayer, TopBar } from "./TopBar";
 
 const loadPalette = () => import("./command-palette/Palette");
 const Palette = lazyOverlay(loadPalette);
@@ -71,7 +71,7 @@ function Uploads({ path }: { path: string }) {
     tab.hasUploads = listed > 0;
   }, [listed]);
   if (listed === 0 || path === "/upload") return null;
-  const isFolded = path.startsWith("/videos/") || path === "/import";
+  const isFolded = hasPlayer(path) || path === "/import";
   return (
     <Suspense fallback={null}>
       <UploadPanel key={String(isFolded)} startsFolded={isFolded} />

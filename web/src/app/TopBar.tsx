@@ -1,10 +1,10 @@
-// The top bar: navigation, the open page's controls, the command palette, uploads and the account.
+// The top bar: navigation, the open page's controls, the command palette, uploads, the inbox and the account.
 
 import { Suspense, useRef, useState } from "react";
 import { useMe } from "../access/api";
 import { canUpload } from "../access/projectRole";
 import { percent } from "../lib/format";
-import { isPlainClick, Link, openedFrom } from "../lib/router";
+import { isPlainClick, Link, navigate, openedFrom } from "../lib/router";
 import { Avatar } from "../ui/Avatar";
 import { Icon } from "../ui/Icon";
 import { useUploadSummary } from "../upload/summary";
@@ -12,14 +12,23 @@ import { ConnectionNote } from "./Connection";
 import { lazyOverlay } from "./lazyPage";
 import { PageBarSlot } from "./pageBar";
 import { SHELL } from "./strings";
+import { useMedia } from "../lib/hooks";
+import { usePosterPainted } from "../lib/posterPainted";
+import { ActionMenu } from "../ui/ActionMenu";
 
 const AccountMenu = lazyOverlay(() => import("../access/account/AccountMenu"));
+const UnreadCount = lazyOverlay(() => import("../review/inbox/UnreadCount"));
 
 const PAGES = [
   ["/", "library"],
+  ["/subclips", "subclips"],
+  ["/stringouts", "stringouts"],
   ["/jobs", "jobs"],
   ["/nodes", "nodes"],
 ] as const;
+
+/** Whether a page has a player, and puts its own controls into the top bar. */
+export const hasPlayer = (path: string): boolean => /^\/(videos|stringouts)\//.test(path);
 
 export function TopBar({ path, onPalette }: { path: string; onPalette: () => void }) {
   // The library has a search field of its own.
@@ -34,17 +43,7 @@ export function TopBar({ path, onPalette }: { path: string; onPalette: () => voi
           </svg>
           <span>Reelmesh</span>
         </Link>
-        <nav aria-label={SHELL.main}>
-          {PAGES.map(([to, name]) =>
-            to === "/" && path.startsWith("/videos/") ? (
-              <BackToLibrary key={to} name={SHELL.pages[name]} />
-            ) : (
-              <Link key={to} to={to} aria-current={isCurrent(path, to) ? "page" : undefined}>
-                {SHELL.pages[name]}
-              </Link>
-            ),
-          )}
-        </nav>
+        <nav aria-label={SHELL.main}>{hasPlayer(path) ? <Back path={path} /> : <Pages path={path} />}</nav>
         <PageBarSlot />
         <span className="topbar-space" />
         <ConnectionNote />
@@ -60,27 +59,68 @@ export function TopBar({ path, onPalette }: { path: string; onPalette: () => voi
           <kbd aria-hidden="true">{SHELL.searchKey}</kbd>
         </button>
         <UploadButton isPrimary={path === "/"} />
+        <InboxButton isCurrent={path === "/inbox"} />
         <Account onPalette={onPalette} />
       </div>
     </header>
   );
 }
 
-/** Leads from a video to the search from which it was opened, at the same place. */
-function BackToLibrary({ name }: { name: string }) {
-  const from = openedFrom() ?? "";
-  const isLibrary = /^\/(\?.*)?$/.test(from);
+function Pages({ path }: { path: string }) {
+  const current = PAGES.find(([to]) => isCurrent(path, to));
+  const text = current ? SHELL.pages[current[1]] : SHELL.menu;
+  return useMedia("(max-width: 899px)") ? (
+    <ActionMenu
+      label={current ? `${SHELL.menu}: ${text}` : text}
+      text={text}
+      icon="chevronDown"
+      down
+      items={PAGES.map(([to, name]) => ({ key: to, name: SHELL.pages[name], run: () => navigate(to) }))}
+    />
+  ) : (
+    PAGES.map(([to, name]) => (
+      <Link key={to} to={to} aria-current={to === current?.[0] ? "page" : undefined}>
+        {SHELL.pages[name]}
+      </Link>
+    ))
+  );
+}
+
+/** Leads back to the list from which a video was opened, at the same place. */
+function Back({ path }: { path: string }) {
+  const isVideo = path.startsWith("/videos/");
+  const from = isVideo ? /^\/(|subclips|inbox)(\?.*)?$/.exec(openedFrom() ?? "") : null;
+  const name = isVideo ? (from?.[1] as "subclips" | "inbox" | undefined) || "library" : "stringouts";
+  return (
+    <>
+      <Link
+        to={from?.[0] ?? (isVideo ? "/" : "/stringouts")}
+        onClick={(event) => {
+          if (!from || !isPlainClick(event)) return;
+          event.preventDefault();
+          history.back();
+        }}
+      >
+        <Icon name="arrowLeft" />
+        <span className="nav-word">{SHELL.pages[name]}</span>
+      </Link>
+      <Link to={isVideo ? "/stringouts" : "/"}>{SHELL.pages[isVideo ? "stringouts" : "library"]}</Link>
+    </>
+  );
+}
+
+function InboxButton({ isCurrent }: { isCurrent: boolean }) {
+  const isPainted = usePosterPainted();
   return (
     <Link
-      to={isLibrary ? from : "/"}
-      onClick={(event) => {
-        if (!isLibrary || !isPlainClick(event)) return;
-        event.preventDefault();
-        history.back();
-      }}
+      className="icon-button topbar-inbox"
+      to="/inbox"
+      title={SHELL.pages.inbox}
+      aria-current={isCurrent ? "page" : undefined}
     >
-      <Icon name="arrowLeft" />
-      <span className="nav-word">{name}</span>
+      <Icon name="inbox" />
+      <span className="sr-only">{SHELL.pages.inbox}</span>
+      <Suspense fallback={null}>{isPainted && <UnreadCount />}</Suspense>
     </Link>
   );
 }

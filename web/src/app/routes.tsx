@@ -16,14 +16,20 @@ const notes = lazyPage(() => import("../review/print/PrintPage"));
 const upload = lazyPage(() => import("../upload/UploadPage"));
 const jobs = lazyPage(() => import("../render/JobsPage"));
 const nodes = lazyPage(() => import("../cluster/NodesPage"));
+const stringout = lazyPage(() => import("../editing/stringouts/StringoutPage"));
 
 /** Pages that need no preloading: nobody begins there. */
 const OTHERS: Readonly<Record<string, LazyPage<object>>> = {
+  "/stringouts": lazyPage(() => import("../editing/stringouts/StringoutsPage")),
+  "/subclips": lazyPage(() => import("../library/subclips/SubclipsPage")),
+  "/inbox": lazyPage(() => import("../review/inbox/InboxPage")),
   "/account": lazyPage(() => import("../access/account/AccountPage")),
   "/people": lazyPage(() => import("../access/users/UsersPage")),
   "/projects": lazyPage(() => import("../access/projects/ProjectsPage")),
   "/trash": lazyPage(() => import("../library/trash/TrashPage")),
   "/links": lazyPage(() => import("../review/links/LinksPage")),
+  "/upload-links": lazyPage(() => import("../access/upload-links/UploadLinksPage")),
+  "/branding": lazyPage(() => import("../access/branding/BrandingPage")),
   "/history": lazyPage(() => import("../access/audit-log/AuditLogPage")),
   "/import": lazyPage(() => import("../editing/timeline-import/ImportPage")),
   "/rules": lazyPage(() => import("../editing/proxy-rules/RulesPage")),
@@ -37,6 +43,7 @@ const NOTES_OF = /^\/videos\/([^/]+)\/notes\/?$/;
 export async function loadPage(path: string): Promise<void> {
   if (NOTES_OF.test(path)) return notes.load();
   if (path.startsWith("/videos/")) return video.load();
+  if (path.startsWith("/stringouts/")) return stringout.load();
   if (path === "/upload") return upload.load();
   if (path === "/jobs") return jobs.load();
   if (path === "/nodes") return nodes.load();
@@ -63,8 +70,9 @@ function pageFor(path: string): ReactNode {
   if (other) return <other.Page />;
   const notesOf = NOTES_OF.exec(path)?.[1];
   if (notesOf) return <notes.Page key={notesOf} id={decodeURIComponent(notesOf)} />;
-  const id = /^\/videos\/([^/]+)\/?$/.exec(path)?.[1];
-  if (id) return <video.Page key={id} id={decodeURIComponent(id)} />;
+  const [, kind, id] = /^\/(videos|stringouts)\/([^/]+)\/?$/.exec(path) ?? [];
+  const { Page } = kind === "videos" ? video : stringout;
+  if (id) return <Page key={id} id={decodeURIComponent(id)} />;
   return <NotFound />;
 }
 

@@ -6,7 +6,14 @@ export const SHELL = texts("SHELL", {
   skip: "Skip to content",
   home: "Reelmesh: go to library",
   main: "Main",
-  pages: { library: "Library", jobs: "Jobs", nodes: "Nodes" },
+  pages: {
+    library: "Library",
+    subclips: "Subclips",
+    stringouts: "String-outs",
+    inbox: "Inbox",
+    jobs: "Jobs",
+    nodes: "Nodes",
+  },
   account: "Account and settings",
   commands: "Commands",
   upload: "Upload",
@@ -47,4 +54,5 @@ export const SHELL = texts("SHELL", {
   loadFailed: "Could not load this page",
   reloadHint: "Part of the web UI could not be loaded. Reload the page when your uploads have finished.",
   reload: "Reload",
+  menu: "Menu",
 } as const);

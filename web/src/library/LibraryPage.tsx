@@ -23,12 +23,17 @@ import { SHELL } from "../app/strings";
 import { Icon } from "../ui/Icon";
 import { Failed, Notice } from "../ui/states";
 import { routePath } from "../lib/basePath";
+import { useQueryClient } from "@tanstack/react-query";
+import { addToStringout } from "../editing/stringouts/add";
+import { rateByKey } from "./rating/keys";
+import { targetsOf, usePlainKeys } from "./usePlainKeys";
 
 const SelectionBar = lazy(() => import("./selection/SelectionBar"));
 const ContextMenu = lazy(() => import("./actions/ContextMenu"));
 const List = lazy(() => import("./video-list/List"));
 const EmptyLibrary = lazy(() => import("./EmptyLibrary"));
 const Chips = lazy(() => import("./search/FilterChips"));
+const AddResults = lazy(() => import("./search/AddResults"));
 const Places = lazy(() => import("./sidebar/Sidebar"));
 const PlacesDialog = lazy(() => import("./sidebar/SidebarDialog"));
 
@@ -104,6 +109,17 @@ export function Library() {
       setChosen(all ? allSelected(all.flatMap(({ id }) => id)) : EMPTY_SELECTION);
     setLoadingAll(false);
   };
+  const client = useQueryClient();
+  usePlainKeys((event) => {
+    const targets = isLoadingAll ? [] : targetsOf(event, items, selection.ids);
+    if (targets.length === 0 || !targets.every(({ project }) => hasRole(me, "editor", project))) return false;
+    if (event.key.toLowerCase() !== "r") return rateByKey(event, client, targets);
+    addToStringout(client, { videos: targets }, event.shiftKey);
+    return true;
+  });
+  const canAddAll =
+    isFiltered &&
+    items.some(({ project, duration_frames }) => duration_frames && hasRole(me, "editor", project));
   const listing = {
     items,
     total,
@@ -157,10 +173,11 @@ export function Library() {
             />
           )}
         </div>
-        {filterCount > 0 && (
+        {(filterCount > 0 || (isFiltered && hasRole(me, "editor"))) && (
           <div className="chips">
+            <Suspense fallback={null}>{filterCount > 0 && <Chips view={view} onChange={change} />}</Suspense>
             <Suspense fallback={null}>
-              <Chips view={view} onChange={change} />
+              {canAddAll && <AddResults total={total} isStale={!isLoaded} load={videos.loadRange} />}
             </Suspense>
           </div>
         )}

@@ -90,6 +90,19 @@ fn unrelated_audio_does_not_match() {
 }
 
 #[test]
+fn a_test_tone_matches_nothing() {
+    let phase = |at: u16| std::f32::consts::TAU * f32::from(at) * 11.0 / 400.0;
+    let cycles: Vec<f32> = (0..400).map(|at| 0.1 * phase(at).sin()).collect();
+    // 440 Hz. Its abrupt start correlates with any other sound that starts after silence.
+    let tone = [vec![0.0; 2_000], cycles.repeat(400)].concat();
+    assert_eq!(places(&bands(&tone), &bands(&tone)), []);
+    // A take can still start with a line-up tone.
+    let scene = babble(10, &mut Random::new(7));
+    let video = distant_microphone(&scene, &mut Random::new(9));
+    assert!(find(&[tone, scene].concat(), &video).is_some());
+}
+
+#[test]
 fn repeated_bars_are_doubtful() {
     let mut random = Random::new(3);
     let bars = babble(3, &mut random).repeat(12);

@@ -153,8 +153,9 @@ impl OwnWork {
             return;
         };
         self.take_unit(catalog, generation, unit);
-        // Only edit proxies have a colour transform applied, and a LUT can take over a megabyte.
-        let video = catalog.video(job.video).filter(|_| unit == Unit::Proxy);
+        // A LUT can take over a megabyte, so only the jobs that apply one get it.
+        let applies_lut = unit == Unit::Proxy || catalog.recipe_of_job(job).is_some();
+        let video = catalog.video(job.video).filter(|_| applies_lut);
         if let Some((look, Some(of))) = video.and_then(|video| catalog.look(video)) {
             if let Look::Lut(lut) = &look {
                 self.take_lut(catalog, *lut);
@@ -226,12 +227,14 @@ impl OwnWork {
                 || !video.slots.is_empty()
                 || !video.rules.is_empty()
                 || !video.fields.is_empty()
+                || !video.annotation.is_empty()
             {
                 let video = Arc::make_mut(video);
                 video.labels = Labels::default();
                 video.slots = BTreeSet::new();
                 video.rules = Since::default();
                 video.fields = Since::default();
+                video.annotation = Since::default();
             }
         }
     }

@@ -33,6 +33,8 @@ pub(crate) enum Facet {
     Hdr(bool),
     /// Bit depth.
     Bits(u8),
+    /// Number of stars; 0 for unrated videos.
+    Rating(u8),
     /// A proxy rule that was applied to the video, and the rule's revision at that time.
     Rule(RuleId, u32),
     /// The name and the folded value of a free-form field. This must stay the last variant, because
@@ -56,6 +58,7 @@ pub(super) fn facets(video: &Video) -> Vec<Facet> {
     facets.extend(video.copies.iter().copied().map(Facet::Holder));
     facets.extend(Holding::of(video).map(Arc::new).map(Facet::Holding));
     facets.push(Facet::Project(*video.project));
+    facets.push(Facet::Rating(video.annotation.rating));
     let fields = video.fields.iter();
     facets.extend(fields.map(|(name, value)| Facet::field(name, value)));
     let rules = video.rules.iter();

@@ -8,6 +8,7 @@ use protocol::time::Timestamp;
 
 use super::{link, unlink};
 use crate::review::comment::{Comment, Marker};
+use crate::review::inbox::Post;
 
 /// Comments (`Marker`) by video, and replies (`Comment`) by comment.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -20,6 +21,8 @@ pub(crate) struct MarkerIndex {
     pub(crate) bytes: BTreeMap<VideoId, u64>,
     /// Replies, oldest first.
     pub(crate) by_marker: BTreeMap<MarkerId, BTreeSet<(Timestamp, CommentId)>>,
+    /// All comments and replies, oldest first.
+    pub(crate) by_time: BTreeSet<(Timestamp, Post)>,
 }
 
 impl MarkerIndex {
@@ -27,11 +30,14 @@ impl MarkerIndex {
     pub(crate) fn updated(&mut self, old: Option<&Marker>, new: Option<&Marker>) {
         if let Some(old) = old {
             unlink(&mut self.by_video, &old.video, &(old.frames, old.id));
+            self.by_time
+                .remove(&(old.created_at, Post::Comment(old.id)));
             unlink(&mut self.open, &old.video, &old.id);
             self.shrink(old.video, &old.text);
         }
         if let Some(new) = new {
             link(&mut self.by_video, new.video, (new.frames, new.id));
+            self.by_time.insert((new.created_at, Post::Comment(new.id)));
             self.grow(new.video, &new.text);
             if new.resolved.is_none() {
                 link(&mut self.open, new.video, new.id);
@@ -43,10 +49,12 @@ impl MarkerIndex {
     pub(crate) fn commented(&mut self, old: Option<&Comment>, new: Option<&Comment>) {
         if let Some(old) = old {
             unlink(&mut self.by_marker, &old.marker, &(old.created_at, old.id));
+            self.by_time.remove(&(old.created_at, Post::Reply(old.id)));
             self.shrink(old.video, &old.text);
         }
         if let Some(new) = new {
             link(&mut self.by_marker, new.marker, (new.created_at, new.id));
+            self.by_time.insert((new.created_at, Post::Reply(new.id)));
             self.grow(new.video, &new.text);
         }
     }

@@ -11,6 +11,7 @@ mod in_place;
 mod jobs;
 mod markers;
 mod names;
+mod sort_keys;
 mod tags;
 mod texts;
 mod videos;
@@ -32,7 +33,7 @@ pub(super) use generations::GenerationIndex;
 pub(super) use in_place::InPlaceIndex;
 pub(super) use jobs::JobIndex;
 pub(super) use markers::MarkerIndex;
-pub(super) use names::{Key, Sort};
+pub(super) use names::{Key, NameEntry, Sort};
 pub(super) use texts::{TextIndex, TextSource};
 pub(super) use videos::{Unsorted, VideoIndex, folded};
 

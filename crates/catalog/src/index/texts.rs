@@ -1,4 +1,4 @@
-//! Pure: searchable texts: subclip names, comments, replies and in-place file paths.
+//! Pure: searchable texts: subclip names, comments, replies, descriptions and in-place file paths.
 //!
 //! A search scans all texts, at about ten megabytes per millisecond.
 
@@ -16,6 +16,7 @@ pub(crate) enum TextSource {
     Path,
     /// The file names of the parts of a spanned recording.
     Parts,
+    Description,
 }
 
 /// Texts by video, normalised for searching.
@@ -33,6 +34,17 @@ impl TextIndex {
 
     pub(crate) fn remove(&mut self, video: VideoId, place: TextSource) {
         self.0.remove(&(video, place));
+    }
+
+    /// One text; empty if there is none.
+    pub(crate) fn get(&self, video: VideoId, source: TextSource) -> &str {
+        self.0.get(&(video, source)).map_or("", |text| text)
+    }
+
+    pub(crate) fn of_video(&self, video: VideoId) -> impl Iterator<Item = (TextSource, &str)> {
+        (self.0.range((video, TextSource::Clip(ClipId::LEAST))..))
+            .take_while(move |((other, _), _)| *other == video)
+            .map(|((_, source), text)| (*source, &**text))
     }
 
     /// The videos with a text that contains `word`. A video can occur more than once.

@@ -1,5 +1,6 @@
 //! Pure: videos, and how they are found, organised and deleted.
 
+pub mod annotation;
 pub mod bins;
 pub mod fields;
 pub mod in_place;

@@ -206,6 +206,7 @@ impl Catalog {
             video.labels.tags.extend(source.labels.tags.iter().cloned());
             video.labels.bins.extend(source.labels.bins.iter().copied());
             video.fields.extend((*source.fields).clone());
+            video.annotation.merge(&source.annotation);
             self.discard(context, source.id);
         }
         if is_merged || is_trashed {
@@ -333,6 +334,7 @@ impl Catalog {
             && one.tags.len() + other.tags.len() <= TAGS_PER_VIDEO_MAX
             && one.bins.len() + other.bins.len() <= BINS_PER_VIDEO_MAX
             && protocol::fields::merged(&duplicate.fields, &video.fields).is_some()
+            && !duplicate.annotation.conflicts_with(&video.annotation)
     }
 
     /// Whether a user has worked on `video`, apart from labelling it, or another video depends on it.
@@ -345,6 +347,7 @@ impl Catalog {
             || !self.awaited(id).is_empty()
             || self.has_versions(id)
             || self.has_links(id)
+            || self.is_in_stringout(id)
             || self.looks.contains_key(&TransformScope::Video(id))
             || !video.slots.is_empty()
             || self.index.places.followers(id).next().is_some()
@@ -371,7 +374,10 @@ fn timecode(video: &Video) -> Option<&str> {
 }
 
 fn has_labels(video: &Video) -> bool {
-    !video.labels.tags.is_empty() || !video.labels.bins.is_empty() || !video.fields.is_empty()
+    !video.labels.tags.is_empty()
+        || !video.labels.bins.is_empty()
+        || !video.fields.is_empty()
+        || !video.annotation.is_empty()
 }
 
 fn set_original(video: &mut Video, blob: Option<BlobHash>, size_bytes: u64, place: InPlace) {

@@ -11,6 +11,7 @@ use protocol::id::{BlobHash, GenerationId, NodeId, ProjectId, RuleId, UploadId, 
 use protocol::media::probe::Probe;
 use protocol::time::Timestamp;
 
+use super::annotation::Annotation;
 use super::in_place::InPlace;
 use super::tags::Labels;
 use crate::Catalog;
@@ -74,6 +75,7 @@ pub struct Video {
     pub pack: Since<3, Option<Box<Pack>>>,
     /// Free-form fields, such as the shot and the artist.
     pub fields: Since<3, Fields>,
+    pub annotation: Since<3, Annotation>,
 }
 
 /// Status of a video. Append only.
@@ -139,6 +141,7 @@ impl Video {
             sequence: Since::default(),
             pack: Since::default(),
             fields: Since::default(),
+            annotation: Since::default(),
         }
     }
 

@@ -9,6 +9,7 @@ use protocol::name::folded;
 
 use crate::Catalog;
 use crate::access::users::{Permission, Person};
+use crate::review::inbox::Reader;
 
 /// Maximum number of mentions per text. Each `@` is compared with every user's name inside `apply`,
 /// so the work must be bounded.
@@ -27,6 +28,25 @@ impl Catalog {
 
     pub(super) fn can_watch(&self, user: &Person, project: ProjectId) -> bool {
         self.permits(&self.rights(&user.account()), Permission::Watch, project)
+    }
+
+    /// Whether `text`, which was written in `project`, mentions the owner of an inbox.
+    pub fn mentions(&self, text: &str, reader: &Reader, project: ProjectId) -> bool {
+        if !text.contains('@') {
+            return false;
+        }
+        let has = |names: [String; 3]| {
+            let (text, one) = (folded(text), [(PersonId::LEAST, names)]);
+            places(&text).any(|text| !longest(text, &one).is_empty())
+        };
+        match reader {
+            Reader::Named(name) => has([name.as_str(), "", ""].map(folded)),
+            // Comparing with all users is slower, but another user's name can be a longer match.
+            Reader::User(user) => {
+                self.person(*user).map(names).is_some_and(has)
+                    && self.mentioned(text, project).contains(user)
+            }
+        }
     }
 
     /// The users that `text` mentions, among those who can watch the project.

@@ -181,22 +181,25 @@ impl Catalog {
         !self.marker_ids_of_video(id).is_empty()
             || !self.clip_ids_of_video(id).is_empty()
             || self.has_versions(id)
+            || self.is_in_stringout(id)
             || self.shares().any(|share| share.items.iter().any(is_named))
     }
 }
 
-/// Adds the card paths, tags, bins and fields of `upload` to `video`; `None` if that exceeds a
-/// limit or a field has two values.
+/// Adds the card paths, tags, bins, fields and annotation of `upload` to `video`; `None` if that
+/// exceeds a limit, or a field or the description has two values.
 fn merged(video: &Video, upload: &Video) -> Option<Video> {
     let mut video = video.clone();
     video.slots.extend(upload.slots.iter().cloned());
     *video.fields = protocol::fields::merged(&video.fields, &upload.fields)?;
+    video.annotation.merge(&upload.annotation);
     if !video.is_kept {
         let labels = &upload.labels;
         video.labels.tags.extend(labels.tags.iter().cloned());
         video.labels.bins.extend(labels.bins.iter().copied());
     }
     let fits = video.slots.len() <= SLOTS_PER_VIDEO_MAX
+        && !video.annotation.conflicts_with(&upload.annotation)
         && video.labels.tags.len() <= TAGS_PER_VIDEO_MAX
         && video.labels.bins.len() <= BINS_PER_VIDEO_MAX;
     fits.then_some(video)

@@ -4,6 +4,8 @@
 pub mod approval;
 pub mod carry_comments;
 pub mod drawing;
+pub mod inbox;
+mod link_timelines;
 pub mod pending_approval;
 pub mod review_link;
 pub mod version;
@@ -19,6 +21,7 @@ use super::Catalog;
 use super::context::Context;
 use super::limits::{self, count};
 use super::outcome::{Rejection, Reply};
+use crate::library::annotation::Annotate;
 use crate::library::bins::{CreateBin, MoveBin, RenameBin};
 use crate::library::saved_search::SaveSearch;
 use crate::library::tags::SetLabels;
@@ -26,6 +29,7 @@ use approval::SetApproval;
 use carry_comments::CarryComments;
 use comment::{ChangeComment, ChangeMarker, CreateComment, CreateMarker};
 use drawing::Draw;
+use inbox::MarkRead;
 use pending_approval::RequestApproval;
 use version::AddVersion;
 
@@ -75,6 +79,9 @@ pub enum ReviewCommand {
     SetApproval(Only<2, SetApproval>) = 18,
     CarryComments(Only<2, CarryComments>) = 19,
     RequestApproval(Only<2, RequestApproval>) = 20,
+    /// Sets the rating or description of videos.
+    Annotate(Only<3, Annotate>) = 21,
+    MarkRead(Only<3, MarkRead>) = 22,
 }
 
 /// Orders the subclips of a video; those not listed follow, sorted by in point.
@@ -92,6 +99,8 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         match command {
             ReviewCommand::Label(command) => self.set_labels(context, command),
+            ReviewCommand::Annotate(Only(command)) => self.annotate(context, &command),
+            ReviewCommand::MarkRead(Only(command)) => self.mark_read(command),
             ReviewCommand::CreateBin(command) => self.create_bin(context, command),
             ReviewCommand::RenameBin(command) => self.rename_bin(context, command),
             ReviewCommand::MoveBin(Only(command)) => self.move_bin(context, command),

@@ -1,10 +1,12 @@
-//! Pure: the records of review links, versions, approvals and drawings.
+//! Pure: the records of review links, versions, approvals, drawings and inboxes.
 
 use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Only;
 
 use super::approval::{ApprovalTable, Verdict};
 use super::carry_comments::{Carry, CarryTable};
 use super::drawing::{Stroke, StrokeTable};
+use super::inbox::{InboxTable, ReadState, Reader};
 use super::pending_approval::{ApprovalRequestTable, RequestApproval};
 use super::review_link::{Leading, Share, ShareTables, Visit};
 use super::version::{Stack, StackTables};
@@ -17,6 +19,7 @@ pub(crate) struct ReviewTables {
     pub(super) strokes: StrokeTable,
     pub(super) carries: CarryTable,
     pub(super) asked: ApprovalRequestTable,
+    pub(super) inboxes: InboxTable,
 }
 
 /// One record of a snapshot. Append only.
@@ -31,6 +34,7 @@ pub enum ReviewRecord {
     Stroke(Stroke) = 5,
     Carry(Carry) = 6,
     Asked(RequestApproval) = 7,
+    Inbox(Only<3, (Reader, ReadState)>) = 8,
 }
 
 impl ReviewTables {
@@ -44,6 +48,7 @@ impl ReviewTables {
         let strokes = self.strokes.values().cloned().map(ReviewRecord::Stroke);
         let carries = self.carries.values().cloned().map(ReviewRecord::Carry);
         let asked = self.asked.values().cloned().map(ReviewRecord::Asked);
+        let inboxes = self.inboxes.clone().into_iter();
         links
             .chain(visits)
             .chain(leading.map(ReviewRecord::Leading))
@@ -52,6 +57,7 @@ impl ReviewTables {
             .chain(strokes)
             .chain(carries)
             .chain(asked)
+            .chain(inboxes.map(Only).map(ReviewRecord::Inbox))
     }
 
     pub(crate) fn load(&mut self, record: ReviewRecord) {
@@ -73,6 +79,9 @@ impl ReviewTables {
             }
             ReviewRecord::Carry(carry) => {
                 self.carries.insert(carry.to, carry);
+            }
+            ReviewRecord::Inbox(Only((reader, state))) => {
+                self.inboxes.insert(reader, state);
             }
             ReviewRecord::Asked(asked) => {
                 let key = (asked.video, asked.reviewer.clone());

@@ -289,6 +289,7 @@ impl Catalog {
                 sequence: Since(None),
                 pack: Since(None),
                 fields: Since::default(),
+                annotation: Since::default(),
             },
         );
         let job = context.job_id();

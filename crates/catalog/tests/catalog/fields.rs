@@ -23,6 +23,11 @@ pub(crate) fn change(video: u64, changes: &[(&str, Option<&str>)]) -> Command {
 /// [`World::studio`] at format level 3.
 pub(crate) fn studio() -> World {
     let mut world = World::studio();
+    raise_to_third(&mut world);
+    world
+}
+
+pub(crate) fn raise_to_third(world: &mut World) {
     let node = Box::new(node(1));
     let raise = [FormatLevel::SECOND, FormatLevel::THIRD].map(|to| {
         let nodes = [NodeId(1)].into();
@@ -31,7 +36,6 @@ pub(crate) fn studio() -> World {
     for command in [Command::AnnounceNode { node }].into_iter().chain(raise) {
         world.apply(None, command).expect("accepted");
     }
-    world
 }
 
 fn fields(world: &World) -> Vec<String> {

@@ -15,6 +15,7 @@ use proptest::prelude::*;
 use protocol::cluster::format_level::Since;
 use protocol::id::{ProjectId, VideoId};
 use protocol::marker::Colour;
+use protocol::media::probe::SourceTimecode;
 use protocol::media::{FrameRange, FrameRate};
 use protocol::name::{fold_for_search, folded};
 use testkit::world::{
@@ -36,6 +37,12 @@ fn probed(world: &mut World, number: u64) {
     if number.is_multiple_of(4) {
         found.video.frame_rate = FrameRate::new(30000, 1001).expect("not zero");
     }
+    found.timecode = Some(SourceTimecode {
+        text: format!("10:00:{:02}:00", number * 3 % 7),
+        drop_frame: false,
+        source: "tmcd".to_owned(),
+    });
+    found.found.recording.at = Some(format!("2999-11-1{}T10:00:00", number * 3 % 5));
     finish_probe(world, number, found);
 }
 
@@ -154,6 +161,14 @@ fn expected(world: &World, query: &VideoQuery) -> Vec<VideoId> {
         VideoOrder::Filename | VideoOrder::FilenameDescending => {
             videos.sort_by_key(|video| (folded(&video.filename), video.id));
         }
+        VideoOrder::Timecode | VideoOrder::TimecodeDescending => {
+            let start = |video: &Video| Some(video.probe.as_ref()?.timecode.clone()?.text);
+            videos.sort_by_key(|video| (start(video), video.id));
+        }
+        VideoOrder::Shot | VideoOrder::ShotDescending => {
+            let day = |video: &Video| video.probe.as_ref()?.found.recording.at.clone();
+            videos.sort_by_key(|video| (day(video), video.created_at, video.id));
+        }
         VideoOrder::Length | VideoOrder::LengthDescending => {
             let length = |video: &Video| (video.probe.as_ref()).map_or(0, |p| p.video.duration_ns);
             videos.sort_by_key(|video| (length(video), video.id));
@@ -164,6 +179,8 @@ fn expected(world: &World, query: &VideoQuery) -> Vec<VideoId> {
         VideoOrder::CreatedAtDescending
             | VideoOrder::FilenameDescending
             | VideoOrder::LengthDescending
+            | VideoOrder::TimecodeDescending
+            | VideoOrder::ShotDescending
     ) {
         videos.reverse();
     }
@@ -177,9 +194,15 @@ fn has_word(world: &World, video: &Video, word: &str) -> bool {
         .iter()
         .filter_map(|id| world.catalog.bin(*id));
     let reel = video.probe.as_ref().and_then(|probe| probe.reel.as_ref());
+    let recorded = video
+        .probe
+        .as_ref()
+        .and_then(|probe| probe.found.recording.at.as_ref());
+    let day = recorded.map(|at| at[..10].to_owned());
     let mut others = (video.labels.tags.iter())
         .chain(bins.map(|bin| &bin.name))
-        .chain(reel);
+        .chain(reel)
+        .chain(&day);
     fold_for_search(&video.filename).contains(word)
         || word.chars().count() > 1 && others.any(|text| fold_for_search(text).contains(word))
 }

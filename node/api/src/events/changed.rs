@@ -30,6 +30,7 @@ pub(super) struct Changed {
     pub(super) deleted_markers: BTreeSet<(MarkerId, VideoId)>,
     pub(super) bins: bool,
     pub(super) shares: bool,
+    pub(super) stringouts: bool,
     /// Notifications for individual users.
     pub(super) notices: Vec<Notice>,
     pub(super) jobs: BTreeSet<JobId>,
@@ -54,6 +55,7 @@ impl Changed {
             && self.deleted_markers.is_empty()
             && !self.bins
             && !self.shares
+            && !self.stringouts
             && self.notices.is_empty()
             && self.jobs.is_empty()
             && !self.nodes
@@ -77,10 +79,14 @@ impl Changed {
             }
             Effect::ProxyChanged(id) => {
                 self.proxies.insert(id);
+                // The video's record includes the status of its proxies.
+                self.videos
+                    .extend(api.catalog.read(|c| c.proxy(id).map(|proxy| proxy.video)));
             }
             Effect::ProxyDeleted { proxy, video } => {
                 self.proxies.remove(&proxy);
                 self.deleted_proxies.insert((proxy, video));
+                self.videos.insert(video);
             }
             Effect::VideoChanged(id) => {
                 self.videos.insert(id);
@@ -112,10 +118,12 @@ impl Changed {
             Effect::NodeChanged(id) => self.nodes |= !id.is_pool_worker(),
             Effect::PoolsChanged => self.pools = true,
             Effect::AccessChanged => self.access = true,
-            Effect::HistoryChanged
-            | Effect::RulesChanged
-            | Effect::TrashChanged
-            | Effect::WebhooksChanged => {}
+            Effect::HistoryChanged | Effect::RulesChanged | Effect::WebhooksChanged => {}
+            Effect::StringoutsChanged => self.stringouts = true,
+            // A gap doesn't name its video, so clients can't tell that a restore fills it.
+            Effect::TrashChanged => {
+                self.stringouts |= api.catalog.read(|c| c.stringouts().next().is_some());
+            }
             Effect::BinsChanged => self.bins = true,
             Effect::SharesChanged => self.shares = true,
             Effect::Told(ref notice) => self.notices.push(Notice::clone(notice)),
@@ -142,6 +150,7 @@ impl Changed {
             return;
         }
         self.jobs.insert(job.id);
+        self.stringouts |= job.failure.is_some() && catalog.recipe_of_job(job).is_some();
         self.videos.insert(job.video);
         self.clips.extend(clip_of(catalog, job));
         self.proxies.extend(proxy_of(catalog, job));

@@ -71,11 +71,23 @@ pub(crate) async fn send(
         return Ok(redirect(&url.replacen("/api/v1", below, 1)));
     }
     let format = format.unwrap_or(Format::Jpeg);
+    image(api, id, newest, class, format, headers).await
+}
+
+/// Serves one poster of a generation.
+pub(super) async fn image(
+    api: &Api,
+    id: VideoId,
+    generation: GenerationId,
+    class: u32,
+    format: Format,
+    headers: &HeaderMap,
+) -> Result<Response, Error> {
     let (ending, content_type) = match format {
         Format::Jpeg => (".jpg", "image/jpeg"),
         Format::WebP => (".webp", "image/webp"),
     };
-    let key = names::key(id, newest, &names::unit_manifest(Unit::Stills));
+    let key = names::key(id, generation, &names::unit_manifest(Unit::Stills));
     let bytes = api.edge.get(&key).await?;
     let manifest = manifest::parse(Unit::Stills, &bytes)
         .map_err(|error| Error::internal("read the thumbnail manifest", &error))?;
@@ -86,7 +98,7 @@ pub(crate) async fn send(
         .ok_or_else(|| Error::thumbnail_not_found(id))?;
     let name = &still.object.name;
     let etag = format!("\"{}\"", still.object.blake3.short());
-    let key = names::key(id, newest, name);
+    let key = names::key(id, generation, name);
     hls::immutable(api, &key, &etag, content_type, headers).await
 }
 

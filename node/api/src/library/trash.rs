@@ -1,7 +1,8 @@
 //! Serves `/api/v1/trash`: deleted videos, which can be restored.
 
 use axum::extract::State;
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::response::Response;
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use catalog::library::trash::{TrashCommand, Trashed};
@@ -14,12 +15,13 @@ use protocol::http::problem::Problem;
 use protocol::id::VideoId;
 use serde::Deserialize;
 
-use super::video;
+use super::{thumbnail, video};
 use crate::access::audit_log;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::server::extract::{Id, Query};
 use crate::state::Api;
+use crate::view::{Format, WIDTH_CLASSES};
 
 /// Whether the caller can see a video in the trash.
 pub(super) fn can_list(catalog: &Catalog, access: &Access, trashed: &Trashed) -> bool {
@@ -32,6 +34,9 @@ pub(super) fn can_list(catalog: &Catalog, access: &Access, trashed: &Trashed) ->
 }
 
 fn shown(catalog: &Catalog, trashed: &Trashed) -> TrashedVideo {
+    let video = &trashed.video;
+    let has_poster =
+        video.published.is_some() && video.probe.as_ref().is_some_and(|probe| !probe.is_audio());
     TrashedVideo {
         id: trashed.video.id,
         filename: trashed.video.filename.clone(),
@@ -43,6 +48,7 @@ fn shown(catalog: &Catalog, trashed: &Trashed) -> TrashedVideo {
         kept_until: trashed.kept_until,
         project: *trashed.video.project,
         held_because: (trashed.held.as_deref()).map(|held| held.reason.sentence().to_owned()),
+        thumbnail_url: has_poster.then(|| format!("/api/v1/trash/{}/thumbnail", video.id)),
     }
 }
 
@@ -62,6 +68,28 @@ pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<P
         items,
         next_cursor: None,
     })
+}
+
+/// Get the poster image of a deleted video
+#[utoipa::path(get, path = "/api/v1/trash/{id}/thumbnail", tag = "trash",
+    params(("id" = VideoId, Path)),
+    responses((status = 200, content_type = "image/jpeg"), (status = 403, body = Problem), (status = 404, body = Problem)))]
+pub(crate) async fn trash_thumbnail(
+    State(api): State<Api>,
+    access: Access,
+    Id(id): Id<VideoId>,
+    headers: HeaderMap,
+) -> Result<Response, Error> {
+    check(&api, &access, Permission::Edit, id)?;
+    let generation = (api.catalog).read(|catalog| catalog.trashed(id)?.video.published);
+    let generation = generation.ok_or_else(|| Error::thumbnail_not_found(id))?;
+    let class = WIDTH_CLASSES[0];
+    let mut response =
+        thumbnail::image(&api, id, generation, class, Format::Jpeg, &headers).await?;
+    // This URL has no version, and shared caches must not serve a deleted video.
+    let cache = HeaderValue::from_static("private, no-cache");
+    response.headers_mut().insert(header::CACHE_CONTROL, cache);
+    Ok(response)
 }
 
 /// Restore a deleted video with everything that belonged to it

@@ -10,21 +10,18 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use bincode::{Decode, Encode};
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use catalog::command::RenameVideo;
+use catalog::library::annotation::{Annotate, RATING_MAX};
 use catalog::library::in_place::InPlaceCommand;
-use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
+use catalog::library::query::{VideoOrder, VideoQuery};
 use catalog::library::tags::TAGS_PER_VIDEO_MAX;
 use catalog::library::video::Status;
 use catalog::placement::SafetyFilter;
 use catalog::review::pending_approval::ReviewerFilter;
 use catalog::{Catalog, Command};
 use protocol::cluster::format_level::Only;
-use protocol::codec;
 use protocol::http::Page;
 use protocol::http::library::video::{Video, VideoChange, VideoStatus};
 use protocol::http::problem::Problem;
@@ -35,8 +32,10 @@ use protocol::time::Timestamp;
 use protocol::upload;
 use serde::Deserialize;
 
+use super::cursor;
 use super::fields::FieldQuery;
 use crate::access::permissions::Access;
+use crate::cluster::format_level::require_third;
 use crate::error::Error;
 use crate::render::stalled;
 use crate::server::extract::{Id, Json};
@@ -60,7 +59,7 @@ pub(crate) struct List {
     status: Option<VideoStatus>,
     /// Search terms in any order, ignoring case and accents. Each term must match the video's file
     /// name, one of its tags, bins, cards, subclips, markers or comments, its camera or reel,
-    /// the value of one of its fields, or its recording date, such as `2026-12-20`.
+    /// its description, the value of one of its fields, or its recording date, such as `2026-12-20`.
     q: Option<String>,
     /// Only videos that have all of these comma-separated tags.
     tags: Option<String>,
@@ -92,6 +91,8 @@ pub(crate) struct List {
     hdr: Option<bool>,
     /// Only videos with this bit depth.
     bits: Option<u8>,
+    /// Only videos with at least this many stars, 1 to 5; `0` lists unrated videos.
+    rating: Option<u8>,
     /// Only videos with this approval status.
     #[param(value_type = Option<String>)]
     review: Option<ReviewState>,
@@ -109,7 +110,9 @@ pub(crate) struct List {
     /// Only videos in this project.
     #[param(value_type = Option<String>)]
     project: Option<ProjectId>,
-    /// `created_at`, `-created_at` (default), `filename`, `-filename`, `duration` or `-duration`.
+    /// `created_at`, `filename`, `duration`, `timecode` or `recorded_at`, with a leading `-` for
+    /// descending order; the default is `-created_at`. A video without a recording time sorts by
+    /// the time when it was added, and one without a timecode starts at 00:00:00:00.
     sort: Option<String>,
     /// Page size, 1 to 200; the default is 50.
     limit: Option<usize>,
@@ -142,14 +145,9 @@ pub(crate) async fn list(
     }
     let order = order(list.sort.as_deref())?;
     let limit = limit(list.limit)?;
-    let text = list.q.filter(|text| !text.is_empty());
-    if text
-        .as_ref()
-        .is_some_and(|text| text.chars().count() > TEXT_MAX)
-    {
-        return Err(Error::bad_query(format!(
-            "The search text (`q`) can be at most {TEXT_MAX} characters long."
-        )));
+    let text = search_text(list.q)?;
+    if list.rating.is_some_and(|rating| rating > RATING_MAX) {
+        return Err(Error::bad_query("`rating` must be between 0 and 5."));
     }
     let states = list.original.as_deref().map(super::safety::states);
     let query = VideoQuery {
@@ -171,6 +169,7 @@ pub(crate) async fn list(
         shot: list.shot,
         hdr: list.hdr,
         bits: list.bits,
+        rating: list.rating,
         from: list.from,
         to: list.to,
         review: list.review,
@@ -187,12 +186,22 @@ pub(crate) async fn list(
         after: list
             .cursor
             .as_deref()
-            .map(|text| Cursor::read(text, order))
+            .map(|text| cursor::read(text, order as u8))
             .transpose()?,
         offset: list.offset.unwrap_or_default(),
         limit,
     };
     Ok(axum::Json(page(&api, &query)))
+}
+
+/// Validates the `q` parameter.
+pub(super) fn search_text(text: Option<String>) -> Result<Option<String>, Error> {
+    match text {
+        Some(text) if text.chars().count() > TEXT_MAX => Err(Error::bad_query(format!(
+            "The search text (`q`) can be at most {TEXT_MAX} characters long."
+        ))),
+        text => Ok(text.filter(|text| !text.is_empty())),
+    }
 }
 
 /// Videos with identical content. There are never many, so the list is not paginated.
@@ -270,9 +279,16 @@ fn page(api: &Api, query: &VideoQuery) -> Page<Video> {
             items: page
                 .items
                 .iter()
-                .map(|video| view::video(catalog, &figures, video))
+                .map(|video| Video {
+                    matches: (query.text.as_deref())
+                        .map(|text| catalog.search_matches(video, text))
+                        .unwrap_or_default(),
+                    ..view::video(catalog, &figures, video)
+                })
                 .collect(),
-            next_cursor: page.next.map(|after| Cursor::write(after, query.order)),
+            next_cursor: page
+                .next
+                .map(|after| cursor::write(after, query.order as u8)),
             total: page.total,
         }
     });
@@ -325,23 +341,34 @@ fn probe_in_place(api: &Api, id: VideoId) {
     });
 }
 
-/// Rename a video
+/// Rename, rate or describe a video
 #[utoipa::path(patch, path = "/api/v1/videos/{id}", tag = "videos",
     params(("id" = VideoId, Path)), request_body = VideoChange,
-    responses((status = 200, body = Video), (status = 404, body = Problem), (status = 422, body = Problem)))]
+    responses((status = 200, body = Video), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn change(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<VideoId>,
     Json(change): Json<VideoChange>,
 ) -> Result<axum::Json<Video>, Error> {
-    if let Some(filename) = change.filename {
-        let max = api
-            .catalog
-            .read(|catalog| catalog.settings().filename_max_chars);
-        let filename = checked_filename(&filename, max)?;
-        // Check that the video exists first, because a missing video has its own error code.
-        shown(&api, id)?;
+    let max = api
+        .catalog
+        .read(|catalog| catalog.settings().filename_max_chars);
+    let filename = change.filename.map(|name| checked_filename(&name, max));
+    let filename = filename.transpose()?;
+    // Check that the video exists first, because a missing video has its own error code.
+    shown(&api, id)?;
+    if change.rating.is_some() || change.description.is_some() {
+        require_third(&api, "Rating or describing a video")?;
+        let printable = |text: String| text.replace("\r\n", "\n").replace('\t', " ");
+        let command = Annotate {
+            videos: vec![id],
+            rating: change.rating,
+            description: change.description.map(printable),
+        };
+        api.catalog.propose(caller, command.into()).await?;
+    }
+    if let Some(filename) = filename {
         api.catalog
             .propose(
                 caller,
@@ -422,8 +449,12 @@ fn order(sort: Option<&str>) -> Result<VideoOrder, Error> {
         Some("-filename") => Ok(VideoOrder::FilenameDescending),
         Some("duration") => Ok(VideoOrder::Length),
         Some("-duration") => Ok(VideoOrder::LengthDescending),
+        Some("timecode") => Ok(VideoOrder::Timecode),
+        Some("-timecode") => Ok(VideoOrder::TimecodeDescending),
+        Some("recorded_at") => Ok(VideoOrder::Shot),
+        Some("-recorded_at") => Ok(VideoOrder::ShotDescending),
         Some(_) => Err(Error::bad_query(
-            "`sort` must be created_at, -created_at, filename, -filename, duration or -duration.",
+            "`sort` must be created_at, filename, duration, timecode or recorded_at, with a leading - for descending order.",
         )),
     }
 }
@@ -460,38 +491,10 @@ pub(crate) fn limit(limit: Option<usize>) -> Result<usize, Error> {
     }
 }
 
-/// A position in a list, opaque to clients and valid for one order only.
-#[derive(Debug, Encode, Decode)]
-struct Cursor {
-    order: u8,
-    after: VideoCursor,
-}
-
-impl Cursor {
-    fn write(after: VideoCursor, order: VideoOrder) -> String {
-        let cursor = Self {
-            order: order as u8,
-            after,
-        };
-        // Encoding cannot fail: the sort key is a file name or a time, far below the codec's size
-        // limit.
-        URL_SAFE_NO_PAD.encode(codec::encode(&cursor).expect("a cursor is small"))
-    }
-
-    fn read(text: &str, order: VideoOrder) -> Result<VideoCursor, Error> {
-        let bytes = URL_SAFE_NO_PAD
-            .decode(text)
-            .map_err(|_| Error::bad_cursor())?;
-        let cursor: Self = codec::decode(&bytes).map_err(|_| Error::bad_cursor())?;
-        if cursor.order != order as u8 {
-            return Err(Error::bad_cursor());
-        }
-        Ok(cursor.after)
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use catalog::library::query::VideoCursor;
+
     use super::*;
 
     #[test]
@@ -500,9 +503,12 @@ mod tests {
             key: "clip.mov".to_owned(),
             id: VideoId::from_uuid(uuid::Uuid::from_u128(7)),
         };
-        let text = Cursor::write(after.clone(), VideoOrder::Filename);
-        assert_eq!(Cursor::read(&text, VideoOrder::Filename).unwrap(), after);
-        assert!(Cursor::read(&text, VideoOrder::CreatedAt).is_err());
+        let text = cursor::write(after.clone(), VideoOrder::Filename as u8);
+        assert_eq!(
+            cursor::read::<VideoCursor>(&text, VideoOrder::Filename as u8).unwrap(),
+            after
+        );
+        assert!(cursor::read::<VideoCursor>(&text, VideoOrder::CreatedAt as u8).is_err());
         for bad in [
             "",
             "AQ",
@@ -511,7 +517,9 @@ mod tests {
             &text[1..],
         ] {
             assert_eq!(
-                Cursor::read(bad, VideoOrder::Filename).unwrap_err().code(),
+                cursor::read::<VideoCursor>(bad, VideoOrder::Filename as u8)
+                    .unwrap_err()
+                    .code(),
                 "bad_cursor"
             );
         }

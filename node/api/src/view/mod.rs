@@ -16,6 +16,7 @@ mod review;
 mod sequence;
 mod span;
 mod stills;
+pub(crate) mod stringout;
 mod video;
 
 pub(super) use card::{card, contents};
@@ -26,7 +27,9 @@ pub(super) use pool::{pools, visible_pool};
 pub(super) use proxy::{proxy, proxy_file_name, proxy_name};
 pub(super) use review::{awaited, bin, marker, search, searches, strokes, verdicts};
 pub(super) use sequence::{frame_number, frame_numbers, sequence, shown_generation};
-pub(super) use stills::{Format, WIDTH_CLASSES, stills, thumbnail_url, thumbnails};
+pub(super) use stills::{
+    Format, WIDTH_CLASSES, small_poster_url, stills, thumbnail_url, thumbnails,
+};
 pub(super) use video::{
     cdn_prefix, is_seekable, on_demand_generation, plays, status, stored, video,
 };

@@ -3,6 +3,8 @@
 use catalog::Catalog;
 use catalog::editing::proxy::{self, Proxy};
 use protocol::http as body;
+use protocol::http::editing::proxy::ProxyStatus;
+use protocol::id::VideoId;
 
 use super::clip::size_bytes;
 use super::job::job_permille;
@@ -30,12 +32,7 @@ pub(crate) fn proxy(
         codec: preset.codec,
         resolution: probe.and_then(|probe| preset.size(&probe.video).ok()),
         burn_in: preset.burn_in,
-        status: match status {
-            proxy::Status::Queued => body::editing::proxy::ProxyStatus::Queued,
-            proxy::Status::Rendering => body::editing::proxy::ProxyStatus::Rendering,
-            proxy::Status::Ready => body::editing::proxy::ProxyStatus::Ready,
-            proxy::Status::Failed => body::editing::proxy::ProxyStatus::Failed,
-        },
+        status: proxy_status(status),
         progress_permille: match status {
             proxy::Status::Ready => 1000,
             // Cap the progress at 999 until the file can be downloaded.
@@ -48,6 +45,27 @@ pub(crate) fn proxy(
         created_at: proxy.created_at,
         error: proxy.failure.as_ref().map(error),
     }
+}
+
+const fn proxy_status(status: proxy::Status) -> ProxyStatus {
+    match status {
+        proxy::Status::Queued => ProxyStatus::Queued,
+        proxy::Status::Rendering => ProxyStatus::Rendering,
+        proxy::Status::Ready => ProxyStatus::Ready,
+        proxy::Status::Failed => ProxyStatus::Failed,
+    }
+}
+
+/// The status of a video's proxies. It is ready only if all of them are.
+pub(super) fn overall_status(catalog: &Catalog, video: VideoId) -> Option<ProxyStatus> {
+    (catalog.proxies_of_video(video))
+        .map(|proxy| proxy_status(catalog.status_of_proxy(proxy)))
+        .min_by_key(|status| match status {
+            ProxyStatus::Rendering => 0,
+            ProxyStatus::Queued => 1,
+            ProxyStatus::Failed => 2,
+            ProxyStatus::Ready => 3,
+        })
 }
 
 /// The name under which an edit proxy or a review file is downloaded.

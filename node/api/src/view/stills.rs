@@ -44,6 +44,18 @@ pub(crate) fn thumbnails(catalog: &Catalog, video: &Video) -> Vec<body::library:
         .collect()
 }
 
+/// URL of the smallest poster; `None` for audio, whose poster is a placeholder.
+pub(crate) fn small_poster_url(catalog: &Catalog, video: &Video) -> Option<String> {
+    let has_image = !video.probe.as_ref()?.is_audio();
+    let generation = stills(catalog, video).filter(|_| has_image)?;
+    Some(thumbnail_url(
+        video.id,
+        WIDTH_CLASSES[0],
+        Format::WebP,
+        generation,
+    ))
+}
+
 pub(crate) fn thumbnail_url(
     video: VideoId,
     class: u32,

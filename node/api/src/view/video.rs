@@ -79,6 +79,7 @@ pub(crate) fn stored(catalog: &Catalog, video: &Video) -> Option<GenerationId> {
 }
 
 /// Converts a video. [`crate::render::stalled::explain`] adds why it is not progressing.
+#[expect(clippy::too_many_lines, reason = "one expression per field")]
 pub(crate) fn video(
     catalog: &Catalog,
     figures: &LiveStats,
@@ -152,6 +153,10 @@ pub(crate) fn video(
             .collect(),
         tags: video.labels.tags.iter().cloned().collect(),
         fields: (*video.fields).clone(),
+        rating: video.annotation.rating,
+        description: video.annotation.description.clone(),
+        proxy_status: super::proxy::overall_status(catalog, video.id),
+        matches: Vec::new(),
         bins: video.labels.bins.iter().copied().collect(),
         open_markers: catalog.count_of_open_markers(video.id),
         copies: copies(catalog, figures, video),

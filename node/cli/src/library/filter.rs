@@ -37,6 +37,9 @@ pub(crate) struct Filter {
     /// Only videos with this tag. Repeat the option for several tags.
     #[arg(long, value_name = "TAG")]
     tag: Vec<String>,
+    /// Only videos with at least this many stars. Use 0 for unrated videos.
+    #[arg(long, value_name = "STARS", value_parser = clap::value_parser!(u8).range(..=5))]
+    rating: Option<u8>,
     /// Only videos with this field value, such as `shot=sh010`. Repeat the option for several fields.
     #[arg(long, value_name = "NAME=VALUE", value_parser = protocol::fields::parse)]
     field: Vec<(String, String)>,
@@ -132,6 +135,7 @@ impl Filter {
         set("reel", self.reel.clone());
         set("shot", self.shot.clone());
         set("rate", self.rate.clone());
+        set("rating", self.rating.map(|stars| stars.to_string()));
         set("review", self.review.as_deref().map(api_value));
         set("waits_for", self.waits_for.clone());
         set("versions", self.latest.then(|| "newest".to_owned()));
@@ -171,7 +175,8 @@ fn start_of(day: Date, later: i64) -> Result<String, Error> {
 }
 
 /// Query parameters that mean the same in the web UI's library URL and in the API.
-const SAME: [&str; 19] = [
+const SAME: [&str; 20] = [
+    "rating",
     "field",
     "original",
     "q",

@@ -12,13 +12,13 @@ use crate::{Error, Shared, table};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Search terms, in any order. Searches names, tags, bins, cards, cameras, reels, subclips and
-    /// comments.
+    /// Search terms, in any order. Searches names, tags, bins, cards, cameras, reels, subclips,
+    /// descriptions and comments.
     query: Option<String>,
     #[command(flatten)]
     filter: Filter,
-    /// Sort by `created_at`, `filename` or `duration`. Prefix with `-` for descending order
-    /// [default: the order of the saved search, or `-created_at`].
+    /// Sort by `created_at`, `filename`, `duration`, `timecode` or `recorded_at`. Prefix with `-`
+    /// for descending order [default: the order of the saved search, or `-created_at`].
     #[arg(long, value_name = "FIELD", allow_hyphen_values = true)]
     sort: Option<String>,
     /// Maximum number of videos to list [default: all].

@@ -22,6 +22,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let old = client.video(&args.video).await?;
     let change = VideoChange {
         filename: Some(args.new_name),
+        ..VideoChange::default()
     };
     let path = format!("/videos/{}", old.id);
     let new: Video = client.send_json(Method::PATCH, &path, &change).await?;

@@ -59,6 +59,12 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             println!("{:<12} {}", "bin", bin.name);
         }
     }
+    if video.rating > 0 {
+        println!("{:<12} {} of 5", "rating", video.rating);
+    }
+    for line in video.description.lines() {
+        println!("{:<12} {}", "description", table::printable(line));
+    }
     for tag in &video.tags {
         println!("{:<12} {tag}", "tag");
     }

@@ -294,6 +294,7 @@ impl Service {
                 !video.slots.is_empty()
                     || !labels.bins.is_empty()
                     || !video.fields.is_empty()
+                    || !video.annotation.is_empty()
                     || !labels.tags.iter().all(is_of_folder)
             };
             all.video(video).is_some_and(|video| in_use(video))

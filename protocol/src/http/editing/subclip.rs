@@ -2,8 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::http::editing::colour_transform::Look;
 use crate::http::library::video::VideoError;
-use crate::id::{ClipId, VideoId};
+use crate::id::{ClipId, ProjectId, VideoId};
+use crate::media::FrameRate;
 use crate::subclip::Mode;
 use crate::time::Timestamp;
 
@@ -59,6 +61,22 @@ pub struct Clip {
     pub created_at: Timestamp,
     /// Why rendering the file failed; `null` if it did not fail.
     pub error: Option<VideoError>,
+}
+
+/// A subclip in the list of all subclips. The other fields are those of its video.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ListedClip {
+    pub clip: Clip,
+    pub filename: String,
+    pub project: ProjectId,
+    pub frame_rate: FrameRate,
+    pub start_timecode: Option<String>,
+    /// Whether the source is an audio-only file.
+    pub is_audio: bool,
+    pub look: Option<Look>,
+    pub sprites_url: Option<String>,
+    pub private: bool,
 }
 
 /// The subclip to create. Give each point either as a frame or as a timecode.

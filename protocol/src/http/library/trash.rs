@@ -24,6 +24,9 @@ pub struct TrashedVideo {
     /// `kept_until`.
     #[serde(default)]
     pub held_because: Option<String>,
+    /// URL of a small poster image; `null` if the video wasn't rendered, or has only audio.
+    #[serde(default)]
+    pub thumbnail_url: Option<String>,
 }
 
 /// A deleted comment that can be restored with its replies and drawings.

@@ -1,13 +1,22 @@
 //! Pure: HTTP bodies for videos.
 
+#![cfg_attr(
+    feature = "openapi",
+    allow(
+        clippy::large_stack_arrays,
+        reason = "the derived schema of `Video` is built once"
+    )
+)]
+
 use serde::{Deserialize, Serialize};
 
 use crate::http::editing::colour_transform::Look;
+use crate::http::editing::proxy::ProxyStatus;
 use crate::http::editing::subclip::Clip;
 use crate::http::library::original::OriginalSafety;
 use crate::http::library::sequence::Sequence;
 use crate::http::review::review_link::{Awaited, Verdict};
-use crate::id::{BinId, CardId, GenerationId, ProjectId, UploadId, VideoId};
+use crate::id::{BinId, CardId, ClipId, GenerationId, MarkerId, ProjectId, UploadId, VideoId};
 use crate::media::{FrameRate, Resolution, VideoCodec};
 use crate::review_link::ReviewState;
 use crate::time::Timestamp;
@@ -137,6 +146,19 @@ pub struct Video {
     /// Free-form fields by name, such as `shot` and `artist`.
     #[serde(default)]
     pub fields: std::collections::BTreeMap<String, String>,
+    /// Star rating from 1 to 5; 0 if the video is unrated.
+    #[serde(default)]
+    pub rating: u8,
+    /// May be empty or have several lines.
+    #[serde(default)]
+    pub description: String,
+    /// The overall status of its proxies: the first of `rendering`, `queued`, `failed` and `ready`
+    /// that one of them has; `null` if it has none.
+    #[serde(default)]
+    pub proxy_status: Option<ProxyStatus>,
+    /// Only in the results of a search with `q`: up to three matching texts, best first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub matches: Vec<SearchMatch>,
     /// The bins that contain it.
     pub bins: Vec<BinId>,
     /// Number of unresolved comments.
@@ -205,6 +227,32 @@ pub struct Video {
     /// The reviewers whose approval is pending.
     #[serde(default)]
     pub waits_for: Vec<Awaited>,
+}
+
+/// A text of a video that contains search terms.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct SearchMatch {
+    pub kind: MatchKind,
+    /// The comment, or the comment that was replied to.
+    pub marker_id: Option<MarkerId>,
+    pub clip_id: Option<ClipId>,
+    /// The first frame of the comment or subclip, counted from 0.
+    pub frame: Option<u64>,
+    /// `frame` as a source timecode.
+    pub timecode: Option<String>,
+    /// A one-line excerpt that starts near the first search term.
+    pub text: String,
+}
+
+/// The kind of text that matches a search. `comment` includes replies.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub enum MatchKind {
+    Comment,
+    Subclip,
+    Description,
 }
 
 /// A further file of a video.
@@ -361,6 +409,23 @@ pub struct FrameMap {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct VideoChange {
     pub filename: Option<String>,
+    /// 1 to 5 stars, or 0 to remove the rating.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rating: Option<u8>,
+    /// An empty text removes the description.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub description: Option<String>,
+}
+
+/// A rating for several videos.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Rating {
+    /// At most 200. Deleted videos are skipped.
+    pub videos: Vec<VideoId>,
+    /// 1 to 5 stars, or 0 to remove the rating.
+    pub rating: u8,
 }
 
 /// The restricted projects that the caller can't see.

@@ -1,5 +1,6 @@
 //! Pure: HTTP bodies for tags, bins, saved searches, subclip order, comments and replies.
 
+pub mod inbox;
 pub mod review_link;
 
 use serde::{Deserialize, Serialize};

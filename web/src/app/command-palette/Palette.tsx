@@ -19,6 +19,7 @@ import { Icon, type IconName } from "../../ui/Icon";
 import { commandsOfPage, type Command } from "./commands";
 import { matching } from "./match";
 import { withBase } from "../../lib/basePath";
+import { bestMatch, resultUrl } from "../../library/video-list/summary";
 
 interface Entry extends Command {
   group: string;
@@ -37,6 +38,9 @@ const link = (name: string, to: string, icon: IconName): Entry => ({
 const links = (me: Me | undefined): Entry[] => [
   link(PALETTE.library, "/", "grid"),
   link(PALETTE.list, "/?view=list", "list"),
+  link(PALETTE.subclips, "/subclips", "subclip"),
+  link(PALETTE.stringouts, "/stringouts", "stringout"),
+  link(PALETTE.inbox, "/inbox", "inbox"),
   link(PALETTE.jobs, "/jobs", "queue"),
   link(PALETTE.nodes, "/nodes", "node"),
   link(PALETTE.trash, "/trash", "trash"),
@@ -85,9 +89,9 @@ export default function Palette({ onClose }: { onClose: () => void }) {
           ...(videos.data?.items ?? []).map((video): Entry => ({
             group: PALETTE.videos,
             name: video.filename,
-            note: STATUS_WORDS[video.status],
+            note: bestMatch(video, q)?.timecode ?? STATUS_WORDS[video.status],
             icon: "film",
-            run: () => navigate(`/videos/${video.id}`),
+            run: () => navigate(resultUrl(video, bestMatch(video, q))),
           })),
           {
             ...link(PALETTE.searchLibrary(q), urlOf({ ...DEFAULT_VIEW, q }), "search"),

@@ -24,4 +24,7 @@ export const PALETTE = texts("PALETTE", {
   runningJobs: "Show running jobs",
   docs: "Open HTTP API documentation",
   searchLibrary: (text: string) => `Search the library for “${text}”`,
+  subclips: "Go to subclips",
+  stringouts: "Go to string-outs",
+  inbox: "Go to inbox",
 } as const);

@@ -90,7 +90,7 @@ function SoundOf({ video, items }: { video: Video; items: readonly SyncedSound[]
           )}
         </div>
       ) : (
-        <p>{S.camera}</p>
+        video.audio_tracks.length > 0 && <p>{S.camera}</p>
       )}
       {others.length > 0 && (
         <>

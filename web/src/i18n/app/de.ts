@@ -32,7 +32,14 @@ export default {
     skip: "Zum Inhalt springen",
     home: "Reelmesh: zur Bibliothek",
     main: "Hauptmenü",
-    pages: { library: "Bibliothek", jobs: "Jobs", nodes: "Knoten" },
+    pages: {
+      library: "Bibliothek",
+      subclips: "Subclips",
+      stringouts: "String-outs",
+      inbox: "Posteingang",
+      jobs: "Jobs",
+      nodes: "Knoten",
+    },
     account: "Konto und Einstellungen",
     commands: "Befehle",
     upload: "Hochladen",
@@ -76,6 +83,7 @@ export default {
     reloadHint:
       "Ein Teil der Weboberfläche konnte nicht geladen werden. Laden Sie die Seite neu, sobald Ihre Uploads abgeschlossen sind.",
     reload: "Neu laden",
+    menu: "Menü",
   },
   STATUS_WORDS: {
     uploading: "Upload läuft",
@@ -108,5 +116,8 @@ export default {
     runningJobs: "Laufende Jobs anzeigen",
     docs: "Dokumentation der HTTP-API öffnen",
     searchLibrary: (text) => `„${text}“ in der Bibliothek suchen`,
+    subclips: "Zu den Subclips",
+    stringouts: "Zu den String-outs",
+    inbox: "Zum Posteingang",
   },
 } satisfies Translation;

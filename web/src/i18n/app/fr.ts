@@ -32,7 +32,14 @@ export default {
     skip: "Aller au contenu",
     home: "Reelmesh : aller à la bibliothèque",
     main: "Menu principal",
-    pages: { library: "Bibliothèque", jobs: "Tâches", nodes: "Nœuds" },
+    pages: {
+      library: "Bibliothèque",
+      subclips: "Sous-clips",
+      stringouts: "Bout-à-bout",
+      inbox: "Boîte de réception",
+      jobs: "Tâches",
+      nodes: "Nœuds",
+    },
     account: "Compte et paramètres",
     commands: "Commandes",
     upload: "Importer",
@@ -74,6 +81,7 @@ export default {
     reloadHint:
       "Une partie de l’interface n’a pas pu être chargée. Rechargez la page une fois vos importations terminées.",
     reload: "Recharger",
+    menu: "Menu",
   },
   STATUS_WORDS: {
     uploading: "Importation",
@@ -106,5 +114,8 @@ export default {
     runningJobs: "Afficher les tâches en cours",
     docs: "Ouvrir la documentation de l’API HTTP",
     searchLibrary: (text) => `Rechercher « ${text} » dans la bibliothèque`,
+    subclips: "Aller aux sous-clips",
+    stringouts: "Aller aux bout-à-bout",
+    inbox: "Aller à la boîte de réception",
   },
 } satisfies Translation;

@@ -22,6 +22,10 @@ export default {
       "-filename": "Name, Z bis A",
       duration: "Kürzeste zuerst",
       "-duration": "Längste zuerst",
+      timecode: "Timecode, früheste",
+      "-timecode": "Timecode, späteste",
+      recorded_at: "Drehtag, älteste",
+      "-recorded_at": "Drehtag, neueste",
     },
     layout: "Ansicht",
     grid: "Raster",
@@ -44,11 +48,18 @@ export default {
       `${number === 1 ? `${name} konnte` : `${n(number, "Video", "Videos")} konnten`} nicht in den Papierkorb verschoben werden.`,
     noFrames: "Noch keine Frames",
     missingFrames: (number) => n(number, "fehlt", "fehlen"),
-    results: "Suchergebnisse",
+    results: "Treffer",
     tileSize: "Größe der Vorschaubilder",
     incomplete: "Unvollständig",
     subclips: (number) => n(number, "Subclip", "Subclips"),
     actions: (name) => `Aktionen für ${name}`,
+    stars: (number) => n(number, "Stern", "Sterne"),
+    proxy: {
+      queued: "Proxy in Warteschlange",
+      rendering: "Proxy wird gerendert",
+      ready: "Proxy fertig",
+      failed: "Proxy fehlgeschlagen",
+    },
   },
   LIST: {
     columns: {
@@ -133,7 +144,7 @@ export default {
     status: "Status",
     suggestions: "Filtern nach",
     searchHelp:
-      "Findet Wörter in beliebiger Reihenfolge. Durchsucht auch Bins, Karten, Reels, Subclips und Kommentare.",
+      "Findet Wörter in beliebiger Reihenfolge. Durchsucht auch Beschreibungen, Bins, Karten, Reels, Subclips und Kommentare.",
     project: "Projekt",
     bin: "Bin",
     tag: "Tag",
@@ -162,6 +173,9 @@ export default {
     clear: "Filter zurücksetzen",
     rule: "Proxy-Regel erstellen…",
     dates: "Datum",
+    addAll: "Alle zu String-out hinzufügen",
+    tooMany: (limit) =>
+      `Ein String-out kann höchstens ${grouped(limit)} Elemente enthalten. Grenzen Sie zuerst die Suche ein.`,
   },
   LABELS: {
     title: (number, name) => `Tags und Bins bearbeiten (${plural(number, name, videos(number))})`,
@@ -228,6 +242,9 @@ export default {
     copyLink: "Link kopieren",
     rename: "Umbenennen",
     back: "Zurück",
+    mp4Note: "Wiedergabequalität",
+    audioOnly: "Nur Audio",
+    more: "Weitere Aktionen",
   },
   SEQUENCE: {
     title: "Bildsequenz",
@@ -294,10 +311,61 @@ export default {
     confirm: "Verschieben",
     cancel: "Abbrechen",
   },
+  RATING: {
+    title: "Bewertung",
+    rate: "Bewerten",
+    remove: "Bewertung entfernen",
+    unrated: "Nicht bewertet",
+    orMore: (stars) => `${stars} oder mehr`,
+    rated: (name, stars) => `${name} mit ${n(stars, "Stern", "Sternen")} bewertet.`,
+    removed: (name) => `Bewertung von ${name} entfernt.`,
+  },
+  DESCRIPTION: {
+    title: "Beschreibung",
+    placeholder: "Beschreibung hinzufügen",
+    unsaved: "Mit Eingabe speichern, mit Esc verwerfen.",
+    failed: "Die Beschreibung konnte nicht gespeichert werden.",
+  },
+  SUBCLIP_LIST: {
+    search: "Subclips suchen",
+    searchable: "Name, Video, Tag",
+    allProjects: "Alle Projekte",
+    bySource: "Video und In-Punkt",
+    in: "In",
+    out: "Out",
+    loadFailed: "Die Subclips konnten nicht geladen werden",
+    empty: "Noch keine Subclips",
+    emptyHint:
+      "Um einen Subclip zu erstellen, öffnen Sie ein Video, markieren Sie mit I und O einen Bereich und drücken Sie die Eingabetaste.",
+    noMatches: "Keine Subclips passen zu Ihrer Suche",
+    deleted: (name) => `${name} gelöscht.`,
+    deleteFailed: (name) => `Das Löschen von ${name} ist fehlgeschlagen.`,
+  },
+  INBOX: {
+    views: { all: "Alle", unread: "Ungelesen", mentions: "Erwähnungen" },
+    unread: (number) => `${grouped(number)} ungelesen`,
+    markAll: "Alle als gelesen markieren",
+    markRead: "Als gelesen markieren",
+    markUnread: "Als ungelesen markieren",
+    commented: "kommentierte",
+    replied: "antwortete",
+    mentioned: "erwähnte Sie",
+    resolved: "Erledigt",
+    drawing: "Zeichnung",
+    more: "Mehr anzeigen",
+    loadFailed: "Der Posteingang konnte nicht geladen werden",
+    empty: {
+      all: "Keine neuen Kommentare",
+      unread: "Sie haben alles gelesen",
+      mentions: "Keine Erwähnungen",
+    },
+    emptyHint:
+      "Kommentare, Antworten und Erwähnungen von Ihrem Team und Ihren Gästen erscheinen hier 30 Tage lang.",
+  },
   TRASH: {
     empty: "Der Papierkorb ist leer",
     emptyHint:
-      "Gelöschte Videos und Kommentare werden hier für begrenzte Zeit aufbewahrt, damit Sie sie wiederherstellen können.",
+      "Gelöschte Videos, String-outs und Kommentare werden hier für begrenzte Zeit aufbewahrt, damit Sie sie wiederherstellen können.",
     deleted: (when, by) => (by ? `Gelöscht: ${when} von ${by}` : `Gelöscht: ${when}`),
     keptUntil: (day) => `Aufbewahrung bis ${day}`,
     restore: "Wiederherstellen",
@@ -324,6 +392,7 @@ export default {
       "Die Originale und alle daraus gerenderten Dateien werden gelöscht. Das lässt sich nicht rückgängig machen.",
     purgeCommentsHint:
       "Die Kommentare werden samt Antworten und Zeichnungen gelöscht. Das lässt sich nicht rückgängig machen.",
+    purgeOthersHint: "Dies kann nicht rückgängig gemacht werden. Es werden keine Videos gelöscht.",
   },
   ORIGINALS: {
     states: {

@@ -22,6 +22,10 @@ export default {
       "-filename": "Nom, de Z à A",
       duration: "Plus courtes",
       "-duration": "Plus longues",
+      timecode: "Timecode croissant",
+      "-timecode": "Timecode décroissant",
+      recorded_at: "Tournage, anciennes",
+      "-recorded_at": "Tournage, récentes",
     },
     layout: "Affichage",
     grid: "Grille",
@@ -45,11 +49,18 @@ export default {
       `Impossible de placer ${number === 1 ? name : n(number, "vidéo", "vidéos")} dans la corbeille.`,
     noFrames: "Pas encore d’images",
     missingFrames: (number) => n(number, "manquante", "manquantes"),
-    results: "Résultats de recherche",
+    results: "Résultats",
     tileSize: "Taille des vignettes",
     incomplete: "Import incomplet",
     subclips: (number) => n(number, "sous-clip", "sous-clips"),
     actions: (name) => `Actions pour ${name}`,
+    stars: (number) => n(number, "étoile", "étoiles"),
+    proxy: {
+      queued: "Proxy en attente",
+      rendering: "Proxy en cours de rendu",
+      ready: "Proxy prêt",
+      failed: "Proxy en échec",
+    },
   },
   LIST: {
     columns: {
@@ -135,7 +146,7 @@ export default {
     status: "État",
     suggestions: "Filtrer par",
     searchHelp:
-      "L’ordre des mots n’a pas d’importance. La recherche porte aussi sur les chutiers, cartes, bobines, sous-clips et commentaires.",
+      "L’ordre des mots n’a pas d’importance. La recherche porte aussi sur les descriptions, chutiers, cartes, bobines, sous-clips et commentaires.",
     project: "Projet",
     bin: "Chutier",
     tag: "Tag",
@@ -164,6 +175,9 @@ export default {
     clear: "Effacer les filtres",
     rule: "Créer une règle de proxy…",
     dates: "Dates",
+    addAll: "Tout ajouter à un bout-à-bout",
+    tooMany: (limit) =>
+      `Un bout-à-bout est limité à ${grouped(limit)} éléments. Affinez d’abord la recherche.`,
   },
   LABELS: {
     title: (number, name) => `Modifier les tags et chutiers (${plural(number, name, videos(number))})`,
@@ -228,6 +242,9 @@ export default {
     copyLink: "Copier le lien",
     rename: "Renommer",
     back: "Retour",
+    mp4Note: "Qualité de lecture",
+    audioOnly: "Audio seul",
+    more: "Autres actions",
   },
   SEQUENCE: {
     title: "Séquence d’images",
@@ -294,10 +311,57 @@ export default {
     confirm: "Déplacer",
     cancel: "Annuler",
   },
+  RATING: {
+    title: "Note",
+    rate: "Noter",
+    remove: "Supprimer la note",
+    unrated: "Sans note",
+    orMore: (stars) => `${stars} ou plus`,
+    rated: (name, stars) => `Note de ${n(stars, "étoile", "étoiles")} attribuée à ${name}.`,
+    removed: (name) => `Note de ${name} supprimée.`,
+  },
+  DESCRIPTION: {
+    title: "Description",
+    placeholder: "Ajouter une description",
+    unsaved: "Entrée pour enregistrer, Échap pour annuler.",
+    failed: "Impossible d’enregistrer la description.",
+  },
+  SUBCLIP_LIST: {
+    search: "Rechercher des sous-clips",
+    searchable: "Nom, vidéo, tag",
+    allProjects: "Tous les projets",
+    bySource: "Vidéo et point d’entrée",
+    in: "Entrée",
+    out: "Sortie",
+    loadFailed: "Impossible de charger les sous-clips",
+    empty: "Aucun sous-clip pour l’instant",
+    emptyHint:
+      "Pour créer un sous-clip, ouvrez une vidéo, marquez une plage avec I et O, puis appuyez sur Entrée.",
+    noMatches: "Aucun sous-clip ne correspond à votre recherche",
+    deleted: (name) => `Vous avez supprimé ${name}.`,
+    deleteFailed: (name) => `Impossible de supprimer ${name}.`,
+  },
+  INBOX: {
+    views: { all: "Tout", unread: "Non lus", mentions: "Mentions" },
+    unread: (number) => n(number, "non lu", "non lus"),
+    markAll: "Tout marquer comme lu",
+    markRead: "Marquer comme lu",
+    markUnread: "Marquer comme non lu",
+    commented: "a commenté",
+    replied: "a répondu",
+    mentioned: "vous mentionne",
+    resolved: "Résolu",
+    drawing: "Dessin",
+    more: "Afficher plus",
+    loadFailed: "Impossible de charger la boîte de réception",
+    empty: { all: "Aucun nouveau commentaire", unread: "Vous avez tout lu", mentions: "Aucune mention" },
+    emptyHint:
+      "Les commentaires, réponses et mentions de votre équipe et de vos invités s’affichent ici pendant 30 jours.",
+  },
   TRASH: {
     empty: "La corbeille est vide",
     emptyHint:
-      "Les vidéos et commentaires supprimés sont conservés ici pendant une durée limitée, pour que vous puissiez les restaurer.",
+      "Les vidéos, bout-à-bout et commentaires supprimés sont conservés ici pendant une durée limitée, pour que vous puissiez les restaurer.",
     deleted: (when, by) => (by ? `Suppression ${when} par ${by}` : `Suppression ${when}`),
     keptUntil: (day) => `Conservation jusqu’au ${day}`,
     restore: "Restaurer",
@@ -324,6 +388,7 @@ export default {
       "Les originaux et tous les fichiers générés à partir de ceux-ci seront supprimés. Cette action est irréversible.",
     purgeCommentsHint:
       "Les commentaires seront supprimés avec leurs réponses et leurs dessins. Cette action est irréversible.",
+    purgeOthersHint: "Cette action est irréversible. Aucune vidéo n’est supprimée.",
   },
   ORIGINALS: {
     states: {

@@ -14,6 +14,10 @@ import type { ORIGINALS } from "../../library/originals/strings";
 import type { COPIES } from "../../library/originals/copyStrings";
 import type { SEQUENCE } from "../../library/sequence/strings";
 import type { FIELDS } from "../../library/fields/strings";
+import type { RATING } from "../../library/rating/strings";
+import type { DESCRIPTION } from "../../library/video-info/descriptionStrings";
+import type { SUBCLIP_LIST } from "../../library/subclips/strings";
+import type { INBOX } from "../../review/inbox/strings";
 import type { Text } from "../text";
 
 export interface Translation {
@@ -31,5 +35,9 @@ export interface Translation {
   SELECTION: Text<typeof SELECTION>;
   SEQUENCE: Text<typeof SEQUENCE>;
   SIDEBAR: Text<typeof SIDEBAR>;
+  RATING: Text<typeof RATING>;
+  DESCRIPTION: Text<typeof DESCRIPTION>;
+  SUBCLIP_LIST: Text<typeof SUBCLIP_LIST>;
+  INBOX: Text<typeof INBOX>;
   TRASH: Text<typeof TRASH>;
 }

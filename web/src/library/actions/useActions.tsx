@@ -28,6 +28,12 @@ import { filesOf, hasOriginal } from "../parts";
 import { SELECTION } from "../selection/strings";
 import { usePermissions } from "../../access/permissions";
 import { exportSubclips, isExportable, retryFailedJobs } from "./bulk";
+import { addToStringout } from "../../editing/stringouts/add";
+import { MARKS } from "../../playback/strings";
+import { hasMp4, mp4Url } from "../downloads/mp4";
+import { rate, STARS } from "../rating/rate";
+import { RATING } from "../rating/strings";
+import { LIBRARY } from "../strings";
 
 const loadLabels = () => import("../tags/LabelDialog");
 const LabelDialog = lazy(loadLabels);
@@ -67,6 +73,8 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
   const originals = videos.filter(hasOriginal);
   const originalFiles = originals.flatMap(filesOf);
   const analysed = videos.filter(({ duration_frames, is_still }) => duration_frames !== null && !is_still);
+  const remuxable = allowed.download ? videos.filter(hasMp4) : [];
+  const hasOriginals = allowed.originals && originals.length > 0;
   const exportable = videos.filter(isExportable);
   const retryable = videos.filter(({ status, error }) => status === "failed" && error?.retryable);
 
@@ -115,6 +123,11 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
       );
       return SELECTION.downloading(originalFiles.length);
     });
+  const downloadMp4 = () =>
+    run("download", async () => {
+      await downloadEach(remuxable.map(({ id }) => ({ url: mp4Url(id), name: "" })));
+      return SELECTION.downloading(remuxable.length);
+    });
   const downloadFolder = () =>
     run("download", async () => {
       const written = await downloadInto(() => originalsOf(originals), setDownloaded);
@@ -141,30 +154,51 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
       icon: "link",
       run: () => setDialog("share"),
     }),
-    ...only<Action>(allowed.originals && originals.length > 0, {
+    ...only<Action>(allowed.edit && analysed.some(({ video_codec }) => video_codec !== "none"), {
+      key: "stringout",
+      name: MARKS.stringout,
+      icon: "stringout",
+      run: () => addToStringout(client, { videos }, true),
+    }),
+    ...only<Action>(allowed.edit, {
+      key: "rate",
+      name: RATING.rate,
+      icon: "star",
+      items: [...STARS.toReversed(), 0].map((stars) => ({
+        key: String(stars),
+        name: stars > 0 ? LIBRARY.stars(stars) : RATING.remove,
+        note: String(stars),
+        run: () => void rate(client, videos, stars),
+      })),
+    }),
+    ...only<Action>(hasOriginals || remuxable.length > 0, {
       key: "download",
       name:
         busy === "download" ? SELECTION.progress(downloaded + 1, originalFiles.length) : SELECTION.download,
       label: SELECTION.download,
       icon: "download",
       items: [
-        {
-          key: "archive",
-          name: SELECTION.asArchive,
-          note: bytes(originalFiles.reduce((sum, { size_bytes }) => sum + size_bytes, 0)),
-          run: downloadZip,
-        },
-        {
-          key: "files",
-          name: originalFiles.length > 1 ? SELECTION.asFiles : SELECTION.asFile,
-          run: downloadFiles,
-        },
-        ...only(canDownloadFolder(), {
+        ...only<Choice>(
+          hasOriginals,
+          {
+            key: "archive",
+            name: SELECTION.asArchive,
+            note: bytes(originalFiles.reduce((sum, { size_bytes }) => sum + size_bytes, 0)),
+            run: downloadZip,
+          },
+          {
+            key: "files",
+            name: originalFiles.length > 1 ? SELECTION.asFiles : SELECTION.asFile,
+            run: downloadFiles,
+          },
+        ),
+        ...only(hasOriginals && canDownloadFolder(), {
           key: "folder",
           name: SELECTION.asFolder,
           note: SELECTION.asFolderNote,
           run: downloadFolder,
         }),
+        ...only(remuxable.length > 0, { key: "mp4", name: "MP4", note: SELECTION.mp4Note, run: downloadMp4 }),
       ],
     }),
     ...only<Action>(allowed.download && analysed.length > 0, {

@@ -1,6 +1,7 @@
 // The menu of a bin: a new bin inside it, rename, move and delete.
 
 import { useState, type RefObject } from "react";
+import { usePermissions } from "../../access/permissions";
 import { isWithin } from "../search/filter";
 import { BINS as B } from "./strings";
 import { LazyShareDialog } from "../../review/links/LazyShareDialog";
@@ -8,6 +9,9 @@ import { ActionMenu } from "../../ui/ActionMenu";
 import { Dialog } from "../../ui/Dialog";
 import { targetsOf, type PlacedBin } from "./binTree";
 import { useBinActions } from "./useBins";
+import { useQueryClient } from "@tanstack/react-query";
+import { addToStringout } from "../../editing/stringouts/add";
+import { MARKS } from "../../playback/strings";
 
 interface BinMenuProps {
   bin: PlacedBin;
@@ -21,7 +25,9 @@ interface BinMenuProps {
 }
 
 export function BinMenu({ bin, all, buttonRef, chosen, onChoose, onName }: BinMenuProps) {
+  const client = useQueryClient();
   const { remove } = useBinActions();
+  const can = usePermissions([bin.project]);
   const [isMoving, setMoving] = useState(false);
   const [isSharing, setSharing] = useState(false);
   const onDelete = () => {
@@ -42,7 +48,8 @@ export function BinMenu({ bin, all, buttonRef, chosen, onChoose, onName }: BinMe
           { key: "create", name: B.newInside, run: () => onName("create") },
           { key: "rename", name: B.rename, run: () => onName("rename") },
           { key: "move", name: B.move, run: () => setMoving(true) },
-          { key: "share", name: B.share, run: () => setSharing(true) },
+          { key: "stringout", name: MARKS.stringout, run: () => addToStringout(client, { bin }, true) },
+          ...(can.share ? [{ key: "share", name: B.share, run: () => setSharing(true) }] : []),
           { key: "delete", name: B.delete, run: onDelete },
         ]}
       />

@@ -16,6 +16,7 @@ import { useBins } from "../bins/useBins";
 import { NO_FILTERS, type View } from "./viewUrl";
 import { CardSafety } from "../originals/CardSafety";
 import { ORIGINALS } from "../originals/strings";
+import { RATING, ratingFilter } from "../rating/strings";
 
 interface ChipsProps {
   view: View;
@@ -48,6 +49,7 @@ export default function Chips({ view, onChange }: ChipsProps) {
   if (shot) chips.push([F.shot, shot, { shot: null }]);
   if (hdr !== null) chips.push([F.range, hdr ? F.hdr : F.sdr, { hdr: null }]);
   if (bits !== null) chips.push([F.depth, F.bits(bits), { bits: null }]);
+  if (view.rating !== null) chips.push([RATING.title, ratingFilter(view.rating), { rating: null }]);
   if (review) chips.push([F.approval, APPROVAL_WORDS[review], { review: null }]);
   if (waits_for) chips.push([F.waitsFor, waits_for === "me" ? F.me : waits_for, { waits_for: null }]);
   if (versions) chips.push([F.versions, F.allVersions, { versions: null }]);
@@ -74,7 +76,8 @@ export default function Chips({ view, onChange }: ChipsProps) {
           {F.downloadCard}
         </a>
       )}
-      {mayEdit && (
+      {/* A rule can't filter by rating, so it would apply to other videos too. */}
+      {mayEdit && view.rating === null && (
         <Link className="button button-small button-quiet" to={ruleUrl(view)}>
           {F.rule}
         </Link>

@@ -9,6 +9,7 @@ import { ORIGINALS } from "../originals/strings";
 import { ORIGINAL_FILTERS, rateText, REVIEW_STATES, VIDEO_STATUSES } from "./filter";
 import { FILTERS as F } from "./strings";
 import type { View } from "./viewUrl";
+import { RATING, ratingFilter } from "../rating/strings";
 
 type Value = [name: string, part: Partial<View>, videos?: number];
 type Choice = [name: string, icon: IconName, values: Value[]];
@@ -25,6 +26,7 @@ export function filterChoices(view: View, facets: Partial<Facets>, bins: readonl
   const choices: Choice[] = [
     [F.status, "progress", VIDEO_STATUSES.map((status) => [STATUS_WORDS[status], { status }])],
     [F.approval, "check", REVIEW_STATES.map((review) => [APPROVAL_WORDS[review], { review }])],
+    [RATING.title, "star", [5, 4, 3, 2, 1, 0].map((rating) => [ratingFilter(rating), { rating }])],
     [
       F.tag,
       "tag",

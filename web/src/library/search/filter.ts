@@ -10,6 +10,10 @@ export const VIDEO_SORTS = [
   "-filename",
   "duration",
   "-duration",
+  "timecode",
+  "-timecode",
+  "recorded_at",
+  "-recorded_at",
 ] as const;
 export type VideoSort = (typeof VIDEO_SORTS)[number];
 export const VIDEO_STATUSES: readonly VideoStatus[] = [
@@ -55,6 +59,8 @@ export interface VideoFilter {
   hdr: boolean | null;
   /** Bits of each colour. */
   bits: number | null;
+  /** At least this many stars; 0 for unrated videos. */
+  rating: number | null;
   /** What all verdicts come to. */
   review: ReviewState | null;
   /** Id or name of somebody whose verdict is missing, or `me`. */
@@ -82,6 +88,7 @@ export const NO_FILTER: VideoFilter = {
   shot: null,
   hdr: null,
   bits: null,
+  rating: null,
   review: null,
   waits_for: null,
   versions: null,
@@ -134,8 +141,8 @@ export function isWithin(bins: Places, bin: string, outer: string): boolean {
  * says nothing about a video that it has found.
  */
 function hasWords(video: Video, q: string): boolean {
-  const { filename, tags, camera, reel } = video;
-  const text = searched([filename, ...(tags ?? []), camera, reel, shotOn(video)].join("\n"));
+  const { filename, tags, camera, reel, description } = video;
+  const text = searched([filename, ...(tags ?? []), camera, reel, description, shotOn(video)].join("\n"));
   return searched(q)
     .split(/\s+/)
     .every((word) => text.includes(word));
@@ -153,7 +160,7 @@ function hasOriginal({ original }: Video, wanted: OriginalFilter): boolean {
 
 /** Must agree with the filter of the API. `bins`: all that are known, since a bin has what is in the bins inside it. */
 export function matches(video: Video, filter: VideoFilter, bins: Places = []): boolean {
-  const { status, q, tags = [], bin, card, rate, site, project, from, to } = filter;
+  const { status, q, tags = [], bin, card, rate, site, project, from, to, rating = null } = filter;
   const { camera, reel, shot, hdr = null, bits = null, review, waits_for, folder, original } = filter;
   const own = (video.tags ?? []).map(folded);
   const created = Date.parse(video.created_at);
@@ -179,6 +186,7 @@ export function matches(video: Video, filter: VideoFilter, bins: Places = []): b
     // A video that is not analysed yet counts as not HDR.
     (hdr === null || Boolean(video.hdr) === hdr) &&
     (bits === null || video.bit_depth === bits) &&
+    (rating === null || (rating === 0 ? !video.rating : video.rating >= rating)) &&
     (!review || video.review === review) &&
     // Only the API knows who `me` is.
     (!waits_for || (video.waits_for ?? []).length > 0) &&

@@ -1,6 +1,7 @@
 // Texts of the filters.
 
 import { texts } from "../../i18n/language";
+import { grouped } from "../../lib/format";
 
 export const FILTERS = texts("FILTERS", {
   label: "Filters",
@@ -10,7 +11,8 @@ export const FILTERS = texts("FILTERS", {
   remove: (filter: string) => `Remove filter ${filter}`,
   status: "Status",
   suggestions: "Filter by",
-  searchHelp: "Matches words in any order. Also searches bins, cards, reels, subclips and comments.",
+  searchHelp:
+    "Matches words in any order. Also searches descriptions, bins, cards, reels, subclips and comments.",
   card: "Card",
   folder: "Folder",
   downloadCard: "Download card",
@@ -36,4 +38,7 @@ export const FILTERS = texts("FILTERS", {
   clear: "Clear filters",
   rule: "Create proxy rule…",
   dates: "Dates",
+  addAll: "Add all to string-out",
+  tooMany: (limit: number) =>
+    `A string-out can have at most ${grouped(limit)} items. Narrow your search first.`,
 } as const);

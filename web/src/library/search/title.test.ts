@@ -13,7 +13,7 @@ it.each([
   ["card=c", "A001"],
   ["folder=san/Day 4", "Day 4"],
   ["project=p", "Coast"],
-  ["q=boat", "Search results"],
+  ["q=boat", "Results"],
   ["waits_for=me", "Awaiting your approval"],
 ])("names the view ?%s", (search, title) => {
   expect(titleOf(parseView(search), facets, me)).toBe(title);

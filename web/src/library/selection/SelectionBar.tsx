@@ -1,14 +1,10 @@
 // The toolbar for the selected videos.
 
-import "../../ui/styles/menu.css";
-import { useLayoutEffect } from "react";
 import type { Video } from "../../api/types";
-import { useShown } from "../../app/shown";
-import { keysEverywhere } from "../../lib/singleKeys";
-import { ActionMenu } from "../../ui/ActionMenu";
-import { Icon } from "../../ui/Icon";
 import { useActions } from "../actions/useActions";
 import { SELECTION } from "./strings";
+import { usePlainKeys } from "../usePlainKeys";
+import { Toolbar } from "./Toolbar";
 
 interface SelectionBarProps {
   videos: readonly Video[];
@@ -23,55 +19,23 @@ interface SelectionBarProps {
 export default function SelectionBar(props: SelectionBarProps) {
   const { videos, total, isLoadingAll, onAll, onClear, onDelete } = props;
   const { actions, dialogs, isBusy } = useActions(videos, onDelete);
-  const disabled = isBusy || isLoadingAll;
   const openLabels = isLoadingAll ? undefined : actions.find(({ key }) => key === "labels")?.run;
-  useShown("selection");
-
-  // Works with any focus, unless another component handled the key.
-  useLayoutEffect(() => {
-    const onKeyDown = (event: KeyboardEvent) => {
-      const field = (event.target as HTMLElement).closest("input:not([type=checkbox]), dialog");
-      if (event.key === "Escape" && !event.defaultPrevented && !field) onClear();
-      const isPlain = !event.ctrlKey && !event.metaKey && !event.altKey && keysEverywhere();
-      if (event.key === "t" && isPlain && !field) {
-        event.preventDefault();
-        openLabels?.();
-      }
-    };
-    addEventListener("keydown", onKeyDown);
-    return () => removeEventListener("keydown", onKeyDown);
-  }, [onClear, openLabels]);
-
+  usePlainKeys(({ key }) => {
+    if (key === "t") openLabels?.();
+    return key === "t";
+  });
   return (
-    <div className="selection" role="toolbar" aria-label={SELECTION.label}>
-      <span className="selection-count numeric" role="status">
-        {SELECTION.selected(videos.length)}
-      </span>
-      {videos.length < total && (
-        <button
-          className="button button-small button-quiet"
-          type="button"
-          disabled={disabled}
-          onClick={onAll}
-        >
-          {isLoadingAll ? SELECTION.loading : SELECTION.selectAll(total)}
-        </button>
-      )}
-      <span className="selection-space" />
-      {actions.map(({ key, name, label = name, icon, items, run }) =>
-        items ? (
-          <ActionMenu key={key} label={label} text={name} icon={icon} disabled={disabled} items={items} />
-        ) : (
-          <button key={key} className="button button-small" type="button" disabled={disabled} onClick={run}>
-            <Icon name={icon} />
-            {name}
-          </button>
-        ),
-      )}
+    <Toolbar
+      count={videos.length}
+      total={total}
+      actions={actions}
+      isBusy={isBusy}
+      isLoadingAll={isLoadingAll}
+      loadingText={SELECTION.loading}
+      onAll={onAll}
+      onClear={onClear}
+    >
       {dialogs}
-      <button className="icon-button" type="button" aria-label={SELECTION.clear} onClick={onClear}>
-        <Icon name="cancel" />
-      </button>
-    </div>
+    </Toolbar>
   );
 }

@@ -54,4 +54,7 @@ export const SELECTION = texts("SELECTION", {
   copyLink: "Copy link",
   rename: "Rename",
   back: "Back",
+  mp4Note: "Playback quality",
+  audioOnly: "Audio only",
+  more: "More actions",
 } as const);

@@ -12,6 +12,14 @@ import { deleteForGood, purgeComment, restoreComment, restoreVideo } from "./api
 import { applyToAll, type TrashItem } from "./bulk";
 import { PurgeDialog } from "./PurgeDialog";
 import { TRASH as T } from "./strings";
+import { purgeStringout, restoreStringout } from "../../editing/stringouts/api";
+
+const RESTORE = { video: restoreVideo, comment: restoreComment, stringout: restoreStringout };
+const PURGE = {
+  video: (id: string) => deleteForGood(id, false),
+  comment: purgeComment,
+  stringout: purgeStringout,
+};
 
 interface TrashBarProps {
   /** Those that are loaded. */
@@ -23,7 +31,7 @@ interface TrashBarProps {
 
 export function TrashBar({ items, selected, onSelect, loadAll }: TrashBarProps) {
   const me = useMe().data;
-  const { busy, run } = useChange("trash", "videos", "facets", "markers");
+  const { busy, run } = useChange("trash", "videos", "facets", "markers", "stringouts");
   // Fixed when the dialog opens, so that nothing is deleted that the user hasn't been told about.
   const [asked, setAsked] = useState<readonly TrashItem[] | null>(null);
   const canPurge = ({ project }: TrashItem) => hasRole(me, "manager", project);
@@ -33,16 +41,12 @@ export function TrashBar({ items, selected, onSelect, loadAll }: TrashBarProps) 
     onSelect(new Set());
   };
   const restore = async () => {
-    const result = await applyToAll(selected, "videos", ({ id, isVideo }) =>
-      isVideo ? restoreVideo(id) : restoreComment(id),
-    );
+    const result = await applyToAll(selected, "videos", ({ id, kind }) => RESTORE[kind](id));
     unhide(result.done);
     report(result, T.restoredItems);
   };
   const purge = async (all: readonly TrashItem[]) => {
-    const result = await applyToAll(all, "comments", ({ id, isVideo }) =>
-      isVideo ? deleteForGood(id, false) : purgeComment(id),
-    );
+    const result = await applyToAll(all, "comments", ({ id, kind }) => PURGE[kind](id));
     report(result, T.purgedItems);
   };
   const isAll = selected.length === items.length;
@@ -86,7 +90,7 @@ export function TrashBar({ items, selected, onSelect, loadAll }: TrashBarProps) 
       {asked && (
         <PurgeDialog
           title={T.purgeTitle(T.items(asked.length))}
-          hint={asked.some(({ isVideo }) => isVideo) ? T.purgeItemsHint : T.purgeCommentsHint}
+          hint={purgeHint(asked)}
           busy={busy}
           onConfirm={() => run(() => purge(asked))}
           onClose={() => setAsked(null)}
@@ -94,4 +98,9 @@ export function TrashBar({ items, selected, onSelect, loadAll }: TrashBarProps) 
       )}
     </div>
   );
+}
+
+function purgeHint(items: readonly TrashItem[]): string {
+  if (items.some(({ kind }) => kind === "video")) return T.purgeItemsHint;
+  return items.every(({ kind }) => kind === "comment") ? T.purgeCommentsHint : T.purgeOthersHint;
 }

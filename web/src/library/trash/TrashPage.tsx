@@ -1,4 +1,4 @@
-// Deleted videos and comments, which can be restored.
+// Deleted videos, string-outs and comments, which can be restored.
 
 import "./trash.css";
 import { useState } from "react";
@@ -24,6 +24,11 @@ import { SHELL } from "../../app/strings";
 import type { TrashItem } from "./bulk";
 import { TrashBar } from "./TrashBar";
 import { TrashRow } from "./TrashRow";
+import { SmallPoster } from "../video-list/SmallPoster";
+import { useMe } from "../../access/api";
+import { hasRole } from "../../access/projectRole";
+import { useStringouts } from "../../editing/stringouts/api";
+import { TrashedStringouts } from "../../editing/stringouts/TrashedStringouts";
 
 const EXCERPT_LENGTH = 100;
 
@@ -40,6 +45,11 @@ export default function Trash() {
     getNextPageParam: (last) => last.next_cursor,
     staleTime: 0,
   });
+  const me = useMe().data;
+  const stringoutQuery = useStringouts({ trashed: true });
+  const stringouts = (stringoutQuery.data?.items ?? []).filter(({ project }) =>
+    hasRole(me, "editor", project),
+  );
   const videos = videoQuery.data?.items;
   const comments = commentQuery.data?.pages.flatMap((page) => page.items);
   const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
@@ -53,8 +63,11 @@ export default function Trash() {
   });
   // A held upload was never deleted by a user, so it can only be deleted on its own.
   const itemsWith = (loaded: readonly TrashedComment[] = []): TrashItem[] => [
-    ...(videos ?? []).filter((video) => !video.held_because).map((video) => ({ ...video, isVideo: true })),
-    ...loaded.map((comment) => ({ ...comment, isVideo: false })),
+    ...(videos ?? [])
+      .filter((video) => !video.held_because)
+      .map((video) => ({ ...video, kind: "video" as const })),
+    ...stringouts.map((stringout) => ({ ...stringout, kind: "stringout" as const })),
+    ...loaded.map((comment) => ({ ...comment, kind: "comment" as const })),
   ];
   const items = itemsWith(comments);
   const loadAll = async () => {
@@ -65,8 +78,10 @@ export default function Trash() {
   return (
     <div className="trash">
       <PageHeader title={ACCESS.trash} parent={{ name: SHELL.pages.library, to: "/" }} />
-      <LoadFailed query={videoQuery.error ? videoQuery : commentQuery} />
-      {videos?.length === 0 && comments?.length === 0 && (
+      <LoadFailed
+        query={videoQuery.error ? videoQuery : stringoutQuery.error ? stringoutQuery : commentQuery}
+      />
+      {videos?.length === 0 && comments?.length === 0 && stringoutQuery.data && stringouts.length === 0 && (
         <Notice icon="trash" title={T.empty}>
           <p>{T.emptyHint}</p>
         </Notice>
@@ -88,6 +103,7 @@ export default function Trash() {
                 {...selectionOf(video.id)}
                 item={video}
                 name={video.filename}
+                thumbnail={<SmallPoster url={video.thumbnail_url} />}
                 heldBecause={video.held_because}
                 amount={bytes(video.size_bytes)}
                 restoredText={T.restored(video.filename)}
@@ -99,6 +115,7 @@ export default function Trash() {
           </ul>
         </Section>
       )}
+      <TrashedStringouts stringouts={stringouts} selectionOf={selectionOf} />
       {comments && comments.length > 0 && (
         <Section title={COMMENTS.title}>
           <ul className="settings-card">

@@ -15,6 +15,7 @@ import { useChange } from "../../api/useChange";
 interface TrashRowProps {
   item: Pick<TrashedVideo, "id" | "project" | "deleted_at" | "deleted_by" | "kept_until">;
   name: string;
+  thumbnail?: ReactNode;
   /** Why an upload from a disconnected site wasn't accepted. */
   heldBecause?: string | null;
   /** A line below the name. */
@@ -24,6 +25,7 @@ interface TrashRowProps {
   isSelected: boolean;
   onToggle: () => void;
   restoredText: string;
+  restoredLink?: { name: string; to: string };
   purgeHint: string;
   restore: (id: string) => Promise<unknown>;
   purge: (id: string) => Promise<void>;
@@ -31,14 +33,14 @@ interface TrashRowProps {
 
 export function TrashRow(props: TrashRowProps) {
   const { item, name, heldBecause, detail, amount, restoredText, purgeHint, restore, purge } = props;
-  const { busy, run } = useChange("trash", "videos", "facets", "markers");
+  const { busy, run } = useChange("trash", "videos", "facets", "markers", "stringouts");
   const now = useNow(60_000);
   const [asking, setAsking] = useState(false);
   const canPurge = useHasLevel(item.project, "manager");
   const onRestore = async () => {
     if (!(await run(() => restore(item.id)))) return;
     unhide([item.id]);
-    notify(restoredText);
+    notify(restoredText, { link: props.restoredLink ?? null });
   };
   return (
     <li className="trash-row">
@@ -50,6 +52,7 @@ export function TrashRow(props: TrashRowProps) {
         aria-label={LIBRARY.select(name)}
         onChange={props.onToggle}
       />
+      {props.thumbnail}
       <span className="trash-name">
         {name}
         {detail && <span className="hint">{detail}</span>}

@@ -1,7 +1,11 @@
 import { expect, it } from "vitest";
-import { applyToAll } from "./bulk";
+import { applyToAll, type TrashItem } from "./bulk";
 
-const items = ["locked", "video", "comment"].map((id) => ({ id, project: "p", isVideo: id !== "comment" }));
+const items = ["locked", "video", "comment"].map((id): TrashItem => ({
+  id,
+  project: "p",
+  kind: id === "comment" ? id : "video",
+}));
 const action = async ({ id }: { id: string }) => {
   if (id === "locked") throw new Error("It is locked.");
 };

@@ -3,7 +3,7 @@
 export interface TrashItem {
   id: string;
   project: string;
-  isVideo: boolean;
+  kind: "video" | "comment" | "stringout";
 }
 
 /**
@@ -16,7 +16,7 @@ export async function applyToAll(
   first: "videos" | "comments",
   action: (item: TrashItem) => Promise<unknown>,
 ) {
-  const rank = ({ isVideo }: TrashItem) => Number(isVideo !== (first === "videos"));
+  const rank = ({ kind }: TrashItem) => Number((kind === "video") !== (first === "videos"));
   const done: string[] = [];
   const errors: string[] = [];
   for (const item of [...items].sort((a, b) => rank(a) - rank(b))) {

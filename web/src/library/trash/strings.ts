@@ -5,7 +5,8 @@ import { count } from "../../lib/format";
 
 export const TRASH = texts("TRASH", {
   empty: "The trash is empty",
-  emptyHint: "Deleted videos and comments are kept here for a limited time, so that you can restore them.",
+  emptyHint:
+    "Deleted videos, string-outs and comments are kept here for a limited time, so that you can restore them.",
   deleted: (when: string, by: string | null) => (by ? `Deleted ${when} by ${by}` : `Deleted ${when}`),
   keptUntil: (day: string) => `Kept until ${day}`,
   restore: "Restore",
@@ -28,4 +29,5 @@ export const TRASH = texts("TRASH", {
   skipped: (number: number) => `${count(number, "item is", "items are")} still in the trash.`,
   purgeItemsHint: "This deletes the originals and all files rendered from them. It can’t be undone.",
   purgeCommentsHint: "This deletes the comments along with their replies and drawings. It can’t be undone.",
+  purgeOthersHint: "This can’t be undone. No videos are deleted.",
 } as const);

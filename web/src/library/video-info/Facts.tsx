@@ -6,7 +6,7 @@ import type { AudioTrack, Probe, Video } from "../../api/types";
 import { OnCard } from "./OnCard";
 import { OnStorage } from "./OnStorage";
 import { copyText } from "../../lib/copy";
-import { ago, bytes, channels, clock, codec, dayAndTime, durationSeconds, frameRate } from "../../lib/format";
+import { ago, bytes, channels, codec, dayAndTime, frameRate } from "../../lib/format";
 import { useNow } from "../../lib/hooks";
 import { CARD } from "./cardStrings";
 import { PLAYER } from "../../playback/strings";
@@ -15,6 +15,7 @@ import { describeColour } from "./colour";
 import { Copies } from "../originals/Copies";
 import { originalUrl } from "../api";
 import { filesOf, totalBytes, type VideoFile } from "../parts";
+import { timecodeAt } from "../../playback/timecode";
 
 export function Facts({ video }: { video: Video }) {
   const { frame_rate: rate, duration_frames: frames } = video;
@@ -28,7 +29,7 @@ export function Facts({ video }: { video: Video }) {
   if (rate && !video.is_still && !video.sequence)
     facts.push([F.rate, `${frameRate(rate)} fps${rate.den === 1 ? "" : ` (${rate.num}/${rate.den})`}`]);
   if (rate && frames !== null && !video.is_still) {
-    facts.push([F.duration, `${clock(durationSeconds(frames, rate))} · ${PLAYER.frames(frames)}`]);
+    facts.push([F.duration, `${timecodeAt(frames, rate, null)} · ${PLAYER.frames(frames)}`]);
   }
   if (video.start_timecode !== null && !video.is_still) facts.push([F.start, video.start_timecode]);
   if (probe?.reel) facts.push([F.reel, probe.reel]);

@@ -1,4 +1,4 @@
-// The tab with tags and bins, the facts of the original, and the jobs of the video.
+// The tab with the rating, description, tags and bins, the facts of the original, and the jobs of the video.
 
 import { lazy, Suspense, useState } from "react";
 import type { Job, Video } from "../../api/types";
@@ -16,6 +16,7 @@ import { WhoSees } from "../../access/projects/VideoAccess";
 import { plainRemarks } from "../warnings";
 import { Fields } from "../fields/Fields";
 import { SequenceInfo } from "../sequence/SequenceInfo";
+import { Description } from "./Description";
 
 const LabelDialog = lazy(() => import("../tags/LabelDialog"));
 
@@ -34,6 +35,7 @@ export default function Info({ video }: { video: Video }) {
           ))}
         </ul>
       )}
+      <Description video={video} />
       <Labels video={video} />
       {video.sequence && <SequenceInfo video={video} sequence={video.sequence} />}
       <Facts video={video} />

@@ -1,4 +1,4 @@
-// The videos as a grid or a list. Only the rows near the window are rendered, so that thousands of videos scroll
+// Videos or subclips as a grid or a list. Only the rows near the window are rendered, so that thousands scroll
 // smoothly; placeholders stand for videos that are not loaded yet.
 
 import {
@@ -32,13 +32,16 @@ export interface MenuRequest extends Anchor {
   ids: ReadonlySet<string>;
 }
 
-export interface ListingProps {
+/** A video, or a subclip with its `name`. */
+type Listed = Pick<Video, "id" | "filename" | "project"> & { name?: string };
+
+export interface ListingProps<T = Video> {
   /** The search. */
   q: string;
   /** Set if each video shows the name of its project. */
   projects: Me["projects"] | undefined;
   /** With gaps where nothing is loaded. */
-  items: readonly Video[];
+  items: readonly T[];
   total: number;
   stale: boolean;
   /** A request is running, or the last one failed. */
@@ -46,7 +49,7 @@ export interface ListingProps {
   /** Loads what is around a place. */
   onMore: (index: number) => void;
   /** Loads all videos from one place to before another. */
-  onRange: (from: number, to: number) => Promise<readonly Video[] | null>;
+  onRange: (from: number, to: number) => Promise<readonly T[] | null>;
   selection: Selection;
   onSelect: (change: (selection: Selection) => Selection) => void;
   onSelectAll: () => void;
@@ -55,8 +58,8 @@ export interface ListingProps {
 }
 
 /** What a tile or a row gets. */
-export interface ItemProps<Options> {
-  video: Video;
+export interface ItemProps<Options, T = Video> {
+  video: T;
   /** Its layout's own settings. */
   options: Options;
   index: number;
@@ -66,18 +69,23 @@ export interface ItemProps<Options> {
   tabIndex: number;
 }
 
-interface BrowserProps<Options> extends ListingProps {
+interface BrowserProps<Options, T> extends ListingProps<T> {
   kind: "grid" | "rows";
   layoutFor: (width: number, text: number) => Layout;
-  Item: ComponentType<ItemProps<Options>>;
+  Item: ComponentType<ItemProps<Options, T>>;
   Skeleton: ComponentType<{ place: number }>;
   options: Options;
 }
 
-export function Browser<Options>(props: BrowserProps<Options>) {
+export function Browser<Options, T extends Listed>(props: BrowserProps<Options, T>) {
   const { kind, items, total, stale, busy, onMore, onRange, selection, onSelect, onDelete, Skeleton } = props;
   const nowMs = useNow(30_000);
-  const { grid, layout, rows, total: rowCount } = useRows(total, props.layoutFor, kind);
+  const {
+    grid,
+    layout,
+    rows,
+    total: rowCount,
+  } = useRows(total, props.layoutFor, `${kind} ${location.pathname}`);
   const [active, setActive] = useState(0);
   const first = rows.first * layout.columns;
   const end = Math.min(total, rows.end * layout.columns);
@@ -102,10 +110,17 @@ export function Browser<Options>(props: BrowserProps<Options>) {
 
   // A cell outside the window is rendered after scrolling, and can only get the focus then.
   const isFocusPending = useRef(false);
+  /** The cell in which a key was last pressed. If a new rating filters it out, its successor gets the focus. */
+  const keyed = useRef<Element | null>(null);
   // biome-ignore lint/correctness/useExhaustiveDependencies: the cell exists once these are rendered.
   useLayoutEffect(() => {
+    if (keyed.current?.isConnected === false) {
+      keyed.current = null;
+      isFocusPending.current ||= document.activeElement === document.body;
+    }
     const link =
-      isFocusPending.current && grid.current?.querySelector<HTMLElement>(`[data-index="${active}"] a`);
+      isFocusPending.current &&
+      grid.current?.querySelector<HTMLElement>(`[data-index="${Math.min(active, total - 1)}"] a`);
     if (!link) return;
     isFocusPending.current = false;
     link.focus({ preventScroll: true });
@@ -126,7 +141,7 @@ export function Browser<Options>(props: BrowserProps<Options>) {
     return cell ? Number(cell.dataset["index"]) : -1;
   };
   // `flatMap` leaves out the gaps.
-  const idsOf = (videos: readonly Video[]) => videos.flatMap(({ id }) => id);
+  const idsOf = (videos: readonly T[]) => videos.flatMap(({ id }) => id);
   const order = () => idsOf(items);
   const select = (id: string, range: boolean) => {
     if (!range) return onSelect((old) => toggled(old, id));
@@ -174,6 +189,7 @@ export function Browser<Options>(props: BrowserProps<Options>) {
     const index = indexOf(event.target);
     const id = items[index]?.id;
     if (id === undefined || event.altKey) return;
+    keyed.current = event.target as Element;
     const isControl = (event.target as HTMLElement).closest("input, button") !== null;
     if (event.ctrlKey || event.metaKey) {
       if (event.key.toLowerCase() !== "a") return;
@@ -257,13 +273,13 @@ export function Browser<Options>(props: BrowserProps<Options>) {
   );
 }
 
-interface CellProps<Options> extends ItemProps<Options> {
-  Item: ComponentType<ItemProps<Options>>;
+interface CellProps<Options, T> extends ItemProps<Options, T> {
+  Item: ComponentType<ItemProps<Options, T>>;
   total: number;
   selected: boolean;
 }
 
-function PlainCell<Options>({ Item, total, selected, ...item }: CellProps<Options>) {
+function PlainCell<Options, T extends Listed>({ Item, total, selected, ...item }: CellProps<Options, T>) {
   const { video, index, tabIndex } = item;
   return (
     <li
@@ -279,7 +295,7 @@ function PlainCell<Options>({ Item, total, selected, ...item }: CellProps<Option
           type="checkbox"
           checked={selected}
           tabIndex={tabIndex}
-          aria-label={LIBRARY.select(video.filename)}
+          aria-label={LIBRARY.select(video.name ?? video.filename)}
           // `onClick` decides: with Shift, the checkbox may keep its state.
           onChange={(event) => {
             event.currentTarget.checked = selected;
@@ -291,7 +307,7 @@ function PlainCell<Options>({ Item, total, selected, ...item }: CellProps<Option
         type="button"
         tabIndex={tabIndex}
         aria-haspopup="menu"
-        aria-label={LIBRARY.actions(video.filename)}
+        aria-label={LIBRARY.actions(video.name ?? video.filename)}
       >
         <Icon name="dots" />
       </button>

@@ -1,4 +1,4 @@
-// The column headers of the list, with the menu that chooses them; three of them sort it.
+// The column headers of the list, with the menu that chooses them; some of them sort it.
 
 import type { VideoSort } from "../search/filter";
 import { LIST } from "./strings";
@@ -12,17 +12,22 @@ interface ListHeadProps {
   onSort: (sort: VideoSort) => void;
 }
 
-const SORTED_BY: Partial<Record<Column, "created_at" | "duration">> = {
+type Field = Exclude<VideoSort, `-${string}`>;
+
+const SORTED_BY: Partial<Record<Column, Field>> = {
+  timecode: "timecode",
+  shot: "recorded_at",
   added: "created_at",
   duration: "duration",
 };
 
 export function ListHead({ columns, sort, onSort }: ListHeadProps) {
   const texts = LIST.columns;
-  const sorter = (field: "filename" | "created_at" | "duration", name: string, className: string) => {
+  const sorter = (field: Field, name: string, className: string) => {
     const isAscending = sort === field;
     const isSorted = isAscending || sort === `-${field}`;
-    const next = isSorted ? (isAscending ? `-${field}` : field) : field === "filename" ? field : `-${field}`;
+    const isNextDescending = isSorted ? isAscending : field === "created_at" || field === "duration";
+    const next = isNextDescending ? `-${field}` : field;
     return (
       <button
         key={field}

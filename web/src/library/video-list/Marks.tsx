@@ -1,20 +1,32 @@
-// The state of the work on a video: its comments, subclips and tags, or the subclip that a search found.
+// The state of the work on a video: its rating, comments, subclips, proxies and tags, or the text that a search found.
 
-import type { Clip, Video } from "../../api/types";
+import { lazy, Suspense } from "react";
+import type { Video } from "../../api/types";
 import { Icon } from "../../ui/Icon";
 import { LIBRARY } from "../strings";
+import { bestMatch } from "./summary";
+
+const Match = lazy(() => import("../search/Match"));
 
 const TAGS_MAX = 3;
+const PROXY_ICONS = { queued: "clock", rendering: "progress", ready: "check", failed: "alert" } as const;
 
-export function Counts({ video: { open_markers, clips } }: { video: Video }) {
+export function Counts({ video: { rating, open_markers, clips } }: { video: Video }) {
   const counts = [
+    ["star", rating, LIBRARY.stars],
     ["comment", open_markers, LIBRARY.openComments],
     ["subclip", clips.length, LIBRARY.subclips],
   ] as const;
   return counts.map(
     ([icon, number, text]) =>
       number > 0 && (
-        <span key={icon} className="mark" role="img" aria-label={text(number)} title={text(number)}>
+        <span
+          key={icon}
+          className={icon === "star" ? "mark mark-star" : "mark"}
+          role="img"
+          aria-label={text(number)}
+          title={text(number)}
+        >
           <Icon name={icon} />
           {number}
         </span>
@@ -22,19 +34,35 @@ export function Counts({ video: { open_markers, clips } }: { video: Video }) {
   );
 }
 
-export function Tags({ video: { tags }, match }: { video: Video; match: Clip | undefined }) {
-  if (match) {
+export function Tags({ video, q }: { video: Video; q: string }) {
+  const match = bestMatch(video, q);
+  if (match)
     return (
-      <span className="mark mark-match">
-        <Icon name="subclip" />
-        <span>{match.name}</span> {match.in}
-      </span>
+      <Suspense fallback={null}>
+        <Match match={match} q={q} />
+      </Suspense>
     );
-  }
+  const { tags, proxy_status: status } = video;
   const shown = tags.length > TAGS_MAX ? [...tags.slice(0, 2), `+${tags.length - 2}`] : tags;
-  return shown.map((tag) => (
-    <span key={tag} className="mark-tag" title={tags.join(", ")}>
-      {tag}
-    </span>
-  ));
+  return (
+    <>
+      {status && (
+        <span
+          className="mark-tag mark-proxy"
+          data-status={status}
+          role="img"
+          aria-label={LIBRARY.proxy[status]}
+          title={LIBRARY.proxy[status]}
+        >
+          <Icon name={PROXY_ICONS[status]} />
+          Proxy
+        </span>
+      )}
+      {shown.map((tag) => (
+        <span key={tag} className="mark-tag" title={tags.join(", ")}>
+          {tag}
+        </span>
+      ))}
+    </>
+  );
 }

@@ -2,9 +2,10 @@
 
 import { useEffect, useLayoutEffect, useRef, useState } from "react";
 import { useEndpoint } from "../../api/endpoint";
-import { cellAt, type Sprites } from "../../playback/sprites/sprites";
+import { cellAt, cellNear, type Sprites } from "../../playback/sprites/sprites";
 import { useSprites } from "../../playback/sprites/useSprites";
 import type { Part } from "../../editing/luts/stills";
+import type { Clip } from "../../api/types";
 
 interface ScrubProps {
   url: string;
@@ -14,6 +15,8 @@ interface ScrubProps {
   look: string;
   /** Of the pointer, from 0 (left) to 1 (right). */
   position: number;
+  /** Limits the thumbnails to those of a subclip. */
+  range?: Pick<Clip, "in_frame" | "out_frame">;
 }
 
 export default function Scrub({ url, privateId, ...place }: ScrubProps) {
@@ -21,13 +24,16 @@ export default function Scrub({ url, privateId, ...place }: ScrubProps) {
   return data ? <Cell sprites={data} {...place} /> : null;
 }
 
-interface CellProps extends Pick<ScrubProps, "look" | "position"> {
+interface CellProps extends Pick<ScrubProps, "look" | "position" | "range"> {
   sprites: Sprites;
 }
 
-function Cell({ sprites, look, position }: CellProps) {
+function Cell({ sprites, look, position, range }: CellProps) {
   const { node } = useEndpoint();
-  const cell = cellAt(sprites, position);
+  const cells = range
+    ? sprites.cells.filter(({ frame }) => frame >= range.in_frame && frame < range.out_frame)
+    : sprites.cells;
+  const cell = cellAt({ cells }, position) ?? cellNear(sprites, range?.in_frame ?? 0);
   const sheet = cell && sprites.sheets[cell.sheet];
   const [loaded, setLoaded] = useState<{ url: string; image: HTMLImageElement } | null>(null);
   useEffect(() => {
@@ -46,8 +52,16 @@ function Cell({ sprites, look, position }: CellProps) {
   const { width, height } = sprites;
   return (
     <span className="scrub" aria-hidden="true">
-      <svg aria-hidden="true" viewBox={`${cell.x} ${cell.y} ${width} ${height}`}>
-        <image href={sheet.url} width={sheet.width} height={sheet.height} />
+      <svg aria-hidden="true" viewBox={`0 0 ${width} ${height}`}>
+        {/* Clips the neighbouring thumbnails if the video isn't 16:9. */}
+        <svg
+          aria-hidden="true"
+          width={width}
+          height={height}
+          viewBox={`${cell.x} ${cell.y} ${width} ${height}`}
+        >
+          <image href={sheet.url} width={sheet.width} height={sheet.height} />
+        </svg>
       </svg>
       {look !== "off" && (
         <CellLook image={loaded.image} look={look} part={{ x: cell.x, y: cell.y, width, height }} />

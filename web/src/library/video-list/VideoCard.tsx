@@ -3,7 +3,6 @@
 import { lazy, Suspense, useState, type PointerEvent } from "react";
 import { ago, grouped } from "../../lib/format";
 import { Link } from "../../lib/router";
-import { placeUrl } from "../../playback/video-page/deepLink";
 import { loadVideoPage } from "../../playback/video-page/load";
 import { waitingText } from "../../render/waiting";
 import { LIBRARY } from "../strings";
@@ -18,7 +17,7 @@ import type { ItemProps } from "./Browser";
 import { Counts, Tags } from "./Marks";
 import { isQueued } from "./status";
 import { StatusChip } from "./StatusChip";
-import { durationOf, matchingClip } from "./summary";
+import { bestMatch, durationOf, resultUrl } from "./summary";
 
 const Scrub = lazy(() => import("./Scrub"));
 
@@ -35,7 +34,6 @@ export function VideoCard({ video, options, index, q, project, nowMs, tabIndex }
   };
   const { status, error, at_work, progress_permille } = video;
   const hasProgress = (status === "uploading" || status === "rendering") && progress_permille > 0;
-  const match = matchingClip(video, q);
   const duration = durationOf(video);
   const note =
     waitingText(video, nowMs) ||
@@ -44,7 +42,7 @@ export function VideoCard({ video, options, index, q, project, nowMs, tabIndex }
   return (
     <Link
       className="card"
-      to={placeUrl(video.id, match ? { kind: "clip", id: match.id } : null)}
+      to={resultUrl(video, bestMatch(video, q))}
       tabIndex={tabIndex}
       onPointerEnter={preload}
       onFocus={preload}
@@ -82,7 +80,7 @@ export function VideoCard({ video, options, index, q, project, nowMs, tabIndex }
           <ProgressBar permille={progress_permille} label={LIBRARY.progress} />
         )}
       </span>
-      <span className="card-name" title={video.filename}>
+      <span className="card-name" title={[video.filename, video.description].join("\n").trim()}>
         <WarningMark video={video} />
         {video.filename}
       </span>
@@ -91,7 +89,7 @@ export function VideoCard({ video, options, index, q, project, nowMs, tabIndex }
         <Counts video={video} />
       </span>
       <span className="marks">
-        <Tags video={video} match={match} />
+        <Tags video={video} q={q} />
       </span>
     </Link>
   );

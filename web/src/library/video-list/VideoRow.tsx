@@ -1,11 +1,10 @@
 // One video in the list view.
 
 import { shotOn } from "../search/filter";
-import type { Clip, Video } from "../../api/types";
+import type { Video } from "../../api/types";
 import { Poster } from "./Poster";
 import { VerdictChip } from "../../ui/StateChip";
 import { preload } from "./VideoCard";
-import { placeUrl } from "../../playback/video-page/deepLink";
 import { ago, bytes, codec, frameRate, grouped } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { waitingText } from "../../render/waiting";
@@ -18,7 +17,7 @@ import { sequenceSummary } from "../sequence/summary";
 import type { ItemProps } from "./Browser";
 import { Counts, Tags } from "./Marks";
 import { StatusChip } from "./StatusChip";
-import { durationOf, matchingClip } from "./summary";
+import { bestMatch, durationOf, resultUrl } from "./summary";
 
 export function VideoRow({
   video,
@@ -28,11 +27,11 @@ export function VideoRow({
   nowMs,
   tabIndex,
 }: ItemProps<readonly Column[]>) {
-  const match = matchingClip(video, q);
+  const match = bestMatch(video, q);
   return (
     <Link
-      className="row"
-      to={placeUrl(video.id, match ? { kind: "clip", id: match.id } : null)}
+      className={match ? "row row-found" : "row"}
+      to={resultUrl(video, match)}
       tabIndex={tabIndex}
       onPointerEnter={preload}
       onFocus={preload}
@@ -41,11 +40,11 @@ export function VideoRow({
         <Poster video={video} sizes="80px" />
       </span>
       <span className="row-name">
-        <span className="row-title">
+        <span className="row-title" title={video.description || undefined}>
           <WarningMark video={video} />
           {video.filename}
         </span>
-        <SecondLine video={video} project={project} match={match} nowMs={nowMs} />
+        {!match && <SecondLine video={video} project={project} nowMs={nowMs} />}
       </span>
       {columns.map((column) =>
         column === "state" ? (
@@ -63,6 +62,12 @@ export function VideoRow({
             {TEXTS[column](video)}
           </span>
         ),
+      )}
+      {match && (
+        <span className="marks">
+          <Counts video={video} />
+          <Tags video={video} q={q} />
+        </span>
       )}
     </Link>
   );
@@ -95,12 +100,11 @@ export function formatOf({ width, height, frame_rate, is_still, video_codec, con
 interface SecondLineProps {
   video: Video;
   project: string | undefined;
-  match: Clip | undefined;
   nowMs: number;
 }
 
 /** The most important of: an error, an unsafe original, why it is waiting, the nodes at work, and the state of the work. */
-function SecondLine({ video, project, match, nowMs }: SecondLineProps) {
+function SecondLine({ video, project, nowMs }: SecondLineProps) {
   const { status, error, at_work } = video;
   if (status === "failed" && error) {
     return (
@@ -132,7 +136,7 @@ function SecondLine({ video, project, match, nowMs }: SecondLineProps) {
     <span className="marks">
       {text && <span className="mark">{text}</span>}
       <Counts video={video} />
-      <Tags video={video} match={match} />
+      <Tags video={video} q="" />
     </span>
   );
 }

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { Video } from "../../api/types";
-import { durationOf, matchingClip } from "./summary";
+import { bestMatch, durationOf, resultUrl } from "./summary";
 import { formatOf } from "./VideoRow";
 
 const image = { width: 640, height: 480, video_codec: "image" };
@@ -39,11 +39,10 @@ it.each([
   expect(durationOf({ duration_frames: seconds * 25, frame_rate: { num: 25, den: 1 } } as Video)).toBe(text);
 });
 
-it("finds the subclip that explains a search result", () => {
-  const clips = [{ name: "Harbour wide" }, { name: "Boat" }, { name: "Red böat" }];
-  const match = (q: string) => matchingClip({ filename: "Harbour.mov", clips } as Video, q)?.name;
-  expect(match("")).toBeUndefined();
-  expect(match("harbour")).toBeUndefined();
-  expect(match("harbour BOAT")).toBe("Boat");
-  expect(match("boat red")).toBe("Red böat");
+it("opens a search result at its match, unless the name explains it", () => {
+  const video = { id: "v", filename: "Harbour.mov", matches: [{ marker_id: "m" }] } as Video;
+  const url = (q: string) => resultUrl(video, bestMatch(video, q));
+  expect(url("")).toBe("/videos/v");
+  expect(url("HARBOUR")).toBe("/videos/v");
+  expect(url("harbour boat")).toBe("/videos/v?comment=m");
 });

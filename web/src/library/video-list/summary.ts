@@ -1,8 +1,9 @@
 // Pure: what tiles and rows say about a video.
 
-import type { Clip, Video } from "../../api/types";
+import type { Body, Video } from "../../api/types";
 import { searched } from "../../lib/folded";
 import { clock, durationSeconds } from "../../lib/format";
+import { placeUrl } from "../../playback/video-page/deepLink";
 
 /** Such as `0:05` or `1:02:05`: with leading zeros, it would look like a timecode without frames. */
 export function durationOf({ duration_frames, frame_rate, is_still }: Video): string {
@@ -11,12 +12,23 @@ export function durationOf({ duration_frames, frame_rate, is_still }: Video): st
     : clock(durationSeconds(duration_frames, frame_rate)).replace(/^(00:)?0?/, "");
 }
 
-/** The subclip whose name has most of the search terms that the video's own name lacks. */
-export function matchingClip({ filename, clips }: Video, q: string): Clip | undefined {
-  const name = searched(filename);
-  const words = searched(q)
-    .split(/\s+/)
-    .filter((word) => !name.includes(word));
-  const score = (clip?: Clip) => words.filter((word) => clip && searched(clip.name).includes(word)).length;
-  return clips.reduce<Clip | undefined>((best, clip) => (score(clip) > score(best) ? clip : best), undefined);
+export type SearchMatch = Body<"SearchMatch">;
+
+/** The text that explains a search result, unless the video's name already has all search terms. */
+export function bestMatch({ filename, matches, is_still }: Video, q: string): SearchMatch | undefined {
+  const match = matches?.[0];
+  if (
+    !match ||
+    searched(q)
+      .split(/\s+/)
+      .every((word) => searched(filename).includes(word))
+  )
+    return undefined;
+  return is_still ? { ...match, timecode: null } : match;
+}
+
+/** Opens the video at the matching comment or subclip. */
+export function resultUrl(video: Video, match: SearchMatch | undefined): string {
+  const id = match?.clip_id ?? match?.marker_id;
+  return placeUrl(video.id, id ? { kind: match?.clip_id ? "clip" : "comment", id } : null);
 }

@@ -26,8 +26,13 @@ import { Download } from "../../library/downloads/Download";
 import { hasOriginal } from "../../library/parts";
 import { Name } from "./Name";
 import { Neighbours } from "./Neighbours";
+import { useQueryClient } from "@tanstack/react-query";
+import { rateByKey } from "../../library/rating/keys";
+import { usePlainKeys } from "../../library/usePlainKeys";
+import { useMedia } from "../../lib/hooks";
 
 const LabelDialog = lazy(() => import("../../library/tags/LabelDialog"));
+const Stars = lazy(() => import("../../library/rating/Stars"));
 const ProxyDialog = lazy(() => import("../../editing/edit-proxies/ProxyDialog"));
 
 type DialogName = "labels" | "proxies";
@@ -42,6 +47,10 @@ export function Bar({ video, editor, heading }: BarProps) {
   const [renaming, setRenaming] = useState(false);
   const [dialog, setDialog] = useState<DialogName | null>(null);
   const newVersion = useNewVersion(video);
+  const client = useQueryClient();
+  usePlainKeys((event) => editor.can.edit && rateByKey(event, client, [video]));
+  // In a narrower window, only the Info tab has the stars.
+  const hasStars = useMedia("(min-width: 1200px)");
   return (
     <PageBar>
       <Name video={video} heading={heading} editing={renaming} onEdit={setRenaming} />
@@ -50,6 +59,13 @@ export function Bar({ video, editor, heading }: BarProps) {
         <VersionMenu video={video} onCompare={editor.compare} onUpload={newVersion.choose} />
       )}
       <span className="page-bar-space" />
+      {hasStars && (
+        <div className="page-bar-stars">
+          <Suspense fallback={null}>
+            <Stars video={video} />
+          </Suspense>
+        </div>
+      )}
       <Neighbours video={video.id} />
       {editor.can.download && hasOriginal(video) && <Download video={video} />}
       <Share video={video} editor={editor} />

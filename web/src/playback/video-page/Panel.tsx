@@ -14,17 +14,22 @@ import { timecodeAt } from "../timecode";
 import type { Editor, Tab } from "./useEditor";
 import { SUBCLIPS } from "../../editing/subclips/strings";
 import { TABS } from "./strings";
-import { Question as SoundQuestion } from "../../editing/audio-sync/Question";
 import { LeftNotes } from "../../review/versions/EarlierComments";
 import { NextVersion } from "../../review/versions/NextVersion";
 import { Verdicts } from "../../review/approvals/Approvals";
 import { isPlayable } from "./Stage";
 import { OriginalNote } from "../../library/originals/OriginalNote";
 import { Warnings } from "./Warnings";
-import { OtherTracks } from "../../editing/audio-sync/OtherTracks";
+import { useSyncedSound } from "../../editing/audio-sync/api";
 
 const ExportDialog = lazy(() => import("../../editing/timeline-export/ExportDialog"));
 const Subclips = lazy(() => import("../../editing/subclips/Subclips"));
+const SyncQuestion = lazy(async () => ({
+  default: (await import("../../editing/audio-sync/Question")).Question,
+}));
+const OtherTracks = lazy(async () => ({
+  default: (await import("../../editing/audio-sync/OtherTracks")).OtherTracks,
+}));
 const Info = lazy(() => import("../../library/video-info/Info"));
 
 export interface PanelProps {
@@ -41,6 +46,7 @@ function tabsOf(video: Video): readonly Tab[] {
 
 export function Panel({ video, editor, player }: PanelProps) {
   const tabs = tabsOf(video);
+  const hasRecordings = Boolean(useSyncedSound(video.id).data?.items.length);
   const tab = tabs.includes(editor.tab) ? editor.tab : "info";
   const counts = { comments: editor.markers.length, subclips: editor.clips.length, info: 0 };
   const label = (frame: number) =>
@@ -62,7 +68,11 @@ export function Panel({ video, editor, player }: PanelProps) {
       <Warnings video={video} />
       {isPlayable(video) && video.waiting_because.length > 0 && <WaitingNote video={video} />}
       {editor.can.edit && !video.waiting_to_sync && <NextVersion video={video} />}
-      <SoundQuestion video={video} onListen={() => player.current?.pause()} />
+      {hasRecordings && (
+        <Suspense fallback={null}>
+          <SyncQuestion video={video} onListen={() => player.current?.pause()} />
+        </Suspense>
+      )}
       {isPlayable(video) && !video.waiting_to_sync && <Verdicts video={video} />}
       <div className="panel-head">
         <div className="tabs" role="tablist" aria-label={TABS.label} onKeyDown={onKeyDown}>
@@ -97,7 +107,11 @@ export function Panel({ video, editor, player }: PanelProps) {
             />
           </>
         )}
-        {tab === "subclips" && <OtherTracks video={video.id} />}
+        {tab === "subclips" && hasRecordings && (
+          <Suspense fallback={null}>
+            <OtherTracks video={video.id} />
+          </Suspense>
+        )}
         {tab === "subclips" && (
           <section className="subclips" aria-label={SUBCLIPS.title}>
             <Suspense fallback={<div className="panel-scroll" />}>

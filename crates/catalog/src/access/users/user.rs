@@ -267,6 +267,7 @@ impl Catalog {
         self.forget_charges(account);
         self.people.people.remove(&id);
         self.forget_mail_of(id);
+        self.forget_inbox_of(id);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }

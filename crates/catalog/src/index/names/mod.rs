@@ -16,10 +16,10 @@
 //!
 //! Each [`Facet`] has its own set of slots.
 //!
-//! Each video takes 56 bytes for its name and sort orders, at most 2 bytes for each byte of the
+//! Each video takes 72 bytes for its name and sort orders, at most 2 bytes for each byte of the
 //! name (one bit where more than one video in sixteen has that bigram at that offset), and a share
 //! of the bitmap headers. That share is small unless names have nothing in common. A name of 23
-//! bytes was measured at 79 bytes. Slots leave no gaps, so no compaction is needed.
+//! bytes takes about 95 bytes. Slots leave no gaps, so no compaction is needed.
 
 mod bulk;
 mod order;
@@ -54,6 +54,8 @@ pub(crate) struct NameIndex {
     by_created: Order,
     by_name: Order,
     by_length: Order,
+    by_timecode: Order,
+    by_shot: Order,
     all: RoaringBitmap,
     by_status: BTreeMap<Status, RoaringBitmap>,
     by_byte: BTreeMap<u8, RoaringBitmap>,
@@ -74,6 +76,8 @@ pub(crate) struct NameEntry {
     pub(crate) id: VideoId,
     /// Duration; zero until it is known.
     pub(crate) length_ms: u32,
+    pub(crate) timecode_ms: u32,
+    pub(crate) shot_at: Timestamp,
 }
 
 impl NameEntry {
@@ -81,6 +85,8 @@ impl NameEntry {
         match sort {
             Sort::Created => Key::Created(self.created_at, self.id),
             Sort::Length => Key::Length(self.length_ms, self.id),
+            Sort::Timecode => Key::Timecode(self.timecode_ms, self.id),
+            Sort::Shot => Key::Shot(self.shot_at, self.id),
             Sort::Name => Key::Name(&self.name, self.id),
         }
     }
@@ -91,6 +97,8 @@ pub(crate) enum Sort {
     Created,
     Length,
     Name,
+    Timecode,
+    Shot,
 }
 
 /// Sort key of a video; keys of different orders are never compared.
@@ -99,10 +107,18 @@ pub(crate) enum Key<'a> {
     Created(Timestamp, VideoId),
     Length(u32, VideoId),
     Name(&'a str, VideoId),
+    Timecode(u32, VideoId),
+    Shot(Timestamp, VideoId),
 }
 
 impl Sort {
-    const ALL: [Self; 3] = [Self::Created, Self::Length, Self::Name];
+    const ALL: [Self; 5] = [
+        Self::Created,
+        Self::Length,
+        Self::Name,
+        Self::Timecode,
+        Self::Shot,
+    ];
 }
 
 impl NameIndex {
@@ -136,9 +152,10 @@ impl NameIndex {
     /// Sorts all videos and indexes their names in bulk, which is much faster than inserting them
     /// one at a time.
     pub(crate) fn sort(&mut self) {
-        let orders = [Sort::Created, Sort::Name, Sort::Length];
-        [self.by_created, self.by_name, self.by_length] =
-            orders.map(|sort| bulk::order(&self.named, sort));
+        for sort in Sort::ALL {
+            let (order, named) = self.order_mut(sort);
+            *order = bulk::order(named, sort);
+        }
         self.by_byte = bulk::by_byte(&self.named);
         self.by_bigram = bulk::by_bigram(&self.named);
     }
@@ -344,6 +361,8 @@ impl NameIndex {
             Sort::Created => &self.by_created,
             Sort::Length => &self.by_length,
             Sort::Name => &self.by_name,
+            Sort::Timecode => &self.by_timecode,
+            Sort::Shot => &self.by_shot,
         };
         let slots = if is_descending {
             let walk = order.backward_from(|slot| {
@@ -423,6 +442,8 @@ impl NameIndex {
             Sort::Created => &mut self.by_created,
             Sort::Length => &mut self.by_length,
             Sort::Name => &mut self.by_name,
+            Sort::Timecode => &mut self.by_timecode,
+            Sort::Shot => &mut self.by_shot,
         };
         (order, &self.named)
     }
@@ -436,7 +457,13 @@ impl NameIndex {
         }
         let named = (self.by_created.forward_from(|_| false))
             .map(|slot| Content::NameEntry(self.named[index(slot)].as_ref()));
-        let orders = [&self.by_name, &self.by_length].map(|order| {
+        let orders = [
+            &self.by_name,
+            &self.by_length,
+            &self.by_timecode,
+            &self.by_shot,
+        ];
+        let orders = orders.map(|order| {
             let order = order.forward_from(|_| false);
             Content::Order(order.map(|slot| ranks[index(slot)]).collect())
         });
@@ -621,6 +648,8 @@ mod tests {
                         name: name.into(),
                         id: VideoId::derived(Timestamp::default(), number, 0),
                         length_ms: u32::from(twist % 5),
+                        timecode_ms: u32::from(twist % 7),
+                        shot_at: Timestamp::from_millis(i64::from(twist % 11) - 5),
                     };
                     index.insert(named.clone(), status(twist), &facets(&named));
                     videos.push((named, status(twist)));
@@ -737,6 +766,8 @@ mod tests {
             name: format!("take {number}").into(),
             id: VideoId::derived(Timestamp::default(), number, 0),
             length_ms: 40,
+            timecode_ms: 0,
+            shot_at: Timestamp::default(),
         };
         for number in 0..100 {
             index.insert(named(number), Status::Ready, &facets(&named(number)));

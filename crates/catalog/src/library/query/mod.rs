@@ -3,8 +3,10 @@
 //! A page starts after the last item of the previous page, so adding or removing videos between
 //! requests never repeats or skips an item. Only a jump into the middle of a list uses an offset.
 
+mod clips;
 mod folders;
 mod jobs;
+mod matches;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -16,13 +18,15 @@ use protocol::review_link::ReviewState;
 use protocol::time::Timestamp;
 use roaring::{MultiOps, RoaringBitmap};
 
+use super::annotation::RATING_MAX;
 use super::video::{Status, Video};
 use crate::Catalog;
-use crate::index::{Facet, Key, Sort, folded};
+use crate::index::{Facet, Key, NameEntry, Sort, folded};
 use crate::limits::count;
 use crate::placement::SafetyFilter;
 use crate::review::pending_approval::ReviewerFilter;
 
+pub use clips::{ClipCursor, ClipOrder, ClipQuery};
 pub use jobs::{JobCursor, JobQuery};
 
 /// Maximum page size.
@@ -36,7 +40,7 @@ pub struct VideoQuery {
     pub status: Option<Status>,
     /// Search words, in any order. Case, accents and Unicode normalisation are ignored. Each word
     /// must occur in the video's name, or in one of its tags, bins, cards, subclips, comments or
-    /// replies, or in its camera, reel, recording date or the value of a field.
+    /// replies, or in its description, camera, reel, recording date or the value of a field.
     pub text: Option<String>,
     /// Videos must have all of these tags, ignoring case and Unicode normalisation.
     pub tags: Vec<String>,
@@ -61,6 +65,8 @@ pub struct VideoQuery {
     pub hdr: Option<bool>,
     /// Bit depth.
     pub bits: Option<u8>,
+    /// At least this many stars; 0 selects unrated videos.
+    pub rating: Option<u8>,
     /// Created at or after this time.
     pub from: Option<Timestamp>,
     /// Created before this time.
@@ -92,16 +98,26 @@ pub enum VideoOrder {
     /// By duration, shortest first.
     Length,
     LengthDescending,
+    /// By [`Video::timecode_ms`].
+    Timecode,
+    TimecodeDescending,
+    /// By [`Video::shot_at`].
+    Shot,
+    ShotDescending,
 }
 
 impl VideoOrder {
-    pub const ALL: [Self; 6] = [
+    pub const ALL: [Self; 10] = [
         Self::CreatedAt,
         Self::CreatedAtDescending,
         Self::Filename,
         Self::FilenameDescending,
         Self::Length,
         Self::LengthDescending,
+        Self::Timecode,
+        Self::TimecodeDescending,
+        Self::Shot,
+        Self::ShotDescending,
     ];
 
     const fn sort(self) -> Sort {
@@ -109,13 +125,19 @@ impl VideoOrder {
             Self::CreatedAt | Self::CreatedAtDescending => Sort::Created,
             Self::Filename | Self::FilenameDescending => Sort::Name,
             Self::Length | Self::LengthDescending => Sort::Length,
+            Self::Timecode | Self::TimecodeDescending => Sort::Timecode,
+            Self::Shot | Self::ShotDescending => Sort::Shot,
         }
     }
 
     const fn is_descending(self) -> bool {
         matches!(
             self,
-            Self::CreatedAtDescending | Self::FilenameDescending | Self::LengthDescending
+            Self::CreatedAtDescending
+                | Self::FilenameDescending
+                | Self::LengthDescending
+                | Self::TimecodeDescending
+                | Self::ShotDescending
         )
     }
 }
@@ -150,15 +172,22 @@ impl<T, C> Page<T, C> {
 
 impl Catalog {
     /// The first `limit` videos in a bin and its nested bins, sorted by name.
-    pub(crate) fn videos_within_bin(&self, bin: BinId, limit: usize) -> Vec<VideoId> {
-        let query = VideoQuery {
+    pub fn videos_within_bin(&self, bin: BinId, limit: usize) -> Vec<VideoId> {
+        let mut query = VideoQuery {
             bin: Some(bin),
             order: VideoOrder::Filename,
             limit,
             ..VideoQuery::default()
         };
-        let page = self.page_of_videos(&query);
-        page.items.iter().map(|video| video.id).collect()
+        let mut ids = Vec::new();
+        loop {
+            let page = self.page_of_videos(&query);
+            ids.extend(page.items.iter().map(|video| video.id));
+            (query.after, query.limit) = (page.next, limit.saturating_sub(ids.len()));
+            if query.after.is_none() || query.limit == 0 {
+                return ids;
+            }
+        }
     }
 
     /// The videos in a project that match a text search for `words`.
@@ -181,19 +210,15 @@ impl Catalog {
             Sort::Created => time_key(after).map(|(at, id)| Key::Created(at, id)),
             Sort::Length => (after.key.parse().ok()).map(|length| Key::Length(length, after.id)),
             Sort::Name => Some(Key::Name(&after.key, after.id)),
+            Sort::Timecode => (after.key.parse().ok()).map(|start| Key::Timecode(start, after.id)),
+            Sort::Shot => time_key(after).map(|(at, id)| Key::Shot(at, id)),
         });
         // Fetch one extra item to find out whether there is another page.
         let most = query.limit.clamp(1, PAGE_MAX) + 1;
         let most = most.saturating_add(query.offset);
         let first = index.first_of(&found, sort, query.order.is_descending(), after, most);
         let total = usize::try_from(found.len()).unwrap_or(usize::MAX);
-        let places = (first.into_iter()).map(|named| SortedEntry {
-            created_at: named.created_at,
-            length_ms: named.length_ms,
-            name: &named.name,
-            id: named.id,
-        });
-        self.page_of(query, total, places)
+        self.page_of(query, total, first.into_iter())
     }
 
     /// All matches of `query`, on all pages.
@@ -221,6 +246,11 @@ impl Catalog {
                 Some(set) => found &= set,
                 None => found.clear(),
             }
+        }
+        if let Some(least) = query.rating {
+            let most = if least == 0 { 0 } else { RATING_MAX };
+            let rated = (least..=most).filter_map(|stars| index.with(&Facet::Rating(stars)));
+            found &= rated.union();
         }
         if let Some(bin) = query.bin {
             found &= self.in_bins(&self.with_descendants(bin));
@@ -304,6 +334,7 @@ impl Catalog {
                 | Facet::Project(_)
                 | Facet::Hdr(_)
                 | Facet::Bits(_)
+                | Facet::Rating(_)
                 | Facet::Rule(..) => false,
             };
             if is_wanted {
@@ -420,7 +451,7 @@ impl Catalog {
         &self,
         query: &VideoQuery,
         total: usize,
-        places: impl Iterator<Item = SortedEntry<'a>>,
+        places: impl Iterator<Item = &'a NameEntry>,
     ) -> Page<Arc<Video>, VideoCursor> {
         let mut places = places.skip(query.offset);
         let limit = query.limit.clamp(1, PAGE_MAX);
@@ -435,6 +466,8 @@ impl Catalog {
                 Sort::Created => place.created_at.as_millis().to_string(),
                 Sort::Length => place.length_ms.to_string(),
                 Sort::Name => place.name.to_string(),
+                Sort::Timecode => place.timecode_ms.to_string(),
+                Sort::Shot => place.shot_at.as_millis().to_string(),
             },
             id: place.id,
         });
@@ -468,14 +501,6 @@ impl Scope {
             Some(seen) => seen.videos.intersection_len(set),
         }
     }
-}
-
-/// A video in a list, with its sort keys.
-struct SortedEntry<'a> {
-    created_at: Timestamp,
-    length_ms: u32,
-    name: &'a Arc<str>,
-    id: VideoId,
 }
 
 /// Parses a cursor for creation order. A cursor from another order is ignored, which yields the

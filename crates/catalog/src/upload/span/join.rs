@@ -313,6 +313,7 @@ impl Catalog {
             dropped.extend(file.span().parts.iter().map(|own| (file.id, *own)));
             names.push(file.filename.clone());
             add_labels(&mut video.labels, &file.labels);
+            video.annotation.merge(&file.annotation);
             if let Some(fields) = protocol::fields::merged(&video.fields, &file.fields) {
                 *video.fields = fields;
             }

@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 
 use catalog::Command;
 use catalog::access::caller::AuthorId;
+use catalog::library::annotation::Annotate;
 use catalog::review::approval::{Reviewer, SetApproval, Verdict};
 use catalog::review::carry_comments::{CarriedComment, Carry, CarryComments};
 use catalog::review::drawing::{Draw, Stroke};
+use catalog::review::inbox::{MarkRead, Post, ReadState, Reader};
 use catalog::review::pending_approval::RequestApproval;
 use catalog::review::review_link::{
     ChangeShare, CreateShare, Lead, Leading, PassphraseHash, Share, ShareCommand, ShareItem,
@@ -15,7 +17,7 @@ use catalog::review::review_link::{
 use catalog::review::version::{AddVersion, Stack};
 use catalog::review::{ReviewCommand, ReviewRecord};
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::Only;
+use protocol::cluster::format_level::{Only, Since};
 use protocol::id::{GuestId, ShareId, StackId, StrokeId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
@@ -109,6 +111,16 @@ pub(super) fn commands() -> Vec<Command> {
             }],
         })),
         ReviewCommand::RequestApproval(Only(asked())),
+        ReviewCommand::Annotate(Only(Annotate {
+            videos: vec![video_id(3)],
+            rating: Some(4),
+            description: Some("Pier".to_owned()),
+        })),
+        ReviewCommand::MarkRead(Only(MarkRead {
+            reader: Reader::User(person_id()),
+            until: Some(at_ms(5)),
+            posts: vec![(Post::Comment(marker_id(2)), true)],
+        })),
     ];
     let shares = [
         ShareCommand::Create(Box::new(CreateShare {
@@ -120,6 +132,7 @@ pub(super) fn commands() -> Vec<Command> {
             passphrase: Some(passphrase()),
             ends_at: Some(at_ms(9)),
             comments: true,
+            options: Since::default(),
             verdicts: false,
             downloads: Download::ALL.into(),
         })),
@@ -132,6 +145,7 @@ pub(super) fn commands() -> Vec<Command> {
             ends_at: Some(None),
             is_ended: Some(true),
             comments: None,
+            options: Since::default(),
             verdicts: Some(true),
             downloads: Some([Download::Proxy].into()),
         })),
@@ -168,6 +182,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
                 ends_at: None,
                 ended_at: Some(at_ms(9)),
                 comments: true,
+                options: Since::default(),
                 verdicts: true,
                 downloads: [Download::Original].into(),
                 created_at: at_ms(0),
@@ -227,6 +242,16 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
             }),
         ),
         ("ask_for_verdict", ReviewRecord::Asked(asked())),
+        (
+            "inbox",
+            ReviewRecord::Inbox(Only((
+                Reader::Named("Sam".to_owned()),
+                ReadState {
+                    until: at_ms(5),
+                    exceptions: [(at_ms(6), Post::Comment(marker_id(2)))].into(),
+                },
+            ))),
+        ),
     ];
     records
         .into_iter()

@@ -124,6 +124,8 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     }));
     let mut with_fields = video.clone();
     *with_fields.fields = [("shot".to_owned(), "sh010".to_owned())].into();
+    with_fields.annotation.rating = 4;
+    with_fields.annotation.description.push_str("Pier");
     let defaults = Only((ProjectId::LIBRARY, settings()));
     let mut records = vec![
         ("video_sequence", Record::Video(video)),

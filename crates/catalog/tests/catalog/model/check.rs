@@ -379,6 +379,7 @@ fn is_of_cluster(command: &Command) -> bool {
         Command::Access(command) => !matches!(
             command,
             catalog::access::api_token::AccessCommand::OpenUpload(_)
+                | catalog::access::api_token::AccessCommand::UploadLink(_)
         ),
         Command::SetSettings { .. } | Command::Cluster(_) | Command::Pool(_) => true,
         _ => false,
@@ -449,8 +450,9 @@ fn content(catalog: &Catalog, project: ProjectId) -> impl PartialEq {
         .project(project)
         .map(|one| (one.is_sealed, one.is_closed, one.locked_until));
     let markers: Vec<_> = catalog.markers().filter(|one| is_in(one.video)).collect();
+    let stringouts = catalog.stringouts().filter(|one| one.project == project);
     (
-        settings,
+        (settings, stringouts.collect::<Vec<_>>()),
         catalog
             .videos()
             .filter(|one| is_in(one.id))

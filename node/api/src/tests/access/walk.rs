@@ -99,11 +99,13 @@ impl Walk {
         let has = |words: &[&str]| words.iter().any(|word| name.contains(word));
         let ids = self.node.catalog.read(|c| {
             Some(match () {
+                () if has(&["stringouts"]) => all(c.stringouts().map(|one| one.id)),
                 () if has(&["trash/comments"]) => all(c.trashed_threads().map(|one| one.marker.id)),
                 () if has(&["trash", "restore"]) => all(c.trash().map(|one| one.video.id)),
                 () if has(&["video", "onto", "newest_of", "recording"]) => {
                     all(c.videos().map(|one| one.id))
                 }
+                () if has(&["upload-links"]) => all(c.upload_links().map(|one| one.id)),
                 () if has(&["project"]) => all(c.projects().map(|one| one.id)),
                 () if has(&["bin", "parent"]) => all(c.bins().map(|one| one.id)),
                 () if has(&["clip"]) => all(c.clips().map(|one| one.id)),
@@ -206,7 +208,9 @@ impl Walk {
         .chain(c.clips().map(|one| (&one.name, of(one.video))))
         .chain(c.markers().map(|one| (&one.text, of(one.video))))
         .chain(c.comments().map(|one| (&one.text, of(one.video))))
+        .chain(c.upload_links().map(|one| (&one.title, one.project)))
         .chain(c.bins().map(|one| (&one.name, *one.project)))
+        .chain(c.stringouts().map(|one| (&one.name, one.project)))
         .chain(c.shares().map(|one| (&one.title, one.project)));
         for (name, project) in names.filter(|(name, _)| name.contains('x')) {
             self.homes.entry(name.clone()).or_default().insert(project);
@@ -249,8 +253,8 @@ impl Walk {
         );
         if route.method != Method::GET && before != after {
             assert!(answer.status.is_success(), "refused, but changed: {step}");
-            // Changes to a user's own email preferences are not audited.
-            let is_audited = !path.ends_with("/me");
+            // Changes to a user's own email preferences and inbox are not audited.
+            let is_audited = !path.ends_with("/me") && !path.ends_with("/inbox");
             assert!(
                 !is_audited || after.audit_log_len() > before.audit_log_len(),
                 "no entry: {step}"

@@ -2,6 +2,7 @@
 
 mod fields;
 pub(crate) mod held_uploads;
+mod logging;
 pub(crate) mod originals;
 mod safety;
 mod sequences;

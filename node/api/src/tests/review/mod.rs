@@ -2,3 +2,5 @@
 
 pub(crate) mod comments;
 pub(crate) mod guests;
+mod inbox;
+mod stringouts;

@@ -13,7 +13,7 @@ use crate::client::Client;
 
 /// Fields of a video that describe the state of the cluster. They are left out, so that the file
 /// changes only if the video does.
-const TRANSIENT: [&str; 12] = [
+const TRANSIENT: [&str; 13] = [
     "at_work",
     "copies",
     "direct_hls_url",
@@ -21,6 +21,7 @@ const TRANSIENT: [&str; 12] = [
     "original",
     "peaks_url",
     "progress_permille",
+    "proxy_status",
     "seekable",
     "sprites_url",
     "thumbnails",

@@ -1,0 +1,222 @@
+//! Pure: a reader's inbox of recent comments and replies.
+//!
+//! Only the read state is stored. The items are derived from the comments, so they follow edits,
+//! the trash and changes of permissions.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bincode::{Decode, Encode};
+use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::id::{CommentId, MarkerId, PersonId};
+use protocol::time::{Span, Timestamp};
+
+use super::ReviewCommand;
+use super::comment::{AUTHOR_MAX_CHARS, Marker, WITHDRAWN_TEXT};
+use crate::access::caller::AuthorId;
+use crate::access::users::Permissions;
+use crate::library::video::Video;
+use crate::limits::{self, count};
+use crate::outcome::{Rejection, Reply};
+use crate::{Catalog, Command};
+
+/// Number of days that a comment stays in inboxes.
+pub const INBOX_MAX_DAYS: u64 = 30;
+/// Maximum number of items in one view of an inbox; older ones are left out.
+pub const INBOX_ITEMS_MAX: usize = 500;
+/// Maximum number of names with a read state in a cluster without users.
+pub const INBOX_NAMES_MAX: usize = 500;
+/// Maximum number of individually marked items per reader; the oldest are forgotten.
+const MARKED_MAX: usize = 4 * INBOX_ITEMS_MAX;
+
+/// The owner of an inbox. Append only.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[repr(u8)]
+pub enum Reader {
+    User(PersonId) = 0,
+    /// In a cluster without users: the name under which the reader comments; may be empty.
+    Named(String) = 1,
+}
+
+/// A top-level comment or a reply. Append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[repr(u8)]
+pub enum Post {
+    Comment(MarkerId) = 0,
+    Reply(CommentId) = 1,
+}
+
+/// The items that a reader has read.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+pub struct ReadState {
+    /// Items up to this time are read, and later ones are unread.
+    pub until: Timestamp,
+    /// The items for which the opposite holds, with their creation times.
+    pub exceptions: BTreeSet<(Timestamp, Post)>,
+}
+
+pub(super) type InboxTable = BTreeMap<Reader, ReadState>;
+
+/// Marks items as read or unread.
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+pub struct MarkRead {
+    pub reader: Reader,
+    /// Marks all items up to this time as read, before `posts` are marked.
+    pub until: Option<Timestamp>,
+    /// Items, and whether each is read.
+    pub posts: Vec<(Post, bool)>,
+}
+
+impl From<MarkRead> for Command {
+    fn from(command: MarkRead) -> Self {
+        Self::Review(ReviewCommand::MarkRead(Only(command)))
+    }
+}
+
+/// An item of an inbox.
+#[derive(Debug, Clone, Copy)]
+pub struct Item<'a> {
+    pub post: Post,
+    pub at: Timestamp,
+    pub video: &'a Video,
+    /// The comment, or the one that was replied to.
+    pub marker: &'a Marker,
+    pub text: &'a str,
+    pub author: &'a str,
+    pub is_by_guest: bool,
+    pub is_read: bool,
+}
+
+impl Catalog {
+    /// The recent comments and replies by others that `rights` can see, newest first.
+    pub fn inbox<'a>(
+        &'a self,
+        rights: &'a Permissions,
+        reader: &'a Reader,
+    ) -> impl Iterator<Item = Item<'a>> {
+        let (state, start) = (self.read_state(reader), self.inbox_start());
+        let posts = self.index.markers.by_time.iter().rev().copied();
+        let recent = posts.take_while(move |(at, _)| *at >= start);
+        recent.filter_map(move |(at, post)| {
+            let (marker, text, author, by) = match post {
+                Post::Comment(id) => {
+                    let marker = self.marker(id).filter(|marker| self.is_news(marker))?;
+                    (marker, &marker.text, &marker.author, *marker.by)
+                }
+                Post::Reply(id) => {
+                    let reply = self.comment(id)?;
+                    (
+                        self.marker(reply.marker)?,
+                        &reply.text,
+                        &reply.author,
+                        *reply.by,
+                    )
+                }
+            };
+            let is_own = match reader {
+                Reader::User(user) => by == Some(AuthorId::Person(*user)),
+                Reader::Named(name) => by.is_none() && author == name,
+            };
+            let video = self.video(marker.video)?;
+            (!is_own && rights.sees(*video.project)).then(|| Item {
+                post,
+                at,
+                video,
+                marker,
+                text,
+                author,
+                is_by_guest: matches!(by, Some(AuthorId::Guest(_))),
+                // Earlier format levels store no read state, so an unread item would stay unread.
+                is_read: self.level < FormatLevel::THIRD
+                    || (at <= state.until) != state.exceptions.contains(&(at, post)),
+            })
+        })
+    }
+
+    /// Whether a comment has content, and is not a copy from an earlier version.
+    fn is_news(&self, marker: &Marker) -> bool {
+        marker.carried.is_none()
+            && marker.text != WITHDRAWN_TEXT
+            && (!marker.text.is_empty() || self.strokes(marker.id).next().is_some())
+    }
+
+    fn inbox_start(&self) -> Timestamp {
+        self.at - Span::from_secs(INBOX_MAX_DAYS * 24 * 3600)
+    }
+
+    fn read_state(&self, reader: &Reader) -> ReadState {
+        let stored = |reader: &Reader| self.reviews.inboxes.get(reader).cloned();
+        let state = stored(reader).or_else(|| match reader {
+            // A new user starts without a backlog.
+            Reader::User(user) => Some(ReadState {
+                until: self.person(*user)?.created_at - Span::from_millis(1),
+                exceptions: BTreeSet::new(),
+            }),
+            // Readers enter a name with their first comment, and keep what they read before.
+            Reader::Named(_) => stored(&Reader::Named(String::new())),
+        });
+        state.unwrap_or_default()
+    }
+
+    pub(super) fn mark_read(&mut self, command: MarkRead) -> Result<Reply, Rejection> {
+        let MarkRead {
+            reader,
+            until,
+            posts,
+        } = command;
+        limits::at_most(
+            "the number of items",
+            count(posts.len()),
+            count(INBOX_ITEMS_MAX),
+        )?;
+        let start = self.inbox_start();
+        let is_current = |state: &ReadState| {
+            state.until >= start || state.exceptions.last().is_some_and(|(at, _)| *at >= start)
+        };
+        match &reader {
+            Reader::User(user) if self.person(*user).is_none() => {
+                let what = format!("person {user}");
+                return Err(Rejection::NotFound { what });
+            }
+            Reader::User(_) => {}
+            Reader::Named(name) => {
+                limits::check_text("the author's name", name, AUTHOR_MAX_CHARS)?;
+                let others = (self.reviews.inboxes.iter())
+                    .filter(|(other, state)| **other != reader && is_current(state));
+                let names = count(others.count() + 1);
+                limits::at_most("the number of inboxes", names, count(INBOX_NAMES_MAX))?;
+            }
+        }
+        let old = self.read_state(&reader);
+        let mut state = old.clone();
+        if let Some(until) = until.map(|until| until.min(self.at)) {
+            state.until = state.until.max(until);
+            state.exceptions.retain(|(at, _)| *at > until);
+        }
+        for (post, is_read) in posts {
+            let at = match post {
+                Post::Comment(id) => self.marker(id).map(|marker| marker.created_at),
+                Post::Reply(id) => self.comment(id).map(|reply| reply.created_at),
+            };
+            let Some(at) = at else { continue };
+            if (at <= state.until) == is_read {
+                state.exceptions.remove(&(at, post));
+            } else {
+                state.exceptions.insert((at, post));
+            }
+        }
+        if state == old {
+            return Ok(Reply::Already);
+        }
+        state.exceptions.retain(|(at, _)| *at >= start);
+        while state.exceptions.len() > MARKED_MAX {
+            state.exceptions.pop_first();
+        }
+        self.reviews.inboxes.retain(|_, state| is_current(state));
+        self.reviews.inboxes.insert(reader, state);
+        Ok(Reply::Done)
+    }
+
+    pub(crate) fn forget_inbox_of(&mut self, user: PersonId) {
+        self.reviews.inboxes.remove(&Reader::User(user));
+    }
+}

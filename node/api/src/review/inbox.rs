@@ -1,0 +1,132 @@
+//! Serves `/api/v1/inbox`: recent comments, replies and mentions, with their read state.
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use catalog::Catalog;
+use catalog::access::caller::Caller;
+use catalog::review::inbox::{INBOX_ITEMS_MAX, Item, MarkRead, Post, Reader};
+use protocol::http::Page;
+use protocol::http::problem::Problem;
+use protocol::http::review::inbox::{InboxChange, InboxItem};
+use protocol::id::{CommentId, MarkerId};
+use protocol::subclip::Clock;
+use protocol::time::Timestamp;
+use serde::Deserialize;
+
+use crate::access::permissions::Access;
+use crate::cluster::format_level::require_third;
+use crate::error::Error;
+use crate::library::{cursor, video};
+use crate::server::extract::{Json, Query};
+use crate::state::Api;
+use crate::view;
+
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct InboxQuery {
+    /// Only unread items.
+    #[serde(default)]
+    unread: bool,
+    /// Only items that mention you.
+    #[serde(default)]
+    mentions: bool,
+    /// In a cluster without users: the name under which you comment. Each name has its own inbox.
+    author: Option<String>,
+    /// Page size, 1 to 200; the default is 50.
+    limit: Option<usize>,
+    /// `next_cursor` of the previous page.
+    cursor: Option<String>,
+}
+
+/// List recent comments and replies by others
+///
+/// Lists the newest 500 matching items of the last 30 days in your projects, newest first.
+#[utoipa::path(get, path = "/api/v1/inbox", tag = "review", params(InboxQuery),
+    responses((status = 200, body = Page<InboxItem>), (status = 400, body = Problem)))]
+pub(crate) async fn list_inbox(
+    State(api): State<Api>,
+    access: Access,
+    Query(query): Query<InboxQuery>,
+) -> Result<axum::Json<Page<InboxItem>>, Error> {
+    let limit = video::limit(query.limit)?;
+    let after = query.cursor.as_deref().map(|text| cursor::read(text, 0));
+    let after: Option<(Timestamp, Post)> = after.transpose()?;
+    let reader = reader(&access, query.author.as_deref());
+    Ok(axum::Json(api.catalog.read(|catalog| {
+        let mentions = |item: &Item<'_>| catalog.mentions(item.text, &reader, *item.video.project);
+        let mut items: Vec<_> = (catalog.inbox(&access.0, &reader))
+            .filter(|item| !(query.unread && item.is_read))
+            .filter(|item| !query.mentions || mentions(item))
+            .take(INBOX_ITEMS_MAX)
+            .collect();
+        let total = items.len() as u64;
+        items.retain(|item| after.is_none_or(|after| (item.at, item.post) < after));
+        let last = items.get(limit - 1).filter(|_| items.len() > limit);
+        Page {
+            next_cursor: last.map(|item| cursor::write((item.at, item.post), 0)),
+            items: (items.iter().take(limit))
+                .map(|item| shown(catalog, item, mentions(item)))
+                .collect(),
+            total,
+        }
+    })))
+}
+
+/// Mark inbox items as read or unread
+#[utoipa::path(patch, path = "/api/v1/inbox", tag = "review", request_body = InboxChange,
+    responses((status = 204), (status = 403, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn mark_inbox(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Json(change): Json<InboxChange>,
+) -> Result<StatusCode, Error> {
+    require_third(&api, "Marking inbox items")?;
+    let read = change.read.iter().map(|id| (*id, true));
+    let marks = read.chain(change.unread.iter().map(|id| (*id, false)));
+    let posts = api.catalog.read(|catalog| {
+        let post = |id: CommentId| match catalog.comment(id) {
+            Some(_) => Post::Reply(id),
+            None => Post::Comment(MarkerId::from_uuid(*id.as_uuid())),
+        };
+        marks.map(|(id, is_read)| (post(id), is_read)).collect()
+    });
+    let command = MarkRead {
+        reader: reader(&access, change.author.as_deref()),
+        until: change.read_until,
+        posts,
+    };
+    api.catalog.propose(caller, command.into()).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+fn reader(access: &Access, author: Option<&str>) -> Reader {
+    let named = || Reader::Named(author.unwrap_or_default().trim().to_owned());
+    access.person().map_or_else(named, Reader::User)
+}
+
+fn shown(catalog: &Catalog, item: &Item<'_>, mentioned: bool) -> InboxItem {
+    let (video, frame) = (item.video, item.marker.frames.start);
+    let probe = video.probe.as_deref().filter(|probe| !probe.is_still());
+    InboxItem {
+        id: match item.post {
+            Post::Comment(id) => CommentId::from_uuid(*id.as_uuid()),
+            Post::Reply(id) => id,
+        },
+        marker_id: item.marker.id,
+        video_id: video.id,
+        filename: video.filename.clone(),
+        project: *video.project,
+        thumbnail_url: view::small_poster_url(catalog, video),
+        frame,
+        timecode: (probe.and_then(Clock::of)).map(|clock| clock.at(frame).to_string()),
+        text: item.text.to_owned(),
+        author: item.author.to_owned(),
+        guest: item.is_by_guest,
+        mentioned,
+        resolved: item.marker.resolved.is_some(),
+        read: item.is_read,
+        created_at: item.at,
+    }
+}

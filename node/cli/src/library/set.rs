@@ -1,0 +1,43 @@
+//! `reelmesh set`: sets the rating and description of videos.
+
+use protocol::http::library::video::{Video, VideoChange};
+use reqwest::Method;
+
+use crate::access::users::print;
+use crate::client::Client;
+use crate::table::printable;
+use crate::{Error, Shared};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Names or IDs of the videos. Names must be exact.
+    #[arg(required = true, value_name = "VIDEO")]
+    videos: Vec<String>,
+    /// Star rating from 1 to 5, or 0 to remove the rating.
+    #[arg(long, value_name = "STARS", required_unless_present = "description", value_parser = clap::value_parser!(u8).range(..=5))]
+    rating: Option<u8>,
+    /// Searchable description. An empty text removes it.
+    #[arg(long, value_name = "TEXT")]
+    description: Option<String>,
+}
+
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let mut ids = Vec::new();
+    for name in &args.videos {
+        ids.push(client.video_exact(name).await?.id);
+    }
+    let change = VideoChange {
+        filename: None,
+        rating: args.rating,
+        description: args.description,
+    };
+    for id in ids {
+        let path = format!("/videos/{id}");
+        let video: Video = client.send_json(Method::PATCH, &path, &change).await?;
+        print(shared, &video, || {
+            printable(&format!("Updated {}.", video.filename))
+        });
+    }
+    Ok(())
+}

@@ -1,0 +1,55 @@
+//! Pure: HTTP bodies for the inbox.
+
+use serde::{Deserialize, Serialize};
+
+use crate::id::{CommentId, MarkerId, ProjectId, VideoId};
+use crate::time::Timestamp;
+
+/// A comment or reply by another user or a guest.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[expect(clippy::struct_excessive_bools, reason = "independent JSON fields")]
+pub struct InboxItem {
+    /// ID of the comment or reply.
+    pub id: CommentId,
+    /// The top-level comment of the thread. It differs from `id` for a reply.
+    pub marker_id: MarkerId,
+    pub video_id: VideoId,
+    pub filename: String,
+    pub project: ProjectId,
+    /// URL of the video's poster; `null` if it has none.
+    pub thumbnail_url: Option<String>,
+    /// The comment's first frame, counted from 0.
+    pub frame: u64,
+    /// `frame` as a source timecode; `null` for a still image.
+    pub timecode: Option<String>,
+    /// Empty for a comment that has only a drawing.
+    pub text: String,
+    pub author: String,
+    /// Whether the author used a review link.
+    pub guest: bool,
+    /// Whether the text mentions the reader.
+    pub mentioned: bool,
+    /// Whether the thread is resolved.
+    pub resolved: bool,
+    pub read: bool,
+    pub created_at: Timestamp,
+}
+
+/// Marks inbox items as read or unread.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct InboxChange {
+    /// Marks all items up to this time as read. Pass `created_at` of the newest displayed item, so
+    /// that later ones stay unread.
+    pub read_until: Option<Timestamp>,
+    /// IDs of items to mark as read.
+    #[serde(default)]
+    pub read: Vec<CommentId>,
+    /// IDs of items to mark as unread.
+    #[serde(default)]
+    pub unread: Vec<CommentId>,
+    /// In a cluster without users: the name under which the reader comments.
+    pub author: Option<String>,
+}

@@ -1,0 +1,95 @@
+// The entries of a video's download menu.
+
+import { useLayoutEffect } from "react";
+import type { Video } from "../../api/types";
+import Proxies from "../../editing/edit-proxies/Proxies";
+import type { EditProxies } from "../../editing/edit-proxies/useEditProxies";
+import { OtherTracks } from "../../editing/audio-sync/OtherTracks";
+import { bytes } from "../../lib/format";
+import { VIDEO } from "../../playback/video-page/strings";
+import { Icon } from "../../ui/Icon";
+import { notify } from "../../ui/notify";
+import { downloadArchive, originalUrl } from "../api";
+import { filesOf, totalBytes } from "../parts";
+import { Mp4Files } from "./Mp4Files";
+
+interface DownloadMenuProps {
+  video: Video;
+  proxies: EditProxies;
+  hasProxies: boolean;
+}
+
+export default function DownloadMenu({ video, proxies, hasProxies }: DownloadMenuProps) {
+  // On first use, the popover opens before this code has loaded.
+  useLayoutEffect(
+    () => document.querySelector<HTMLElement>(".popover .download")?.focus({ preventScroll: true }),
+    [],
+  );
+  return (
+    <>
+      {proxies.can.originals && <Original video={video} />}
+      <Mp4Files video={video} />
+      {hasProxies && (
+        <>
+          <Proxies {...proxies} />
+          <OtherTracks video={video.id} />
+        </>
+      )}
+    </>
+  );
+}
+
+function Original({ video }: { video: Video }) {
+  const isSpanned = filesOf(video).length > 1;
+  return (
+    <>
+      {isSpanned ? (
+        <AllFiles video={video} />
+      ) : (
+        <a className="download" href={originalUrl(video.id)} download={video.sequence ? "" : video.filename}>
+          <Icon name="download" />
+          <span>
+            {VIDEO.original}
+            <span className="hint">
+              {video.sequence ? VIDEO.framesZip(video.sequence.files) : video.filename}
+            </span>
+          </span>
+          <span className="hint numeric">{bytes(video.size_bytes)}</span>
+        </a>
+      )}
+      <a className="download" href={`${originalUrl(video.id)}.mhl`} download>
+        <Icon name="download" />
+        <span>
+          {VIDEO.checksums}
+          <span className="hint">{isSpanned ? VIDEO.checksumsOfFirst : VIDEO.checksumsNote}</span>
+        </span>
+      </a>
+    </>
+  );
+}
+
+/** Downloads the files of a spanned recording as a ZIP archive. */
+function AllFiles({ video }: { video: Video }) {
+  const start = async () => {
+    try {
+      const { unavailable } = await downloadArchive(
+        [video.id],
+        "originals",
+        video.filename.replace(/\.[^.]+$/, ""),
+      );
+      if (unavailable.length > 0) notify(VIDEO.filesUnavailable(unavailable.join(", ")), { tone: "bad" });
+    } catch (error) {
+      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+    }
+  };
+  return (
+    <button className="download" type="button" onClick={() => void start()}>
+      <Icon name="download" />
+      <span>
+        {VIDEO.original}
+        <span className="hint">{VIDEO.allFiles(filesOf(video).length)}</span>
+      </span>
+      <span className="hint numeric">{bytes(totalBytes(video))}</span>
+    </button>
+  );
+}
