@@ -162,7 +162,9 @@ impl Index {
                 .map(|(access, (starts, timing))| keys(access, starts, timing, video.timescale))
                 .unwrap_or_default(),
             timing: timing.map(|(starts, timing)| (starts.len() as u64, timing)),
-            longest_gop: access.as_ref().map(|access| access.longest_gop() as u64),
+            // A track with several sample entries is read by the demuxer, from its start.
+            longest_gop: (access.as_ref().filter(|_| video.entries() == 1))
+                .map(|access| access.longest_gop() as u64),
             access: access.filter(|_| video.entries() == 1),
             sound: movie
                 .of_kind(Kind::Sound)

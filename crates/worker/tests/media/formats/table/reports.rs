@@ -252,6 +252,6 @@ pub(super) const EXPORTS: &[Row] = &[
         small!(
             r#"ff $V -t 1 $AVC -profile:v baseline a.mp4; ff $V -ss 1 $AVC -bf 0 b.mp4; printf 'file %s\n' a.mp4 b.mp4 > list; ff -f concat -auto_convert 0 -i list -c copy c.mp4; perl -0777 -e 'sub body { $at = rindex($_[0], $_[1]); substr($_[0], $at + 4, unpack("N", substr($_[0], $at - 4)) - 8) } sub grow { ($name, $more, @parents) = @_; $end = length(body($c, $name)) + $at + 4; substr($c, $at + 8, 4) = pack("N", 2); substr($c, $end, 0) = $more; for ($name, qw(stbl minf mdia trak moov)) { $at = rindex($c, $_) - 4; substr($c, $at, 4) = pack("N", unpack("N", substr($c, $at)) + length $more) } } $second = <>; $c = <>; $offset = unpack("x8N", body($c, "stco")) + unpack("x12%32N25", body($c, "stsz")); grow("stsd", substr(body($second, "stsd"), 8)); substr($c, rindex($c, "stsc") + 16, 4) = pack("N", 25); grow("stsc", pack("N3", 2, 25, 2)); grow("stco", pack("N", $offset)); print $c' b.mp4 c.mp4 > "$OUT""#
         ),
-        "frames=50",
+        "frames=50 pieces=false",
     ),
 ];
