@@ -30,7 +30,7 @@ use crate::cluster::membership::Membership;
 use crate::cluster::node_urls::Pages;
 use crate::cluster::origin_sweep::SweepSettings;
 use crate::playback::offline::Location;
-use crate::playback::{grants, on_demand};
+use crate::playback::{grants, mp4, on_demand, timeline};
 use crate::review::guest;
 
 /// Limits concurrent playlist builds from manifests, each of which may read megabytes.
@@ -39,6 +39,9 @@ const MANIFEST_READERS_MAX: usize = 4;
 /// Cached playlists of videos that are still being rendered: about as many as are rendered and
 /// watched at the same time.
 const GROWING_MAX: usize = 64;
+
+/// Cached indexes of rendered timelines. Most take a few kilobytes, and the longest about 10 MB.
+const TIMELINES_MAX: usize = 64;
 
 /// Statistics that change too fast for the catalogue. A service that has none supplies a closed
 /// channel.
@@ -127,6 +130,8 @@ pub struct Api {
     pub catalog: Handle,
     pub edge: Edge,
     pub blobs: blob::Store,
+    /// Imports the files that this node generates; `None` in tests without a spool.
+    pub uploads: Option<node_ingest::upload::Handle>,
     pub live: Live,
     /// Renders the Prometheus metrics.
     pub metrics: PrometheusHandle,
@@ -192,6 +197,8 @@ pub struct Transient {
     /// Playlists of videos that are still being rendered, by the number of their finished units.
     pub(super) growing: Arc<Cache<(GenerationId, usize), Arc<PlaylistTexts>>>,
     pub(super) on_demand: Arc<on_demand::State>,
+    pub(super) timelines: Arc<timeline::Indexes>,
+    pub(super) mp4_layouts: Arc<mp4::Layouts>,
 }
 
 impl Default for Transient {
@@ -204,6 +211,8 @@ impl Default for Transient {
             hint_times: grants::HintTimes::default(),
             growing: Arc::new(Cache::new(GROWING_MAX)),
             on_demand: Arc::default(),
+            timelines: Arc::new(Cache::new(TIMELINES_MAX)),
+            mp4_layouts: Arc::default(),
         }
     }
 }
@@ -261,6 +270,7 @@ impl Api {
             catalog,
             edge,
             blobs,
+            uploads: None,
             live,
             metrics: metrics_exporter_prometheus::PrometheusBuilder::new()
                 .build_recorder()

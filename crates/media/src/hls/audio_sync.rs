@@ -108,7 +108,7 @@ impl RecordingOffset {
     }
 
     /// Start of the recording in ticks; negative if it started before the video.
-    pub(super) const fn start(self) -> i64 {
+    pub const fn start(self) -> i64 {
         self.start
     }
 

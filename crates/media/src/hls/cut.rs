@@ -1,4 +1,4 @@
-//! Pure: cuts an on-demand segment out of a rendered segment.
+//! Pure: builds on-demand and string-out segments from the fragments of rendered segments.
 //!
 //! A rendered segment has one fragment per GOP, so whole fragments are copied. Segments of one
 //! rendition can come from different encoders while a full playlist names only one init segment, so
@@ -93,6 +93,60 @@ pub fn fragments(init: &[u8], segment: &[u8], ticks: Range<u64>) -> Result<Vec<u
     Ok(output)
 }
 
+/// Appends all fragments of `segment` to `output`, moved so that they cover `ticks`. Each gets the
+/// parameter sets of `init`, because a player can seek to any of them.
+///
+/// # Errors
+/// A file is damaged, or the segment has another duration.
+pub fn append_retimed(
+    output: &mut Vec<u8>,
+    init: &[u8],
+    segment: &[u8],
+    ticks: Range<u64>,
+) -> Result<(), Error> {
+    let defaults = Init::parse(init)?.defaults;
+    let sets = parameter_sets(init)?;
+    let mut next_tick = ticks.start;
+    let mut boxes = Boxes::new(segment);
+    while let (rest, Some((kind, content))) = (boxes.rest(), boxes.next()) {
+        let whole = &rest[..rest.len() - boxes.rest().len()];
+        if kind == *b"styp" && output.is_empty() {
+            output.extend_from_slice(whole);
+        } else if kind == *b"moof" {
+            let fragment = Fragment::parse(content, defaults)?;
+            let data = boxes.next().filter(|(kind, _)| kind == b"mdat");
+            let (_, data) = data.ok_or(fragment::Error::Missing("mdat"))?;
+            let mut moof = whole.to_vec();
+            // The worker writes version 1, in which the time has 64 bits.
+            match content_range(whole, *b"tfdt").map(|range| &mut moof[range]) {
+                Some([1, _, _, _, time @ ..]) if time.len() == 8 => {
+                    time.copy_from_slice(&next_tick.to_be_bytes());
+                }
+                _ => return Err(Error::Invalid("tfdt box")),
+            }
+            append(output, &moof, &fragment, data, &sets)?;
+            next_tick = next_tick.saturating_add(fragment.duration());
+        }
+    }
+    if next_tick != ticks.end {
+        return Err(Error::Coverage(ticks));
+    }
+    Ok(())
+}
+
+/// The SPS and PPS of an H.264 init segment as they appear in a sample; empty for other codecs.
+///
+/// # Errors
+/// The init segment is damaged.
+pub fn in_band_sets(init: &[u8]) -> Result<Vec<u8>, Error> {
+    let mut bytes = Vec::new();
+    for set in parameter_sets(init)? {
+        bytes.extend_from_slice(&size(set.len())?);
+        bytes.extend_from_slice(set);
+    }
+    Ok(bytes)
+}
+
 /// Appends the box `moof` and its `data`, with `sets` in the first sample.
 fn append(
     output: &mut Vec<u8>,
@@ -154,15 +208,21 @@ fn insertion(sample: &[u8], sets: &[&[u8]]) -> Option<(usize, Vec<u8>)> {
     Some((position, inserted))
 }
 
+/// The position in the box `moof` of the content of a `child` of its `traf` box.
+fn content_range(moof: &[u8], child: [u8; 4]) -> Option<Range<usize>> {
+    let mut range = 0..moof.len();
+    for wanted in [b"moof", b"traf", &child] {
+        let mut boxes = Boxes::new(moof.get(range.clone())?);
+        let (_, content) = boxes.by_ref().find(|(kind, _)| kind == wanted)?;
+        let end = range.end - boxes.rest().len();
+        range = end - content.len()..end;
+    }
+    Some(range)
+}
+
 /// The offset in the box `moof` of the size of its first sample (ISO/IEC 14496-12, 8.8.8).
 fn first_size_field(moof: &[u8]) -> Option<usize> {
-    let mut trun = 0..moof.len();
-    for wanted in [b"moof", b"traf", b"trun"] {
-        let mut boxes = Boxes::new(moof.get(trun.clone())?);
-        let (_, content) = boxes.by_ref().find(|(kind, _)| kind == wanted)?;
-        let end = trun.end - boxes.rest().len();
-        trun = end - content.len()..end;
-    }
+    let trun = content_range(moof, *b"trun")?;
     let (_, flags) = Reader::new(moof.get(trun.clone())?).version_flags()?;
     // The flags and the sample count come first, then the optional data offset, flags of the first
     // sample and duration.

@@ -8,6 +8,7 @@
 
 pub mod audio_sync;
 mod codec;
+pub mod concat;
 pub mod cut;
 pub mod full;
 mod language;

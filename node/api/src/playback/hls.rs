@@ -187,6 +187,8 @@ async fn file(
         let generation = catalog.generation(generation_id);
         // The files of an on-demand render are only served as segments of its parent.
         let generation = generation.filter(|g| g.video == video_id && !g.is_on_demand());
+        // A string-out's audio contains other videos, which this video's grant doesn't cover.
+        let generation = generation.filter(|g| g.stringout.is_none());
         generation.map(with_adopted_units)
     });
     let Some(generation) = generation else {
@@ -390,7 +392,7 @@ pub(crate) async fn manifests(
 /// Number of manifests that one request reads concurrently.
 const MANIFESTS_AT_ONCE: usize = 16;
 
-async fn read_manifest(
+pub(super) async fn read_manifest(
     api: &Api,
     generation: &Generation,
     unit: Unit,

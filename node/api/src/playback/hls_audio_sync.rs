@@ -57,7 +57,11 @@ pub(crate) fn peaks_url(
 }
 
 /// The audio recording that is synced to a generation, and its offset.
-fn used(catalog: &Catalog, video: VideoId, generation: GenerationId) -> Option<RecordingOffset> {
+pub(super) fn used(
+    catalog: &Catalog,
+    video: VideoId,
+    generation: GenerationId,
+) -> Option<RecordingOffset> {
     let found = catalog.generation(generation)?;
     let used = catalog.active_recording(video)?;
     let recording = catalog.video(used.recording)?.published?;

@@ -10,7 +10,7 @@ use reqwest::header::HeaderMap;
 
 use super::filter::Filter;
 use super::sequence::frames::parse_range;
-use super::{download_all, ls, sequence};
+use super::{download_all, download_mp4, ls, sequence};
 use crate::client::Client;
 use crate::client::matching::{self, Accept};
 use crate::output::{self, Part};
@@ -30,6 +30,13 @@ pub(crate) struct Args {
     /// Download the latest proxy of each video instead of its original.
     #[arg(long)]
     proxies: bool,
+    /// Download each video as an MP4 file with H.264 and AAC, remuxed from its largest rendition.
+    /// `--output` is then a file or a folder, and defaults to the current folder.
+    #[arg(long, conflicts_with_all = ["proxies", "frames", "all"])]
+    mp4: bool,
+    /// With `--mp4`, the rendition to download, such as 720p.
+    #[arg(long, value_name = "NAME", value_parser = download_mp4::parse_rendition, requires = "mp4")]
+    rendition: Option<String>,
     /// Output file. To save a single video directly instead of as a ZIP archive, give this file the
     /// same extension as the video (`.mov` with `--proxies`). The default is `videos.zip`. With
     /// `--all`, this is a folder. For one image sequence, it is a folder unless it ends in `.zip`,
@@ -77,6 +84,14 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         } else {
             error
         });
+    }
+    if args.mp4 {
+        let download = download_mp4::Download {
+            output: args.output.as_deref().unwrap_or_else(|| Path::new(".")),
+            rendition: args.rendition.as_deref(),
+            force: args.force,
+        };
+        return Box::pin(download.run(shared, &client, &videos)).await;
     }
     if let Some(folder) = frames_folder(&args, &videos)? {
         let (video, range) = (&videos[0], args.frames);

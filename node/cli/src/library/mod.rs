@@ -3,6 +3,7 @@
 pub(crate) mod bins;
 pub(crate) mod download;
 mod download_all;
+mod download_mp4;
 pub(crate) mod fields;
 pub(crate) mod filter;
 pub(crate) mod ls;
@@ -11,6 +12,7 @@ pub(crate) mod originals;
 pub(crate) mod rename;
 pub(crate) mod rm;
 pub(crate) mod sequence;
+pub(crate) mod set;
 pub(crate) mod show;
 pub(crate) mod tags;
 pub(crate) mod trash;

@@ -19,6 +19,7 @@ pub mod writer;
 mod card;
 pub mod card_identity;
 pub mod cluster;
+pub mod generated;
 mod handover;
 mod known_files;
 pub mod offline;

@@ -23,6 +23,7 @@ use tracing::{debug, info, warn};
 
 use super::Error;
 use super::active_upload::ActiveUpload;
+use super::generated;
 use super::registry::Handle;
 use super::session::Stage;
 use super::shape::Shape;
@@ -243,6 +244,10 @@ impl Service {
             }
             Stage::Receiving if self.has_expired(expires_at) && !is_received(live) => {
                 info!(upload = %live.upload(), "upload expired");
+                self.handle.abort(live.upload()).await
+            }
+            Stage::Receiving if generated::is_abandoned(&meta) && !is_received(live) => {
+                info!(upload = %live.upload(), "cancelled an import that a restart interrupted");
                 self.handle.abort(live.upload()).await
             }
             Stage::Receiving => self.finish_received(live).await,

@@ -151,6 +151,7 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
         catalog: core.view.clone(),
         edge: core.edge.clone(),
         blobs: core.originals.store().clone(),
+        uploads: Some(ingest.uploads),
         originals: core.originals.clone(),
         live: Live {
             node: core.catalog.node(),

@@ -14,6 +14,7 @@ pub(crate) mod moov;
 pub mod mov_tracks;
 pub mod movie;
 pub mod random_access;
+pub mod remux;
 pub mod samples;
 pub mod timed_text;
 pub mod write;

@@ -40,6 +40,17 @@ pub enum Brand {
     Mp4,
 }
 
+/// Parts of a track's sample table that don't come from its source.
+#[derive(Debug, Default)]
+pub(super) struct Extras {
+    /// Replaces the source's `stsd` box.
+    pub(super) stsd: Option<Vec<u8>>,
+    /// The number of each chunk's sample entry. The default is 1.
+    pub(super) entry_of_chunk: Vec<u32>,
+    /// Further boxes, such as sample groups.
+    pub(super) boxes: Vec<u8>,
+}
+
 /// Maximum size of the index. A day of video and audio needs a tenth of it.
 const INDEX_MAX: usize = 512 << 20;
 
@@ -52,6 +63,16 @@ impl FileLayout {
     /// # Errors
     /// A track's sample description cannot be copied.
     pub fn of(cut: &Cut<'_>, brand: Brand, start: Option<Start<'_>>) -> Result<Self, Error> {
+        Self::with_extras(cut, brand, start, &[])
+    }
+
+    /// Like [`Self::of`], with `extras` in the order of the tracks.
+    pub(super) fn with_extras(
+        cut: &Cut<'_>,
+        brand: Brand,
+        start: Option<Start<'_>>,
+        extras: &[Extras],
+    ) -> Result<Self, Error> {
         let order = interleaved(cut);
         let mut extents: Vec<(usize, Range<u64>)> = Vec::new();
         let mut bytes = 0_u64;
@@ -81,6 +102,7 @@ impl FileLayout {
                 cut,
                 brand,
                 start,
+                extras,
                 offsets: &offsets,
                 base,
                 large,
@@ -137,6 +159,7 @@ struct Layout<'a> {
     cut: &'a Cut<'a>,
     brand: Brand,
     start: Option<Start<'a>>,
+    extras: &'a [Extras],
     /// Chunk offsets of each track, relative to the first copied byte.
     offsets: &'a [Vec<u64>],
     /// File offset at which the media starts.
@@ -150,9 +173,11 @@ impl Layout<'_> {
         let count = u32::try_from(self.cut.tracks.len()).map_err(|_| Error::Damaged)?;
         let timecode = self.start.map(|_| count + 1);
         let mut moov = self.movie_header(count + 2);
+        let (mut extras, none) = (self.extras.iter(), Extras::default());
         for ((track, offsets), id) in self.cut.tracks.iter().zip(self.offsets).zip(1..) {
             let reference = timecode.filter(|_| track.track.kind == Kind::Video);
-            moov.extend(self.track(track, offsets, id, reference)?);
+            let extras = extras.next().unwrap_or(&none);
+            moov.extend(self.track(track, offsets, extras, id, reference)?);
         }
         if let (Some(start), Some(id)) = (self.start, timecode) {
             moov.extend(self.timecode_track(start, id));
@@ -177,6 +202,7 @@ impl Layout<'_> {
         &self,
         cut: &TrackCut<'_>,
         offsets: &[u64],
+        extras: &Extras,
         id: u32,
         timecode: Option<u32>,
     ) -> Result<Vec<u8>, Error> {
@@ -217,15 +243,23 @@ impl Layout<'_> {
         }
         minf.extend(data_reference());
         let stsd = find(&[*b"mdia", *b"minf", *b"stbl", *b"stsd"])?;
-        let mut stbl = descriptions(stsd, cut.parameter_sets.as_deref())?;
-        stbl.extend(self.tables(cut, offsets)?);
+        let mut stbl = match &extras.stsd {
+            Some(stsd) => stsd.clone(),
+            None => descriptions(stsd, cut.parameter_sets.as_deref())?,
+        };
+        stbl.extend(self.tables(cut, offsets, extras)?);
         minf.extend(boxed(*b"stbl", &stbl));
         mdia.extend(boxed(*b"minf", &minf));
         track.extend(boxed(*b"mdia", &mdia));
         Ok(boxed(*b"trak", &track))
     }
 
-    fn tables(&self, cut: &TrackCut<'_>, offsets: &[u64]) -> Result<Vec<u8>, Error> {
+    fn tables(
+        &self,
+        cut: &TrackCut<'_>,
+        offsets: &[u64],
+        extras: &Extras,
+    ) -> Result<Vec<u8>, Error> {
         let spans = || cut.spans();
         let packed = legacy_samples(cut);
         let durations = spans().map(|span| match packed {
@@ -262,8 +296,9 @@ impl Layout<'_> {
             tables.extend(body.boxed(*b"stss"));
         }
         tables.extend(sizes(cut, packed));
-        tables.extend(chunk_runs(cut, packed));
+        tables.extend(chunk_runs(cut, packed, &extras.entry_of_chunk));
         tables.extend(self.chunk_offsets(offsets));
+        tables.extend(&extras.boxes);
         Ok(tables)
     }
 
@@ -518,18 +553,20 @@ fn sizes(cut: &TrackCut<'_>, packed: Option<u32>) -> Vec<u8> {
     body.boxed(*b"stsz")
 }
 
-fn chunk_runs(cut: &TrackCut<'_>, packed: Option<u32>) -> Vec<u8> {
-    let mut entries: Vec<(u32, u32)> = Vec::new();
+fn chunk_runs(cut: &TrackCut<'_>, packed: Option<u32>, entry_of_chunk: &[u32]) -> Vec<u8> {
+    let mut entries: Vec<(u32, (u32, u32))> = Vec::new();
+    let mut sample_entries = entry_of_chunk.iter().copied();
     for (chunk, number) in cut.chunks.iter().zip(1..) {
         let samples = chunk.samples().saturating_mul(packed.unwrap_or(1));
-        if entries.last().is_none_or(|(_, last)| *last != samples) {
-            entries.push((number, samples));
+        let run = (samples, sample_entries.next().unwrap_or(1));
+        if entries.last().is_none_or(|(_, last)| *last != run) {
+            entries.push((number, run));
         }
     }
     let mut body = Body::full(0, 0);
     body.u32(count(entries.len()));
-    for (number, samples) in entries {
-        body.u32(number).u32(samples).u32(1);
+    for (number, (samples, sample_entry)) in entries {
+        body.u32(number).u32(samples).u32(sample_entry);
     }
     body.boxed(*b"stsc")
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use catalog::access::caller::Caller;
 use catalog::command::{AssignJob, FinishJob, JobResult, UnitTotals};
-use catalog::render::generation::Generation;
+use catalog::render::generation::{Generation, Stage};
 use catalog::render::job::Kind;
 use catalog::{Command, Reply};
 use node_core::playlists::is_published;
@@ -13,7 +13,7 @@ use protocol::id::{BlobHash, JobId, NodeId};
 use protocol::job::Unit;
 use protocol::media::isobmff::Boxes;
 use protocol::media::isobmff::fragment::{Defaults, Fragment};
-use protocol::media::manifest::{Manifest, Object, Segment, Track, TrackKind};
+use protocol::media::manifest::{Manifest, Object, Segment, Still, Track, TrackKind};
 use protocol::media::{FrameRange, FrameRate, Resolution};
 use protocol::time::Timestamp;
 use worker::audio::pipeline as audio;
@@ -114,7 +114,7 @@ pub(super) async fn assign(node: &Node, job: JobId) -> u32 {
 }
 
 /// Renders and publishes the queued video and audio units of `video` that `is_wanted` selects.
-pub(super) async fn render(
+pub(crate) async fn render(
     node: &Node,
     video: VideoId,
     is_wanted: impl Fn(&Generation, Unit) -> bool,
@@ -126,7 +126,9 @@ pub(super) async fn render(
         };
         let record = node.catalog.read(|c| c.generation(generation).cloned());
         let record = record.unwrap();
-        if !matches!(unit, Unit::Piece(_) | Unit::Audio(_)) || !is_wanted(&record, unit) {
+        let has_tracks =
+            matches!(unit, Unit::Piece(_) | Unit::Audio(_)) || record.stringout.is_some();
+        if !has_tracks || !is_wanted(&record, unit) {
             continue;
         }
         let folder = node.outbox().join(generation.to_string());
@@ -148,7 +150,12 @@ pub(super) async fn render(
     }
     node.publish_until(|c| {
         let mut units = rendered.iter();
-        units.all(|(id, unit)| c.generation(*id).is_none_or(|it| is_published(it, *unit)))
+        units.all(|(id, unit)| {
+            c.generation(*id).is_none_or(|it| match unit {
+                Unit::Clip => it.stage == Stage::Published,
+                _ => is_published(it, *unit),
+            })
+        })
     })
     .await;
 }
@@ -185,9 +192,22 @@ pub(super) fn write_unit(folder: &Path, generation: &Generation, unit: Unit) -> 
     };
     let frame_rate = FrameRate::new(30_000, 1001).unwrap();
     let mut manifest = Manifest::default();
-    if let Unit::Piece(number) = unit {
-        let frames = generation.pieces[number as usize];
-        manifest.frames = Some(frames);
+    let frames = match unit {
+        Unit::Piece(number) => generation.pieces[number as usize],
+        Unit::Audio(number) => generation.sound[number as usize],
+        // A piece or the audio of a timeline.
+        _ => FrameRange {
+            start: 0,
+            end: generation.pieces[0].len(),
+        },
+    };
+    manifest.frames = Some(frames).filter(|_| !matches!(unit, Unit::Audio(_)));
+    if manifest.frames.is_some() && !generation.renditions.is_empty() {
+        manifest.stills.extend((unit == Unit::Clip).then(|| Still {
+            resolution: generation.renditions[0].resolution,
+            width_class: 640,
+            object: write("poster".to_owned(), "jpg", b"poster".to_vec()),
+        }));
         for rendition in generation.up_front() {
             let (name, resolution) = (&rendition.name, rendition.resolution);
             let segments = split(frames, SEGMENT).into_iter();
@@ -204,9 +224,9 @@ pub(super) fn write_unit(folder: &Path, generation: &Generation, unit: Unit) -> 
                 segments: gops.map(|gops| listed(name, &gops, FRAME)).collect(),
             });
         }
-    } else if let Unit::Audio(number) = unit {
+    } else {
         let aac = |frame| audio::first_frame(frame_rate.frame_to_ns(frame));
-        let segments = split(generation.sound[number as usize], SEGMENT).into_iter();
+        let segments = split(frames, SEGMENT).into_iter();
         let runs = segments.map(|frames| aac(frames.start)..aac(frames.end));
         manifest.tracks.push(Track {
             name: "audio".to_owned(),

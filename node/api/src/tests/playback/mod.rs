@@ -1,8 +1,9 @@
 //! Tests of HLS playback and its access control.
 
-mod cmaf;
+pub(crate) mod cmaf;
 mod cut;
 pub(crate) mod grants;
 pub(crate) mod hls;
+mod mp4;
 mod offline;
 mod on_demand;

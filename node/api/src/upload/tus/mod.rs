@@ -9,6 +9,7 @@ mod handlers;
 
 mod create;
 mod head_and_patch;
+mod link;
 mod terminated;
 pub mod ticket;
 mod unfinished;
@@ -18,6 +19,11 @@ mod routes;
 
 pub use handlers::router;
 pub(crate) use routes::routes;
+
+/// The problem document for an upload that was refused or has failed.
+pub(crate) fn error_response(error: node_ingest::upload::Error) -> axum::response::Response {
+    axum::response::IntoResponse::into_response(problem::Error::Upload(error))
+}
 
 #[cfg(test)]
 mod extension_tests;

@@ -28,6 +28,7 @@ use super::{Begin, Handle, Options, Service, quic, writer};
 
 mod cards;
 mod drain;
+mod generated;
 mod offline;
 mod packs;
 mod roam;
