@@ -119,6 +119,11 @@ uuid_id!(
     "subclip id"
 );
 uuid_id!(
+    /// A string-out: an ordered list of subclips and videos.
+    StringoutId,
+    "string-out id"
+);
+uuid_id!(
     /// An edit proxy: a file for editing software, rendered from a video with a preset.
     ProxyId,
     "proxy id"
@@ -167,6 +172,11 @@ uuid_id!(
     /// A review link, which gives access to guests without an account.
     ShareId,
     "review link id"
+);
+uuid_id!(
+    /// An upload link, through which guests send files to a project.
+    UploadLinkId,
+    "upload link id"
 );
 uuid_id!(
     /// A guest who uses a review link.

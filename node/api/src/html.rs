@@ -30,6 +30,12 @@ pub(super) fn data(json: &serde_json::Value) -> String {
     format!("<script type=\"application/json\" id=\"first\">{json}</script>")
 }
 
+/// A page without scripts, for signing in and similar steps. Both arguments are HTML.
+pub(super) fn account_page(title: &str, body: &str) -> String {
+    let page = include_str!("access/session/page.html");
+    page.replace("{title}", title).replace("{body}", body)
+}
+
 pub(super) fn escaped(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for letter in text.chars() {

@@ -24,6 +24,7 @@ mod ui;
 pub mod upload;
 mod view;
 
+pub use access::session::setup::setup_path;
 pub use cluster::node_urls::Pages;
 pub use error::Error;
 pub use server::acceptor::Acceptor;

@@ -68,10 +68,14 @@ pub(crate) fn run(args: Args) -> Result<ExitCode, Error> {
         file: args.machine.config,
         token: args.join_token,
     };
+    let require_token = config.auth.require_token;
     let ended = runtime.block_on(async {
         let app = App::load(config, node, start).await?;
         if let Some(url) = &app.url {
             print_address(url);
+        }
+        if let Some(url) = app.setup_url() {
+            print_setup_link(&url, require_token);
         }
         app.run().await
     });
@@ -97,5 +101,21 @@ fn restart() -> Error {
 fn print_address(url: &str) {
     if std::io::stderr().is_terminal() {
         eprintln!("\n  Reelmesh is running. Open {url} in a browser.\n");
+    }
+}
+
+/// Prints the link that creates the first administrator. A cluster that requires API tokens doesn't
+/// log it, because readers of the log would gain access.
+#[expect(clippy::print_stderr, reason = "this is the command line")]
+fn print_setup_link(url: &str, require_token: bool) {
+    if std::io::stderr().is_terminal() {
+        eprintln!(
+            "  To turn on sign-in, create the first administrator with this setup link:\n  {url}\n"
+        );
+    } else if !require_token {
+        tracing::info!(
+            url,
+            "sign-in is off; open the setup link to create the first administrator"
+        );
     }
 }

@@ -98,7 +98,7 @@ test("shares a selection, a bin and a subclip", { tag: "@long" }, async ({ page,
   await openVideo(page, videos.main);
   await page.getByRole("tab", { name: /^Subclips/ }).click();
   await button(page, "Create review link for Harbour").click();
-  expect(await submit()).toMatchObject({ items: [{ clip: clip.id }] });
+  expect(await submit()).toMatchObject({ items: [{ clip: clip.id }], restrict_subclips: true });
 });
 
 test.describe("with users", () => {

@@ -13,10 +13,20 @@ const user = (...levels: AccessLevel[]) =>
 test.each([
   ["a user without projects", user(), false, "account projects"],
   ["a reviewer", user("viewer", "reviewer"), false, "account projects"],
-  ["an editor", user("viewer", "editor"), true, "account projects links rules"],
-  ["a manager", user("manager"), true, "account projects links rules webhooks activity"],
-  ["an admin", { ...user(), is_admin: true }, true, "account projects users links rules webhooks activity"],
-  ["sign-in off", { ...user(), has_people: false, is_admin: true }, true, "account links rules webhooks"],
+  ["an editor", user("viewer", "editor"), true, "account projects links uploadLinks rules"],
+  ["a manager", user("manager"), true, "account projects links uploadLinks rules webhooks activity"],
+  [
+    "an admin",
+    { ...user(), is_admin: true },
+    true,
+    "account projects users links uploadLinks branding rules webhooks activity",
+  ],
+  [
+    "sign-in off",
+    { ...user(), has_people: false, is_admin: true },
+    true,
+    "account links uploadLinks branding rules webhooks",
+  ],
 ])("uploads and settings for %s", (_, me, uploads, pages) => {
   expect(canUpload(me)).toBe(uploads);
   expect(settingsPages(me).map(({ name }) => name)).toEqual(pages.split(" "));

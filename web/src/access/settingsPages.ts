@@ -10,6 +10,8 @@ const PAGES = [
   { path: "/projects", name: "projects", icon: "grid", isFor: (me: Me) => me.has_people },
   { path: "/people", name: "users", icon: "user", isFor: (me: Me) => me.has_people && me.is_admin },
   { path: "/links", name: "links", icon: "link", isFor: canUpload },
+  { path: "/upload-links", name: "uploadLinks", icon: "upload", isFor: canUpload },
+  { path: "/branding", name: "branding", icon: "tag", isFor: (me: Me) => me.is_admin },
   { path: "/rules", name: "rules", icon: "film", isFor: canUpload },
   { path: "/webhooks", name: "webhooks", icon: "export", isFor: canManage },
   { path: "/history", name: "activity", icon: "clock", isFor: (me: Me) => me.has_people && canManage(me) },

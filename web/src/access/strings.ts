@@ -8,6 +8,9 @@ export const ACCESS = texts("ACCESS", {
   account: "Your account",
   users: "Users",
   links: "Review links",
+  uploadLinks: "Upload links",
+  requestFiles: "Request files with an upload link",
+  branding: "Branding",
   projects: "Projects",
   trash: "Trash",
   activity: "Activity",
@@ -36,7 +39,11 @@ export const ACCOUNT = texts("ACCOUNT", {
   signedInAs: (name: string) => `Signed in as ${name}`,
   signInOff: "Sign-in is off: anyone who can reach this server has full access.",
   signInOffHint:
-    "To turn it on, create the first administrator by running this command on any node. Users will then have to sign in, and will see only their own projects.",
+    "To turn it on, create the first administrator. Users will then have to sign in, and will see only their own projects.",
+  setupLink: "Open the setup link",
+  setupLinkHint:
+    "Reelmesh prints a one-time link in its terminal when it starts. If it runs as a service, find the newest link in its log:",
+  setupCommand: "Or run this command on any node",
   fullNameHint: "Shown next to your comments and activity.",
   password: "Change password",
   oldPassword: "Current password",

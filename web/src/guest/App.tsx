@@ -1,7 +1,7 @@
 // The page behind a link, open or closed.
 
-import { useEffect } from "react";
-import { Ended, PassphraseForm } from "./Gates";
+import { useEffect, useState } from "react";
+import { Ended, NameForm, PassphraseForm } from "./Gates";
 import { NameDialog } from "./name";
 import { ReviewPage } from "./ReviewPage";
 import type { Session } from "./session";
@@ -19,11 +19,15 @@ export function App({ session }: { session: Session }) {
     document.title = title;
   }, [title]);
   const known = review?.name;
+  const [entered, setEntered] = useState("");
+  const watermark = review?.watermark ? entered || readName() || known || "" : null;
   useEffect(() => {
     if (known && !readName()) saveName(known);
   }, [known]);
   useEffect(() => {
-    session.onRefused = (change, reason) => {
+    session.onRefused = (change, detail, code) => {
+      if (code === "timeline_changed") void session.refresh();
+      const reason = { timeline_changed: W.timelineChanged, frame_in_gap: W.inGap }[code] ?? detail;
       const text = change.kind === "note" ? change.note.text : "text" in change ? change.text : "";
       if (text) keepRefused(session.link, { text, reason });
       tell(`${W.refused} ${reason}`, null, true);
@@ -34,7 +38,13 @@ export function App({ session }: { session: Session }) {
       {gate === "passphrase" && <PassphraseForm session={session} />}
       {gate === "ended" && <Ended pending={pending} />}
       {gate === "loading" && <main className="gate">{W.buffering}</main>}
-      {gate === "open" && review && <ReviewPage session={session} state={state} review={review} />}
+      {gate === "open" &&
+        review &&
+        (watermark === "" ? (
+          <NameForm review={review} onName={setEntered} />
+        ) : (
+          <ReviewPage session={session} state={state} review={review} watermark={watermark} />
+        ))}
       <NameDialog />
       <Toasts />
     </>

@@ -1,8 +1,12 @@
-// What stands in the place of a review that is closed: the passphrase, or that the link has ended.
+// The screens before a review: its password, the name for its watermark, or a notice that the link has expired.
 
 import { useState } from "react";
 import { Refusal, type Session, type State } from "./session";
 import { W } from "./i18n";
+import { Brand } from "../ui/Brand";
+import { NAME_MAX } from "./name";
+import { saveName } from "./storage";
+import type { Review } from "./types";
 
 export function PassphraseForm({ session }: { session: Session }) {
   const [passphrase, setPassphrase] = useState("");
@@ -44,6 +48,41 @@ export function PassphraseForm({ session }: { session: Session }) {
         </p>
         <button className="button button-primary" type="submit" disabled={isBusy}>
           {W.open}
+        </button>
+      </form>
+    </main>
+  );
+}
+
+export function NameForm({ review, onName }: { review: Review; onName: (name: string) => void }) {
+  return (
+    <main className="gate">
+      <Brand {...review} />
+      <header>
+        <h1 className="break">{review.title}</h1>
+        {review.sender && <p className="hint">{W.sharedBy(review.sender)}</p>}
+      </header>
+      <form
+        onSubmit={(event) => {
+          event.preventDefault();
+          const name = String(new FormData(event.currentTarget).get("name")).trim();
+          saveName(name);
+          onName(name);
+        }}
+      >
+        <p id="watermark-hint">{W.watermarkHint}</p>
+        <input
+          className="field"
+          name="name"
+          maxLength={NAME_MAX}
+          autoComplete="name"
+          placeholder={W.name}
+          aria-label={W.name}
+          aria-describedby="watermark-hint"
+          required
+        />
+        <button className="button button-primary" type="submit">
+          {W.next}
         </button>
       </form>
     </main>

@@ -1,13 +1,15 @@
 // The page of an open link: one film with its notes, and a box to write in.
 
 import { useCallback, useEffect, useRef, useState } from "react";
-import { bytes } from "../lib/format";
+import { bytes, percent } from "../lib/format";
+import { Brand } from "../ui/Brand";
+import { Icon } from "../ui/Icon";
 import type { Action } from "../playback/shortcuts/keys";
 import { Layer, Tools, usePen } from "./comments/DrawingBoard";
 import { Cell } from "./cell";
 import { Composer } from "./comments/Composer";
-import { EMPTY, useDraft } from "./comments/draft";
-import { filmOf, inOrder, permille, type Film } from "./video";
+import { EMPTY, isEmpty, useDraft } from "./comments/draft";
+import { durationOf, filmOf, inOrder, permille, type Film } from "./video";
 import { Films } from "./VideoList";
 import { withName } from "./name";
 import { Notes } from "./comments/Comments";
@@ -30,7 +32,7 @@ interface ReviewPageProps {
   review: Review;
 }
 
-export function ReviewPage({ session, state, review }: ReviewPageProps) {
+export function ReviewPage({ session, state, review, watermark }: ReviewPageProps & Pick<Film, "watermark">) {
   const { title, welcome, videos } = review;
   const [chosen, setChosen] = useState(() => location.hash.slice(1));
   const choose = useCallback((id: string) => {
@@ -44,7 +46,7 @@ export function ReviewPage({ session, state, review }: ReviewPageProps) {
     return () => removeEventListener("hashchange", read);
   }, []);
   const video = videos.find(({ id }) => id === chosen) ?? videos[0];
-  const film = video ? filmOf(video) : null;
+  const film = video ? filmOf(video, watermark) : null;
   const [player] = useState(() => new Cell<PlayerHandle | null>(null));
   const together = useTogether({ session, film, player, leading: review.leading, choose });
   const [visit] = useState(() => {
@@ -57,23 +59,34 @@ export function ReviewPage({ session, state, review }: ReviewPageProps) {
   return (
     <div className="review">
       <header className="head">
-        <h1>{title}</h1>
-        {video && film && (
-          <p className="hint">
-            {film.title !== title && <span className="break">{film.title}</span>}
-            {video.versions > 1 && (
-              <span>
-                {W.version(video.version)}
-                {video.version === video.versions && ` (${W.newest})`}
-              </span>
-            )}
-            {isNewFilm(visit, video.id) && <span className="new">{W.newSince}</span>}
-          </p>
+        <Brand {...review} />
+        <div className="titles">
+          <h1>{title}</h1>
+          {video && film && (
+            <p className="hint">
+              {film.title !== title && <span className="break">{film.title}</span>}
+              {video.versions > 1 && (
+                <span>
+                  {W.version(video.version)}
+                  {video.version === video.versions && ` (${W.newest})`}
+                </span>
+              )}
+              {durationOf(film) && <span className="numeric">{durationOf(film)}</span>}
+              {review.sender && <span>{W.sharedBy(review.sender)}</span>}
+              {isNewFilm(visit, video.id) && <span className="new">{W.newSince}</span>}
+            </p>
+          )}
+        </div>
+        {video?.mp4_url && (
+          <a className="button" href={video.mp4_url} download aria-label={W.downloadMp4}>
+            <Icon name="download" />
+            <span>{W.downloadMp4}</span>
+          </a>
         )}
       </header>
       {video && film ? (
         <FilmView
-          key={video.id}
+          key={`${video.id} ${video.timeline?.revision}`}
           {...{ session, state, review, video, film, player, together, visit }}
           films={
             videos.length > 1 ? (
@@ -105,7 +118,9 @@ function FilmView({ session, state, review, video, film, player, together, visit
     ({ in_frame, out_frame }) => in_frame < film.end && out_frame > film.first,
   );
   const [rest] = useState(() => new Cell(film.first));
-  const [draft, change] = useDraft(session.link, film.id, film.numbering?.first ?? 0);
+  const { timeline } = video;
+  const revision = timeline?.revision;
+  const [draft, change] = useDraft(session.link, film.id, film.numbering?.first ?? 0, revision);
   const [isDrawing, setDrawing] = useState(false);
   const [pen, setPen] = usePen();
   const field = useRef<HTMLTextAreaElement>(null);
@@ -131,7 +146,14 @@ function FilmView({ session, state, review, video, film, player, together, visit
     withName((name) => {
       const at = rest.get();
       const { in: in_frame, out: out_frame } = draft.pin ?? { in: at, out: at + 1 };
-      const note = { in_frame, out_frame, text: draft.text.trim(), strokes: [...draft.strokes], name };
+      const note = {
+        in_frame,
+        out_frame,
+        text: draft.text.trim(),
+        strokes: [...draft.strokes],
+        name,
+        revision,
+      };
       session.change({ kind: "note", video: film.id, note });
       change(EMPTY);
       setDrawing(false);
@@ -217,12 +239,18 @@ function FilmView({ session, state, review, video, film, player, together, visit
             board={board}
           />
         ) : (
-          <div className="picture surround" data-status="">
+          <section className="picture surround" data-status="" aria-label={film.title}>
             <Poster film={film} />
-            <p className="notice" role="status">
-              {status}
-            </p>
-          </div>
+            <div className="notice">
+              <p role="status">{status}</p>
+              {timeline && video.status !== "failed" && (
+                <>
+                  <progress aria-label={status} value={timeline.progress_permille} max={1000} />
+                  <p className="hint numeric">{percent(timeline.progress_permille)}</p>
+                </>
+              )}
+            </div>
+          </section>
         )}
       </div>
       <main className="side">
@@ -232,10 +260,20 @@ function FilmView({ session, state, review, video, film, player, together, visit
             {state.isOffline ? W.offline : W.disconnected}
           </p>
         )}
-        <Refused link={session.link} />
+        <Refused
+          link={session.link}
+          onEdit={
+            review.comments && film.url && isEmpty(draft)
+              ? (text) => {
+                  change({ text, pin: null });
+                  field.current?.focus();
+                }
+              : null
+          }
+        />
         {parts.welcome && <p className="welcome">{parts.welcome}</p>}
         {!film.hasSound && !film.still && film.url && <p className="hint">{W.noAudio}</p>}
-        {review.verdicts && film.url && (
+        {review.verdicts && film.url && !timeline?.is_stringout && (
           <Verdict session={session} video={video} isWithdrawn={state.withdrawn.includes(video.id)} />
         )}
         <Notes
@@ -264,6 +302,7 @@ function FilmView({ session, state, review, video, film, player, together, visit
         <Composer
           film={film}
           draft={draft}
+          isOutdated={draft.revision !== revision && !isEmpty(draft)}
           rest={rest}
           field={field}
           isDrawing={isDrawing}
@@ -278,7 +317,8 @@ function FilmView({ session, state, review, video, film, player, together, visit
   );
 }
 
-function statusOf({ status, sequence }: ReviewVideo): string {
+function statusOf({ status, sequence, timeline }: ReviewVideo): string {
+  if (timeline) return status === "failed" ? W.notPrepared : W.preparing;
   if (sequence?.files === 0) return W.noFrames;
   switch (status) {
     case "uploading":

@@ -1,7 +1,7 @@
 // The films behind one link, to choose from.
 
 import { StillLook } from "../editing/luts/StillLut";
-import { filmOf } from "./video";
+import { durationOf, filmOf } from "./video";
 import type { ReviewVideo } from "./types";
 import { W } from "./i18n";
 
@@ -18,7 +18,7 @@ export function Films({ link, videos, chosen, onChoose }: FilmsProps) {
     <nav className="films" aria-label={W.videos}>
       {videos.map((video) => {
         const { id, thumbnails } = video;
-        const { title, look } = filmOf(video);
+        const { title, look, ...timing } = filmOf(video);
         return (
           <a
             key={id}
@@ -41,6 +41,7 @@ export function Films({ link, videos, chosen, onChoose }: FilmsProps) {
               />
             )}
             <span className="film-name">{title}</span>
+            <span className="duration numeric">{durationOf(timing)}</span>
           </a>
         );
       })}

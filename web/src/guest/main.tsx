@@ -7,8 +7,9 @@ import { App } from "./App";
 import { Session, type First } from "./session";
 import { loadWords } from "./i18n";
 import { parseResponse, routePath, withBase } from "../lib/basePath";
+import type { UploadRequest } from "./upload/UploadPage";
 
-function first(): First {
+function first(): First & { upload?: UploadRequest | null } {
   try {
     return parseResponse(document.getElementById("first")?.textContent ?? "") as First;
   } catch {
@@ -17,7 +18,16 @@ function first(): First {
 }
 
 async function start(root: HTMLElement) {
-  const session = new Session(withBase(routePath()).replace(/\/$/, ""), first());
+  const link = withBase(routePath()).replace(/\/$/, "");
+  const { upload, ...data } = first();
+  if (upload) {
+    const [{ UploadPage }] = await Promise.all([import("./upload/UploadPage"), loadWords()]);
+    return render(h(UploadPage as never, { link, upload }), root);
+  }
+  const session = new Session(
+    link,
+    upload === null ? { review: null, passphrase: false, ended: true } : data,
+  );
   await loadWords();
   render(h(App as never, { session }), root);
   await posterPainted();

@@ -5,7 +5,7 @@ import { Cell, useValue } from "./cell";
 import { readName, saveName } from "./storage";
 import { W } from "./i18n";
 
-const NAME_MAX = 80;
+export const NAME_MAX = 80;
 
 const question = new Cell<((name: string) => void) | null>(null);
 

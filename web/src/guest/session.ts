@@ -58,7 +58,7 @@ const KEEPALIVE_MAX = 30_000;
 export class Session {
   state: State;
   /** Called when the node refuses a change for good. */
-  onRefused: (change: Change, reason: string) => void = () => undefined;
+  onRefused: (change: Change, reason: string, code: string) => void = () => undefined;
   onLeading: (leading: Leading | null) => void = () => undefined;
   /** Time of the node minus that of this device, in milliseconds. */
   private offset: number | null = null;
@@ -258,7 +258,7 @@ export class Session {
       // An earlier attempt succeeded, and its idempotency key has expired since.
       if (code === "exists") void this.refresh();
       // What was deleted by somebody else is gone, as was wanted.
-      else if (status !== 404 || due.change.kind !== "delete") this.onRefused(due.change, message);
+      else if (status !== 404 || due.change.kind !== "delete") this.onRefused(due.change, message, code);
       return 0;
     }
   }

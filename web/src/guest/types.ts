@@ -8,6 +8,7 @@ export type Leading = Body<"Leading">;
 export type NewNote = Pick<Body<"NewNote">, "name" | "text" | "strokes"> & {
   in_frame: number;
   out_frame?: number;
+  revision?: string | undefined;
 };
 export type NewStroke = Body<"NewStroke">;
 export type Review = Omit<Body<"Review">, "videos"> & { videos: ReviewVideo[] };

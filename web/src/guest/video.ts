@@ -1,6 +1,7 @@
 // Pure: what the player needs to know of a film behind a link.
 
 import type { ChosenLook, FrameRate, Thumbnail } from "../api/types";
+import { clock, durationSeconds } from "../lib/format";
 import type { Aspect } from "../review/drawings/strokes";
 import { timecodeAt } from "../playback/timecode";
 import type { ReviewNote, ReviewVideo } from "./types";
@@ -31,10 +32,14 @@ export interface Film {
   still: Thumbnail | null;
   /** What everybody sees; `null` for the picture as it was recorded. */
   look: ChosenLook | null;
+  /** The items of a string-out; empty for other videos. */
+  items: NonNullable<ReviewVideo["timeline"]>["items"];
+  /** The name to overlay on the image. */
+  watermark: string | null;
 }
 
-export function filmOf(video: ReviewVideo): Film {
-  const { clip, hls_url: url, look, sequence } = video;
+export function filmOf(video: ReviewVideo, watermark: string | null = null): Film {
+  const { clip, hls_url: url, look, sequence, timeline } = video;
   return {
     id: video.id,
     title: clip?.name || video.filename,
@@ -47,12 +52,23 @@ export function filmOf(video: ReviewVideo): Film {
     aspect: { width: video.width ?? 16, height: video.height ?? 9 },
     url,
     isCut: clip !== null,
-    // The waveform is missing until all audio is rendered.
-    hasSound: video.peaks_url !== null || video.status !== "ready",
+    // The waveform is missing until all audio is rendered, and timelines have none.
+    hasSound: video.peaks_url !== null || video.status !== "ready" || Boolean(timeline),
     thumbnails: video.thumbnails,
     still: largeImage(video.thumbnails),
     look: look?.look === "off" ? null : look,
+    items: timeline?.is_stringout ? timeline.items : [],
+    watermark,
   };
+}
+
+/** The string-out item that contains a frame. A gap is an item without a name. */
+export const itemAt = ({ items }: Pick<Film, "items">, frame: number) =>
+  items.findLast(({ start_frame }) => start_frame <= frame);
+
+/** The duration as `1:05` or `1:02:05`; empty for a still, and while it is unknown. */
+export function durationOf({ first, end, rate }: Pick<Film, "first" | "end" | "rate">): string {
+  return end - first > 1 ? clock(durationSeconds(end - first, rate)).replace(/^(00:)?0?/, "") : "";
 }
 
 export const placeOf = (film: Film, frame: number) =>

@@ -4,6 +4,8 @@ import "./upload.css";
 import { useEffect, useState } from "react";
 import { useMe } from "../access/api";
 import { hasRole } from "../access/projectRole";
+import { ACCESS } from "../access/strings";
+import { Link } from "../lib/router";
 import { ProgressBar } from "../ui/ProgressBar";
 import { bytes, percent } from "../lib/format";
 import { usePageTitle } from "../lib/hooks";
@@ -64,6 +66,9 @@ export default function Upload() {
         {UPLOAD.separate}
       </label>
       <TargetNodeNote />
+      <p className="hint">
+        <Link to="/upload-links">{ACCESS.requestFiles}</Link>
+      </p>
       {unfinished.length > 0 && (
         <div className="upload-list">
           <h2>{UPLOAD.unfinished}</h2>

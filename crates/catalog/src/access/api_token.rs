@@ -9,26 +9,30 @@ use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 use protocol::upload::FileKey;
 
+use super::branding::SetBranding;
 use super::caller::{Actor, AuthorId, Principal};
 use crate::Catalog;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Rejection, Reply};
 use crate::upload::OpenUpload;
+use crate::upload::link::{UploadLink, UploadLinkCommand};
 
 /// Maximum number of API tokens.
 const TOKENS_MAX: usize = 10_000;
 /// Maximum length of a token name in characters.
 const NAME_MAX_CHARS: usize = 100;
 
-/// Changes to API tokens. Append only.
+/// Changes to API tokens, upload links and branding. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 #[repr(u8)]
 pub enum AccessCommand {
     /// Creates an API token.
     CreateToken(CreateApiToken) = 0,
     /// Revokes a token. Videos that were uploaded with it are kept.
-    RevokeToken { name: String } = 1,
+    RevokeToken {
+        name: String,
+    } = 1,
     /// Changes the quota of a token.
     SetQuota(SetQuota) = 2,
     /// Opens an upload that is charged to a token.
@@ -37,6 +41,8 @@ pub enum AccessCommand {
     ReplaceSecret(Only<2, ReplaceSecret>) = 4,
     /// Sets a token's project roles and expiry.
     SetScope(Only<2, SetScope>) = 5,
+    UploadLink(Only<3, UploadLinkCommand>) = 6,
+    SetBranding(Only<3, SetBranding>) = 7,
 }
 
 /// Sets the scope of a token.
@@ -106,6 +112,8 @@ pub struct ApiToken {
     pub person: Since<2, Option<PersonId>>,
     /// The token's permissions and expiry. `None` allows everything except administration.
     pub scope: Since<2, Option<Scope>>,
+    /// The upload link, if this record is its account.
+    pub upload_link: Since<3, Option<Box<UploadLink>>>,
 }
 
 /// A token's previous secret, which stays valid for a while after rotation.
@@ -128,7 +136,13 @@ impl ApiToken {
             previous: Since(None),
             person: Since(Some(user)),
             scope: Since(None),
+            upload_link: Since(None),
         }
+    }
+
+    /// Whether this is an API token, rather than the account of a user or an upload link.
+    pub fn is_token(&self) -> bool {
+        self.person.is_none() && self.upload_link.is_none()
     }
 
     /// Remaining quota in bytes.
@@ -164,6 +178,8 @@ impl Catalog {
             AccessCommand::OpenUpload(command) => self.open_charged(context, command),
             AccessCommand::ReplaceSecret(Only(command)) => self.replace_secret(command),
             AccessCommand::SetScope(Only(command)) => self.set_scope(command),
+            AccessCommand::UploadLink(Only(command)) => self.change_upload_links(context, command),
+            AccessCommand::SetBranding(Only(command)) => self.set_branding(command),
         }
     }
 
@@ -246,6 +262,7 @@ impl Catalog {
             previous: Since(None),
             person: Since(None),
             scope: Since(scope),
+            upload_link: Since(None),
         };
         self.api_tokens.insert(hash, token);
         Ok(Reply::Done)
@@ -324,6 +341,7 @@ impl Catalog {
             Rejection::check_quota(&owner, used_bytes, quota_bytes)?;
         }
         let reply = self.open_upload(context, open, key)?;
+        self.count_link_upload(&hash);
         self.load_charge(Charge {
             video,
             token: hash,
@@ -351,7 +369,7 @@ impl Catalog {
 
     pub(crate) fn named_token(&self, name: &str) -> Result<&ApiToken, Rejection> {
         self.api_tokens()
-            .find(|token| token.name == name && token.person.is_none())
+            .find(|token| token.name == name && token.is_token())
             .ok_or_else(|| Rejection::NotFound {
                 what: format!("API token {name:?}"),
             })
@@ -374,7 +392,7 @@ impl Catalog {
             return is_valid.then(|| user.account());
         }
         let token = self.api_token(hash)?;
-        if token.person.is_some() {
+        if !token.is_token() {
             return None;
         }
         let is_present = token.hash == *hash;

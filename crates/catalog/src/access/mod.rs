@@ -4,6 +4,7 @@ pub mod api_token;
 pub mod audit_action;
 pub mod audit_log;
 pub(crate) mod authorize;
+pub mod branding;
 pub mod caller;
 pub(crate) mod proposal;
 pub mod users;

@@ -35,6 +35,7 @@ impl Catalog {
                 drop(catalog.apply(stamp, command));
             }
             catalog.disable_all_shares();
+            catalog.disable_all_upload_links();
             catalog.disable_all_webhooks();
             catalog.drop_notices();
             let records = catalog.records().filter_map(Record::without_nodes);
@@ -44,10 +45,11 @@ impl Catalog {
     }
 
     /// Commands that abort all work that the old nodes had in progress. They also retire the
-    /// on-demand renders, whose files may have been evicted since the backup.
+    /// on-demand renders and string-out pieces, whose files may have been evicted since the backup.
     fn abort_commands(&self) -> Vec<Command> {
-        let renders = (self.index.generations.on_demand.values())
-            .map(|&generation| Command::Delivery(DeliveryCommand::LoseGeneration { generation }));
+        let renders = (self.index.generations.on_demand.values().copied())
+            .chain(self.recipe_generations())
+            .map(|generation| Command::Delivery(DeliveryCommand::LoseGeneration { generation }));
         let uploads = self
             .uploads()
             .map(|upload| Command::AbortUpload { upload: upload.id });

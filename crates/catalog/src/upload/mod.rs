@@ -2,6 +2,7 @@
 
 mod admission;
 pub mod card;
+pub mod link;
 pub mod offline;
 pub mod resume;
 pub mod span;

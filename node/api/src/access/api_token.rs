@@ -122,7 +122,7 @@ pub(crate) async fn list(
     _: Local,
 ) -> Result<axum::Json<Page<ApiToken>>, Error> {
     let mut items: Vec<ApiToken> = api.catalog.read(|catalog| {
-        let programs = catalog.api_tokens().filter(|token| token.person.is_none());
+        let programs = catalog.api_tokens().filter(|token| token.is_token());
         let tokens = programs.map(|token| ApiToken {
             name: token.name.clone(),
             quota_bytes: token.quota_bytes,
@@ -199,7 +199,9 @@ pub(crate) async fn revoke(
 
 /// Unfinished uploads that belong to the API token `name`.
 fn unfinished(catalog: &Catalog, name: &str) -> Vec<UploadId> {
-    let token = catalog.api_tokens().find(|token| token.name == name);
+    let token = catalog
+        .api_tokens()
+        .find(|token| token.name == name && token.is_token());
     let Some(token) = token.map(|token| token.hash) else {
         return Vec::new();
     };

@@ -5,6 +5,7 @@ use catalog::access::audit_action::Action;
 use catalog::access::audit_log::{AuditCommand, Entry};
 use catalog::access::caller::Caller;
 use catalog::access::caller::Principal;
+use catalog::upload::link::is_link_account;
 use catalog::{Catalog, Command};
 use node_publish::audit_archive::page::{self, Filter, Start};
 use protocol::cluster::format_level::Only;
@@ -159,6 +160,7 @@ pub(crate) fn name_of(catalog: &Catalog, who: &Principal) -> String {
                 Some(user) => user.shown().to_owned(),
                 None => token.name.clone(),
             },
+            None if is_link_account(account) => "a deleted upload link".to_owned(),
             None => "a removed user".to_owned(),
         },
     }

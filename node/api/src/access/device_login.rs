@@ -35,8 +35,7 @@ impl Terminal {
 }
 
 fn page(title: &str, body: &str) -> Html<String> {
-    let page = include_str!("session/terminal.html");
-    Html(page.replace("{title}", title).replace("{body}", body))
+    Html(crate::html::account_page(title, body))
 }
 
 /// Shows the confirmation page. Opening it changes nothing.

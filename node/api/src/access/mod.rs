@@ -3,6 +3,7 @@
 pub(crate) mod api_token;
 pub(crate) mod audit_log;
 pub(crate) mod authenticate;
+pub(crate) mod branding;
 pub(crate) mod device_login;
 mod offline_sign_in;
 pub(crate) mod permissions;

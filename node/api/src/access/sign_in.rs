@@ -77,7 +77,7 @@ pub(crate) fn page(api: &Api, message: &str, next: &str) -> Html<String> {
     } else {
         ("hidden", "open")
     };
-    let page = include_str!("session/sign-in.html");
+    let page = html::account_page("Sign in", include_str!("session/sign-in.html"));
     let page = page.replace("{people}", users).replace("{open}", open);
     let page = page
         .replace("{company}", &company)

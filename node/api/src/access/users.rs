@@ -5,7 +5,7 @@ use axum::http::StatusCode;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::access::users::{ChangeUser, CreateUser, Invite, UserCommand};
-use protocol::cluster::format_level::Only;
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::http::Page;
 use protocol::http::access::users::{
     Group, GroupContent, Invitation, NewPerson, Person, PersonChange,
@@ -15,6 +15,7 @@ use protocol::id::{GroupId, PersonId, VideoId};
 use protocol::name::folded;
 use protocol::time::{Span, Timestamp};
 
+use super::authenticate::{API_INVITATION, INVITATION};
 use super::session::new_secret;
 use crate::error::Error;
 use crate::server::extract::{Id, Json};
@@ -119,7 +120,12 @@ fn link(api: &Api) -> Result<(String, catalog::access::users::Invitation), Error
         hash: secret.hash(),
         valid_until: api.catalog.now() + LINK_VALID_FOR,
     };
-    Ok((format!("/api/v1/invitation?code={secret}"), invitation))
+    let path = if api.catalog.level() >= FormatLevel::THIRD {
+        INVITATION
+    } else {
+        API_INVITATION
+    };
+    Ok((format!("{path}?code={secret}"), invitation))
 }
 
 /// Create a new invitation link for a user to choose a password

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use axum::http::{HeaderMap, HeaderValue, header};
 use node_base::config::PublicUrl;
 
+use crate::access::sign_in::is_tls;
 use crate::server::allowed_hosts::is_loopback;
 use crate::server::extract::text;
 use crate::state::Api;
@@ -20,6 +21,19 @@ pub(crate) fn url_for_links(api: &Api, headers: &HeaderMap) -> Option<String> {
         .read(|catalog| catalog.node(me).map(|node| node.name.clone()));
     let url = api.pages.instead_of(host, &name.unwrap_or_default());
     url.map(str::to_owned)
+}
+
+/// The origin of links for guests: the public address, or else the host of the request. A loopback
+/// host is replaced with the node's own address.
+pub(crate) fn origin_for_guests(api: &Api, headers: &HeaderMap) -> String {
+    let requested = || {
+        let host = text(headers, &header::HOST)?;
+        let scheme = if is_tls(headers) { "https" } else { "http" };
+        Some(format!("{scheme}://{host}"))
+    };
+    let public = api.pages.public().map(ToString::to_string);
+    let known = public.or_else(|| url_for_links(api, headers));
+    known.or_else(requested).unwrap_or_default()
 }
 
 /// Addresses of the web UI by node name; cheap to clone.

@@ -48,12 +48,13 @@ pub(crate) async fn observe(request: Request, next: Next) -> Response {
     response
 }
 
-/// Redacts the playback grant or review link in a path, since either would let a reader of the log
-/// play the video.
+/// Redacts the playback grant or link in a path, so that a reader of the log can't use it.
 fn loggable(path: &str) -> Cow<'_, str> {
-    if let Some(link) = path.strip_prefix("/r/") {
-        let rest = link.split_once('/').map_or("", |(_link, rest)| rest);
-        return format!("/r/…/{rest}").into();
+    for prefix in ["/r/", "/upload/"] {
+        if let Some(link) = path.strip_prefix(prefix) {
+            let rest = link.split_once('/').map_or("", |(_link, rest)| rest);
+            return format!("{prefix}…/{rest}").into();
+        }
     }
     let granted = path.strip_prefix("/hls/s/");
     match granted.map(|rest| rest.split_once('/').unwrap_or_default()) {
@@ -318,6 +319,7 @@ mod tests {
         );
         assert_eq!(loggable("/hls/s/1.99.c2VjcmV0"), "/hls/s/…/");
         assert_eq!(loggable("/r/0123abcd/review"), "/r/…/review");
+        assert_eq!(loggable("/upload/0123abcd/uploads"), "/upload/…/uploads");
         assert_eq!(loggable("/r/0123abcd"), "/r/…/");
         assert_eq!(loggable("/hls/v/g/a.m4s"), "/hls/v/g/a.m4s");
     }

@@ -2,5 +2,6 @@
 
 pub(crate) mod card;
 pub(crate) mod card_match;
+pub(crate) mod link;
 pub mod quic;
 pub mod tus;

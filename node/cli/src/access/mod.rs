@@ -1,6 +1,7 @@
 //! Authentication, users, projects, permissions and the audit log.
 
 pub(crate) mod audit_log;
+pub(crate) mod branding;
 pub(crate) mod login;
 pub(crate) mod projects;
 pub(crate) mod token;

@@ -6,6 +6,7 @@ pub(crate) mod cards;
 mod folder;
 mod identify;
 mod known_nodes;
+pub(crate) mod link;
 mod safety;
 mod send;
 mod sequence;

@@ -1,4 +1,5 @@
 //! Pure: authentication, users, projects, permissions and the audit log.
 
 pub mod api_token;
+pub mod branding;
 pub mod users;

@@ -30,7 +30,17 @@ export default function Account() {
       <LoadFailed query={query} />
       {me && !me.has_people && (
         <Section title={A.signInOff} hint={A.signInOffHint}>
-          <Snippet text="reelmesh people add you@studio.example --admin" />
+          <div className="settings-card settings-steps">
+            <div>
+              <h3>{A.setupLink}</h3>
+              <p className="hint">{A.setupLinkHint}</p>
+              <Snippet text="journalctl -u reelmesh | grep account/setup" />
+            </div>
+            <div>
+              <h3>{A.setupCommand}</h3>
+              <Snippet text="reelmesh users create you@studio.example --admin" />
+            </div>
+          </div>
         </Section>
       )}
       {me?.person && (

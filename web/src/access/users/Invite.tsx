@@ -5,6 +5,8 @@ import { useQueryClient } from "@tanstack/react-query";
 import type { AccessLevel, Invitation } from "../../api/types";
 import { SHELL } from "../../app/strings";
 import { withBase } from "../../lib/basePath";
+import { isLoopback } from "../../review/links/loopback";
+import { REVIEW_LINKS } from "../../review/links/strings";
 import { Dialog } from "../../ui/Dialog";
 import { Choice, Field } from "../../ui/Field";
 import { DialogActions, FormDialog } from "../../ui/FormDialog";
@@ -101,6 +103,7 @@ export function LinkDialog({ invited, onClose }: { invited: Invited; onClose: ()
     <Dialog title={(is_mailed ? U.mailed : U.link)(person.name)} onClose={onClose}>
       <p className="hint">{is_mailed ? U.mailedHint : U.linkHint}</p>
       <Snippet text={location.origin + withBase(path)} />
+      {!is_mailed && isLoopback(location.origin) && <p className="warn">{REVIEW_LINKS.loopback}</p>}
       {membership && (
         <p className={membership.problem ? "bad" : "hint"} role="alert">
           {membership.problem

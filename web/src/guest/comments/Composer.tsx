@@ -4,7 +4,7 @@ import { useLayoutEffect, type RefObject } from "react";
 import { Icon } from "../../ui/Icon";
 import { useValue, type Cell } from "../cell";
 import { isEmpty, type Draft, type Pin } from "./draft";
-import { isOnWhole, placeOf, type Film } from "../video";
+import { isOnWhole, itemAt, placeOf, type Film } from "../video";
 import { W } from "../i18n";
 
 interface ComposerProps {
@@ -13,6 +13,8 @@ interface ComposerProps {
   rest: Cell<number>;
   field: RefObject<HTMLTextAreaElement | null>;
   isDrawing: boolean;
+  /** Whether the draft lost its frame because the timeline was edited. */
+  isOutdated: boolean;
   onChange: (part: Partial<Draft>) => void;
   onPause: () => void;
   onShow: (frame: number) => void;
@@ -32,6 +34,8 @@ export function Composer({ film, draft, rest, field, onChange, ...props }: Compo
       : placeOf(film, pin.in);
   const drawLabel = film.still ? W.still.draw : W.draw;
   const isElsewhere = !isWhole && (frame < pin.in || frame >= pin.out);
+  const isInGap = itemAt(film, pin.in)?.name === null;
+  const canSend = !isEmpty(draft) && !isInGap;
 
   // As high as its text.
   useLayoutEffect(() => {
@@ -49,9 +53,14 @@ export function Composer({ film, draft, rest, field, onChange, ...props }: Compo
       data-open={!isEmpty(draft) || undefined}
       onSubmit={(event) => {
         event.preventDefault();
-        if (!isEmpty(draft)) props.onSend();
+        if (canSend) props.onSend();
       }}
     >
+      {(isInGap || props.isOutdated) && (
+        <p className="offline" role="status">
+          {isInGap ? W.inGap : W.timelineChanged}
+        </p>
+      )}
       {!film.still && (
         <div className="pin">
           <button
@@ -62,15 +71,18 @@ export function Composer({ film, draft, rest, field, onChange, ...props }: Compo
           >
             {place}
           </button>
-          <button
-            className="pin-change"
-            type="button"
-            aria-label={isWhole ? W.pin : W.unpin(place)}
-            title={isWhole ? W.pin : W.unpin(place)}
-            onClick={() => onChange({ pin: isWhole ? null : { in: film.first, out: film.end } })}
-          >
-            <Icon name={isWhole ? "marker" : "cancel"} />
-          </button>
+          {/* A comment on a string-out belongs to one source video. */}
+          {film.items.length < 2 && (
+            <button
+              className="pin-change"
+              type="button"
+              aria-label={isWhole ? W.pin : W.unpin(place)}
+              title={isWhole ? W.pin : W.unpin(place)}
+              onClick={() => onChange({ pin: isWhole ? null : { in: film.first, out: film.end } })}
+            >
+              <Icon name={isWhole ? "marker" : "cancel"} />
+            </button>
+          )}
           {isElsewhere && (
             <button
               className="pin-here numeric"
@@ -89,6 +101,7 @@ export function Composer({ film, draft, rest, field, onChange, ...props }: Compo
           aria-label={drawLabel}
           title={drawLabel}
           aria-pressed={props.isDrawing}
+          disabled={isInGap}
           onClick={props.onDraw}
         >
           <Icon name="draw" />
@@ -120,13 +133,7 @@ export function Composer({ film, draft, rest, field, onChange, ...props }: Compo
             event.currentTarget.form?.requestSubmit();
           }}
         />
-        <button
-          className="control send"
-          type="submit"
-          aria-label={W.send}
-          title={W.send}
-          disabled={isEmpty(draft)}
-        >
+        <button className="control send" type="submit" aria-label={W.send} title={W.send} disabled={!canSend}>
           <Icon name="arrowLeft" />
         </button>
       </div>

@@ -23,7 +23,8 @@ export function keepRefused(link: string, refusal: Refusal) {
   write(link, [...read(link).filter(({ text }) => text !== refusal.text), refusal]);
 }
 
-export function Refused({ link }: { link: string }) {
+/** `onEdit` moves a text back into the comment field, if that is free. */
+export function Refused({ link, onEdit }: { link: string; onEdit: ((text: string) => void) | null }) {
   useValue(revision);
   const dismiss = (text: string) =>
     write(
@@ -36,9 +37,23 @@ export function Refused({ link }: { link: string }) {
         {W.refused} {reason}
       </p>
       <p className="text">{text}</p>
-      <button className="button" type="button" onClick={() => dismiss(text)}>
-        {W.close}
-      </button>
+      <div className="row">
+        {onEdit && (
+          <button
+            className="button"
+            type="button"
+            onClick={() => {
+              onEdit(text);
+              dismiss(text);
+            }}
+          >
+            {W.edit}
+          </button>
+        )}
+        <button className="button" type="button" onClick={() => dismiss(text)}>
+          {W.close}
+        </button>
+      </div>
     </div>
   ));
 }

@@ -1,15 +1,16 @@
 // The film: the picture with what is drawn on it, a line to scrub, and the buttons.
 
-import { useEffect, useRef, useState, type ReactNode } from "react";
+import { useEffect, useMemo, useRef, useState, type ReactNode } from "react";
 import { Drawings } from "../../review/drawings/Drawings";
 import { Icon } from "../../ui/Icon";
-import { isOnWhole, notesAt, placeOf } from "../video";
+import { isOnWhole, itemAt, notesAt, placeOf } from "../video";
 import { Scrubber } from "./Scrubber";
 import type { ReviewNote } from "../types";
 import { usePlayer, type PlayerOptions } from "./usePlayer";
 import { W } from "../i18n";
 import { POSTER_SIZES } from "../../ui/imageSizes";
 import { useHeldFrames } from "./useHeldFrames";
+import { Watermark } from "./Watermark";
 
 interface PlayerProps extends Omit<PlayerOptions, "root"> {
   /** The path of the link. */
@@ -59,11 +60,16 @@ export function Player({ link, notes, board, onPlayed, ...options }: PlayerProps
       tabIndex={-1}
     >
       <div className="picture" style={{ "--aspect": `${film.aspect.width / film.aspect.height}` } as object}>
-        {/* biome-ignore lint/a11y/useMediaCaption: the stream brings its subtitles. */}
         <video
           ref={video}
           playsInline
           preload="auto"
+          // The browser's own players would show the video without its watermark.
+          {...(film.watermark && {
+            disablePictureInPicture: true,
+            disableRemotePlayback: true,
+            onContextMenu: (event) => event.preventDefault(),
+          })}
           aria-label={film.title}
           onClick={(event) => {
             // The second click also takes back what the first one did.
@@ -81,6 +87,7 @@ export function Player({ link, notes, board, onPlayed, ...options }: PlayerProps
             onProblem={look.report}
           />
         )}
+        <Watermark {...film} />
         {board
           ? board.layer
           : shown.map((note) => (
@@ -146,6 +153,7 @@ export function Player({ link, notes, board, onPlayed, ...options }: PlayerProps
           <Control icon="frameBack" label={W.previousFrame} onPress={() => act({ kind: "frames", by: -1 })} />
           <Control icon="frameForward" label={W.nextFrame} onPress={() => act({ kind: "frames", by: 1 })} />
           <span className="time numeric">{placeOf(film, frame)}</span>
+          {film.items.length > 0 && <ItemPicker items={film.items} frame={frame} onSeek={player.seek} />}
           <select
             className="speed"
             aria-label={W.speed}
@@ -209,6 +217,37 @@ function useLook({ id, look }: PlayerOptions["film"], link: string) {
     },
     report: (problem: unknown) => setWorks(problem === null),
   };
+}
+
+interface ItemPickerProps extends Pick<PlayerOptions["film"], "items"> {
+  frame: number;
+  onSeek: (frame: number) => void;
+}
+
+/** Names the current item of a string-out, and jumps to another. */
+function ItemPicker({ items, frame, onSeek }: ItemPickerProps) {
+  const start = itemAt({ items }, frame)?.start_frame;
+  const seek = useRef(onSeek);
+  seek.current = onSeek;
+  // The player renders on every frame, and there can be thousands of items.
+  return useMemo(
+    () => (
+      <select
+        className="item"
+        aria-label={W.item}
+        value={start}
+        onChange={({ currentTarget }) => seek.current(Number(currentTarget.value))}
+      >
+        {items.map(({ name, start_frame }, index) => (
+          <option
+            key={start_frame}
+            value={start_frame}
+          >{`${index + 1}/${items.length} · ${name ?? W.gap}`}</option>
+        ))}
+      </select>
+    ),
+    [items, start],
+  );
 }
 
 interface ControlProps {

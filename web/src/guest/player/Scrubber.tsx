@@ -1,6 +1,6 @@
 // The line below the picture: where the film is, and where the notes are. A finger takes it anywhere.
 
-import { useRef, type PointerEvent, type ReactNode } from "react";
+import { useMemo, useRef, type PointerEvent, type ReactNode } from "react";
 import { placeOf, type Film } from "../video";
 import type { ReviewNote } from "../types";
 import { W } from "../i18n";
@@ -17,8 +17,21 @@ interface ScrubberProps {
   children: ReactNode;
 }
 
+/** More marks would hide the line on a phone. */
+const CUT_MARKS_MAX = 150;
+
 export function Scrubber({ film, frame, marks, onSeek, onHold, children }: ScrubberProps) {
-  const { first, end } = film;
+  const { first, end, items } = film;
+  const cuts = useMemo(
+    () =>
+      items.length > CUT_MARKS_MAX
+        ? ""
+        : items
+            .slice(1)
+            .map(({ start_frame }) => `M${start_frame} 0v1`)
+            .join(""),
+    [items],
+  );
   const line = useRef<HTMLDivElement>(null);
   const isHeld = useRef(false);
   const share = (at: number) => `${(100 * (at - first)) / Math.max(1, end - 1 - first)}%`;
@@ -50,6 +63,11 @@ export function Scrubber({ film, frame, marks, onSeek, onHold, children }: Scrub
     >
       <div className="line" ref={line}>
         <span className="passed" style={{ width: share(frame) }} />
+        {cuts && (
+          <svg className="cuts" viewBox={`0 0 ${end - 1} 1`} preserveAspectRatio="none" aria-hidden="true">
+            <path d={cuts} />
+          </svg>
+        )}
         {children}
         {marks.map(({ id, in_frame, colour }) => (
           <span key={id} className="mark" data-drawing={colour} style={{ left: share(in_frame) }} />

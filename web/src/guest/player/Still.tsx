@@ -11,6 +11,7 @@ import { Drawings } from "../../review/drawings/Drawings";
 import { W } from "../i18n";
 import type { ReviewNote } from "../types";
 import type { PlayerOptions } from "./usePlayer";
+import { Watermark } from "./Watermark";
 
 interface StillProps extends Pick<PlayerOptions, "film" | "handle"> {
   /** The path of the review link. */
@@ -82,6 +83,7 @@ export function Still({ link, film, image, handle, notes, board, onComment, onVi
                 />
               ))}
         </StillView>
+        <Watermark {...film} />
       </div>
       {board ? (
         board.tools

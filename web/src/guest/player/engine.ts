@@ -151,6 +151,12 @@ function natively(
     if (element.currentSrc === absolute(newest)) onProblem("decode");
     else load();
   };
+  // Safari stalls without an error when a grant expires.
+  const onInterruption = () => {
+    if (element.src !== absolute(newest)) load();
+  };
+  element.addEventListener("pause", onInterruption);
+  element.addEventListener("waiting", onInterruption);
   element.addEventListener("loadedmetadata", onLoaded, { once: true });
   element.addEventListener("error", onError);
   load();
@@ -158,10 +164,13 @@ function natively(
     renew: (next, nextNumbering) => {
       [newest, newestNumbering] = [next, nextNumbering];
       const isUpdate = !addresses.renew(absolute(next)) && nextNumbering !== null;
-      if (element.paused || isUpdate) load();
+      if (element.paused || isUpdate || element.error || element.readyState < element.HAVE_FUTURE_DATA)
+        load();
     },
     stop: () => {
       element.removeEventListener("loadedmetadata", onLoaded);
+      element.removeEventListener("pause", onInterruption);
+      element.removeEventListener("waiting", onInterruption);
       element.removeEventListener("error", onError);
       element.removeAttribute("src");
       element.load();

@@ -2,7 +2,7 @@
 
 import { useCallback, useEffect, useLayoutEffect, useRef, useState, type RefObject } from "react";
 import { firstInteraction } from "../../lib/firstInteraction";
-import { useFullscreen, useKeys } from "../../playback/player/hooks";
+import { useKeys } from "../../playback/player/hooks";
 import type { Action } from "../../playback/shortcuts/keys";
 import { framesPerSecond } from "../../playback/timecode";
 import { useSeek } from "../../playback/player/useSeek";
@@ -12,6 +12,7 @@ import type { Cell } from "../cell";
 import { W } from "../i18n";
 import type { Engine } from "./engine";
 import type { Film } from "../video";
+import { useMarkedFullscreen } from "./Watermark";
 
 /** What the rest of the page can ask of the player. */
 export interface PlayerHandle {
@@ -105,7 +106,7 @@ export function usePlayer({ film, root, handle, rest, onMoved, onAction }: Playe
   const { paused } = state;
 
   const shuttle = useShuttle(video, (direction) => act({ kind: "frames", by: direction }));
-  const fullscreen = useFullscreen(root);
+  const fullscreen = useMarkedFullscreen(root, film);
   /** The target of a seek from before the stream had loaded. */
   const earlyTarget = useRef<number | null>(null);
   const seek = useCallback(

@@ -1,6 +1,6 @@
 // German texts of `src/access`.
 
-import { ROLES, videos } from "../terms.de";
+import { n, ROLES, videos } from "../terms.de";
 import type { Translation } from "./translation";
 
 export default {
@@ -9,6 +9,9 @@ export default {
     account: "Ihr Konto",
     users: "Benutzer",
     links: "Review-Links",
+    uploadLinks: "Upload-Links",
+    requestFiles: "Dateien per Upload-Link anfordern",
+    branding: "Branding",
     projects: "Projekte",
     trash: "Papierkorb",
     activity: "Aktivität",
@@ -36,7 +39,11 @@ export default {
     signedInAs: (name) => `Angemeldet als ${name}`,
     signInOff: "Die Anmeldung ist deaktiviert: Alle, die diesen Server erreichen, haben vollen Zugriff.",
     signInOffHint:
-      "Um sie zu aktivieren, legen Sie mit diesem Befehl auf einem Rechner des Clusters den ersten Administrator an. Benutzer müssen sich dann anmelden und sehen nur ihre eigenen Projekte.",
+      "Um sie zu aktivieren, legen Sie den ersten Administrator an. Benutzer müssen sich dann anmelden und sehen nur ihre eigenen Projekte.",
+    setupLink: "Einrichtungslink öffnen",
+    setupLinkHint:
+      "Reelmesh gibt beim Start einen einmaligen Link im Terminal aus. Läuft es als Dienst, finden Sie den neuesten Link im Log:",
+    setupCommand: "Oder diesen Befehl auf einem Knoten ausführen",
     fullNameHint: "Wird neben Ihren Kommentaren und Aktivitäten angezeigt.",
     password: "Passwort ändern",
     oldPassword: "Aktuelles Passwort",
@@ -70,6 +77,37 @@ export default {
     signedIn: "Angemeldet",
     expires: "Gültig bis",
     noProjects: "Sie sind noch in keinem Projekt. Bitten Sie einen Administrator, Sie hinzuzufügen.",
+  },
+  UPLOAD_LINKS: {
+    hint: "Gäste können ohne Konto Dateien an ein Projekt senden. Sie sehen nichts von dessen Inhalt.",
+    create: "Neuer Upload-Link",
+    example: "z. B. Drohnenmaterial, Tag 3",
+    projectHint: "Gäste sehen den Projektnamen nicht.",
+    limit: "Gesamtlimit (GB)",
+    message: "Hinweise",
+    created: "Alle mit diesem Link können Dateien hochladen, bis er abläuft.",
+    address: "URL des Upload-Links",
+    received: "Empfangen",
+    usage: (files, used, limit) => `${n(files, "Datei", "Dateien")} · ${used} von ${limit}`,
+    disabled: "Deaktiviert",
+    disableNote: "Bricht laufende Uploads ab",
+    deleteNote: "Hochgeladene Dateien bleiben erhalten",
+    empty: "Noch keine Upload-Links",
+    emptyHint: "Erstellen Sie einen, um Material von Kunden oder Freelancern zu erhalten.",
+  },
+  BRANDING: {
+    hint: "Gäste sehen den Namen und das Logo Ihres Studios auf Review-Links und Upload-Links.",
+    studio: "Ihr Studio",
+    name: "Name des Studios",
+    nameHint: "Wird neben dem Logo angezeigt.",
+    logo: "Logo",
+    logoHint: "PNG, JPEG, WebP oder SVG. Große Bilder werden verkleinert.",
+    upload: "Logo hochladen",
+    replace: "Logo ersetzen",
+    remove: "Logo entfernen",
+    notImage: "Diese Datei ist kein lesbares Bild. Wählen Sie eine PNG-, JPEG-, WebP- oder SVG-Datei.",
+    preview: "Vorschau",
+    previewHint: "Links verwenden das dunkle oder helle Design des Gastes. Das Logo sollte zu beiden passen.",
   },
   USERS: {
     add: "Einladen",

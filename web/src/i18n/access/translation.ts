@@ -10,6 +10,8 @@ import type {
   SEALING,
   SETTINGS,
 } from "../../access/strings";
+import type { UPLOAD_LINKS } from "../../access/upload-links/strings";
+import type { BRANDING } from "../../access/branding/strings";
 import type { Text } from "../text";
 
 export interface Translation {
@@ -20,5 +22,7 @@ export interface Translation {
   PROJECTS: Text<typeof PROJECTS>;
   SEALING: Text<typeof SEALING>;
   SETTINGS: Text<typeof SETTINGS>;
+  UPLOAD_LINKS: Text<typeof UPLOAD_LINKS>;
+  BRANDING: Text<typeof BRANDING>;
   USERS: Text<typeof USERS>;
 }

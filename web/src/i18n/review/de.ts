@@ -80,6 +80,16 @@ export default {
     password: "Passwort",
     none: "Kein Passwort",
     unchanged: "Unverändert",
+    mp4: "MP4 herunterladen",
+    protection: "Schutz",
+    onlySubclip: "Nur die Frames des Subclips",
+    onlySubclipHint: "Andernfalls können Gäste auf das ganze Video zugreifen.",
+    wholeVideo: "Gäste können auf das ganze Video des Subclips zugreifen.",
+    watermark: "Wasserzeichen",
+    watermarkHint: "Zeigt den Namen des Gastes im Player, aber nicht in Downloads.",
+    stringouts: (number) => `${n(number, "String-out", "String-outs")}`,
+    stringoutHint:
+      "Gäste erhalten nur die Frames dieses String-outs. Spätere Änderungen aktualisieren den Link.",
     removePassword: "Passwort entfernen",
     expires: "Gültig bis",
     message: "Begrüßungstext",
@@ -123,7 +133,7 @@ export default {
     restricted:
       "Dieser Link erlaubt den Download von Originalen, wozu Sie nicht berechtigt sind. Nur Manager können ihn kopieren, bearbeiten oder aktivieren.",
     loopback:
-      "Dieser Link funktioniert nur auf diesem Computer. Öffnen Sie Reelmesh unter einer Adresse, die Ihre Reviewer erreichen, und kopieren Sie den Link dort.",
+      "Dieser Link funktioniert nur auf diesem Computer. Öffnen Sie Reelmesh unter einer Adresse, die die Empfänger erreichen, und kopieren Sie den Link dort.",
   },
   PRINT: {
     title: (video) => `Kommentare zu ${video}`,

@@ -80,6 +80,16 @@ export default {
     password: "Mot de passe",
     none: "Aucun",
     unchanged: "Inchangé",
+    mp4: "Télécharger le MP4",
+    protection: "Protection",
+    onlySubclip: "Uniquement les images du sous-clip",
+    onlySubclipHint: "Sinon, les invités peuvent accéder à toute la vidéo.",
+    wholeVideo: "Les invités peuvent accéder à toute la vidéo du sous-clip.",
+    watermark: "Filigrane",
+    watermarkHint: "Affiche le nom de l’invité dans le lecteur, mais pas dans les téléchargements.",
+    stringouts: (number) => `${n(number, "bout-à-bout", "bout-à-bout")}`,
+    stringoutHint:
+      "Les invités ne reçoivent que les images de ce bout-à-bout. Vos modifications mettent le lien à jour.",
     removePassword: "Supprimer le mot de passe",
     expires: "Date d’expiration",
     message: "Message d’accueil",
@@ -123,7 +133,7 @@ export default {
     restricted:
       "Ce lien permet de télécharger les originaux, ce que vous n’avez pas l’autorisation de faire. Seul un gestionnaire peut le copier, le modifier ou l’activer.",
     loopback:
-      "Ce lien ne fonctionne que sur cet ordinateur. Pour le partager, ouvrez Reelmesh à une adresse accessible à vos réviseurs et copiez-y le lien.",
+      "Ce lien ne fonctionne que sur cet ordinateur. Pour le partager, ouvrez Reelmesh à une adresse accessible aux destinataires et copiez-y le lien.",
   },
   PRINT: {
     title: (video) => `Commentaires sur ${video}`,

@@ -9,6 +9,7 @@ interface LazyShareDialogProps {
   /** Name of what the link shows. */
   name: string;
   items: readonly ShareItem[];
+  stringouts?: readonly string[];
   onClose: () => void;
 }
 

@@ -13,8 +13,8 @@ import { FormDialog } from "../../ui/FormDialog";
 import { Icon } from "../../ui/Icon";
 import { notify } from "../../ui/notify";
 import { Badge, NameCell, Table } from "../../ui/Table";
-import { changeShare, deleteShare } from "./api";
-import { copyShare } from "./copyShare";
+import { changeShare, deleteShare, useHasOptions } from "./api";
+import { CopyButton } from "./CreatedLink";
 import { lastDay } from "./endDay";
 import { enteredShare, ShareFields } from "./ShareFields";
 import { REVIEW_LINKS as S } from "./strings";
@@ -50,23 +50,33 @@ export function LinkTable({ shares }: { shares: readonly Share[] }) {
 }
 
 function Title({ share, now }: { share: Share; now: number }) {
-  const { videos, items, created_at, created_by } = share;
+  const { videos, items, stringouts, thumbnail, created_at, created_by } = share;
   const detail = (
     <>
       <p>
-        {S.videos(videos)}
+        {items.length === 0 ? S.stringouts(stringouts.length) : S.videos(videos)}
         {items.some(({ newest_of }) => newest_of) && ` · ${S.newest}`}
       </p>
       <p>{S.madeBy(ago(created_at, now), created_by)}</p>
     </>
   );
-  return <NameCell detail={detail}>{share.title}</NameCell>;
+  const image = (
+    <span className="share-thumbnail">
+      {thumbnail ? <img src={thumbnail.webp_url} alt="" loading="lazy" /> : <Icon name="link" />}
+    </span>
+  );
+  return (
+    <NameCell image={image} detail={detail}>
+      {share.title}
+    </NameCell>
+  );
 }
 
 function Permissions({ share }: { share: Share }) {
   const allowed = [
     share.comments && S.comments,
-    share.verdicts && S.approvals,
+    share.verdicts && share.items.length > 0 && S.approvals,
+    share.download_mp4 && S.mp4,
     ...share.download.map((kind) => S.downloads[kind]),
   ].filter((text) => text !== false);
   return (
@@ -75,6 +85,8 @@ function Permissions({ share }: { share: Share }) {
       {allowed.map((text) => (
         <p key={text}>{text}</p>
       ))}
+      {share.items.some(({ clip }) => clip) &&
+        (share.restrict_subclips ? <p>{S.onlySubclip}</p> : <p className="warn">{S.wholeVideo}</p>)}
       {isRestricted(share) && <p className="warn">{S.restricted}</p>}
     </div>
   );
@@ -87,6 +99,7 @@ function Status({ share, now }: { share: Share; now: number }) {
       <Badge tone="accent">{S.active}</Badge>
       {share.ends_at && <p>{S.until(lastDay(share.ends_at))}</p>}
       {share.has_passphrase && <p>{S.hasPassword}</p>}
+      {share.watermark && <p>{S.watermark}</p>}
     </div>
   );
 }
@@ -140,17 +153,7 @@ function Actions({ share, onEdit }: { share: Share; onEdit: () => void }) {
     });
   return (
     <div className="share-actions">
-      {is_open && canEdit && (
-        <button
-          className="icon-button"
-          type="button"
-          aria-label={S.copyLabel(title)}
-          title={S.copy}
-          onClick={() => void copyShare(share)}
-        >
-          <Icon name="link" />
-        </button>
-      )}
+      {is_open && canEdit && <CopyButton {...share} />}
       <ActionMenu
         label={S.actions(title)}
         text=""
@@ -168,8 +171,9 @@ function Actions({ share, onEdit }: { share: Share; onEdit: () => void }) {
 }
 
 function EditDialog({ share, onClose }: { share: Share; onClose: () => void }) {
+  const hasOptions = useHasOptions();
   const save = (fields: FormData) => {
-    const { items, ends_at = null, ...entered } = enteredShare(fields, share.items);
+    const { items, ends_at = null, ...entered } = enteredShare(fields, share.items, hasOptions);
     return changeShare(share.id, {
       ...entered,
       // The node would refuse the unchanged items if one of the videos has been deleted since.
@@ -186,7 +190,7 @@ function EditDialog({ share, onClose }: { share: Share; onClose: () => void }) {
       onSubmit={save}
       onClose={onClose}
     >
-      <ShareFields title={share.title} items={share.items} share={share} />
+      <ShareFields title={share.title} items={share.items} share={share} hasOptions={hasOptions} />
     </FormDialog>
   );
 }

@@ -1,5 +1,6 @@
 // The fields of a link, for a new one and for one that is changed.
 
+import { useState } from "react";
 import type { NewShare, Share, ShareDownload, ShareItem } from "../../api/types";
 import { Choice, Choices, Field } from "../../ui/Field";
 import { REVIEW_LINKS as S } from "./strings";
@@ -13,12 +14,20 @@ interface ShareFieldsProps {
   items: readonly ShareItem[];
   /** The link that is changed; `null` for a new one. */
   share: Share | null;
+  /** See `useHasOptions`. */
+  hasOptions: boolean;
 }
 
-export function ShareFields({ title, items, share }: ShareFieldsProps) {
+export function ShareFields({ title, items, share, hasOptions }: ShareFieldsProps) {
   const only = items.length === 1 ? items[0] : undefined;
+  const hasSubclips = items.some(({ clip }) => clip);
+  const [restricts, setRestricts] = useState(share?.restrict_subclips ?? true);
+  // String-outs and restricted subclips never offer the files of their sources.
+  const hasSources = items.some(({ clip }) => !(clip && restricts && hasOptions));
+  const hasMp4 = !hasSubclips || restricts || items.some(({ clip }) => !clip);
   return (
     <>
+      {items.length === 0 && <p className="hint">{S.stringoutHint}</p>}
       <Field label={S.name}>
         <input
           className="text-field"
@@ -45,17 +54,44 @@ export function ShareFields({ title, items, share }: ShareFieldsProps) {
       )}
       <Choices label={S.allowed}>
         <Choice name="comments" label={S.comments} defaultChecked={share?.comments ?? true} />
-        <Choice name="verdicts" label={S.approvals} defaultChecked={share?.verdicts ?? true} />
-        {DOWNLOADS.map((kind) => (
-          <Choice
-            key={kind}
-            name="download"
-            value={kind}
-            label={S.downloads[kind]}
-            defaultChecked={share?.download.includes(kind) ?? false}
-          />
-        ))}
+        {items.length > 0 && (
+          <Choice name="verdicts" label={S.approvals} defaultChecked={share?.verdicts ?? true} />
+        )}
+        {hasOptions && hasMp4 && (
+          <Choice name="mp4" label={S.mp4} defaultChecked={share?.download_mp4 ?? false} />
+        )}
+        {(hasSources || Boolean(share?.download.length)) &&
+          DOWNLOADS.map((kind) => (
+            <Choice
+              key={kind}
+              name="download"
+              value={kind}
+              label={S.downloads[kind]}
+              defaultChecked={share?.download.includes(kind) ?? false}
+            />
+          ))}
       </Choices>
+      {hasOptions ? (
+        <Choices label={S.protection}>
+          {hasSubclips && (
+            <Choice
+              name="restrict"
+              label={S.onlySubclip}
+              hint={S.onlySubclipHint}
+              checked={restricts}
+              onChange={(event) => setRestricts(event.currentTarget.checked)}
+            />
+          )}
+          <Choice
+            name="watermark"
+            label={S.watermark}
+            hint={S.watermarkHint}
+            defaultChecked={share?.watermark ?? false}
+          />
+        </Choices>
+      ) : (
+        hasSubclips && <p className="warn">{S.wholeVideo}</p>
+      )}
       <div className="share-pair">
         <Field label={S.password}>
           <input
@@ -93,7 +129,7 @@ export function ShareFields({ title, items, share }: ShareFieldsProps) {
 }
 
 /** What was entered. The passphrase is missing if the field was left empty. */
-export function enteredShare(fields: FormData, items: readonly ShareItem[]): NewShare {
+export function enteredShare(fields: FormData, items: readonly ShareItem[], hasOptions: boolean): NewShare {
   const text = (name: string) => String(fields.get(name) ?? "").trim();
   const only = items[0]?.video ?? items[0]?.newest_of;
   const shown = text("shown");
@@ -106,6 +142,8 @@ export function enteredShare(fields: FormData, items: readonly ShareItem[]): New
     verdicts: fields.has("verdicts"),
     download: fields.getAll("download") as ShareDownload[],
     ends_at: endOf(text("day")),
+    ...(hasOptions && { watermark: fields.has("watermark"), download_mp4: fields.has("mp4") }),
+    ...(hasOptions && items.some(({ clip }) => clip) && { restrict_subclips: fields.has("restrict") }),
     ...(fields.has("open") ? { passphrase: null } : passphrase && { passphrase }),
   };
 }

@@ -4,6 +4,7 @@ import { useQuery } from "@tanstack/react-query";
 import { encode, request } from "../../api/client";
 import { usePolling } from "../../api/queries";
 import type { NewShare, Page, Share, ShareChange } from "../../api/types";
+import { useLevel } from "../../cluster/queries";
 
 export function useShares() {
   return useQuery({
@@ -11,6 +12,15 @@ export function useShares() {
     queryFn: ({ signal }) => request<Page<Share>>("GET", "/shares", { signal }),
     refetchInterval: usePolling(),
   });
+}
+
+/**
+ * Whether the cluster's format level allows watermarks, MP4 downloads and restricted subclips. It is assumed to until
+ * the level is known, so that a subclip is never shared without its restriction by accident.
+ */
+export function useHasOptions(): boolean {
+  const { data } = useLevel();
+  return (data?.level ?? 3) >= 3;
 }
 
 export function createShare(share: NewShare) {

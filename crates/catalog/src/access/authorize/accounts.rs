@@ -13,6 +13,7 @@ use crate::access::users::{
     ChangeUser, Member, MoveVideos, Permission, Person, Project, SsoSignIn, UserCommand,
 };
 use crate::cluster::pool::PoolCommand;
+use crate::upload::link::UploadLinkCommand;
 
 impl Catalog {
     pub(super) fn on_users(&self, command: &UserCommand) -> Authorization {
@@ -172,6 +173,28 @@ impl Catalog {
             }
             AccessCommand::SetScope(Only(scope)) => of_token(Action::TokenScope, &scope.name),
             AccessCommand::OpenUpload(_) => Authorization::nothing(),
+            AccessCommand::UploadLink(Only(command)) => self.on_upload_link(command),
+            AccessCommand::SetBranding(_) => Authorization::admin(Action::BrandingChange, ""),
+        }
+    }
+
+    fn on_upload_link(&self, command: &UploadLinkCommand) -> Authorization {
+        let of = |project: ProjectId, action, title: &str| Authorization {
+            needs: Requirement::In(Permission::Share, [project].into()),
+            project,
+            ..Authorization::admin(action, title)
+        };
+        let of_link = |id, action| match self.upload_link(id) {
+            Some(link) => of(link.project, action, &link.title),
+            None => Authorization::nothing(),
+        };
+        match command {
+            UploadLinkCommand::Create(new) => of(new.project, Action::UploadLinkCreate, &new.title),
+            UploadLinkCommand::Change(change) if change.is_disabled == Some(true) => {
+                of_link(change.id, Action::UploadLinkDisable)
+            }
+            UploadLinkCommand::Change(change) => of_link(change.id, Action::UploadLinkChange),
+            UploadLinkCommand::Delete(id) => of_link(*id, Action::UploadLinkDelete),
         }
     }
 

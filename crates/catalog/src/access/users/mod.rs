@@ -29,6 +29,7 @@ pub use sso::{Identity, SsoSignIn};
 pub use user::{Credential, Group, Invitation, Person, account_of};
 
 use crate::Catalog;
+use crate::access::branding::Branding;
 
 /// Records of users, groups, projects and sessions, with their indexes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -44,6 +45,7 @@ pub(crate) struct UserTables {
     restricted: BTreeSet<ProjectId>,
     /// Projects that were removed while sealed.
     were_sealed: BTreeSet<ProjectId>,
+    pub(super) branding: Branding,
 }
 
 /// One record of a snapshot. Append only.
@@ -56,6 +58,7 @@ pub enum UserRecord {
     Credential(Credential) = 3,
     /// A project that was removed while sealed.
     WasSealed(Only<3, ProjectId>) = 4,
+    Branding(Only<3, Branding>) = 5,
 }
 
 impl UserTables {
@@ -64,10 +67,12 @@ impl UserTables {
         let groups = self.groups.values().cloned().map(UserRecord::Group);
         let projects = self.projects.values().cloned().map(UserRecord::Project);
         let credentials = self.credentials.values().cloned();
+        let branding = Some(self.branding.clone()).filter(|it| *it != Branding::default());
         people
             .chain(groups)
             .chain(projects)
             .chain(credentials.map(UserRecord::Credential))
+            .chain(branding.map(|it| UserRecord::Branding(Only(it))))
             .chain(
                 self.were_sealed
                     .iter()
@@ -84,6 +89,7 @@ impl UserTables {
                 self.groups.insert(group.id, group);
             }
             UserRecord::Project(project) => self.put_project(project),
+            UserRecord::Branding(Only(branding)) => self.branding = branding,
             UserRecord::WasSealed(Only(project)) => {
                 self.were_sealed.insert(project);
             }

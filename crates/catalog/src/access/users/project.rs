@@ -252,7 +252,9 @@ impl Catalog {
         self.searches.retain(|_, search| search.project != id);
         self.sequence_defaults.remove(&id);
         self.forget_shares_of(id);
+        self.forget_stringouts_of(id);
         self.forget_webhooks_of(id);
+        self.delete_upload_links_of(context, id);
         self.remove_project_from_pools(context, id);
         if project.is_sealed && self.level() >= FormatLevel::THIRD {
             self.people.were_sealed.insert(id);

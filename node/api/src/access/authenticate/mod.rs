@@ -43,7 +43,13 @@ pub(crate) const SIGN_IN: &str = "/api/v1/sign-in";
 const SESSION: &str = "/api/v1/session";
 
 /// Path at which invited users choose a password.
-const INVITATION: &str = "/api/v1/invitation";
+pub(crate) const INVITATION: &str = "/account/invitation";
+
+/// The only invitation path that nodes below format level 3 serve.
+pub(crate) const API_INVITATION: &str = "/api/v1/invitation";
+
+/// Path at which the first administrator is created.
+pub(crate) const SETUP: &str = "/account/setup";
 
 /// Path of the route that tells users why a disconnected node no longer serves them.
 const CONNECTION: &str = "/api/v1/connection";
@@ -110,7 +116,8 @@ pub(crate) async fn authenticate_request(
     let now = gate.catalog.now();
     // Ignore invalid credentials on the sign-in routes, because a browser that signs in again may
     // still send an expired cookie.
-    let signs_in = [SESSION, INVITATION].contains(&path) || path.starts_with(SIGN_IN);
+    let signs_in =
+        [SESSION, INVITATION, API_INVITATION, SETUP].contains(&path) || path.starts_with(SIGN_IN);
     let secret = match bearer_token {
         Ok(secret) => secret.map(|secret| secret.hash()),
         Err(_) if signs_in => None,

@@ -1,5 +1,7 @@
 //! Signs users in and out (`/api/v1/session`, `/api/v1/me`), and lets them set a password.
 
+pub(crate) mod setup;
+
 use axum::extract::{Extension, Form, Path, Query as RawQuery, State};
 use axum::http::header::{self, HeaderMap};
 use axum::http::{Extensions, StatusCode};
@@ -25,7 +27,7 @@ use super::sign_in::is_tls;
 use super::users::shown;
 use super::{offline_sign_in, sso};
 use crate::error::{Blocked, Error};
-use crate::html::escaped;
+use crate::html::{account_page, escaped};
 use crate::server::cookie::Cookie;
 use crate::server::extract::Json;
 use crate::server::local_client::Peer;
@@ -469,11 +471,19 @@ fn invitation(api: &Api, user: &Person, code: &str, message: &str) -> Html<Strin
         .replace("{company}", company)
         .replace("{name}", &escaped(&user.name))
         .replace("{code}", &escaped(code));
-    Html(page)
+    Html(account_page("Welcome to Reelmesh", &page))
 }
 
 fn gone() -> Response {
-    (StatusCode::GONE, Html(include_str!("gone.html"))).into_response()
+    let body = "<p>Ask an administrator for a new one, or <a href=\"/api/v1/sign-in\">sign in</a> if you have a password.</p>";
+    let page = account_page("This link has expired or has already been used", body);
+    (StatusCode::GONE, Html(page)).into_response()
+}
+
+/// The paragraph that shows an error above a form.
+fn alert(api: &Api, error: &Error) -> String {
+    let text = escaped(&outage::text_for_page(api, error));
+    format!("<p class=\"wrong\" role=\"alert\">{text}</p>")
 }
 
 #[derive(Deserialize)]
@@ -481,6 +491,16 @@ pub(crate) struct PasswordForm {
     code: String,
     password: String,
     again: String,
+}
+
+impl PasswordForm {
+    fn check(&self) -> Result<(), Error> {
+        if self.password != self.again {
+            let detail = "The passwords don't match. Enter them again.";
+            return Err(Error::bad_request("bad_password", detail));
+        }
+        check_length(&self.password)
+    }
 }
 
 pub(crate) async fn choose_password(
@@ -495,9 +515,7 @@ pub(crate) async fn choose_password(
     match choose(&api, &headers, &user, chosen).await {
         Ok(response) => response,
         Err(error) => {
-            let text = escaped(&outage::text_for_page(&api, &error));
-            let message = format!("  <p class=\"wrong\" role=\"alert\">{text}</p>\n");
-            let page = invitation(&api, &user, &code, &message);
+            let page = invitation(&api, &user, &code, &alert(&api, &error));
             (error.status(), page).into_response()
         }
     }
@@ -509,10 +527,7 @@ async fn choose(
     user: &Person,
     chosen: PasswordForm,
 ) -> Result<Response, Error> {
-    if chosen.password != chosen.again {
-        let detail = "The passwords don't match. Enter them again.";
-        return Err(Error::bad_request("bad_password", detail));
-    }
+    chosen.check()?;
     let secret: Option<Secret> = chosen.code.parse().ok();
     let invitation = secret.map(|secret| secret.hash());
     set_password(api, user.id, chosen.password, invitation).await?;

@@ -64,7 +64,7 @@ fn project(
     access.project(catalogue, wanted.transpose()?)
 }
 
-async fn create_in(
+pub(super) async fn create_in(
     handle: &Handle,
     caller: Caller,
     path: &str,

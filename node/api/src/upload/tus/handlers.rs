@@ -12,7 +12,7 @@ use super::headers::{
     self, TUS_CHECKSUM_ALGORITHM, TUS_EXTENSION, TUS_MAX_SIZE, TUS_RESUMABLE, TUS_VERSION,
 };
 use super::problem::Error;
-use super::{create, head_and_patch, terminated, unfinished};
+use super::{create, head_and_patch, link, terminated, unfinished};
 use crate::access::authenticate::Owner;
 use crate::route;
 
@@ -37,7 +37,15 @@ async fn tus_middleware(State(handle): State<Handle>, request: Request, next: Ne
     let origin = request.headers().get(header::ORIGIN).cloned();
     let method = headers::effective_method(request.method(), request.headers());
     let mut response = if method == Method::OPTIONS {
-        options(&handle)
+        let is_link = request.uri().path().starts_with("/upload/");
+        options(
+            &handle,
+            if is_link {
+                link::EXTENSIONS
+            } else {
+                headers::EXTENSIONS
+            },
+        )
     } else if method == Method::GET || headers::is_version_supported(request.headers()) {
         next.run(request).await
     } else {
@@ -82,11 +90,11 @@ fn allow_origin(handle: &Handle, origin: Option<HeaderValue>, answer: &mut Heade
     answer.insert(header::ACCESS_CONTROL_MAX_AGE, PREFLIGHT_AGE);
 }
 
-fn options(handle: &Handle) -> Response {
+fn options(handle: &Handle, extensions: &'static str) -> Response {
     let mut response = StatusCode::NO_CONTENT.into_response();
     let answer = response.headers_mut();
     answer.insert(TUS_VERSION, HeaderValue::from_static(headers::VERSION));
-    answer.insert(TUS_EXTENSION, HeaderValue::from_static(headers::EXTENSIONS));
+    answer.insert(TUS_EXTENSION, HeaderValue::from_static(extensions));
     answer.insert(TUS_MAX_SIZE, HeaderValue::from(handle.size_max_bytes()));
     let names = headers::CHECKSUMS.map(|(name, _)| name).join(",");
     if let Ok(names) = HeaderValue::try_from(names) {
@@ -114,10 +122,21 @@ pub(super) async fn one(
     request: Request,
 ) -> Result<Response, Error> {
     let method = headers::effective_method(request.method(), request.headers());
-    let upload = visible_upload(&handle, upload, owner(&request)).await?;
+    dispatch(&handle, method, upload, base(path.as_str()), request).await
+}
+
+/// Handles a request for one upload of the collection at `base`.
+pub(super) async fn dispatch(
+    handle: &Handle,
+    method: Method,
+    upload: String,
+    base: &str,
+    request: Request,
+) -> Result<Response, Error> {
+    let upload = visible_upload(handle, upload, owner(&request)).await?;
     match method {
-        Method::HEAD => head_and_patch::head(&handle, base(path.as_str()), upload).await,
-        Method::PATCH => head_and_patch::patch(&handle, upload, request).await,
+        Method::HEAD => head_and_patch::head(handle, base, upload).await,
+        Method::PATCH => head_and_patch::patch(handle, upload, request).await,
         Method::DELETE => {
             if handle.terminate_offline(upload).await? {
                 return Ok(StatusCode::NO_CONTENT.into_response());
@@ -132,7 +151,7 @@ pub(super) async fn one(
             }
             Ok(StatusCode::NO_CONTENT.into_response())
         }
-        Method::GET => unfinished::bytes(&handle, upload, request.headers()),
+        Method::GET => unfinished::bytes(handle, upload, request.headers()),
         _ => Err(Error::Method),
     }
 }

@@ -352,6 +352,14 @@ impl Metadata {
             .find(|name| !name.trim().is_empty())
     }
 
+    /// Drops everything except the file name.
+    pub(super) fn filename_only(mut self) -> Self {
+        self.values
+            .retain(|key, _| key == "filename" || key == "name");
+        self.raw = None;
+        self
+    }
+
     /// Id or name of the project that the video is for.
     pub fn project(&self) -> Option<&str> {
         let value = self.values.get("project").map(String::as_str);

@@ -22,6 +22,8 @@ pub(super) enum Error {
     /// Data was sent to a final upload, which is concatenated from partial uploads.
     Final,
     Upload(upload::Error),
+    /// An error for a guest, without its message, which can name the project or a node.
+    Redacted(upload::Error),
     /// The project of a new upload was not found, or the client has no permission to upload to it.
     Project(crate::Error),
 }
@@ -76,6 +78,13 @@ impl Error {
                 "This upload is a concatenation of partial uploads. Send the data to those instead.".to_owned(),
             ),
             Self::Upload(error) => (status(error.code()), error.code().name(), error.sentence()),
+            Self::Redacted(error) => {
+                let detail = match error.code() {
+                    ErrorCode::QuotaExceeded => "There is not enough space left for this file. Ask the sender of the link to raise its limit.",
+                    _ => "The file can't be accepted now. Try again later, or contact the sender of the link.",
+                };
+                (status(error.code()), error.code().name(), detail.to_owned())
+            }
             Self::Project(error) => (error.status(), error.code(), error.detail().to_owned()),
         }
     }
@@ -116,7 +125,9 @@ impl IntoResponse for Error {
     fn into_response(self) -> Response {
         let (status, code, detail) = self.parts();
         match &self {
-            Self::Upload(error) if status.is_server_error() => warn!(%error, "upload failed"),
+            Self::Upload(error) | Self::Redacted(error) if status.is_server_error() => {
+                warn!(%error, "upload failed");
+            }
             error => debug!(?error, "upload refused"),
         }
         let problem = Problem {

@@ -13,11 +13,13 @@ use protocol::http::upload::Upload;
 use protocol::id::UploadId;
 
 use super::handlers::{chunk, collection, one};
+use super::link;
 use crate::route::Idempotency::{self, Ignored, Safe};
-use crate::route::RouteAccess::CheckedByHandler;
+use crate::route::RouteAccess::{self, CheckedByHandler, Public};
 use crate::route::{Route, route};
 
 const RESUMABLE: Idempotency = Ignored("tus resumes an upload from its offset");
+const LINK: RouteAccess = Public("the upload link is verified");
 
 #[rustfmt::skip]
 pub(crate) fn routes() -> Vec<Route<Handle>> {
@@ -34,6 +36,10 @@ pub(crate) fn routes() -> Vec<Route<Handle>> {
         // Many clients are configured with a trailing slash.
         route!(GET "/api/v1/uploads/", collection, CheckedByHandler, Safe),
         route!(POST "/api/v1/uploads/", collection, CheckedByHandler, RESUMABLE),
+        route!(POST "/upload/{link}/uploads", link::create, LINK, RESUMABLE),
+        route!(HEAD "/upload/{link}/uploads/{upload}", link::resume, LINK, Safe),
+        route!(PATCH "/upload/{link}/uploads/{upload}", link::resume, LINK, RESUMABLE),
+        route!(DELETE "/upload/{link}/uploads/{upload}", link::resume, LINK, RESUMABLE),
     ]
 }
 

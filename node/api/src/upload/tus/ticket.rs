@@ -11,6 +11,7 @@ use axum::http::Method;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use catalog::Catalog;
+use catalog::upload::link::is_link_account;
 use coordinator::raft::Handle as Catalogue;
 use node_base::runtime::now;
 use protocol::cluster::format_level::FormatLevel;
@@ -70,6 +71,10 @@ pub(super) fn issue(
 
 /// The secrets with which the tickets of `owner` are verified. The last one signs.
 fn secrets(state: &Catalog, owner: &BlobHash) -> Vec<BlobHash> {
+    // An upload link works on every node, so it needs no tickets.
+    if is_link_account(owner) {
+        return Vec::new();
+    }
     let account = state.api_token(owner);
     if account.is_none_or(|account| account.person.is_none()) {
         return vec![*owner];

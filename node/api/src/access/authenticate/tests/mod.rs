@@ -3,6 +3,7 @@
 
 mod tickets;
 mod unauthenticated;
+mod upload_links;
 
 use axum::Router;
 use axum::body::Body;
@@ -35,6 +36,7 @@ use crate::upload::{quic, tus};
 struct Node {
     _data: tempfile::TempDir,
     router: Router,
+    catalog: Catalog,
 }
 
 impl Node {
@@ -52,7 +54,14 @@ impl Node {
         let uploads = upload::Handle::open(options, spool, blobs.clone(), catalog.clone()).unwrap();
         let edge = Edge::in_memory(origin, 1 << 20);
         let path = data.path().to_owned();
-        let api = Api::for_tests(catalog, edge, blobs, Live::none(), path, require_token);
+        let api = Api::for_tests(
+            catalog.clone(),
+            edge,
+            blobs,
+            Live::none(),
+            path,
+            require_token,
+        );
         let place = Quic {
             port: 7443,
             listens_on: None,
@@ -63,6 +72,7 @@ impl Node {
         Self {
             _data: data,
             router,
+            catalog,
         }
     }
 
