@@ -86,11 +86,11 @@ await until("the video says why it waits", async () => (await cluster.api(`video
 await runAsNobody(program, "resume");
 await cluster.assertRendered(second);
 
-console.log("A worker renders the pieces of a string-out.");
+console.log("A worker renders the pieces of a string-out, and the voter its audio.");
 const items = [{ video: first, in_frame: 3, out_frame: 9 }];
 const stringout = `stringouts/${(await cluster.post("stringouts", { name: "Selects", items })).id}`;
 await cluster.post(`${stringout}/render`);
-await until("the piece is published", async () => (await cluster.api(stringout)).progress_permille >= 950, 60);
+await until("the string-out is ready", async () => (await cluster.api(stringout)).status === "ready", 60);
 
 console.log("Revoking a token removes its workers, and admits no more.");
 const [{ id: tokenId }] = (await cluster.api("pools/night")).tokens;
