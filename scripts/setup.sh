@@ -47,7 +47,7 @@ for purpose in "$@"; do
     moto) wanted+=("${packages_python[@]}") ;;
     footage | quality-clips | takes | clip) wanted+=(ffmpeg) ;;
     web | nextest | linters | monitoring | slurm | s3s | azurite | older) ;;
-    python | colour | oiio) wanted+=("${packages_python[@]}") ;;
+    python | colour | oiio | otio) wanted+=("${packages_python[@]}") ;;
     references) wanted+=("${packages_references[@]}") ;;
     package) wanted+=("${packages_package[@]}") ;;
     *) echo "setup.sh: no such group: $purpose (see scripts/setup.sh)" >&2; exit 2 ;;
@@ -157,6 +157,7 @@ install_python_tools() {
 }
 case " $* " in *" python "*) install_python_tools requirements.txt python ;; esac
 case " $* " in *" colour "*) install_python_tools colour-requirements.txt colour ;; esac
+case " $* " in *" otio "*) install_python_tools otio-requirements.txt otio ;; esac
 case " $* " in *" oiio "*) [ -n "${OIIOTOOL:-}" ] || install_python_tools oiio-requirements.txt oiio ;; esac
 
 # Installs a program into target/tools unless it is on PATH. Compiling takes minutes, so it is the last resort.

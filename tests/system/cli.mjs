@@ -140,6 +140,35 @@ section("bins", () => {
   assert.deepEqual(one("show", "interview").bins, []);
 });
 
+section("string-outs", () => {
+  const edit = (verb, ...args) => one("stringouts", verb, "Reel", ...args).items.map(({ source }) => source);
+  const names = (...args) => pluck(edit(...args), "name").join(" ");
+  assert.equal(names("create", "--search", "cut_v"), "cut_v1.mp4 cut_v2.mp4");
+  edit("add", "interview", "--in", "1s", "--out", "30", "--name", "Intro", "--position", "2");
+  assert.equal(names("move", "3", "2", "--position", "1"), "cut_v2.mp4 Intro cut_v1.mp4");
+  assert.deepEqual(range(edit("trim", "2", "--out", "00:00:01:10")[1]), [25, 35]);
+  assert(edit("set", "--item", "2", "--follow-newest")[1].follow_newest);
+  fails(NOT_FOUND, "stringouts", "remove", "Reel", "3-4");
+  assert.equal(names("remove", "1", "3"), "Intro");
+  assert.deepEqual(range(edit("add", "interview", "--subclips")[1]), [25, 50]);
+  writeFileSync(join(home, "reel.csv"), "File,In,Out\ninterview.mp4,0:01,0:02\nlost.mov,0:01,0:02\n");
+  assert.match(fails(NOT_FOUND, "stringouts", "add", "Reel", "--timeline", "reel.csv"), /Event 2 \(lost\.mov\)/);
+  assert.equal(edit("add", "--timeline", "reel.csv", "--matched-only").length, 3);
+
+  const { stringout, video } = one("stringouts", "render", "Reel", "-o", "reel.mp4", "--as-video");
+  assert.equal(readFileSync(join(home, "reel.mp4")).length, video.size_bytes);
+  text("rm", "--permanently", video.id);
+  const link = one("links", "create", "--stringout", "Reel", "--watermark", "--download", "mp4");
+  assert.deepEqual([link.stringouts, link.watermark, link.download_mp4], [[stringout.id], true, true]);
+  text("links", "rm", link.id);
+
+  text("stringouts", "rm", "Reel");
+  assert.equal(one("trash", "stringouts", "--restore", "Reel").item_count, 3);
+  text("stringouts", "rm", "Reel");
+  text("trash", "empty");
+  assert.deepEqual([list("stringouts"), list("trash", "stringouts")], [[], []]);
+});
+
 section("a project before the first user", () => {
   const error = fails(NOT_FOUND, "tokens", "create", "--api", "--name", "ingest", "--project", "Library");
   assert.match(error, /no projects until the first user is created\nhint: .*users create/);
@@ -362,7 +391,7 @@ section("status of a stopped server", () => fails(UNREACHABLE, "status"));
 appendFileSync(node.config, '\n[http]\npublic_url = "https://reels.example"\n');
 await node.start();
 section("links use the public URL instead of loopback", () => {
-  assert.match(admin.text("users", "invite", "cleo"), /^https:\/\/reels\.example\/api\//);
+  assert.match(admin.text("users", "invite", "cleo"), /^https:\/\/reels\.example\/account\/invitation\?/);
   assert.match(admin.text("show", interview.id), /https:\/\/reels\.example\/videos\//);
 });
 await node.stop();

@@ -48,6 +48,9 @@ pub(crate) enum Command {
     /// Create, download, import and export subclips.
     #[command(alias = "subclip", after_help = examples!("subclips create interview.mov --in 10s --out 25s"))]
     Subclips(editing::subclip::Args),
+    /// Assemble subclips and videos into string-outs, and render or export them.
+    #[command(aliases = ["stringout", "string-outs"], after_help = examples!("stringouts create Selects --tag best", "stringouts render Selects -o selects.mp4"))]
+    Stringouts(editing::stringout::Args),
     /// Create and download proxies.
     #[command(subcommand, after_help = examples!("proxies create interview.mov -o Proxies/"))]
     Proxies(editing::proxy::Action),
@@ -73,6 +76,12 @@ pub(crate) enum Command {
     /// Share videos with guests through review links.
     #[command(alias = "link", after_help = examples!("links create trailer_v2.mov --expires 14d"))]
     Links(review::review_link::Args),
+    /// Receive files from guests through upload links.
+    #[command(after_help = examples!("upload-links create \"Drone footage\" --limit 500GB"))]
+    UploadLinks(upload::link::Args),
+    /// Set the studio's name and logo, which guests see.
+    #[command(after_help = examples!("branding set --name \"Northlight Post\" --logo logo.png"))]
+    Branding(access::branding::Args),
 
     /// Sign in to a cluster.
     #[command(after_help = examples!("login --server https://reels.example", "login anna@example.com"))]
@@ -145,15 +154,18 @@ pub(crate) enum VideoCommand {
     /// Show the details of a video.
     #[command(after_help = examples!("show interview.mov", "show TK02"))]
     Show(library::show::Args),
-    /// Download originals or proxies.
+    /// Download originals, proxies or MP4 files.
     ///
     /// Several videos are downloaded as one ZIP archive. With --all, a project or the whole library
     /// is downloaded to a folder. The frames of an image sequence are downloaded to a folder too.
-    #[command(after_help = examples!("download interview.mov -o interview.mov", "download sh010 --frames 1001-1010 -o sh010", "download --bin Selects --proxies -o selects.zip", "download --all -o /mnt/archive", "download --all --project Documentary -o /mnt/archive --verify"))]
+    #[command(after_help = examples!("download interview.mov -o interview.mov", "download interview.mov --mp4 --rendition 720p", "download sh010 --frames 1001-1010 -o sh010", "download --bin Selects --proxies -o selects.zip", "download --all -o /mnt/archive", "download --all --project Documentary -o /mnt/archive --verify"))]
     Download(library::download::Args),
     /// Rename a video.
     #[command(after_help = examples!("rename A001C003.mov interview.mov"))]
     Rename(library::rename::Args),
+    /// Set the rating or description of videos.
+    #[command(after_help = examples!("set A001C003.mov A001C004.mov --rating 4", "set interview.mov --description \"Ana on the pier\""))]
+    Set(library::set::Args),
     /// Move videos to another project.
     #[command(after_help = examples!("mv interview.mov --project Documentary"))]
     Mv(library::mv::Args),
@@ -208,6 +220,7 @@ impl Command {
             Self::Fields(args) => block_on(library::fields::run(shared, args)),
             Self::Bins(args) => block_on(library::bins::run(shared, args)),
             Self::Subclips(args) => block_on(editing::subclip::run(shared, args)),
+            Self::Stringouts(args) => block_on(Box::pin(editing::stringout::run(shared, args))),
             Self::Proxies(action) => block_on(editing::proxy::run(shared, action)),
             Self::Rules(args) => block_on(editing::proxy_rules::run(shared, args)),
             Self::Luts(args) => ReplacedCommand::Look(args.into()).run(shared),
@@ -216,6 +229,8 @@ impl Command {
             Self::Versions(args) => block_on(review::versions::run(shared, args)),
             Self::Approvals(args) => block_on(review::approvals::run(shared, args)),
             Self::Links(args) => block_on(review::review_link::run(shared, args)),
+            Self::UploadLinks(args) => block_on(upload::link::run(shared, args)),
+            Self::Branding(args) => block_on(access::branding::run(shared, args)),
             Self::Login(args) => block_on(access::login::run(shared, args)),
             Self::Logout => block_on(access::login::logout(shared)),
             Self::Whoami(args) => block_on(access::whoami::run(shared, args)),
@@ -242,6 +257,7 @@ impl VideoCommand {
             Self::Ls(args) => block_on(library::ls::run(shared, args)),
             Self::Show(args) => block_on(library::show::run(shared, args)),
             Self::Download(args) => block_on(interruptible(library::download::run(shared, args))),
+            Self::Set(args) => block_on(library::set::run(shared, args)),
             Self::Rename(args) => block_on(library::rename::run(shared, args)),
             Self::Mv(args) => block_on(library::mv::run(shared, args)),
             Self::Rm(args) => block_on(library::rm::run(shared, args)),

@@ -21,10 +21,16 @@ macro_rules! examples {
 pub const GROUPS: [(&str, &str); 6] = [
     (
         "Media",
-        "upload ls show download rename mv rm render sequences trash cards tags fields bins",
+        "upload ls show download rename set mv rm render sequences trash cards tags fields bins",
     ),
-    ("Editing", "subclips proxies rules luts audio-sync"),
-    ("Review", "comments versions approvals links"),
+    (
+        "Editing",
+        "subclips stringouts proxies rules luts audio-sync",
+    ),
+    (
+        "Review",
+        "comments versions approvals links upload-links branding",
+    ),
     (
         "Users and access",
         "login logout whoami users projects tokens audit",

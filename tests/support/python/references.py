@@ -15,7 +15,7 @@ import PyOpenColorIO as ocio
 
 PROGRAM = sys.argv[1]
 # Our adapter for each format of the exports that OpenTimelineIO reads.
-ADAPTERS = {"edl": "cmx_3600", "fcp7xml": "fcp_xml", "fcpxml": "fcpx_xml", "otio": "otio_json"}
+ADAPTERS = {"ale": "ale", "edl": "cmx_3600", "fcp7xml": "fcp_xml", "fcpxml": "fcpx_xml", "otio": "otio_json"}
 failures = 0
 
 
@@ -55,6 +55,8 @@ def exports(folder):
             continue
         options = {"rate": rate} if adapter == "cmx_3600" else {}
         timeline = otio.adapters.read_from_file(str(path), adapter, **options)
+        if adapter == "ale":
+            timeline = otio.schema.timeline_from_clips([clip.clone() for clip in timeline])
         if not isinstance(timeline, otio.schema.Timeline):
             timeline = next(iter(timeline.find_children(descended_from_type=otio.schema.Timeline)))
         start = one["start"]
@@ -64,7 +66,7 @@ def exports(folder):
         for clip, *_ in found:
             check(f"rate of {path.name}", round(rate, 3), round(clip.source_range.start_time.rate, 3))
         # The adapter for EDLs reads locators only where a list does not count drop-frame.
-        is_read = adapter != "fcpx_xml" and not (adapter == "cmx_3600" and ";" in path.read_text(encoding="utf-8"))
+        is_read = adapter not in ("ale", "fcpx_xml") and not (adapter == "cmx_3600" and ";" in path.read_text(encoding="utf-8"))
         if is_read:
             markers = [marker.name for clip, *_ in found for marker in clip.markers]
             check(f"markers of {path.name}", ["darker"], markers)

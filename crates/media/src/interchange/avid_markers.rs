@@ -12,7 +12,7 @@ const NO_AUTHOR: &str = "Reelmesh";
 
 pub(super) fn write(sources: &[Named<'_>]) -> Result<String, Error> {
     let named = timeline_markers::only(sources)?;
-    edl::check_rate(named)?;
+    edl::check_rate(&named.filename, named.clock())?;
     let start = timeline_markers::start(named);
     let mut text = String::new();
     for same in timeline_markers::by_frame(named) {

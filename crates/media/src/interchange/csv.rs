@@ -1,12 +1,15 @@
 //! Pure: writes subclips and markers as CSV (RFC 4180) for spreadsheets and scripts.
 
+use std::fmt::Write as _;
+
 use protocol::media::FrameRange;
 
-use super::{Named, events, one_line};
+use super::{Event, Item, Marker, Named, Track, counting, one_line};
 
 const HEAD: &str = "video,reel,subclip,in,out,in_frame,out_frame,duration_frames,frame_rate,counting,kind,marker,colour,author,resolved";
 
-pub(super) fn write(sources: &[Named<'_>]) -> String {
+pub(super) fn write(track: &Track<'_>) -> String {
+    let sources = track.sources;
     // The last column tells apart videos that have the same name and no reel.
     let has_ids = (sources.iter()).any(|named| named.source.reel.video_id().is_some());
     let has_numbers = sources.iter().any(|named| named.source.sequence.is_some());
@@ -14,9 +17,9 @@ pub(super) fn write(sources: &[Named<'_>]) -> String {
     if has_numbers {
         text.push_str(",in_frame_number,out_frame_number");
     }
-    text.push_str(if has_ids { ",video_id\r\n" } else { "\r\n" });
-    let mut row = |named: &Named<'_>, name: &str, frames: FrameRange, rest: [&str; 5]| {
-        text.push_str(&row(named, name, frames, rest));
+    text.push_str(if has_ids { ",video_id" } else { "" });
+    let row = |named: &Named<'_>, name: &str, frames: FrameRange, rest: [&str; 5]| {
+        let mut text = row(named, name, frames, rest);
         if has_numbers {
             for index in [frames.start, frames.end] {
                 let sequence = named.source.sequence.iter();
@@ -28,24 +31,31 @@ pub(super) fn write(sources: &[Named<'_>]) -> String {
             text.push(',');
             text.push_str(named.source.reel.video_id().unwrap_or_default());
         }
-        text.push_str("\r\n");
+        text
     };
-    for event in events(sources) {
-        // A source with markers but no subclips contributes no subclip row.
-        if !event.named.source.clips.is_empty() {
-            let name = event.clip.name.as_str();
-            let rest = ["subclip", "", "", "", ""];
-            row(event.named, name, event.clip.frames, rest);
-        }
+    let subclip = |event: &Event<'_>| {
+        let rest = ["subclip", "", "", "", ""];
+        row(event.named, &event.clip.name, event.clip.frames, rest)
+    };
+    let marker = |named: &Named<'_>, marker: &Marker| {
+        let colour = marker.colour.as_str();
+        let resolved = if marker.resolved { "yes" } else { "no" };
+        let rest = ["marker", &marker.text, colour, &marker.author, resolved];
+        row(named, "", marker.frames, rest)
+    };
+    if track.is_stringout {
+        return with_record_columns(track, &text, subclip, marker);
     }
+    let mut lines = vec![text];
+    // A source with markers but no subclips contributes no subclip row.
+    let events = track.events.iter();
+    lines.extend(
+        events
+            .filter(|event| !event.named.source.clips.is_empty())
+            .map(subclip),
+    );
     for named in sources {
-        for placed in &named.markers {
-            let marker = &placed.marker;
-            let colour = marker.colour.as_str();
-            let resolved = if marker.resolved { "yes" } else { "no" };
-            let rest = ["marker", &marker.text, colour, &marker.author, resolved];
-            row(named, "", marker.frames, rest);
-        }
+        lines.extend(named.markers.iter().map(|it| marker(named, &it.marker)));
         for approval in &named.source.verdicts {
             let whole = FrameRange {
                 start: 0,
@@ -57,7 +67,37 @@ pub(super) fn write(sources: &[Named<'_>]) -> String {
             } else {
                 "needs changes"
             };
-            row(named, "", whole, ["verdict", said, "", &name, ""]);
+            lines.push(row(named, "", whole, ["verdict", said, "", &name, ""]));
+        }
+    }
+    lines.join("\r\n") + "\r\n"
+}
+
+/// Writes the items, gaps and markers of a string-out in timeline order, with their positions.
+fn with_record_columns(
+    track: &Track<'_>,
+    head: &str,
+    subclip: impl Fn(&Event<'_>) -> String,
+    marker: impl Fn(&Named<'_>, &Marker) -> String,
+) -> String {
+    let mut text = format!("{head},record_in,record_out,record_in_frame,record_out_frame\r\n");
+    let mut add = |row: &str, FrameRange { start, end }: FrameRange| {
+        let (from, to) = (track.clock.at(start), track.clock.at(end));
+        let _ = write!(text, "{row},{from},{to},{start},{end}\r\n");
+    };
+    let gap = head
+        .split(',')
+        .map(|name| if name == "kind" { "gap" } else { "" });
+    let gap = gap.collect::<Vec<_>>().join(",");
+    for item in track.items() {
+        match item {
+            Item::Gap(record) => add(&gap, record),
+            Item::Event(event) => {
+                add(&subclip(event), event.record);
+                for (own, placed) in event.markers().zip(event.markers_from(event.record.start)) {
+                    add(&marker(event.named, own), placed.frames);
+                }
+            }
         }
     }
     text
@@ -75,7 +115,7 @@ fn row(named: &Named<'_>, name: &str, frames: FrameRange, rest: [&str; 5]) -> St
         frames.end.to_string(),
         frames.len().to_string(),
         clock.rate().to_string(),
-        named.counting().to_owned(),
+        counting(clock).to_owned(),
     ];
     let rest = rest.map(str::to_owned);
     let fields: Vec<String> = fields

@@ -5,8 +5,12 @@
 
 use std::fmt::Write as _;
 
+use protocol::media::FrameRange;
+use protocol::media::timecode::Timecode;
+use protocol::subclip::Clock;
+
 use super::recording::remark_left_out;
-use super::{Error, Event, Named, events, mixed, one_hour, remark_loose_markers};
+use super::{Error, Event, Item, Track, fps, remark_loose_markers};
 
 /// Maximum number of events. Event numbers have three digits, or four in long EDLs.
 const EVENTS_MAX: usize = 9999;
@@ -19,26 +23,62 @@ const CHANNELS_MAX: u64 = 4;
 
 pub(super) fn write(
     title: &str,
-    sources: &[Named<'_>],
+    track: &Track<'_>,
     remarks: &mut Vec<String>,
 ) -> Result<String, Error> {
-    for named in sources {
-        check_rate(named)?;
+    let sources = track.sources;
+    if track.is_stringout {
+        check_rate(title, &track.clock)?;
+    } else {
+        for named in sources {
+            check_rate(&named.filename, named.clock())?;
+        }
     }
-    if let Some((first, other)) = mixed(sources) {
+    if let Some((first, other)) = track.conflict() {
         return Err(Error::Mixed {
             first: first.filename.clone(),
             other: other.filename.clone(),
         });
     }
-    let events = events(sources);
-    if events.len() > EVENTS_MAX {
-        return Err(Error::TooMany(events.len()));
+    let items = track.items();
+    if items.len() > EVENTS_MAX {
+        return Err(Error::TooMany(items.len()));
     }
-    let mut text = head(title, sources);
-    for (event, number) in events.iter().zip(1..) {
-        self::event(&mut text, event, number);
+    let mut text = head(title, &track.clock);
+    let mut mode = frame_code_mode(track.clock.start());
+    for (item, number) in items.iter().zip(1..) {
+        let start = match item {
+            Item::Event(event) => track.source_timecode(event.named, event.clip.frames.start),
+            Item::Gap(_) => Timecode::from_frame(0, track.clock.start().counting()),
+        };
+        // A later FCM line applies to the source timecodes that follow it.
+        if mode != frame_code_mode(start) {
+            mode = frame_code_mode(start);
+            let _ = write!(text, "\r\nFCM: {mode}");
+        }
+        let line = |reel: &str, channels: &str, record: FrameRange| {
+            format!(
+                "\r\n{number:03}  {reel:<8} {channels:<5} C        {start} {} {} {}\r\n",
+                start.plus(record.len()),
+                track.clock.at(record.start),
+                track.clock.at(record.end),
+            )
+        };
+        match item {
+            Item::Gap(record) => text.push_str(&line("BL", "V", *record)),
+            Item::Event(event) => {
+                let channels = match event.named.channels() {
+                    0 => "V",
+                    1 => "B",
+                    _ => "AA/V",
+                };
+                let reel = event.named.source.reel.short();
+                text.push_str(&line(&reel.name, channels, event.record));
+                details(&mut text, event, start, &track.clock);
+            }
+        }
     }
+    track.remark_converted("EDL", remarks);
     remark_loose_markers(
         sources,
         "as EDL comment lines with source timecode",
@@ -60,45 +100,36 @@ pub(super) fn write(
 }
 
 /// Rejects frame rates above [`PER_SECOND_MAX`].
-pub(super) fn check_rate(named: &Named<'_>) -> Result<(), Error> {
-    let per_second = named.clock().start().counting().per_second();
+pub(super) fn check_rate(name: &str, clock: &Clock) -> Result<(), Error> {
+    let per_second = clock.start().counting().per_second();
     if per_second <= PER_SECOND_MAX {
         return Ok(());
     }
     Err(Error::TooFast {
-        filename: named.filename.clone(),
+        filename: name.to_owned(),
         per_second,
     })
 }
 
 /// The header: title and frame code mode (drop-frame or not).
-pub(super) fn head(title: &str, sources: &[Named<'_>]) -> String {
-    let fcm = if sources.iter().any(Named::is_drop_frame) {
+pub(super) fn head(title: &str, clock: &Clock) -> String {
+    let mode = frame_code_mode(clock.start());
+    format!("TITLE: {title}\r\nFCM: {mode}\r\n")
+}
+
+fn frame_code_mode(timecode: Timecode) -> &'static str {
+    if timecode.counting().is_drop_frame() {
         "DROP FRAME"
     } else {
         "NON-DROP FRAME"
-    };
-    format!("TITLE: {title}\r\nFCM: {fcm}\r\n")
+    }
 }
 
-fn event(text: &mut String, event: &Event<'_>, number: u32) {
+/// Writes the lines below an event whose source in point is `listed`.
+fn details(text: &mut String, event: &Event<'_>, listed: Timecode, record: &Clock) {
     let (named, frames) = (event.named, event.clip.frames);
     let clock = named.clock();
-    let record = one_hour(clock).plus(event.at);
-    let channels = match named.channels() {
-        0 => "V",
-        1 => "B",
-        _ => "AA/V",
-    };
     let reel = named.source.reel.short();
-    let _ = write!(
-        text,
-        "\r\n{number:03}  {:<8} {channels:<5} C        {} {} {record} {}\r\n",
-        reel.name,
-        clock.at(frames.start),
-        clock.at(frames.end),
-        record.plus(frames.len()),
-    );
     text.push_str(match named.channels() {
         0..=2 => "",
         3 => "AUD  3\r\n",
@@ -111,8 +142,16 @@ fn event(text: &mut String, event: &Event<'_>, number: u32) {
     if let Some(id) = named.source.reel.video_id() {
         let _ = write!(text, "* COMMENT: VIDEO ID {id}\r\n");
     }
-    for marker in event.markers() {
-        let at = record.plus(marker.frames.start - frames.start);
+    if event.is_conformed() {
+        let (start, end) = (clock.at(frames.start), clock.at(frames.end));
+        let (rate, out) = (fps(clock.rate()), listed.plus(event.record.len()));
+        let _ = write!(
+            text,
+            "* COMMENT: NATIVE {start} {end} {rate} FPS FOR {listed} {out}\r\n"
+        );
+    }
+    for marker in event.markers_from(event.record.start) {
+        let at = record.at(marker.frames.start);
         let colour = marker.colour.as_str().to_uppercase();
         let _ = write!(text, "* LOC: {at} {colour:<7} {}\r\n", marker.text);
     }

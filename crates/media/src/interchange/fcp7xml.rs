@@ -2,29 +2,32 @@
 //!
 //! A bin holds all the subclips. If all sources have the same frame rate, there is also a sequence
 //! of the subclips with video and every audio channel. Separately recorded audio goes on additional
-//! tracks below those.
+//! tracks below those. A string-out always has a sequence.
 
 use std::collections::BTreeSet;
 
 use protocol::marker::Colour;
-use protocol::media::FrameRange;
-use protocol::media::timecode::Timecode;
+use protocol::media::{FrameRange, FrameRate};
+use protocol::subclip::Clock;
 
 use super::recording::{Overlap, Recording};
+use super::track::clock_from;
 use super::xml::Xml;
 use super::{
-    Error, Event, Marker, Named, Subclip, events, mixed, one_hour, one_line, remark_loose_markers,
-    remark_mixed, timeline_markers,
+    Error, Event, FrameFormat, Marker, Named, Subclip, Track, counting, fps, one_line,
+    remark_loose_markers, remark_mixed, timeline_markers,
 };
 
 /// Maximum length of a marker name, taken from its text.
 const NAME_CHARS: usize = 60;
 /// Maximum number of audio tracks in a sequence.
 const AUDIO_TRACKS_MAX: u64 = 64;
+/// Premiere's time base, which is divisible by all common frame rates and sample rates.
+const TICKS_PER_SECOND: u128 = 254_016_000_000;
 
-pub(super) fn write(title: &str, sources: &[Named<'_>], remarks: &mut Vec<String>) -> String {
+pub(super) fn write(title: &str, track: &Track<'_>, remarks: &mut Vec<String>) -> String {
     let mut xml = Xml::new("xmeml");
-    let events = events(sources);
+    let (sources, events) = (track.sources, &track.events);
     // The first reference to a file describes it; later ones refer to it by id.
     let mut described = vec![false; sources.len()];
     xml.element("xmeml", &[("version", "5")], |xml| {
@@ -33,9 +36,8 @@ pub(super) fn write(title: &str, sources: &[Named<'_>], remarks: &mut Vec<String
             xml.element("children", &[], |xml| {
                 // Write the sequence first, because some NLEs expect the full file descriptions to
                 // be in it.
-                if mixed(sources).is_none() {
-                    let start = one_hour(sources[0].clock());
-                    sequence(xml, title, start, &events, &mut described, |_| ());
+                if track.conflict().is_none() {
+                    sequence(xml, title, track, &mut described, |_| ());
                 }
                 for (event, number) in events.iter().zip(1..) {
                     subclip(xml, event, number, &mut described);
@@ -46,7 +48,15 @@ pub(super) fn write(title: &str, sources: &[Named<'_>], remarks: &mut Vec<String
             });
         });
     });
-    remark_mixed(sources, remarks);
+    remark_mixed(track, remarks);
+    if let Some(named) = track.at_other_rate().filter(|_| track.is_stringout) {
+        remarks.push(format!(
+            "FCP 7 XML counts in points at the timeline's {} fps, so those of videos such as {:?} ({} fps) were rounded to the nearest frame.",
+            fps(track.clock.rate()),
+            named.filename,
+            fps(named.clock().rate()),
+        ));
+    }
     let camera = sources.iter().map(Named::channels).max().unwrap_or(0);
     let recorded = events.iter().filter_map(Event::recording);
     let recorded = recorded.map(|(recording, _)| recording.channels()).max();
@@ -82,19 +92,41 @@ pub(super) fn write_markers(title: &str, sources: &[Named<'_>]) -> Result<String
     let event = Event {
         source: 0,
         named,
-        // This index matches no subclip, so the clip itself gets no markers.
-        index: named.clips.len(),
+        index: 0,
         clip: &whole,
-        at: 0,
+        record: whole.frames,
+        rate: named.clock().rate(),
     };
+    let track = Track {
+        sources,
+        clock: clock_from(event.rate, timeline_markers::start(named)),
+        events: vec![event],
+        picture: named.source.picture.clone(),
+        frames: named.source.frames,
+        is_stringout: false,
+    };
+    let markers = named.markers.iter().map(|placed| &placed.marker);
+    Ok(with_sequence_markers(title, track, markers))
+}
+
+/// Writes only the sequence, with markers of its own instead of those of its clips.
+pub(super) fn with_sequence_markers<'a>(
+    title: &str,
+    mut track: Track<'_>,
+    own: impl Iterator<Item = &'a Marker>,
+) -> String {
+    for event in &mut track.events {
+        // This index matches no subclip, so the clip itself gets no markers.
+        event.index = event.named.clips.len();
+    }
+    let mut described = vec![false; track.sources.len()];
     let mut xml = Xml::new("xmeml");
     xml.element("xmeml", &[("version", "5")], |xml| {
-        let start = timeline_markers::start(named);
-        sequence(xml, title, start, &[event], &mut [false], |xml| {
-            markers(xml, named.markers.iter().map(|placed| &placed.marker), 0);
+        sequence(xml, title, &track, &mut described, |xml| {
+            markers(xml, own, 0);
         });
     });
-    Ok(xml.finish())
+    xml.finish()
 }
 
 fn subclip(xml: &mut Xml, event: &Event<'_>, number: u32, described: &mut [bool]) {
@@ -104,7 +136,7 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, number: u32, described: &mut [bool]
     xml.element("clip", &[("id", &id)], |xml| {
         xml.text("name", &event.clip.name);
         xml.text("duration", frames.len());
-        rate(xml, named);
+        rate(xml, named.clock().rate());
         xml.text("in", 0);
         xml.text("out", frames.len());
         xml.text("ismasterclip", "FALSE");
@@ -118,7 +150,7 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, number: u32, described: &mut [bool]
             xml.element("video", &[], |xml| {
                 xml.element("track", &[], |xml| {
                     let id = format!("{id}-v");
-                    item(xml, event, &id, None, Track::Video, described, |_| ());
+                    item(xml, event, &id, None, Media::Video, described, |_| ());
                 });
             });
             if named.channels() > 0 {
@@ -126,7 +158,7 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, number: u32, described: &mut [bool]
                     for channel in 1..=named.channels().min(AUDIO_TRACKS_MAX) {
                         xml.element("track", &[], |xml| {
                             let id = format!("{id}-a{channel}");
-                            let track = Track::Audio(channel);
+                            let track = Media::Audio(channel);
                             item(xml, event, &id, None, track, described, |_| ());
                         });
                     }
@@ -145,7 +177,7 @@ fn whole(xml: &mut Xml, index: usize, named: &Named<'_>, described: &mut [bool])
     xml.element("clip", &[("id", &id)], |xml| {
         xml.text("name", &named.filename);
         xml.text("duration", named.source.frames);
-        rate(xml, named);
+        rate(xml, named.clock().rate());
         xml.text("ismasterclip", "TRUE");
         markers(xml, named.loose_markers(), 0);
         xml.element("media", &[], |xml| {
@@ -154,7 +186,7 @@ fn whole(xml: &mut Xml, index: usize, named: &Named<'_>, described: &mut [bool])
                     xml.element("clipitem", &[("id", &format!("{id}-v"))], |xml| {
                         xml.text("name", &named.filename);
                         xml.text("duration", named.source.frames);
-                        rate(xml, named);
+                        rate(xml, named.clock().rate());
                         file(xml, named, index, described);
                     });
                 });
@@ -164,7 +196,7 @@ fn whole(xml: &mut Xml, index: usize, named: &Named<'_>, described: &mut [bool])
 }
 
 #[derive(Clone, Copy)]
-enum Track {
+enum Media {
     Video,
     /// An audio channel, counted from one over all audio tracks of the file.
     Audio(u64),
@@ -173,13 +205,11 @@ enum Track {
 fn sequence(
     xml: &mut Xml,
     title: &str,
-    start: Timecode,
-    events: &[Event<'_>],
+    layout: &Track<'_>,
     described: &mut [bool],
     own_markers: impl FnOnce(&mut Xml),
 ) {
-    let first = events[0].named;
-    let total: u64 = events.iter().map(|event| event.clip.frames.len()).sum();
+    let events = &layout.events;
     let channels = events.iter().map(|event| event.named.channels());
     let channels = channels.max().unwrap_or(0);
     let channels = channels.min(AUDIO_TRACKS_MAX);
@@ -190,23 +220,23 @@ fn sequence(
     let linked = linked(events, channels, recorded);
     xml.element("sequence", &[("id", "sequence-1")], |xml| {
         xml.text("name", title);
-        xml.text("duration", total);
-        rate(xml, first);
-        timecode(xml, first, start, None);
+        xml.text("duration", layout.frames);
+        rate(xml, layout.clock.rate());
+        timecode(xml, &layout.clock, None);
         xml.element("media", &[], |xml| {
             xml.element("video", &[], |xml| {
                 xml.element("format", &[], |xml| {
                     xml.element("samplecharacteristics", &[], |xml| {
-                        rate(xml, first);
-                        picture(xml, first);
+                        rate(xml, layout.clock.rate());
+                        picture(xml, &layout.picture);
                     });
                 });
                 xml.element("track", &[], |xml| {
                     for ((event, number), linked) in events.iter().zip(1..).zip(&linked) {
                         let id = format!("item-{number}-v");
                         let links = |xml: &mut Xml| links(xml, linked);
-                        let at = Some(event.at);
-                        item(xml, event, &id, at, Track::Video, described, links);
+                        let at = Some(event.record.start);
+                        item(xml, event, &id, at, Media::Video, described, links);
                     }
                 });
             });
@@ -219,7 +249,7 @@ fn sequence(
                             }
                             let id = format!("item-{number}-a{channel}");
                             let links = |xml: &mut Xml| links(xml, linked);
-                            let (at, track) = (Some(event.at), Track::Audio(channel));
+                            let (at, track) = (Some(event.record.start), Media::Audio(channel));
                             item(xml, event, &id, at, track, described, links);
                         }
                     });
@@ -251,32 +281,48 @@ fn item(
     event: &Event<'_>,
     id: &str,
     at: Option<u64>,
-    track: Track,
+    track: Media,
     described: &mut [bool],
     links: impl FnOnce(&mut Xml),
 ) {
     let named = event.named;
-    let frames = event.clip.frames;
+    let own_rate = named.clock().rate();
+    let (mut frames, mut duration, mut item_rate) =
+        (event.clip.frames, named.source.frames, own_rate);
+    // Premiere and Resolve read these at the sequence's rate, whichever rate the item declares.
+    let is_conformed = at.is_some() && event.is_conformed();
+    if is_conformed {
+        let converted = |frame| event.rate.ns_to_frame(own_rate.frame_to_ns(frame));
+        frames.start = converted(frames.start);
+        frames.end = frames.start + event.record.len();
+        (duration, item_rate) = (converted(duration).max(frames.end), event.rate);
+    }
     xml.element("clipitem", &[("id", id)], |xml| {
         xml.text("name", &event.clip.name);
         // Mute the camera audio, because the separate recording replaces it.
-        if matches!(track, Track::Audio(_)) && at.is_some() && event.recording().is_some() {
+        if matches!(track, Media::Audio(_)) && at.is_some() && event.recording().is_some() {
             xml.text("enabled", "FALSE");
         }
-        xml.text("duration", named.source.frames);
-        rate(xml, named);
+        xml.text("duration", duration);
+        rate(xml, item_rate);
         xml.text("in", frames.start);
         xml.text("out", frames.end);
         if let Some(at) = at {
             xml.text("start", at);
             xml.text("end", at + frames.len());
         }
+        if is_conformed {
+            let start = in_ticks(event.clip.frames.start, own_rate);
+            xml.text("pproTicksIn", start);
+            xml.text("pproTicksOut", start + in_ticks(frames.len(), event.rate));
+        }
         file(xml, named, event.source, described);
         // Write markers only once: with the video, relative to its in point.
-        if matches!(track, Track::Video) && at.is_some() {
-            markers(xml, event.markers(), 0);
+        if matches!(track, Media::Video) && at.is_some() {
+            let placed: Vec<Marker> = event.markers_from(frames.start).collect();
+            markers(xml, placed.iter(), 0);
         }
-        if let Track::Audio(channel) = track {
+        if let Media::Audio(channel) = track {
             xml.element("sourcetrack", &[], |xml| {
                 xml.text("mediatype", "audio");
                 xml.text("trackindex", channel);
@@ -336,31 +382,28 @@ fn recorded_item(
     described: &mut BTreeSet<String>,
     links: impl FnOnce(&mut Xml),
 ) {
-    /// Premiere's time base, which is divisible by all common frame rates and sample rates.
-    const TICKS_PER_SECOND: u128 = 254_016_000_000;
     let Some((number, channel)) = recording.channel(channel) else {
         return;
     };
     let audio = &recording.files[number];
-    let named = event.named;
-    let clock_rate = named.clock().rate();
     let sample_rate = u128::from(recording.sample_rate);
     let frame_of = |samples: u64| {
         let ns = u128::from(samples) * 1_000_000_000 / sample_rate;
-        clock_rate.ns_to_frame(u64::try_from(ns).unwrap_or(u64::MAX))
+        event
+            .rate
+            .ns_to_frame(u64::try_from(ns).unwrap_or(u64::MAX))
     };
     let from = frame_of(overlap.from);
     let ticks = u128::from(overlap.from) * TICKS_PER_SECOND / sample_rate;
-    let length = u128::from(overlap.frames) * u128::from(clock_rate.den()) * TICKS_PER_SECOND
-        / u128::from(clock_rate.num());
+    let length = in_ticks(overlap.frames, event.rate);
     xml.element("clipitem", &[("id", id)], |xml| {
         xml.text("name", &event.clip.name);
         xml.text("duration", frame_of(recording.samples));
-        rate(xml, named);
+        rate(xml, event.rate);
         xml.text("in", from);
         xml.text("out", from + overlap.frames);
-        xml.text("start", event.at + overlap.delay);
-        xml.text("end", event.at + overlap.delay + overlap.frames);
+        xml.text("start", event.record.start + overlap.delay);
+        xml.text("end", event.record.start + overlap.delay + overlap.frames);
         xml.text("pproTicksIn", ticks);
         xml.text("pproTicksOut", ticks + length);
         let file = match number {
@@ -374,7 +417,7 @@ fn recorded_item(
             xml.element("file", &[("id", &file)], |xml| {
                 xml.text("name", one_line(&audio.filename));
                 xml.text("pathurl", audio.location.url("localhost"));
-                rate(xml, named);
+                rate(xml, event.rate);
                 xml.text("duration", frame_of(recording.samples));
                 xml.element("media", &[], |xml| {
                     sounds(xml, &audio.audio, recording.sample_rate);
@@ -387,6 +430,10 @@ fn recorded_item(
         });
         links(xml);
     });
+}
+
+fn in_ticks(frames: u64, rate: FrameRate) -> u128 {
+    u128::from(frames) * u128::from(rate.den()) * TICKS_PER_SECOND / u128::from(rate.num())
 }
 
 /// A clip item that is linked to the other items of its event.
@@ -459,14 +506,14 @@ fn file(xml: &mut Xml, named: &Named<'_>, index: usize, described: &mut [bool]) 
     xml.element("file", &[("id", &id)], |xml| {
         xml.text("name", &named.filename);
         xml.text("pathurl", source.location.url("localhost"));
-        rate(xml, named);
+        rate(xml, named.clock().rate());
         xml.text("duration", source.frames);
-        timecode(xml, named, source.clock.start(), source.reel.of_file());
+        timecode(xml, &source.clock, source.reel.of_file());
         xml.element("media", &[], |xml| {
             xml.element("video", &[], |xml| {
                 xml.element("samplecharacteristics", &[], |xml| {
-                    rate(xml, named);
-                    picture(xml, named);
+                    rate(xml, named.clock().rate());
+                    picture(xml, &source.picture);
                 });
             });
             sounds(xml, &source.audio, source.sample_rate);
@@ -489,29 +536,28 @@ fn sounds(xml: &mut Xml, tracks: &[u16], sample_rate: u32) {
 
 /// Writes the frame rate. For example, 29.97 frames per second is written as timebase 30 with the
 /// NTSC flag.
-fn rate(xml: &mut Xml, named: &Named<'_>) {
-    let clock = named.clock();
-    let ntsc = clock.rate().den() == 1001;
+fn rate(xml: &mut Xml, rate: FrameRate) {
+    let ntsc = rate.den() == 1001;
     xml.element("rate", &[], |xml| {
-        xml.text("timebase", clock.start().counting().per_second());
+        xml.text("timebase", rate.num().div_ceil(rate.den()));
         xml.text("ntsc", if ntsc { "TRUE" } else { "FALSE" });
     });
 }
 
-fn timecode(xml: &mut Xml, named: &Named<'_>, start: Timecode, reel: Option<&str>) {
+fn timecode(xml: &mut Xml, clock: &Clock, reel: Option<&str>) {
+    let start = clock.start();
     xml.element("timecode", &[], |xml| {
-        rate(xml, named);
+        rate(xml, clock.rate());
         xml.text("string", start);
         xml.text("frame", start.frame());
-        xml.text("displayformat", named.counting());
+        xml.text("displayformat", counting(clock));
         if let Some(reel) = reel {
             xml.element("reel", &[], |xml| xml.text("name", reel));
         }
     });
 }
 
-fn picture(xml: &mut Xml, named: &Named<'_>) {
-    let picture = &named.source.picture;
+fn picture(xml: &mut Xml, picture: &FrameFormat) {
     let (size, pixels) = picture.pixels();
     xml.text("width", size.width);
     xml.text("height", size.height);

@@ -1,17 +1,25 @@
 //! Pure: writes FCPXML 1.9 for Final Cut Pro, and for Resolve, which reads it differently.
 //!
 //! The event contains every subclip as a separate clip. If all sources have the same frame rate,
-//! there is also a project with all of them in sequence.
+//! there is also a project with all of them in sequence. A string-out always has a project.
 //! Times are fractions of a second: frame number times frame duration.
 
-use protocol::media::FrameRate;
+use protocol::media::{FrameRange, FrameRate};
 
-use super::recording::{Overlap, Recording};
+use super::recording::Recording;
 use super::xml::Xml;
 use super::{
-    Event, Location, Marker, Named, TimecodeOrigin, events, mixed, one_hour, one_line,
+    Event, FrameFormat, Item, Location, Marker, Named, TimecodeOrigin, Track, counting, one_line,
     remark_loose_markers, remark_mixed,
 };
+
+/// The ID of a string-out's own format.
+const TIMELINE_FORMAT: &str = "r0";
+
+/// The values of `srcFrameRate` that the DTD allows.
+const SOURCE_RATES: [&str; 10] = [
+    "23.98", "24", "25", "29.97", "30", "47.95", "48", "50", "59.94", "60",
+];
 
 /// The NLE that the document is written for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -36,21 +44,29 @@ impl Reader {
     fn counting(self, named: &Named<'_>) -> &'static str {
         match (self, named.source.timecode) {
             (Self::FinalCut, TimecodeOrigin::Metadata) => "NDF",
-            _ => named.counting(),
+            _ => counting(named.clock()),
         }
     }
 }
 
 pub(super) fn write(
     title: &str,
-    sources: &[Named<'_>],
+    track: &Track<'_>,
     reader: Reader,
     remarks: &mut Vec<String>,
 ) -> String {
     let mut xml = Xml::new("fcpxml");
-    let events = events(sources);
+    let sources = track.sources;
     xml.element("fcpxml", &[("version", "1.9")], |xml| {
         xml.element("resources", &[], |xml| {
+            if track.is_stringout {
+                video_format(
+                    xml,
+                    TIMELINE_FORMAT.to_owned(),
+                    track.clock.rate(),
+                    &track.picture,
+                );
+            }
             for (index, named) in sources.iter().enumerate() {
                 resource(xml, index, named, reader);
             }
@@ -63,18 +79,18 @@ pub(super) fn write(
             }
         });
         xml.element("event", &[("name", title)], |xml| {
-            for event in &events {
+            for event in &track.events {
                 subclip(xml, event, None, reader);
             }
             for (index, named) in sources.iter().enumerate() {
                 whole(xml, index, named, reader);
             }
-            if mixed(sources).is_none() {
-                project(xml, title, &sources[0], &events, reader);
+            if track.conflict().is_none() {
+                project(xml, title, track, reader);
             }
         });
     });
-    remark_mixed(sources, remarks);
+    remark_mixed(track, remarks);
     remark_loose_markers(
         sources,
         "on full-length source clips next to the subclips",
@@ -83,14 +99,8 @@ pub(super) fn write(
     xml.finish()
 }
 
-fn resource(xml: &mut Xml, index: usize, named: &Named<'_>, reader: Reader) {
-    let source = named.source;
-    let rate = source.clock.rate();
-    let frame = &source.picture;
-    let mut format = vec![
-        ("id", format_id(index)),
-        ("frameDuration", seconds(1, rate)),
-    ];
+fn video_format(xml: &mut Xml, id: String, rate: FrameRate, frame: &FrameFormat) {
+    let mut format = vec![("id", id), ("frameDuration", seconds(1, rate))];
     format.extend(
         frame
             .field_order()
@@ -104,7 +114,12 @@ fn resource(xml: &mut Xml, index: usize, named: &Named<'_>, reader: Reader) {
     }
     format.extend(frame.colour_space().map(|space| ("colorSpace", space)));
     xml.empty("format", &borrowed(&format));
+}
 
+fn resource(xml: &mut Xml, index: usize, named: &Named<'_>, reader: Reader) {
+    let source = named.source;
+    let rate = source.clock.rate();
+    video_format(xml, format_id(index), rate, &source.picture);
     let mut asset = vec![
         ("id", asset_id(index)),
         ("name", named.filename.clone()),
@@ -161,33 +176,36 @@ fn media(xml: &mut Xml, location: &Location) {
     xml.empty("media-rep", &[("kind", "original-media"), ("src", &src)]);
 }
 
-/// A separate audio recording, attached to its video clip as a connected clip.
-struct Connected<'a> {
-    recording: &'a Recording,
-    overlap: Overlap,
-    /// Index of the source of the clip.
-    source: usize,
-    /// Start of the clip in frames.
-    start: u64,
-    rate: FrameRate,
-}
-
-/// Mutes the clip, and writes the recording below it.
-fn connected(xml: &mut Xml, audio: &Connected<'_>) {
-    let Connected {
-        recording,
-        overlap,
-        start,
-        rate,
-        ..
-    } = *audio;
+/// Mutes the clip, and connects its separate audio recording, if it has one. `start` is the clip's
+/// start in source frames.
+fn connected(xml: &mut Xml, event: &Event<'_>, start: u64) {
+    let Some((recording, overlap)) = event.recording() else {
+        return;
+    };
+    let (own_rate, rate) = (event.named.clock().rate(), event.rate);
+    let offset = if event.is_conformed() {
+        let scale = u128::from(own_rate.num()) * u128::from(rate.num());
+        let ticks = |frames: u64, rate: FrameRate| {
+            u128::from(frames) * u128::from(rate.den()) * scale / u128::from(rate.num())
+        };
+        // Final Cut reads the denominator as 32 bits.
+        let divisor = if scale.is_multiple_of(1_000_000) {
+            1000
+        } else {
+            1
+        };
+        let offset = ticks(start, own_rate) + ticks(overlap.delay, rate);
+        fraction(offset / divisor, scale / divisor)
+    } else {
+        seconds(start + overlap.delay, rate)
+    };
     xml.empty("adjust-volume", &[("amount", "-96dB")]);
     let first = recording.first_sample + overlap.from;
     for (number, file) in recording.files.iter().enumerate() {
         let attributes = [
-            ("ref", audio_id(audio.source, number)),
+            ("ref", audio_id(event.source, number)),
             ("lane", format!("-{}", number + 1)),
-            ("offset", seconds(start + overlap.delay, rate)),
+            ("offset", offset.clone()),
             ("name", one_line(&file.filename)),
             (
                 "start",
@@ -206,8 +224,12 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, offset: Option<String>, reader: Rea
     let rate = named.clock().rate();
     let frames = event.clip.frames;
     let mut attributes = vec![("ref", asset_id(event.source))];
-    // Clips in the event browser keep only the camera audio.
-    let recording = event.recording().filter(|_| offset.is_some());
+    // Clips in the event browser keep their own frame rate, and only the camera audio.
+    let on_track = offset.is_some().then_some(event);
+    let duration = match on_track {
+        Some(event) => seconds(event.record.len(), event.rate),
+        None => seconds(frames.len(), rate),
+    };
     attributes.extend(offset.map(|offset| ("offset", offset)));
     let (name, note) = match reader {
         Reader::FinalCut => (&event.clip.name, None),
@@ -219,27 +241,12 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, offset: Option<String>, reader: Rea
     attributes.extend([
         ("name", name.clone()),
         ("start", seconds(start, rate)),
-        ("duration", seconds(frames.len(), rate)),
+        ("duration", duration),
         ("format", format_id(event.source)),
         ("tcFormat", reader.counting(named).to_owned()),
     ]);
-    let audio = recording.map(|(recording, overlap)| Connected {
-        recording,
-        overlap,
-        source: event.source,
-        start,
-        rate,
-    });
     let markers = event.markers();
-    clip(
-        xml,
-        &attributes,
-        note,
-        audio.as_ref(),
-        markers,
-        named,
-        reader,
-    );
+    clip(xml, &attributes, note, on_track, markers, named, reader);
 }
 
 /// Writes a clip of the whole video to carry any markers that are outside all subclips.
@@ -264,14 +271,15 @@ fn clip<'a>(
     xml: &mut Xml,
     attributes: &[(&str, String)],
     note: Option<&str>,
-    audio: Option<&Connected<'_>>,
+    on_track: Option<&Event<'_>>,
     markers: impl Iterator<Item = &'a Marker>,
     named: &Named<'_>,
     reader: Reader,
 ) {
     let attributes = borrowed(attributes);
     let mut markers = markers.peekable();
-    if note.is_none() && audio.is_none() && markers.peek().is_none() {
+    let on_track = on_track.filter(|event| event.is_conformed() || event.recording().is_some());
+    if note.is_none() && on_track.is_none() && markers.peek().is_none() {
         xml.empty("asset-clip", &attributes);
         return;
     }
@@ -279,13 +287,25 @@ fn clip<'a>(
         if let Some(note) = note {
             xml.text("note", note);
         }
-        if let Some(audio) = audio {
-            connected(xml, audio);
+        if let Some(event) = on_track {
+            if event.is_conformed() {
+                conform_rate(xml, named.clock().rate());
+            }
+            connected(xml, event, reader.start(named) + event.clip.frames.start);
         }
         for marker in markers {
             self::marker(xml, marker, reader.start(named), named.clock().rate());
         }
     });
+}
+
+/// Keeps the clip's speed. By default, Final Cut plays similar rates such as 24 and 25 fps frame
+/// for frame.
+fn conform_rate(xml: &mut Xml, rate: FrameRate) {
+    let name = (SOURCE_RATES.into_iter()).find(|name| FrameRate::parse(name) == Some(rate));
+    let mut attributes = vec![("scaleEnabled", "0")];
+    attributes.extend(name.map(|name| ("srcFrameRate", name)));
+    xml.empty("conform-rate", &attributes);
 }
 
 /// Writes a marker. Its time is offset by the media's `start`, like the times of the clip. A
@@ -311,22 +331,38 @@ fn marker(xml: &mut Xml, marker: &Marker, start: u64, rate: FrameRate) {
     xml.empty("marker", &borrowed(&attributes));
 }
 
-fn project(xml: &mut Xml, title: &str, first: &Named<'_>, events: &[Event<'_>], reader: Reader) {
-    let clock = first.clock();
-    let rate = clock.rate();
-    let begin = u64::from(one_hour(clock).frame());
-    let total: u64 = events.iter().map(|event| event.clip.frames.len()).sum();
+fn project(xml: &mut Xml, title: &str, track: &Track<'_>, reader: Reader) {
+    let rate = track.clock.rate();
+    let begin = u64::from(track.clock.start().frame());
+    let format = if track.is_stringout {
+        TIMELINE_FORMAT.to_owned()
+    } else {
+        format_id(0)
+    };
+    let offset = |record: FrameRange| seconds(begin + record.start, rate);
     xml.element("project", &[("name", title)], |xml| {
         let attributes = [
-            ("format", format_id(0)),
-            ("duration", seconds(total, rate)),
+            ("format", format),
+            ("duration", seconds(track.frames, rate)),
             ("tcStart", seconds(begin, rate)),
-            ("tcFormat", first.counting().to_owned()),
+            ("tcFormat", counting(&track.clock).to_owned()),
         ];
         xml.element("sequence", &borrowed(&attributes), |xml| {
             xml.element("spine", &[], |xml| {
-                for event in events {
-                    subclip(xml, event, Some(seconds(begin + event.at, rate)), reader);
+                for item in track.items() {
+                    match item {
+                        Item::Event(event) => {
+                            subclip(xml, event, Some(offset(event.record)), reader);
+                        }
+                        Item::Gap(record) => {
+                            let gap = [
+                                ("name", "Gap".to_owned()),
+                                ("offset", offset(record)),
+                                ("duration", seconds(record.len(), rate)),
+                            ];
+                            xml.empty("gap", &borrowed(&gap));
+                        }
+                    }
                 }
             });
         });

@@ -10,6 +10,7 @@
     clippy::iter_over_hash_type
 )]
 
+pub mod ale;
 pub mod avid_markers;
 pub mod csv;
 pub mod cube;
@@ -26,7 +27,9 @@ pub mod resolve_markers;
 mod picture;
 mod recording;
 mod sequence;
+mod stringout;
 mod timeline_markers;
+mod track;
 mod xml;
 
 #[cfg(test)]
@@ -44,6 +47,9 @@ pub use picture::FrameFormat;
 pub use recording::{AudioFile, Recording};
 pub use reel::Reel;
 pub use sequence::Sequence;
+pub use stringout::Stringout;
+pub use track::fps;
+use track::{Event, Item, Track};
 
 /// One video with its subclips and markers.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -133,6 +139,7 @@ pub struct Subclip {
 /// Output format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Format {
+    Ale,
     AvidMarkers,
     Csv,
     Edl,
@@ -164,9 +171,7 @@ pub enum Error {
     Mixed { first: String, other: String },
     #[error("an EDL supports at most 9999 events, but this export has {0}")]
     TooMany(usize),
-    #[error(
-        "{filename:?} has {per_second} fps timecode, but NLEs only read EDLs up to 60 fps; choose another format"
-    )]
+    #[error("{filename:?} has {per_second} fps timecode, but NLEs only read EDLs up to 60 fps")]
     TooFast { filename: String, per_second: u32 },
     #[error(
         "a marker list can only cover one video, but this export has {0}; export them one at a time"
@@ -175,7 +180,8 @@ pub enum Error {
 }
 
 impl Format {
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
+        Self::Ale,
         Self::AvidMarkers,
         Self::Csv,
         Self::Edl,
@@ -189,6 +195,7 @@ impl Format {
 
     pub const fn as_str(self) -> &'static str {
         match self {
+            Self::Ale => "ale",
             Self::AvidMarkers => "avid-markers",
             Self::Csv => "csv",
             Self::Edl => "edl",
@@ -201,9 +208,18 @@ impl Format {
         }
     }
 
+    /// Whether the format is for importing markers rather than clips.
+    pub const fn is_marker_list(self) -> bool {
+        matches!(
+            self,
+            Self::AvidMarkers | Self::PremiereMarkers | Self::ResolveMarkers
+        )
+    }
+
     /// File extension of this format.
     pub const fn ending(self) -> &'static str {
         match self {
+            Self::Ale => "ale",
             Self::AvidMarkers => "txt",
             Self::Csv => "csv",
             Self::Edl | Self::ResolveMarkers => "edl",
@@ -216,7 +232,9 @@ impl Format {
     pub const fn content_type(self) -> &'static str {
         match self {
             Self::Csv => "text/csv; charset=utf-8; header=present",
-            Self::AvidMarkers | Self::Edl | Self::ResolveMarkers => "text/plain; charset=utf-8",
+            Self::Ale | Self::AvidMarkers | Self::Edl | Self::ResolveMarkers => {
+                "text/plain; charset=utf-8"
+            }
             Self::Fcp7xml | Self::Fcpxml | Self::FcpxmlResolve | Self::PremiereMarkers => {
                 "application/xml"
             }
@@ -231,27 +249,28 @@ impl Format {
 /// There are no subclips or markers, or the format cannot represent them.
 pub fn write(format: Format, title: &str, sources: &[Source]) -> Result<Document, Error> {
     let sources: Vec<Named<'_>> = named(sources, format);
-    if sources.is_empty() {
-        return Err(Error::Empty);
-    }
-    let title = one_line(title);
+    let track = Track::of(&sources).ok_or(Error::Empty)?;
+    write_track(format, &one_line(title), &track)
+}
+
+fn write_track(format: Format, title: &str, track: &Track<'_>) -> Result<Document, Error> {
+    let sources = track.sources;
     let mut remarks = Vec::new();
     let text = match format {
-        Format::AvidMarkers => avid_markers::write(&sources)?,
+        Format::Ale => ale::write(track, &mut remarks),
+        Format::AvidMarkers => avid_markers::write(sources)?,
         Format::Csv => {
             let why = "CSV doesn't support separately recorded audio";
-            recording::remark_left_out(&sources, why, &mut remarks);
-            csv::write(&sources)
+            recording::remark_left_out(sources, why, &mut remarks);
+            csv::write(track)
         }
-        Format::Edl => edl::write(&title, &sources, &mut remarks)?,
-        Format::Fcp7xml => fcp7xml::write(&title, &sources, &mut remarks),
-        Format::Fcpxml => fcpxml::write(&title, &sources, fcpxml::Reader::FinalCut, &mut remarks),
-        Format::FcpxmlResolve => {
-            fcpxml::write(&title, &sources, fcpxml::Reader::Resolve, &mut remarks)
-        }
-        Format::Otio => otio::write(&title, &sources, &mut remarks),
-        Format::PremiereMarkers => fcp7xml::write_markers(&title, &sources)?,
-        Format::ResolveMarkers => resolve_markers::write(&title, &sources)?,
+        Format::Edl => edl::write(title, track, &mut remarks)?,
+        Format::Fcp7xml => fcp7xml::write(title, track, &mut remarks),
+        Format::Fcpxml => fcpxml::write(title, track, fcpxml::Reader::FinalCut, &mut remarks),
+        Format::FcpxmlResolve => fcpxml::write(title, track, fcpxml::Reader::Resolve, &mut remarks),
+        Format::Otio => otio::write(title, track, &mut remarks),
+        Format::PremiereMarkers => fcp7xml::write_markers(title, sources)?,
+        Format::ResolveMarkers => resolve_markers::write(title, sources)?,
     };
     if format == Format::Fcpxml && sources.iter().any(|it| it.frame_files().is_some()) {
         let text = "Final Cut Pro can't link to image sequences. Export with edit proxies instead.";
@@ -279,32 +298,6 @@ struct Placed {
     clip: Option<usize>,
 }
 
-/// A subclip in the sequence of all subclips.
-#[derive(Debug)]
-struct Event<'a> {
-    /// Index of its source.
-    source: usize,
-    named: &'a Named<'a>,
-    /// Index of the subclip among those of its source.
-    index: usize,
-    clip: &'a Subclip,
-    /// Position in the sequence in frames.
-    at: u64,
-}
-
-impl Event<'_> {
-    /// The markers of this subclip. Each marker belongs to one subclip only.
-    fn markers(&self) -> impl Iterator<Item = &Marker> {
-        let of_this = |placed: &&Placed| placed.clip == Some(self.index);
-        let markers = self.named.markers.iter().filter(of_this);
-        markers.map(|placed| &placed.marker)
-    }
-
-    fn is_last_of_source(&self) -> bool {
-        self.index + 1 == self.named.clips.len()
-    }
-}
-
 impl Named<'_> {
     fn clock(&self) -> &Clock {
         &self.source.clock
@@ -318,11 +311,6 @@ impl Named<'_> {
 
     fn is_drop_frame(&self) -> bool {
         self.clock().start().counting().is_drop_frame()
-    }
-
-    /// The timecode mode: `DF` (drop-frame) or `NDF` (non-drop-frame).
-    fn counting(&self) -> &'static str {
-        if self.is_drop_frame() { "DF" } else { "NDF" }
     }
 
     fn channels(&self) -> u64 {
@@ -386,29 +374,6 @@ fn named(sources: &[Source], format: Format) -> Vec<Named<'_>> {
         .collect()
 }
 
-/// All subclips in sequence.
-fn events<'a>(sources: &'a [Named<'a>]) -> Vec<Event<'a>> {
-    let mut events = Vec::new();
-    for (source, named) in sources.iter().enumerate() {
-        for (index, clip) in named.clips.iter().enumerate() {
-            events.push(Event {
-                source,
-                named,
-                index,
-                clip,
-                at: 0,
-            });
-        }
-    }
-    events.sort_by_key(|event| event.clip.position);
-    let mut at = 0;
-    for event in &mut events {
-        event.at = at;
-        at += event.clip.frames.len();
-    }
-    events
-}
-
 /// Finds two sources that differ in frame rate or drop-frame mode; `None` if all fit on one
 /// timeline.
 fn mixed<'a>(sources: &'a [Named<'a>]) -> Option<(&'a Named<'a>, &'a Named<'a>)> {
@@ -419,14 +384,14 @@ fn mixed<'a>(sources: &'a [Named<'a>]) -> Option<(&'a Named<'a>, &'a Named<'a>)>
 }
 
 /// Adds a warning if mixed frame rates prevent a timeline.
-fn remark_mixed(sources: &[Named<'_>], remarks: &mut Vec<String>) {
-    if let Some((first, other)) = mixed(sources) {
+fn remark_mixed(track: &Track<'_>, remarks: &mut Vec<String>) {
+    if let Some((first, other)) = track.conflict() {
         remarks.push(format!(
             "The clips were exported without a timeline, because {:?} and {:?} have different frame rates or drop-frame settings.",
             first.filename, other.filename
         ));
         let why = "Separately recorded audio can only be exported on a timeline";
-        recording::remark_left_out(sources, why, remarks);
+        recording::remark_left_out(track.sources, why, remarks);
     }
 }
 
@@ -444,6 +409,15 @@ fn remark_loose_markers(sources: &[Named<'_>], place: &str, remarks: &mut Vec<St
         _ => remarks.push(format!(
             "{count} comments are outside the subclips and were exported {place}."
         )),
+    }
+}
+
+/// The timecode mode: `DF` (drop-frame) or `NDF` (non-drop-frame).
+fn counting(clock: &Clock) -> &'static str {
+    if clock.start().counting().is_drop_frame() {
+        "DF"
+    } else {
+        "NDF"
     }
 }
 

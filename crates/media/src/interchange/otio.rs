@@ -7,69 +7,59 @@ use protocol::media::{FrameRange, FrameRate};
 use serde_json::{Value, json};
 
 use super::recording::{AudioFile, Overlap, Recording};
-use super::{Event, Marker, Named, events, one_hour, remark_loose_markers};
+use super::{Event, Item, Marker, Named, Track, remark_loose_markers};
 
 /// Maximum length of a marker name, taken from its text.
 const NAME_CHARS: usize = 60;
 
-pub(super) fn write(title: &str, sources: &[Named<'_>], remarks: &mut Vec<String>) -> String {
-    let events = events(sources);
-    let frames = events.iter().map(|event| {
-        let markers = event
-            .markers()
-            .map(|marker| self::marker(marker, event.named));
-        clip(event, &markers.collect::<Vec<_>>())
-    });
-    let mut tracks = vec![track("V1", "Video", &frames.collect::<Vec<_>>())];
+pub(super) fn write(title: &str, layout: &Track<'_>, remarks: &mut Vec<String>) -> String {
+    let sources = layout.sources;
+    let mut tracks = vec![track("V1", "Video", layout, |event| {
+        let markers = event.markers().map(|it| marker(it, event.named));
+        vec![clip(event, &markers.collect::<Vec<_>>())]
+    })];
     let audio_tracks = sources.iter().map(|named| named.source.audio.len());
     let audio_tracks = audio_tracks.max().unwrap_or(0);
     for number in 1..=audio_tracks {
-        let clips = events.iter().map(|event| {
+        tracks.push(track(&format!("A{number}"), "Audio", layout, |event| {
             if event.named.source.audio.len() < number {
-                return gap(event, event.clip.frames.len());
+                return vec![gap(event.rate, event.record.len())];
             }
             // Markers go on the video track only.
             let mut clip = clip(event, &[]);
             if event.recording().is_some() {
                 clip["enabled"] = json!(false);
             }
-            clip
-        });
-        tracks.push(track(
-            &format!("A{number}"),
-            "Audio",
-            &clips.collect::<Vec<_>>(),
-        ));
+            vec![clip]
+        }));
     }
-    let recorded = events.iter().filter_map(Event::recording);
+    let recorded = layout.events.iter().filter_map(Event::recording);
     let recorded = recorded.map(|(recording, _)| recording.tracks().count());
     for number in 1..=recorded.max().unwrap_or(0) {
-        let items = events
-            .iter()
-            .flat_map(|event| recorded_items(event, number));
-        tracks.push(track(
-            &format!("A{}", audio_tracks + number),
-            "Audio",
-            &items.collect::<Vec<_>>(),
-        ));
+        let name = format!("A{}", audio_tracks + number);
+        tracks.push(track(&name, "Audio", layout, |event| {
+            recorded_items(event, number)
+        }));
     }
     let loose = sources.iter().flat_map(|named| {
         (named.loose_markers())
             .map(|marker| json!({ "media": named.filename, "marker": self::marker(marker, named) }))
     });
     let loose: Vec<Value> = loose.collect();
-    let metadata = if loose.is_empty() {
+    let metadata = if layout.is_stringout {
+        json!({ "reelmesh": { "size": layout.picture.size } })
+    } else if loose.is_empty() {
         json!({})
     } else {
         json!({ "reelmesh": { "markers_outside_subclips": loose } })
     };
     remark_loose_markers(sources, "in the timeline's metadata", remarks);
-    let clock = sources[0].clock();
+    let clock = layout.clock;
     let timeline = json!({
         "OTIO_SCHEMA": "Timeline.1",
         "name": title,
         "metadata": metadata,
-        "global_start_time": time(u64::from(one_hour(clock).frame()), clock.rate()),
+        "global_start_time": time(u64::from(clock.start().frame()), clock.rate()),
         "tracks": {
             "OTIO_SCHEMA": "Stack.1",
             "name": "tracks",
@@ -85,7 +75,17 @@ pub(super) fn write(title: &str, sources: &[Named<'_>], remarks: &mut Vec<String
     text
 }
 
-fn track(name: &str, kind: &str, children: &[Value]) -> Value {
+fn track(
+    name: &str,
+    kind: &str,
+    layout: &Track<'_>,
+    clips: impl Fn(&Event<'_>) -> Vec<Value>,
+) -> Value {
+    let children = layout.items().into_iter().flat_map(|item| match item {
+        Item::Event(event) => clips(event),
+        Item::Gap(record) => vec![gap(layout.clock.rate(), record.len())],
+    });
+    let children: Vec<Value> = children.collect();
     json!({
         "OTIO_SCHEMA": "Track.1",
         "name": name,
@@ -107,6 +107,9 @@ fn clip(event: &Event<'_>, markers: &[Value]) -> Value {
         start: start + event.clip.frames.start,
         end: start + event.clip.frames.end,
     };
+    // OTIO adds up durations, so they count frames of the timeline.
+    let mut used = range(used, rate);
+    used["duration"] = time(event.record.len(), event.rate);
     let available = FrameRange {
         start,
         end: start + named.source.frames,
@@ -114,7 +117,7 @@ fn clip(event: &Event<'_>, markers: &[Value]) -> Value {
     json!({
         "OTIO_SCHEMA": "Clip.1",
         "name": event.clip.name,
-        "source_range": range(used, rate),
+        "source_range": used,
         "effects": [],
         "markers": markers,
         "metadata": { "reelmesh": {
@@ -158,18 +161,18 @@ fn media_reference(named: &Named<'_>, available: FrameRange) -> Value {
 
 /// The items for audio track `number` of a recording, with gaps where it does not cover the clip.
 fn recorded_items(event: &Event<'_>, number: usize) -> Vec<Value> {
-    let length = event.clip.frames.len();
+    let length = event.record.len();
     let audio = event.recording();
     let file = audio.and_then(|(recording, _)| recording.tracks().nth(number - 1));
     match audio.zip(file) {
         Some(((recording, overlap), file)) => {
             let rest = length - overlap.delay - overlap.frames;
-            let gap = |frames| (frames > 0).then(|| gap(event, frames));
+            let gap = |frames| (frames > 0).then(|| gap(event.rate, frames));
             let clip = recorded_clip(event, recording, file, overlap);
             let items = [gap(overlap.delay), Some(clip), gap(rest)];
             items.into_iter().flatten().collect()
         }
-        None => vec![gap(event, length)],
+        None => vec![gap(event.rate, length)],
     }
 }
 
@@ -194,7 +197,7 @@ fn recorded_clip(
         "source_range": {
             "OTIO_SCHEMA": "TimeRange.1",
             "start_time": samples(recording.first_sample + overlap.from),
-            "duration": time(overlap.frames, event.named.clock().rate()),
+            "duration": time(overlap.frames, event.rate),
         },
         "effects": [],
         "markers": [],
@@ -213,8 +216,7 @@ fn recorded_clip(
     })
 }
 
-/// A gap, for where a clip has no audio on this track.
-fn gap(event: &Event<'_>, length: u64) -> Value {
+fn gap(rate: FrameRate, length: u64) -> Value {
     let frames = FrameRange {
         start: 0,
         end: length,
@@ -222,7 +224,7 @@ fn gap(event: &Event<'_>, length: u64) -> Value {
     json!({
         "OTIO_SCHEMA": "Gap.1",
         "name": "",
-        "source_range": range(frames, event.named.clock().rate()),
+        "source_range": range(frames, rate),
         "effects": [],
         "markers": [],
         "metadata": {},

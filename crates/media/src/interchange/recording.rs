@@ -97,10 +97,25 @@ impl Recording {
 }
 
 impl Event<'_> {
-    /// The recording that plays with this clip, and the part that overlaps it.
+    /// The recording that plays with this clip, and the part that overlaps it, in frames of the
+    /// track.
     pub(super) fn recording(&self) -> Option<(&Recording, Overlap)> {
         let recording = self.named.source.recording.as_ref()?;
-        let overlap = recording.overlap(self.clip.frames, self.named.clock().rate())?;
+        let own_rate = self.named.clock().rate();
+        let mut overlap = recording.overlap(self.clip.frames, own_rate)?;
+        if self.is_conformed() {
+            let start = self.clip.frames.start + overlap.delay;
+            let end = start + overlap.frames;
+            let offsets = self.offsets(FrameRange { start, end });
+            // Skip the audio up to the track's next frame, so that it stays in sync.
+            let late_ns = (self.rate.frame_to_ns(offsets.start))
+                .checked_sub(own_rate.frame_to_ns(overlap.delay))?;
+            overlap = Overlap {
+                delay: offsets.start,
+                frames: offsets.len(),
+                from: overlap.from + late_ns * u64::from(recording.sample_rate) / 1_000_000_000,
+            };
+        }
         Some((recording, overlap))
     }
 }

@@ -8,9 +8,9 @@ use super::{Error, Named, edl, timeline_markers};
 
 pub(super) fn write(title: &str, sources: &[Named<'_>]) -> Result<String, Error> {
     let named = timeline_markers::only(sources)?;
-    edl::check_rate(named)?;
+    edl::check_rate(&named.filename, named.clock())?;
     let start = timeline_markers::start(named);
-    let mut text = edl::head(title, sources);
+    let mut text = edl::head(title, named.clock());
     for (number, same) in (1..).zip(timeline_markers::by_frame(named)) {
         let first = &same[0].marker;
         let texts = same.iter().map(|placed| {

@@ -421,7 +421,11 @@ fn every_marker_is_in_every_document_once() {
             Format::Fcp7xml => (2, 1, "<name>"),
             Format::PremiereMarkers => (1, 1, "<name>"),
             Format::Otio => (1, 1, "\"comment\": \""),
-            Format::AvidMarkers | Format::Csv | Format::Edl | Format::ResolveMarkers => (1, 1, ""),
+            Format::Ale
+            | Format::AvidMarkers
+            | Format::Csv
+            | Format::Edl
+            | Format::ResolveMarkers => (1, 1, ""),
         };
         let count = |marker: &str| text.matches(&format!("{what}{marker}")).count();
         assert_eq!(
@@ -719,6 +723,7 @@ proptest! {
                 | Format::FcpxmlResolve
                 | Format::Fcp7xml
                 | Format::PremiereMarkers => drop(xml(&text)),
+                Format::Ale => prop_assert_eq!(text.lines().count(), 10 + 3),
                 Format::AvidMarkers => prop_assert_eq!(text.lines().count(), 3),
                 Format::Otio => {
                     serde_json::from_str::<serde_json::Value>(&text).unwrap();

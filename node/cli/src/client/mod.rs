@@ -36,7 +36,7 @@ const CONNECT_MAX_OF_SEVERAL: Duration = Duration::from_secs(2);
 const HEALTH_CHECK_MAX: Duration = Duration::from_secs(2);
 
 /// Path suffixes that do not support `Idempotency-Key`.
-const ONCE_ONLY_SUFFIXES: [&str; 2] = ["/restart", "/tokens"];
+const ONCE_ONLY_SUFFIXES: [&str; 3] = ["/restart", "/tokens", "/video"];
 
 /// Path prefixes that do not support `Idempotency-Key`, so changes to them are never sent twice.
 const ONCE_ONLY: [&str; 9] = [

@@ -3,6 +3,7 @@
 use protocol::http::access::users::{Group, Member, Person, Project};
 use protocol::http::editing::proxy::Lut;
 use protocol::http::editing::proxy_rule::ProxyRule;
+use protocol::http::editing::stringout::Stringout;
 use protocol::http::library::trash::TrashedVideo;
 use protocol::http::library::video::Video;
 use protocol::http::review::SavedSearch;
@@ -38,6 +39,17 @@ impl Named for Share {
     fn label(&self) -> Label {
         Label::new(&self.id, &self.title)
             .detail(format!("created {}", time(self.created_at)))
+            .in_project(self.project)
+    }
+}
+
+impl Named for Stringout {
+    const PLURAL: &'static str = "string-outs";
+
+    fn label(&self) -> Label {
+        Label::new(&self.id, &self.name)
+            .detail(format!("created {}", time(self.created_at)))
+            .detail(count(self.item_count, "item"))
             .in_project(self.project)
     }
 }

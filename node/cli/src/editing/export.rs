@@ -1,4 +1,4 @@
-//! `reelmesh subclips export` and `comments export`: write NLE interchange formats.
+//! Exports subclips, comments and string-outs in NLE interchange formats.
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -18,6 +18,12 @@ pub(crate) struct Args {
     /// Names or IDs of the videos.
     #[arg(required = true)]
     videos: Vec<String>,
+    #[command(flatten)]
+    options: Options,
+}
+
+#[derive(Debug, clap::Args)]
+pub(super) struct Options {
     /// Export format.
     #[arg(long, value_parser = Format::ALL.map(Format::as_str))]
     format: String,
@@ -69,12 +75,14 @@ impl From<CommentArgs> for Args {
     fn from(args: CommentArgs) -> Self {
         Self {
             videos: vec![args.video],
-            format: args.format,
-            media: "originals".to_owned(),
-            media_folder: None,
-            bom: args.bom,
-            output: args.output,
-            force: args.force,
+            options: Options {
+                format: args.format,
+                media: "originals".to_owned(),
+                media_folder: None,
+                bom: args.bom,
+                output: args.output,
+                force: args.force,
+            },
         }
     }
 }
@@ -85,7 +93,26 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     for name in &args.videos {
         ids.push(client.video(name).await?.id);
     }
-    let mut query = vec![("format", args.format.clone())];
+    let mut query = Vec::new();
+    let path = if let [id] = ids.as_slice() {
+        format!("/videos/{id}/export")
+    } else {
+        let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
+        query.push(("videos", ids.join(",")));
+        "/export".to_owned()
+    };
+    save(shared, &client, &path, query, &args.options).await
+}
+
+/// Fetches the export at the API path `path`, and writes it.
+pub(super) async fn save(
+    shared: &Shared,
+    client: &Client,
+    path: &str,
+    mut query: Vec<(&str, String)>,
+    args: &Options,
+) -> Result<(), Error> {
+    query.push(("format", args.format.clone()));
     // Nodes of the first release reject unknown parameters.
     if args.media != "originals" {
         query.push(("media", args.media.clone()));
@@ -94,16 +121,9 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     if args.bom {
         query.push(("bom", "true".to_owned()));
     }
-    let path = if let [id] = ids.as_slice() {
-        format!("/videos/{id}/export")
-    } else {
-        let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
-        query.push(("videos", ids.join(",")));
-        "/export".to_owned()
-    };
-    let (document, remarks) = client.bytes_with(&path, &query, REMARKS).await?;
+    let (document, remarks) = client.bytes_with(path, &query, REMARKS).await?;
     let remarks = remarks.map(|remarks| decoded(&remarks));
-    write(shared, &args, &document, remarks.as_deref())
+    write(shared, args, &document, remarks.as_deref())
 }
 
 /// Decodes the value of [`REMARKS`].
@@ -115,7 +135,7 @@ pub(crate) fn decoded(remarks: &str) -> String {
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 fn write(
     shared: &Shared,
-    args: &Args,
+    args: &Options,
     document: &[u8],
     remarks: Option<&str>,
 ) -> Result<(), Error> {

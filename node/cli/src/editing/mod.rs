@@ -8,5 +8,6 @@ pub(crate) mod marker_import;
 pub(crate) mod preset;
 pub(crate) mod proxy;
 pub(crate) mod proxy_rules;
+pub(crate) mod stringout;
 pub(crate) mod subclip;
 pub(crate) mod timeline_import;

@@ -9,6 +9,8 @@ use protocol::id::MarkerId;
 
 use crate::client::Client;
 use crate::client::matching::{self, Accept};
+use crate::editing::stringout;
+use crate::progress::print_notice;
 use crate::{Error, Kind, Shared, examples, table};
 
 #[derive(Debug, clap::Args)]
@@ -40,6 +42,9 @@ enum Action {
     /// `reelmesh cards rm`. Held uploads are kept.
     #[command(after_help = examples!("trash empty"))]
     Empty,
+    /// List, restore or permanently delete string-outs in the trash.
+    #[command(after_help = examples!("trash stringouts", "trash stringouts --restore Selects"))]
+    Stringouts(stringout::trash::Args),
     /// List or restore deleted comments.
     #[command(after_help = examples!("trash comments"))]
     Comments {
@@ -60,8 +65,21 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                 .iter()
                 .for_each(|one| println!("{}", serde_json::json!(one)));
         }
-        Action::Ls if trash.items.is_empty() => println!("The trash is empty."),
-        Action::Ls => list(&trash.items),
+        Action::Ls => {
+            let stringouts = stringout::trash::list(&client).await?.len() as u64;
+            if !trash.items.is_empty() {
+                list(&trash.items);
+            } else if stringouts == 0 {
+                println!("The trash is empty.");
+            }
+            if stringouts > 0 {
+                let count = table::count(stringouts, "string-out");
+                print_notice(&format!(
+                    "The trash has {count}; see `reelmesh trash stringouts`."
+                ));
+            }
+        }
+        Action::Stringouts(args) => stringout::trash::run(shared, &client, args).await?,
         Action::Restore { videos } => {
             for name in &videos {
                 let found = find(&client, &trash.items, name, Accept::Partial).await?;
@@ -85,6 +103,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         Action::Empty => {
             // Continue after a refusal, so that one locked project does not block the files of
             // others.
+            let stringouts = stringout::trash::list(&client).await?;
             let mut refused = Vec::new();
             let (held, deleted): (Vec<_>, Vec<_>) =
                 (trash.items.iter()).partition(|one| one.held_because.is_some());
@@ -94,6 +113,12 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                         refused.push((&one.filename, error));
                     }
                     removed => removed?,
+                }
+            }
+            for one in &stringouts {
+                match stringout::trash::purge(shared, &client, one).await {
+                    Err(error) if error.kind() == Kind::Refused => refused.push((&one.name, error)),
+                    purged => purged?,
                 }
             }
             if !held.is_empty() && !shared.json {

@@ -9,12 +9,14 @@ use protocol::http::Page;
 use protocol::http::review::review_link::{
     NewShare, Share, ShareChange, ShareItem, Visit, Watched,
 };
+use protocol::id::ClipId;
 use protocol::review_link::Download;
 use reqwest::Method;
 
 use crate::access::users::print;
 use crate::client::Client;
 use crate::client::matching::Accept;
+use crate::editing::stringout;
 use crate::{Error, Kind, Shared, examples, prompt, table};
 
 const NONE_VISIBLE: &str = "There are no review links that you can manage.";
@@ -49,8 +51,21 @@ impl From<ShareArgs> for Args {
 #[derive(Debug, clap::Args)]
 struct CreateArgs {
     /// Exact names or full IDs of the videos, all from one project.
-    #[arg(required = true)]
+    #[arg(required_unless_present_any = ["stringout", "subclip"])]
     videos: Vec<String>,
+    /// Share the string-out with this exact name or full ID. Guests get only its frames. Repeat the
+    /// option for several string-outs.
+    #[arg(long, value_name = "NAME")]
+    stringout: Vec<String>,
+    /// Share this subclip. Repeat the option for several subclips.
+    #[arg(long, value_name = "ID")]
+    subclip: Vec<ClipId>,
+    /// Give guests only the frames of each subclip. Otherwise they can fetch its whole video.
+    #[arg(long, requires = "subclip")]
+    restrict_subclips: bool,
+    /// Overlay the guest's name in the player.
+    #[arg(long)]
+    watermark: bool,
     /// Always show the latest version of each video, including versions added later.
     #[arg(long, alias = "newest")]
     latest: bool,
@@ -76,7 +91,7 @@ struct CreateArgs {
     #[arg(long = "no-approvals", alias = "no-verdicts")]
     no_verdicts: bool,
     /// File types that guests can download, separated by commas.
-    #[arg(long, value_name = "TYPES", value_delimiter = ',', value_parser = ["proxy", "subclip", "original"])]
+    #[arg(long, value_name = "TYPES", value_delimiter = ',', value_parser = ["mp4", "proxy", "subclip", "original"])]
     download: Vec<String>,
 }
 
@@ -92,7 +107,7 @@ enum Action {
         link: String,
     },
     /// Create a review link. Guests can watch, comment and approve without an account.
-    #[command(after_help = examples!("links create trailer_v2.mov --title \"Trailer for approval\"", "links create trailer_v2.mov --password --expires 14d --download proxy"))]
+    #[command(after_help = examples!("links create trailer_v2.mov --title \"Trailer for approval\"", "links create trailer_v2.mov --password --expires 14d --download proxy", "links create --stringout Selects --watermark --download mp4"))]
     Create(CreateArgs),
     /// Re-enable a disabled review link.
     #[command(alias = "open", after_help = examples!("links enable \"Trailer for approval\""))]
@@ -168,6 +183,14 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
         }
         items.push(item);
     }
+    items.extend(args.subclip.iter().map(|id| ShareItem {
+        clip: Some(*id),
+        ..ShareItem::default()
+    }));
+    let mut stringouts = Vec::new();
+    for name in &args.stringout {
+        stringouts.push(stringout::find(client, name, Accept::Exact).await?.id);
+    }
     let kind = |name: &String| {
         let mut kinds = Download::ALL.into_iter();
         kinds.find(|kind| kind.as_str() == name)
@@ -183,6 +206,10 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
         comments: !args.no_comments,
         verdicts: !args.no_verdicts,
         download: args.download.iter().filter_map(kind).collect(),
+        stringouts,
+        restrict_subclips: args.restrict_subclips,
+        watermark: args.watermark,
+        download_mp4: args.download.iter().any(|kind| kind == "mp4"),
     };
     let share: Share = client.post_json("/shares", &new).await?;
     print(shared, &share, || share.url.clone());

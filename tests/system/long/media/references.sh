@@ -7,7 +7,7 @@
 set -euo pipefail
 
 packages=(
-  OpenTimelineIO otio-cmx3600-adapter otio-fcp-adapter otio-fcpx-xml-adapter ascmhl opencolorio
+  OpenTimelineIO otio-ale-adapter otio-cmx3600-adapter otio-fcp-adapter otio-fcpx-xml-adapter ascmhl opencolorio
 )
 folder=target/references
 if [ "$(cat $folder/packages 2>/dev/null)" != "${packages[*]}" ]; then

@@ -17,6 +17,11 @@ export function exportVideo(id: string, format: ExportFormat): Promise<Exported>
   return exported(`/videos/${encode(id)}/export`, format);
 }
 
+/** Exports a string-out as a timeline that links to `media`: `originals` or `proxies`. */
+export function exportStringout(id: string, format: ExportFormat, media: string): Promise<Exported> {
+  return exported(`/stringouts/${encode(id)}/export`, format, { media });
+}
+
 /** Limit of the API for one file. */
 export const EXPORT_VIDEOS_MAX = 100;
 

@@ -4,6 +4,11 @@ import { texts } from "../../i18n/language";
 
 export const EXPORT = texts("EXPORT", {
   hint: "Export subclips as a timeline, or comments as markers.",
+  stringoutHint: "Export the string-out as a timeline, or its comments as markers.",
+  stringoutEmpty: "Add a video or subclip first.",
+  linkTo: "Link to",
+  originals: "Originals",
+  proxies: "Edit proxies",
   others: "Other software",
   comments: "Comments",
   print: "Print or save as PDF",

@@ -8,6 +8,7 @@ export const FORMATS = texts("FORMATS", {
   "fcpxml-resolve": { name: "FCPXML", note: "Resolve" },
   fcp7xml: { name: "FCP 7 XML", note: "Premiere, Resolve" },
   otio: { name: "OTIO", note: "OpenTimelineIO" },
+  ale: { name: "ALE", note: "Media Composer" },
   csv: { name: "CSV", note: "Spreadsheets" },
   "resolve-markers": { name: "Markers", note: "Resolve" },
   "premiere-markers": { name: "Markers", note: "Premiere" },

@@ -1,9 +1,12 @@
 //! Pure: reads Avid Log Exchange (ALE) files, which are tables of clips and timecodes.
 
+use protocol::id::VideoId;
+
 use super::columns::{Role, column};
 use super::range::{Point, Points, Range, fields};
 use super::rows::{self, Row, SEPARATORS, TITLES_MAX, filled, heading, is_total};
 use super::{Cut, Error, Kind, List, parts, table};
+use crate::interchange::ale::NATIVE;
 
 /// Names that different applications give to the file name column.
 const FILES: [&str; 7] = [
@@ -64,6 +67,24 @@ fn point(text: String) -> Point {
     }
 }
 
+/// The timecodes at the clip's own rate, from our export of mixed frame rates. NLEs keep custom
+/// columns when a clip is trimmed, so they count only while they agree with the `listed` points.
+fn native(listed: &Points, [start, end, rate]: [Option<String>; 3]) -> Option<Points> {
+    let (start, end, own) = (start?, end?, table::rate(&rate?)?);
+    for (text, point) in [(&start, &listed.start), (&end, &listed.end)] {
+        let mut numbers = fields(text)?.numbers;
+        numbers[3] = numbers[3].checked_mul(listed.per_second?)? / own;
+        match point {
+            Some(Point::Timecode(text)) if fields(text)?.numbers == numbers => {}
+            _ => return None,
+        }
+    }
+    Some(Points {
+        per_second: Some(own),
+        ..Points::timecodes(&start, &end)
+    })
+}
+
 pub(super) fn read(text: &str) -> Result<List, Error> {
     let no_columns = || Error::Column("\"Name\" or \"Start\" below a \"Column\" line");
     let mut list = List::new(Kind::Ale);
@@ -112,6 +133,7 @@ pub(super) fn read(text: &str) -> Result<List, Error> {
             per_second,
             ..Points::default()
         };
+        let points = native(&points, NATIVE.map(cell)).unwrap_or(points);
         let tracks = cell("Tracks").unwrap_or_default();
         let reel = REELS.into_iter().find_map(cell);
         (points.start.is_some() || !files.is_empty()).then(|| Cut {
@@ -120,6 +142,7 @@ pub(super) fn read(text: &str) -> Result<List, Error> {
             folders,
             reel,
             date: rows::cell(&row, date).map(str::to_owned),
+            video_id: cell("Video ID").filter(|id| id.parse::<VideoId>().is_ok()),
             range: Range::Points(points),
             is_audio: !tracks.is_empty() && !tracks.to_ascii_uppercase().contains('V'),
             ..Cut::default()

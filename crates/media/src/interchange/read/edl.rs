@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use super::names::is_file;
 use super::range::{Points, Range, Speed, fields};
 use super::rows::quoted;
-use super::{ClipMarker, Cut, Kind, List, MarkerPosition, colour, parts};
+use super::{ClipMarker, Cut, Kind, List, MarkerPosition, colour, parts, table};
 
 /// Reel names that mean black or colour bars.
 const BLACK_REELS: [&str; 4] = ["BARS", "BL", "BLACK", "BLK"];
@@ -102,12 +102,16 @@ pub(super) fn read(text: &str) -> List {
     list
 }
 
-/// The text after the prefix `key`, which is matched case-insensitively.
+/// The text after the prefix `key`, ignoring case and the kind of each space.
 fn after(line: &str, key: &str) -> Option<String> {
-    let head = line.get(..key.len())?;
-    let rest = &line[key.len()..];
-    head.eq_ignore_ascii_case(key)
-        .then(|| rest.trim().to_owned())
+    let mut rest = line.chars();
+    for wanted in key.chars() {
+        let found = rest.next()?;
+        if !(found.eq_ignore_ascii_case(&wanted) || (wanted == ' ' && found.is_whitespace())) {
+            return None;
+        }
+    }
+    Some(rest.as_str().trim().to_owned())
 }
 
 /// One event line with its four timecodes.
@@ -122,6 +126,8 @@ struct Event {
     timecodes: [String; 4],
     /// Playback speed in tenths of a frame per second.
     speed: Option<i64>,
+    /// The source timecodes at the video's own rate, from our export of mixed frame rates.
+    native: Option<Points>,
     /// Names of the clip and its file.
     files: Vec<String>,
     folders: Vec<String>,
@@ -161,11 +167,28 @@ impl Event {
         })
     }
 
+    /// Parses `IN OUT 50 FPS FOR IN OUT`. NLEs keep comments when an event is trimmed, so it counts
+    /// only while the event has the last two timecodes.
+    fn parse_native(&self, text: &str) -> Option<Points> {
+        let words: Vec<&str> = text.split_whitespace().collect();
+        let [start, end, rate, _, _, listed_start, listed_end] = words[..] else {
+            return None;
+        };
+        (self.timecodes[..2] == [listed_start, listed_end]).then(|| Points {
+            per_second: table::rate(rate),
+            ..Points::timecodes(start, end)
+        })
+    }
+
     fn is_empty(&self) -> bool {
         self.timecodes[0] == self.timecodes[1]
     }
 
-    fn into_cut(self, reels: &BTreeMap<String, String>, per_second: Option<u32>) -> Option<Cut> {
+    fn into_cut(
+        mut self,
+        reels: &BTreeMap<String, String>,
+        per_second: Option<u32>,
+    ) -> Option<Cut> {
         // The outgoing side of a transition has no length.
         if self.is_empty() && self.speed.is_none() {
             return None;
@@ -182,6 +205,12 @@ impl Event {
             speed: self.speed.map(|tenths| Speed { tenths, record }),
             ..Points::timecodes(&start, &end)
         };
+        let native = self.native.filter(|_| self.speed.is_none());
+        if let Some((from, to)) = per_second.zip(native.as_ref().and_then(|it| it.per_second)) {
+            for marker in &mut self.markers {
+                convert_locator(&mut marker.place, from, to);
+            }
+        }
         Some(Cut {
             name: self.subclip,
             files: self.files,
@@ -189,7 +218,7 @@ impl Event {
             video_id: self.video_id,
             short_reel: full.is_some().then(|| self.reel.clone()),
             reel: full.or_else(|| is_reel.then_some(self.reel)),
-            range: Range::Points(points),
+            range: Range::Points(native.unwrap_or(points)),
             markers: self.markers,
             is_audio: self.is_audio,
             ..Cut::default()
@@ -281,6 +310,9 @@ impl Edit {
             self.last().subclip = Some(name);
         } else if let Some(id) = after(text, "COMMENT: VIDEO ID ") {
             self.last().video_id = Some(id);
+        } else if let Some(native) = after(text, "COMMENT: NATIVE ") {
+            let event = self.last();
+            event.native = event.parse_native(&native);
         } else if let Some(marker) = after(text, "LOC:") {
             let event = self.last();
             event.markers.extend(locator(&marker, &event.timecodes[2]));
@@ -394,6 +426,19 @@ fn locator(text: &str, start: &str) -> Option<ClipMarker> {
             marker: at.to_owned(),
         },
     })
+}
+
+/// Converts a locator's timecodes from the timeline's rate to that of its video.
+fn convert_locator(place: &mut MarkerPosition, from: u32, to: u32) {
+    let MarkerPosition::After { start, marker } = place else {
+        return;
+    };
+    for text in [start, marker] {
+        if let Some([hours, minutes, seconds, frames]) = fields(text).map(|it| it.numbers) {
+            let frames = frames.saturating_mul(to) / from;
+            *text = format!("{hours}:{minutes}:{seconds}:{frames}");
+        }
+    }
 }
 
 /// Infers the timecode rate; `None` if it is ambiguous. In an event that crosses a second boundary,

@@ -7,7 +7,9 @@ use protocol::media::{FrameRange, FrameRate};
 use roxmltree::{Document, Node};
 
 use super::conform::{Formats, Speed};
-use super::{CUTS_MAX, ClipMarker, Cut, Error, Kind, List, MarkerPosition, Range, parts};
+use super::{
+    CUTS_MAX, ClipMarker, Cut, Duplicates, Error, Kind, List, MarkerPosition, Range, parts,
+};
 
 /// Flicks per second. A frame lasts a whole number of flicks at every common frame rate.
 pub(super) const FLICKS: u32 = 705_600_000;
@@ -65,7 +67,7 @@ pub(super) fn assets<'a>(document: &'a Document<'_>) -> BTreeMap<&'a str, Asset>
 }
 
 /// Reads the clips of all projects, or the clips in the event browser if there is no project.
-pub(super) fn read(document: &Document<'_>) -> Result<List, Error> {
+pub(super) fn read(document: &Document<'_>, duplicates: Duplicates) -> Result<List, Error> {
     let media = document
         .descendants()
         .filter(|node| node.has_tag_name("media"));
@@ -86,6 +88,10 @@ pub(super) fn read(document: &Document<'_>) -> Result<List, Error> {
         for sequence in project.children().filter(is("sequence")) {
             reader.children(sequence, ALWAYS, 0)?;
         }
+    }
+    // The clips in the event browser would repeat those on the timeline.
+    if duplicates == Duplicates::Keep && !projects.is_empty() {
+        return Ok(reader.list);
     }
     let events = document.descendants().filter(|node| {
         node.has_tag_name("event") || node.has_tag_name("fcpxml") || node.has_tag_name("library")

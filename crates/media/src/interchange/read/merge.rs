@@ -4,13 +4,13 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::names::{is_audio, is_generated};
-use super::{CUTS_MAX, ClipMarker, Cut, Error, List, Range};
+use super::{CUTS_MAX, ClipMarker, Cut, Duplicates, Error, List, Range};
 
 /// Deduplicates the events, and drops those from audio files and generators.
 ///
 /// Most formats have separate items for the video and audio of one event, and the audio can start
 /// earlier or end later.
-pub(super) fn merged(mut list: List) -> Result<List, Error> {
+pub(super) fn merged(mut list: List, duplicates: Duplicates) -> Result<List, Error> {
     let count = list.cuts.len();
     list.cuts
         .retain(|cut| !cut.files.first().is_some_and(|file| is_audio(file)));
@@ -21,7 +21,8 @@ pub(super) fn merged(mut list: List) -> Result<List, Error> {
         cut.reel.is_some() || !is_generated
     });
     list.left_out.titles += count - list.cuts.len();
-    let mut places = BTreeMap::new();
+    let is_video = |cut: &Cut| !cut.is_audio && !cut.is_marker;
+    let mut places: BTreeMap<_, usize> = BTreeMap::new();
     let mut each: Vec<Cut> = Vec::new();
     for mut cut in list.cuts {
         let mut known = BTreeSet::new();
@@ -30,6 +31,13 @@ pub(super) fn merged(mut list: List) -> Result<List, Error> {
         match places.entry((names(&cut), range)) {
             Entry::Vacant(place) => {
                 place.insert(each.len());
+                each.push(cut);
+            }
+            Entry::Occupied(place)
+                if duplicates == Duplicates::Keep
+                    && is_video(&cut)
+                    && is_video(&each[*place.get()]) =>
+            {
                 each.push(cut);
             }
             Entry::Occupied(place) => {
@@ -49,7 +57,7 @@ pub(super) fn merged(mut list: List) -> Result<List, Error> {
         }
     }
     let mut frames: BTreeMap<File, Vec<Range>> = BTreeMap::new();
-    for cut in each.iter().filter(|cut| !cut.is_audio && !cut.is_marker) {
+    for cut in each.iter().filter(|cut| is_video(cut)) {
         let ranges = frames.entry(file(cut)).or_default();
         ranges.push(cut.range.clone());
     }

@@ -152,7 +152,7 @@ pub enum Error {
 /// # Errors
 /// The input is not text, or not in a supported format.
 pub fn parse(bytes: impl AsRef<[u8]>) -> Result<List, Error> {
-    parse_as(bytes.as_ref(), Legacy::Windows1252)
+    parse_as(bytes.as_ref(), Legacy::Windows1252, Duplicates::Merge)
 }
 
 /// Parses a list once for each encoding that it could have. The results differ only in their names,
@@ -160,12 +160,13 @@ pub fn parse(bytes: impl AsRef<[u8]>) -> Result<List, Error> {
 ///
 /// # Errors
 /// The same as for [`parse`].
-pub fn parse_each(bytes: &[u8]) -> Result<Vec<List>, Error> {
-    let usual = parse(bytes)?;
+pub fn parse_each(bytes: &[u8], duplicates: Duplicates) -> Result<Vec<List>, Error> {
+    let usual = parse_as(bytes, Legacy::Windows1252, duplicates)?;
     let mut lists = vec![usual];
     if text::decode(bytes, Legacy::Refused).is_err() {
         let others = text::LEGACY_ENCODINGS.into_iter();
-        let others = others.filter_map(|encoding| parse_as(bytes, Legacy::As(encoding)).ok());
+        let others =
+            others.filter_map(|encoding| parse_as(bytes, Legacy::As(encoding), duplicates).ok());
         for list in others {
             if !lists.contains(&list) {
                 lists.push(list);
@@ -175,7 +176,16 @@ pub fn parse_each(bytes: &[u8]) -> Result<Vec<List>, Error> {
     Ok(lists)
 }
 
-fn parse_as(bytes: &[u8], legacy: Legacy) -> Result<List, Error> {
+/// What to do with events that use the same frames of a video.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Duplicates {
+    /// List the first only, as for subclips.
+    Merge,
+    /// List each, as for a string-out.
+    Keep,
+}
+
+fn parse_as(bytes: &[u8], legacy: Legacy, duplicates: Duplicates) -> Result<List, Error> {
     if let Some((what, instead)) = other(bytes) {
         return Err(Error::Other { what, instead });
     }
@@ -187,7 +197,7 @@ fn parse_as(bytes: &[u8], legacy: Legacy) -> Result<List, Error> {
     } else if start.starts_with('{') {
         otio::read(start)?
     } else if start.starts_with('<') {
-        with_xml(bytes, start, of_xml)??
+        with_xml(bytes, start, |document| of_xml(document, duplicates))??
     } else if ale::is_one(text) {
         ale::read(text)?
     } else if edl::has_events(text) {
@@ -198,7 +208,7 @@ fn parse_as(bytes: &[u8], legacy: Legacy) -> Result<List, Error> {
             list => list?,
         }
     };
-    merge::merged(list)
+    merge::merged(list, duplicates)
 }
 
 /// Detects unsupported formats that users often try to import. Returns a description and advice.
@@ -251,7 +261,7 @@ fn xml(text: &str) -> Result<Document<'_>, Error> {
 
 /// Parses the XML in `bytes`, repairing it if necessary, and passes it to `read`. `decoded` is used
 /// if the file was re-saved in a different encoding than it declares.
-fn with_xml<T>(bytes: &[u8], decoded: &str, read: fn(&Document<'_>) -> T) -> Result<T, Error> {
+fn with_xml<T>(bytes: &[u8], decoded: &str, read: impl Fn(&Document<'_>) -> T) -> Result<T, Error> {
     let declared = text::decode_xml(bytes);
     let text = declared.as_deref().unwrap_or(decoded).trim_start();
     match xml(text) {
@@ -260,9 +270,9 @@ fn with_xml<T>(bytes: &[u8], decoded: &str, read: fn(&Document<'_>) -> T) -> Res
     }
 }
 
-fn of_xml(document: &Document<'_>) -> Result<List, Error> {
+fn of_xml(document: &Document<'_>, duplicates: Duplicates) -> Result<List, Error> {
     match document.root_element().tag_name().name() {
-        "fcpxml" => fcpxml::read(document),
+        "fcpxml" => fcpxml::read(document, duplicates),
         "xmeml" => fcp7xml::read(document),
         _ => Err(Error::Unknown),
     }

@@ -2,6 +2,7 @@
 
 pub(crate) mod delivered;
 pub(crate) mod model;
+pub(crate) mod stringout;
 
 use axum::extract::State;
 use axum::http::{HeaderName, HeaderValue, header};
@@ -38,7 +39,7 @@ const REMARKS_BYTES_MAX: usize = 4000;
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ExportQuery {
-    /// `edl`, `fcpxml`, `fcpxml-resolve`, `fcp7xml`, `otio`, `csv`, `resolve-markers`,
+    /// `edl`, `fcpxml`, `fcpxml-resolve`, `fcp7xml`, `otio`, `csv`, `ale`, `resolve-markers`,
     /// `premiere-markers` or `avid-markers`.
     format: String,
     /// Files to link to: `originals` (the default) or `proxies`, the newest one of each video.
@@ -60,7 +61,7 @@ pub(crate) struct ExportQuery {
 pub(crate) struct MultiExportQuery {
     /// Video ids, separated by commas; at most 100.
     videos: String,
-    /// `edl`, `fcpxml`, `fcpxml-resolve`, `fcp7xml`, `otio` or `csv`.
+    /// `edl`, `fcpxml`, `fcpxml-resolve`, `fcp7xml`, `otio`, `csv` or `ale`.
     format: String,
     /// Files to link to: `originals` (the default) or `proxies`, the newest one of each video.
     #[serde(default)]
@@ -176,7 +177,12 @@ pub(crate) fn document(
     exported: Vec<Exported>,
     bom: bool,
 ) -> Result<Response, Error> {
-    let Document { text, remarks } = model::write(format, title, media, exported)?;
+    let document = model::write(format, title, media, exported, None)?;
+    Ok(attachment(format, title, document, bom))
+}
+
+fn attachment(format: Format, title: &str, document: Document, bom: bool) -> Response {
+    let Document { text, remarks } = document;
     let filename = format!("{title}.{}", format.ending());
     let disposition = HeaderValue::from_str(&original::attachment(&filename))
         .expect("both names are visible ASCII");
@@ -190,7 +196,7 @@ pub(crate) fn document(
     if !remarks.is_empty() {
         response.headers_mut().insert(REMARKS, encoded(&remarks));
     }
-    Ok(response)
+    response
 }
 
 /// Percent-encodes warnings as a header value, truncated to [`REMARKS_BYTES_MAX`].

@@ -13,7 +13,7 @@ use catalog::library::video::Video;
 use media::interchange::read::markers::KnownComments;
 use media::interchange::{
     self, Approval, AudioFile, Document, Format, FrameFormat, Location, Marker, Recording, Reel,
-    Sequence, Source, Subclip, TimecodeOrigin,
+    Sequence, Source, Stringout, Subclip, TimecodeOrigin,
 };
 use protocol::id::{MarkerId, VideoId};
 use protocol::media::probe::Probe;
@@ -65,6 +65,7 @@ pub(crate) fn write(
     title: &str,
     media: MediaFiles,
     exported: Vec<Exported>,
+    stringout: Option<&Stringout>,
 ) -> Result<Document, interchange::Error> {
     let spanned = spanned_remark(format, &exported);
     let (sources, without): (Vec<Source>, Vec<Option<String>>) = exported
@@ -74,7 +75,10 @@ pub(crate) fn write(
             (one.source, is_without.then_some(one.original))
         })
         .unzip();
-    let mut document = interchange::write(format, title, &sources)?;
+    let mut document = match stringout {
+        Some(stringout) => stringout.write(format, title, sources)?,
+        None => interchange::write(format, title, &sources)?,
+    };
     let without: Vec<String> = without.into_iter().flatten().collect();
     if !without.is_empty() {
         document.remarks.push(format!(
@@ -92,7 +96,7 @@ fn spanned_remark(format: Format, exported: &[Exported]) -> Option<String> {
     let names: Vec<String> = spanned
         .map(|one| format!("{} ({} files)", one.original, one.files))
         .collect();
-    let has_media = !format.as_str().ends_with("-markers");
+    let has_media = !format.is_marker_list();
     (has_media && !names.is_empty()).then(|| {
         format!(
             "These videos were recorded in several files, and the export names only the first: {}. Import the whole card into the NLE so that it joins the files. If it doesn't, as with GoPro chapters, export with edit proxies instead.",

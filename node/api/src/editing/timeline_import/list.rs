@@ -25,7 +25,7 @@ const TITLE: &str = "Cuts";
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ExportQuery {
-    /// `edl`, `fcpxml`, `fcpxml-resolve`, `fcp7xml`, `otio` or `csv`.
+    /// `edl`, `fcpxml`, `fcpxml-resolve`, `fcp7xml`, `otio`, `csv` or `ale`.
     format: String,
     /// Files to link to: `originals` (the default) or `proxies`, the newest one of each video.
     #[serde(default)]

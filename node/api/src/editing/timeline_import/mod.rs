@@ -10,7 +10,7 @@ mod sequence;
 
 use axum::extract::State;
 use catalog::access::users::Permission;
-use media::interchange::read;
+use media::interchange::read::{self, Duplicates};
 use node_base::runtime::blocking;
 use protocol::http::editing::timeline_import::Import;
 use protocol::http::problem::Problem;
@@ -31,6 +31,9 @@ pub(crate) struct ImportQuery {
     /// The video that all events refer to, for a timeline that doesn't name its sources.
     #[serde(default)]
     video: Option<VideoId>,
+    /// Also list events that repeat the frames of an earlier event, as a string-out needs them.
+    #[serde(default)]
+    repeats: bool,
 }
 
 /// Preview a timeline import
@@ -51,7 +54,20 @@ pub(crate) async fn read(
     Query(how): Query<ImportQuery>,
     body: axum::body::Bytes,
 ) -> Result<axum::Json<Import>, Error> {
-    let timeline = find(&api, &access, Permission::Watch, how.video, body).await?;
+    let duplicates = if how.repeats {
+        Duplicates::Keep
+    } else {
+        Duplicates::Merge
+    };
+    let timeline = find(
+        &api,
+        &access,
+        Permission::Watch,
+        how.video,
+        duplicates,
+        body,
+    )
+    .await?;
     let import = api.catalog.read(|catalog| timeline.preview(catalog));
     Ok(axum::Json(import))
 }
@@ -63,9 +79,10 @@ async fn find(
     access: &Access,
     act: Permission,
     chosen: Option<VideoId>,
+    duplicates: Duplicates,
     body: axum::body::Bytes,
 ) -> Result<MatchedTimeline, Error> {
-    let lists = blocking(move || read::parse_each(&body)).await;
+    let lists = blocking(move || read::parse_each(&body, duplicates)).await;
     let lists = lists.map_err(|error| {
         let detail = format!("The timeline could not be imported: {error}.");
         Error::bad_request("bad_cut_list", detail)

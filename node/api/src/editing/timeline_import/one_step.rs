@@ -54,7 +54,15 @@ pub(crate) async fn import(
     Query(how): Query<ImportQuery>,
     body: axum::body::Bytes,
 ) -> Result<axum::Json<CutList>, Error> {
-    let found = super::find(&api, &access, Permission::Edit, None, body).await?;
+    let found = super::find(
+        &api,
+        &access,
+        Permission::Edit,
+        None,
+        read::Duplicates::Merge,
+        body,
+    )
+    .await?;
     if found.list.cuts.is_empty() {
         let detail = format!(
             "The timeline could not be imported: {}",

@@ -150,7 +150,7 @@ async fn a_marker_list_is_put_onto_a_video_once() {
     node.json(Method::POST, &replies, reply).await;
     for format in media::interchange::Format::ALL {
         let format = format.as_str();
-        if ["edl", "otio"].contains(&format) {
+        if ["ale", "edl", "otio"].contains(&format) {
             continue;
         }
         let export = format!("/api/v1/videos/{video}/export?format={format}");

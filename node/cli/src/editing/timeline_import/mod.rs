@@ -101,7 +101,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 
 /// Reads a timeline file. Final Cut Pro can also export a bundle, which is a folder that contains
 /// one.
-fn read(path: &Path) -> Result<Vec<u8>, Error> {
+pub(super) fn read(path: &Path) -> Result<Vec<u8>, Error> {
     let inner = path.join("Info.fcpxml");
     read_file(if path.is_dir() { &inner } else { path })
 }

@@ -90,11 +90,7 @@ fn told(list: &str, videos: Vec<Candidate>) -> Vec<Told> {
 #[test]
 fn what_is_exported_is_found_again() {
     for format in Format::ALL {
-        let is_for_timeline = matches!(
-            format,
-            Format::AvidMarkers | Format::PremiereMarkers | Format::ResolveMarkers
-        );
-        if is_for_timeline {
+        if format.is_marker_list() {
             continue;
         }
         let source = interchange::tests::source(25, 1, false);
@@ -125,6 +121,10 @@ fn what_is_exported_is_found_again() {
             expected.collect::<Vec<_>>(),
             "{format:?}"
         );
+        // ALE has no markers.
+        if format == Format::Ale {
+            continue;
+        }
         let markers = cuts.iter().enumerate().flat_map(|(index, cut)| {
             let start = frames(index).start;
             let markers = cut.markers.iter();

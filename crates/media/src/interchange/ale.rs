@@ -1,0 +1,106 @@
+//! Pure: writes Avid Log Exchange (ALE), a table of clips for a Media Composer bin.
+//!
+//! The reel isn't in `Tape`, because Media Composer would then relink by tape instead of by file.
+
+use std::fmt::Write as _;
+
+use super::recording::remark_left_out;
+use super::timeline_markers::text_with_author;
+use super::track::{Event, Track, fps};
+use super::{Location, one_line, remark_loose_markers};
+
+/// The columns with a clip's own timecodes and frame rate, if that differs from the file's.
+pub(super) const NATIVE: [&str; 3] = ["Native Start", "Native End", "Native FPS"];
+
+/// Maximum length of the comments of a clip, so that they fit into a bin column.
+const COMMENT_CHARS: usize = 250;
+
+const AUDIO_TRACKS_MAX: u64 = 64;
+
+pub(super) fn write(track: &Track<'_>, remarks: &mut Vec<String>) -> String {
+    let size = track.picture.size;
+    let format = match (size.width, size.height) {
+        (..=1920, 1080) => "1080",
+        (..=1280, 720) => "720",
+        (720, 576) => "PAL",
+        (720, 480 | 486) => "NTSC",
+        _ => "CUSTOM",
+    };
+    let rows: Vec<_> = track.events.iter().map(|it| row(track, it)).collect();
+    let is_used = |column: &usize| rows.iter().any(|row| !row[*column].1.is_empty());
+    let columns: Vec<usize> = (0..rows[0].len()).filter(is_used).collect();
+    let names: Vec<&str> = columns.iter().map(|column| rows[0][*column].0).collect();
+    let mut text = format!(
+        "Heading\r\nFIELD_DELIM\tTABS\r\nVIDEO_FORMAT\t{format}\r\nAUDIO_FORMAT\t48khz\r\nFPS\t{}\r\n\r\nColumn\r\n{}\r\n\r\nData\r\n",
+        fps(track.clock.rate()),
+        names.join("\t"),
+    );
+    for row in &rows {
+        let cells: Vec<String> = columns.iter().map(|column| cell(&row[*column].1)).collect();
+        let _ = write!(text, "{}\r\n", cells.join("\t"));
+    }
+    track.remark_converted("ALE", remarks);
+    remark_loose_markers(track.sources, "with the video's last subclip", remarks);
+    let why = "An ALE cannot include separately recorded audio";
+    remark_left_out(track.sources, why, remarks);
+    if (track.events.iter()).any(|event| comments(event).chars().count() > COMMENT_CHARS) {
+        remarks.push(format!(
+            "Comments were shortened to {COMMENT_CHARS} characters per clip. Export markers to get their full text."
+        ));
+    }
+    text
+}
+
+/// The column names and cells of a clip.
+fn row(track: &Track<'_>, event: &Event<'_>) -> Vec<(&'static str, String)> {
+    let (named, frames) = (event.named, event.clip.frames);
+    let (source, clock) = (named.source, named.clock());
+    let mut tracks = "V".to_owned();
+    for channel in 1..=named.channels().min(AUDIO_TRACKS_MAX) {
+        let _ = write!(tracks, "A{channel}");
+    }
+    let [start, end] = [frames.start, frames.end].map(|at| track.source_timecode(named, at));
+    // A clip can be shorter than one frame at the file's rate.
+    let end = if end == start { end.plus(1) } else { end };
+    let only_if = |is_shown: bool, text: String| if is_shown { text } else { String::new() };
+    let native = |text| only_if(clock.rate() != track.clock.rate(), text);
+    let record = |frame| only_if(track.is_stringout, track.clock.at(frame).to_string());
+    let has_path = !matches!(source.location, Location::Name(_));
+    let video_id = source.reel.video_id().unwrap_or_default();
+    let comments = comments(event).chars().take(COMMENT_CHARS).collect();
+    vec![
+        ("Name", event.clip.name.clone()),
+        ("Tracks", tracks),
+        ("Start", start.to_string()),
+        ("End", end.to_string()),
+        ("Source File", named.filename.clone()),
+        ("UNC", only_if(has_path, one_line(source.location.plain()))),
+        ("Reel", source.reel.in_table()),
+        ("Video ID", video_id.to_owned()),
+        (NATIVE[0], native(clock.at(frames.start).to_string())),
+        (NATIVE[1], native(clock.at(frames.end).to_string())),
+        (NATIVE[2], native(fps(clock.rate()))),
+        ("Record In", record(event.record.start)),
+        ("Record Out", record(event.record.end)),
+        ("Comments", comments),
+    ]
+}
+
+fn comments(event: &Event<'_>) -> String {
+    let loose = event.named.loose_markers();
+    let markers = (event.markers()).chain(loose.filter(|_| event.is_last_of_source()));
+    let texts = markers.map(|marker| {
+        let at = event.named.clock().at(marker.frames.start);
+        format!("{at} {}", text_with_author(marker))
+    });
+    texts.collect::<Vec<_>>().join(" / ")
+}
+
+/// ALE has no quoting, but spreadsheets and our reader take a leading `"` as the start of a quote.
+fn cell(text: &str) -> String {
+    if text.starts_with('"') {
+        text.replacen('"', "“", 1).replacen('"', "”", 1)
+    } else {
+        text.to_owned()
+    }
+}

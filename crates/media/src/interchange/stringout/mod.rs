@@ -1,0 +1,119 @@
+//! Pure: exports a string-out: a timeline with its own format, gaps and mixed frame rates.
+
+#[cfg(test)]
+mod tests;
+
+use protocol::media::FrameRange;
+use protocol::media::probe::Colour;
+use protocol::subclip::Clock;
+
+use super::track::Track;
+use super::{
+    Document, Error, Format, FrameFormat, Marker, Named, Source, TimecodeOrigin, fcp7xml, named,
+    one_line, write, write_track,
+};
+
+/// The format and the cuts of a string-out.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Stringout {
+    pub format: protocol::stringout::Format,
+    /// The record frames of each item. A subclip's `position` is an index into this list, and an
+    /// item without a subclip is a gap.
+    pub items: Vec<FrameRange>,
+}
+
+impl Stringout {
+    /// Writes the timeline, with the markers on its frames.
+    ///
+    /// # Errors
+    /// It has only gaps, a marker list would be empty, or the format can't represent it.
+    pub fn write(
+        &self,
+        format: Format,
+        title: &str,
+        mut sources: Vec<Source>,
+    ) -> Result<Document, Error> {
+        sources.iter_mut().for_each(keep_included_markers);
+        let sources = named(&sources, format);
+        let track = self.track(&sources).ok_or(Error::Empty)?;
+        let title = one_line(title);
+        if format.is_marker_list() {
+            return write_markers(format, &title, track);
+        }
+        let mut document = write_track(format, &title, &track)?;
+        document
+            .remarks
+            .extend(match self.items.len() - track.events.len() {
+                0 => None,
+                1 => Some("1 item is unavailable and leaves a gap.".to_owned()),
+                gaps => Some(format!("{gaps} items are unavailable and leave gaps.")),
+            });
+        Ok(document)
+    }
+
+    fn track<'a>(&self, sources: &'a [Named<'a>]) -> Option<Track<'a>> {
+        let (size, rate) = (self.format.size, self.format.rate);
+        let mut track = Track::of(sources)?;
+        for event in &mut track.events {
+            (event.record, event.rate) = (self.items[event.clip.position], rate);
+        }
+        let drops = |named: &Named<'_>| named.is_drop_frame() && named.clock().rate() == rate;
+        let start = if sources.iter().all(drops) {
+            "01:00:00;00"
+        } else {
+            "01:00:00:00"
+        };
+        Some(Track {
+            clock: Clock::starting(rate, start).expect("a string-out's rate has a timecode"),
+            picture: FrameFormat {
+                size,
+                pixel_aspect: (1, 1),
+                display: size,
+                field_order: "progressive".to_owned(),
+                colour: Colour::default(),
+            },
+            frames: self.items.last()?.end,
+            is_stringout: true,
+            ..track
+        })
+    }
+}
+
+/// Trims each marker to the first item that shows any of its frames, and drops the others.
+fn keep_included_markers(source: &mut Source) {
+    source.verdicts.clear();
+    source.markers.retain_mut(|marker| {
+        let mut overlaps = source.clips.iter().map(|clip| FrameRange {
+            start: marker.frames.start.max(clip.frames.start),
+            end: marker.frames.end.min(clip.frames.end),
+        });
+        let shown = overlaps.find(|frames| frames.start < frames.end);
+        marker.frames = shown.unwrap_or(marker.frames);
+        shown.is_some()
+    });
+}
+
+/// Writes the markers at their record timecodes.
+fn write_markers(format: Format, title: &str, track: Track<'_>) -> Result<Document, Error> {
+    let events = track.events.iter();
+    let markers: Vec<Marker> = events
+        .flat_map(|event| event.markers_from(event.record.start))
+        .collect();
+    if format == Format::PremiereMarkers && !markers.is_empty() {
+        return Ok(Document {
+            text: fcp7xml::with_sequence_markers(title, track, markers.iter()),
+            remarks: Vec::new(),
+        });
+    }
+    // The other lists name no media, so the timeline can stand in for a video.
+    let timeline = Source {
+        filename: title.to_owned(),
+        clock: track.clock,
+        timecode: TimecodeOrigin::Track,
+        frames: track.frames,
+        clips: Vec::new(),
+        markers,
+        ..track.sources[0].source.clone()
+    };
+    write(format, title, &[timeline])
+}

@@ -1,0 +1,174 @@
+//! Tests a string-out with gaps, a repeated item and three frame rates in every format.
+
+use protocol::media::{FrameRate, Resolution};
+
+use super::*;
+use crate::interchange::read::{self, Duplicates};
+use crate::interchange::{AudioFile, Location, Recording, Subclip, tests};
+
+/// The source and frames of each item, and its duration at 25 fps.
+const ITEMS: [(Option<usize>, u64, u64, u64); 7] = [
+    (None, 0, 0, 5),
+    (Some(0), 11, 31, 10),
+    (Some(1), 0, 20, 20),
+    (None, 0, 0, 3),
+    (Some(2), 7, 37, 25),
+    (Some(0), 11, 31, 10),
+    (None, 0, 0, 2),
+];
+
+fn range(start: u64, end: u64) -> FrameRange {
+    FrameRange { start, end }
+}
+
+fn fixture() -> (Stringout, Vec<Source>) {
+    let rates = [(50, 1, false), (25, 1, false), (30_000, 1001, true)];
+    let mut sources = rates.map(|(num, den, is_drop_frame)| Source {
+        filename: format!("{num}.mov"),
+        location: Location::Name(format!("{num}.mov")),
+        clips: Vec::new(),
+        markers: Vec::new(),
+        ..tests::source(num, den, is_drop_frame)
+    });
+    for (text, start, end) in [("overlaps", 0, 15), ("inside", 21, 22), ("beyond", 31, 40)] {
+        sources[0].markers.push(Marker {
+            frames: range(start, end),
+            colour: protocol::marker::Colour::Red,
+            text: text.to_owned(),
+            author: String::new(),
+            resolved: false,
+        });
+    }
+    let mut items: Vec<FrameRange> = Vec::new();
+    for (position, (source, start, end, length)) in ITEMS.into_iter().enumerate() {
+        let at = items.last().map_or(0, |last| last.end);
+        items.push(range(at, at + length));
+        if let Some(source) = source {
+            sources[source].clips.push(Subclip {
+                name: "take".to_owned(),
+                frames: range(start, end),
+                position,
+            });
+        }
+    }
+    let format = protocol::stringout::Format {
+        size: Resolution {
+            width: 1280,
+            height: 720,
+        },
+        rate: FrameRate::new(25, 1).unwrap(),
+    };
+    (Stringout { format, items }, sources.into())
+}
+
+fn export(format: Format) -> Document {
+    let (stringout, sources) = fixture();
+    stringout.write(format, "t", sources).unwrap()
+}
+
+/// Checks that `text` contains the `parts` in this order.
+#[track_caller]
+fn check(text: &str, parts: &[&str]) {
+    parts.iter().fold(text, |rest, part| {
+        let found = rest.split_once(part);
+        found.unwrap_or_else(|| panic!("no {part} in {text}")).1
+    });
+}
+
+#[test]
+fn every_timeline_is_imported_again_with_its_repeated_item() {
+    let (_, sources) = fixture();
+    for format in Format::ALL.into_iter().filter(|it| !it.is_marker_list()) {
+        let lists = read::parse_each(export(format).text.as_bytes(), Duplicates::Keep);
+        let mut list = lists.unwrap().remove(0);
+        list.cuts.retain(|cut| !cut.is_marker);
+        assert_eq!(list.cuts.len(), 4, "{format:?}");
+        let items = ITEMS.into_iter().filter(|item| item.0.is_some());
+        // This format counts source frames at the timeline's rate.
+        let tolerance = u64::from(format == Format::Fcp7xml);
+        for (cut, (source, start, end, _)) in list.cuts.iter().zip(items) {
+            let source = &sources[source.unwrap()];
+            assert_eq!(cut.files[0], source.filename, "{format:?}");
+            let found = cut.range.on(&source.clock, source.frames).unwrap().frames;
+            let error = found.start.abs_diff(start).max(found.end.abs_diff(end));
+            assert!(error <= tolerance, "{format:?}: {found:?}");
+        }
+    }
+}
+
+#[test]
+fn an_edl_has_black_gaps_and_one_frame_rate() {
+    let Document { text, remarks } = export(Format::Edl);
+    let lines = [
+        "001  BL       V     C        00:00:00:00 00:00:00:05 01:00:00:00 01:00:00:05\r\n\r\n",
+        "002  A001R1AB AA/V  C        23:59:58:05 23:59:58:15 01:00:00:05 01:00:00:15",
+        "* COMMENT: NATIVE 23:59:58:11 23:59:58:31 50 FPS",
+        "* LOC: 01:00:00:10 RED     inside",
+        "005  A001R1AB AA/V  C        23:59:58:05 23:59:59:05 01:00:01:13 01:00:02:13",
+        "007  BL       V     C        00:00:00:00 00:00:00:02 01:00:02:23 01:00:03:00",
+    ];
+    check(&text, &lines);
+    check(&remarks.join(" "), &["converted to 25 fps", "3 items"]);
+}
+
+#[test]
+fn only_comments_on_included_frames_are_exported() {
+    for format in Format::ALL {
+        let text = export(format).text;
+        check(&text, &["overlaps", "inside"]);
+        assert!(!text.contains("beyond"), "{format:?}");
+        let only_gaps = fixture().0.write(format, "t", Vec::new());
+        assert_eq!(only_gaps, Err(Error::Empty));
+    }
+    assert_eq!(
+        export(Format::AvidMarkers).text,
+        "Reelmesh\t01:00:00:05\tV1\tred\toverlaps\t2\nReelmesh\t01:00:00:10\tV1\tred\tinside\t1\n"
+    );
+    let text = export(Format::PremiereMarkers).text;
+    check(&text, &["<width>1280", "item-4-a2", "inside", "<in>10<"]);
+}
+
+#[test]
+fn synced_audio_is_conformed_with_its_item() {
+    let (stringout, mut sources) = fixture();
+    // It starts at source frame 15, two timeline frames into the item.
+    sources[0].recording = Some(Recording {
+        files: vec![AudioFile {
+            filename: "a.wav".to_owned(),
+            location: Location::Name("a.wav".to_owned()),
+            audio: vec![1],
+        }],
+        sample_rate: 48_000,
+        samples: 480_000,
+        first_sample: 0,
+        start_ns: 300_000_000,
+    });
+    let text = |format| stringout.write(format, "t", sources.clone()).unwrap().text;
+    let item = ["id=\"item-1-r1\"", "<out>8<", "<start>7<", "<end>15<"];
+    check(&text(Format::Fcp7xml), &item);
+    let clip = "offset=\"107997875/1250s\" name=\"a.wav\" start=\"0s\" duration=\"8/25s\"";
+    check(&text(Format::Fcpxml), &["<conform-rate", clip]);
+}
+
+#[test]
+fn an_edited_event_overrides_its_native_timecodes() {
+    for format in [Format::Ale, Format::Edl] {
+        let text = export(format).text;
+        let list = read::parse(text.replacen("23:59:58:05", "23:59:58:06", 1)).unwrap();
+        assert_eq!(list.cuts[0].range.told(), ["23:59:58:06", "23:59:58:15"]);
+    }
+}
+
+#[test]
+fn a_locator_on_a_conformed_event_returns_to_its_source_frame() {
+    let list = read::parse(export(Format::Edl).text).unwrap();
+    let frames = list.cuts[0].markers[1].on(&fixture().1[0].clock, 11, 100);
+    assert_eq!(frames.unwrap().start, 21);
+}
+
+#[test]
+fn edl_comments_can_have_no_break_spaces() {
+    let text = export(Format::Edl).text;
+    let pasted = text.replace("COMMENT: ", "COMMENT:\u{a0}");
+    assert_eq!(read::parse(pasted), read::parse(text));
+}

@@ -1,0 +1,113 @@
+//! `reelmesh stringouts render`: renders a string-out, then downloads it or saves it as a video.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use protocol::http::editing::stringout::Stringout;
+use protocol::http::editing::subclip::ClipStatus;
+use protocol::http::library::video::Video;
+
+use super::find;
+use crate::client::Client;
+use crate::client::matching::Accept;
+use crate::output::{self, Part};
+use crate::progress::{Bars, Progress, print_notice};
+use crate::{Error, Kind, Shared, table};
+
+/// Time between two polls. Each response lists all items.
+const POLL: Duration = Duration::from_millis(500);
+
+#[derive(Debug, clap::Args)]
+pub(super) struct Args {
+    /// Name or ID of the string-out.
+    stringout: String,
+    /// Download the MP4 to this file.
+    #[arg(short, long, value_name = "FILE")]
+    output: Option<PathBuf>,
+    /// Replace an existing file without asking.
+    #[arg(long, requires = "output")]
+    force: bool,
+    /// Save the result as a new video in the string-out's project.
+    #[arg(long)]
+    as_video: bool,
+}
+
+pub(super) async fn run(shared: &Shared, client: &Client, args: Args) -> Result<(), Error> {
+    let mut stringout = find(client, &args.stringout, Accept::Partial).await?;
+    let (file, path) = (
+        args.output.as_deref(),
+        format!("/stringouts/{}", stringout.id),
+    );
+    // Fail before rendering if the file can't be written.
+    let part = file.map(Part::replacing).transpose()?;
+    // Rendering needs a permission that downloading doesn't.
+    if matches!(stringout.status, ClipStatus::Virtual | ClipStatus::Failed) {
+        stringout = client.post_json(&format!("{path}/render"), &()).await?;
+    }
+    if stringout.gap_count > 0 && !shared.json {
+        let gaps = table::count(stringout.gap_count, "gap");
+        print_notice(&format!(
+            "The string-out has {gaps}, which will be black and silent."
+        ));
+    }
+    let progress = Progress::new(
+        &Bars::new(shared),
+        Path::new(""),
+        &table::printable(&stringout.name),
+        1000,
+    );
+    let rendered = wait(client, stringout, &progress).await;
+    progress.clear();
+    let stringout = rendered?;
+    let say = |text: String| {
+        if !shared.json {
+            output::report(file, text);
+        }
+    };
+    say(format!("Rendered string-out {:?}.", stringout.name));
+    if let Some((part, file)) = part.zip(file) {
+        let mut part = part.asking(args.force);
+        client
+            .download(&format!("{path}/download"), &mut part)
+            .await?;
+        part.commit()?;
+        say(format!("Downloaded to {}.", file.display()));
+    }
+    let mut video = None;
+    if args.as_video {
+        let saved: Video = client.post_json(&format!("{path}/video"), &()).await?;
+        say(format!(
+            "Saved as video {:?} ({}).",
+            saved.filename, saved.id
+        ));
+        video = Some(saved);
+    }
+    if shared.json {
+        let value = serde_json::json!({ "stringout": stringout, "file": file, "video": video });
+        output::report(file, value);
+    }
+    Ok(())
+}
+
+async fn wait(
+    client: &Client,
+    mut stringout: Stringout,
+    progress: &Progress,
+) -> Result<Stringout, Error> {
+    let path = format!("/stringouts/{}", stringout.id);
+    loop {
+        match stringout.status {
+            ClipStatus::Ready => return Ok(stringout),
+            ClipStatus::Queued => progress.work("queued", stringout.progress_permille),
+            ClipStatus::Rendering => progress.work("rendering", stringout.progress_permille),
+            ClipStatus::Failed | ClipStatus::Virtual => {
+                let changed =
+                    || "the string-out was changed while it was being rendered".to_owned();
+                let message = stringout.error.map_or_else(changed, |error| error.message);
+                return Err(Error::new(Kind::Failed, message));
+            }
+        }
+        tokio::time::sleep(POLL).await;
+        stringout = client.fetch(&path, &[]).await?;
+    }
+}

@@ -1,0 +1,242 @@
+//! Turns videos, subclips, searches and timeline files into new items of a string-out.
+
+use std::path::{Path, PathBuf};
+
+use protocol::http::editing::stringout::NewStringoutItem;
+use protocol::http::editing::timeline_import::{Import, ImportMatch};
+use protocol::http::library::video::Video;
+use protocol::id::{ClipId, ProjectId};
+use protocol::media::probe::VideoTrack;
+
+use crate::client::Client;
+use crate::editing::timeline_import;
+use crate::library::filter::Filter;
+use crate::library::ls;
+use crate::progress::print_notice;
+use crate::{Error, Kind, position, table};
+
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
+#[derive(Debug, clap::Args)]
+pub(super) struct Selection {
+    /// Names or IDs of videos to add, in this order.
+    #[arg(conflicts_with_all = ["subclip", "timeline"])]
+    videos: Vec<String>,
+    #[command(flatten)]
+    points: Points,
+    /// Name of the new item [default: the name of its subclip or video].
+    #[arg(long)]
+    name: Option<String>,
+    /// Add this subclip. Repeat the option for several subclips.
+    #[arg(long, value_name = "ID", conflicts_with = "timeline")]
+    subclip: Vec<ClipId>,
+    /// Add the subclips of the named or matching videos instead of the whole videos.
+    #[arg(long, conflicts_with_all = ["start", "end", "subclip", "timeline"])]
+    subclips: bool,
+    /// Add the events of an EDL, ALE, FCPXML, FCP 7 XML, OTIO or CSV file. Nothing is added unless
+    /// every event matches a video.
+    #[arg(long, value_name = "FILE")]
+    timeline: Option<PathBuf>,
+    /// Use the best candidate for events that need review.
+    #[arg(long, requires = "timeline")]
+    best_match: bool,
+    /// Leave out events that need review or have no match.
+    #[arg(long, requires = "timeline")]
+    matched_only: bool,
+    /// Always show the newest version of each video, including versions added later.
+    #[arg(long)]
+    follow_newest: bool,
+    /// Add the videos that match these search terms and the filters below.
+    #[arg(long, value_name = "TEXT", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    search: Option<String>,
+    /// Order of the matching videos, as in `reelmesh ls` [default: the order of the saved search,
+    /// or `filename`].
+    #[arg(long, value_name = "FIELD", allow_hyphen_values = true)]
+    sort: Option<String>,
+    #[command(flatten)]
+    filter: Filter,
+}
+
+#[derive(Debug, clap::Args)]
+pub(super) struct Points {
+    /// In point in the video: a source timecode (01:00:10:00), seconds from its start (1.5s), or a
+    /// frame number.
+    #[arg(long = "in", value_name = "POSITION", allow_negative_numbers = true)]
+    start: Option<String>,
+    /// Out point, in the same formats. It is exclusive: the first frame after the item.
+    #[arg(long = "out", value_name = "POSITION", allow_negative_numbers = true)]
+    end: Option<String>,
+}
+
+impl Points {
+    pub(super) fn frames(&self, video: &Video) -> Result<(Option<u64>, Option<u64>), Error> {
+        let [start, end] = [&self.start, &self.end]
+            .map(|text| text.as_ref().map(|text| position::frame(text, video)));
+        Ok((start.transpose()?, end.transpose()?))
+    }
+}
+
+impl Selection {
+    /// Returns the project and the items. `project` is that of an existing string-out.
+    pub(super) async fn resolve(
+        &self,
+        client: &Client,
+        project: Option<ProjectId>,
+    ) -> Result<(Option<ProjectId>, Vec<NewStringoutItem>), Error> {
+        let mut query = self.filter.parameters(client).await?;
+        let named = query.iter().find(|(name, _)| *name == "project");
+        let project = named.and_then(|(_, id)| id.parse().ok()).or(project);
+        let is_search = self.search.is_some() || query.iter().any(|(name, _)| *name != "project");
+        self.check(is_search)?;
+        let mut items = if let Some(file) = &self.timeline {
+            self.events(client, file, project).await?
+        } else if is_search {
+            if query.iter().all(|(name, _)| *name != "sort") {
+                query.push(("sort", "filename".to_owned()));
+            }
+            let id = project.map(|id| id.to_string());
+            for (name, value) in [("q", &self.search), ("sort", &self.sort), ("project", &id)] {
+                if let Some(value) = value {
+                    query.retain(|(known, _)| *known != name);
+                    query.push((name, value.clone()));
+                }
+            }
+            self.items_of(&footage(ls::find(client, &query, usize::MAX).await?)?)?
+        } else {
+            let mut videos = Vec::new();
+            for name in &self.videos {
+                videos.push(client.video(name).await?);
+            }
+            self.items_of(&videos)?
+        };
+        items.extend(self.subclip.iter().copied().map(subclip));
+        if self.name.is_some() && items.len() != 1 {
+            return Err(Error::new(Kind::Usage, "--name needs exactly one new item"));
+        }
+        for item in &mut items {
+            item.name = self.name.clone().or_else(|| item.name.take());
+            item.follow_newest = Some(self.follow_newest);
+        }
+        Ok((project, items))
+    }
+
+    fn check(&self, is_search: bool) -> Result<(), Error> {
+        let is_named = !self.videos.is_empty() || !self.subclip.is_empty();
+        let has_points = self.points.start.is_some() || self.points.end.is_some();
+        let message = if is_search && (is_named || self.timeline.is_some()) {
+            "a search or filter can't be combined with videos, --subclip or --timeline"
+        } else if has_points && self.videos.len() != 1 {
+            "--in and --out need exactly one video"
+        } else if self.sort.is_some() && !is_search {
+            "--sort needs a search or a filter"
+        } else {
+            return Ok(());
+        };
+        Err(Error::new(Kind::Usage, message))
+    }
+
+    fn items_of(&self, videos: &[Video]) -> Result<Vec<NewStringoutItem>, Error> {
+        if self.subclips {
+            let clips = videos.iter().flat_map(|video| &video.clips);
+            let items: Vec<_> = clips.map(|clip| subclip(clip.id)).collect();
+            if items.is_empty() {
+                return Err(Error::new(
+                    Kind::NotFound,
+                    "no selected video has a subclip",
+                ));
+            }
+            return Ok(items);
+        }
+        let items = videos.iter().map(|video| {
+            let (in_frame, out_frame) = self.points.frames(video)?;
+            Ok(NewStringoutItem {
+                video: Some(video.id),
+                in_frame,
+                out_frame,
+                ..NewStringoutItem::default()
+            })
+        });
+        items.collect()
+    }
+
+    async fn events(
+        &self,
+        client: &Client,
+        file: &Path,
+        mut project: Option<ProjectId>,
+    ) -> Result<Vec<NewStringoutItem>, Error> {
+        let (query, body) = (
+            [("repeats", "true".to_owned())],
+            timeline_import::read(file)?,
+        );
+        let import: Import = client.post_file("/imports", &query, body).await?;
+        let (mut items, mut unmatched) = (Vec::new(), Vec::new());
+        for line in import.lines {
+            if line.matched == ImportMatch::Marker {
+                continue;
+            }
+            let mut videos = line.candidates.iter();
+            let video = videos.find(|video| project.is_none_or(|id| id == video.project_id));
+            let Some(video) =
+                video.filter(|_| self.best_match || line.matched == ImportMatch::Sure)
+            else {
+                let reason = line
+                    .reason
+                    .as_deref()
+                    .unwrap_or("The video is in another project.");
+                unmatched.push(table::printable(&format!(
+                    "Event {} ({}): {reason}",
+                    line.line, line.media
+                )));
+                continue;
+            };
+            project = Some(video.project_id);
+            items.push(NewStringoutItem {
+                video: Some(video.video_id),
+                in_frame: Some(video.in_frame),
+                out_frame: Some(video.out_frame),
+                name: line.name,
+                ..NewStringoutItem::default()
+            });
+        }
+        for notice in import.remarks.iter().chain(&unmatched) {
+            print_notice(notice);
+        }
+        if !unmatched.is_empty() && !self.matched_only {
+            let count = table::count(unmatched.len() as u64, "event");
+            let message = format!("{count} could not be matched, so nothing was added");
+            return Err(Error::new(Kind::NotFound, message)
+                .hint("use --best-match to accept uncertain matches, or --matched-only to leave these events out"));
+        }
+        if items.is_empty() {
+            let message = format!("no event in {} matches a video", file.display());
+            return Err(Error::new(Kind::NotFound, message));
+        }
+        Ok(items)
+    }
+}
+
+fn subclip(id: ClipId) -> NewStringoutItem {
+    NewStringoutItem {
+        clip: Some(id),
+        ..NewStringoutItem::default()
+    }
+}
+
+/// The search results that can be items.
+fn footage(mut videos: Vec<Video>) -> Result<Vec<Video>, Error> {
+    let found = videos.len();
+    videos.retain(|video| {
+        let is_audio = video.video_codec.as_deref() == Some(VideoTrack::PLACEHOLDER_CODEC);
+        video.duration_frames.is_some() && !video.is_still && !is_audio
+    });
+    if videos.len() < found {
+        let count = table::count((found - videos.len()) as u64, "file");
+        print_notice(&format!(
+            "Skipped {count}: stills, audio files and videos that haven't been analysed can't be added."
+        ));
+    }
+    if videos.is_empty() {
+        return Err(Error::new(Kind::NotFound, "no videos match"));
+    }
+    Ok(videos)
+}

@@ -1,0 +1,59 @@
+// Exports a string-out for an NLE.
+
+import { useState, type ReactNode } from "react";
+import { PLAYER } from "../../playback/strings";
+import { Dialog } from "../../ui/Dialog";
+import { Select } from "../../ui/Select";
+import { SUBCLIPS } from "../subclips/strings";
+import { exportStringout } from "./api";
+import { EXPORT } from "./dialogStrings";
+import { ExportRow, FormatRows } from "./ExportRow";
+
+interface StringoutExportDialogProps {
+  stringout: { id: string; name: string; item_count: number; gap_count: number };
+  onClose: () => void;
+  /** Further rows, shown above the formats. */
+  children?: ReactNode;
+}
+
+export default function StringoutExportDialog({ stringout, onClose, children }: StringoutExportDialogProps) {
+  const [media, setMedia] = useState("originals");
+  // Shown in the dialog, which would cover a notification.
+  const [error, setError] = useState<string | null>(null);
+  const isEmpty = stringout.item_count === stringout.gap_count;
+  return (
+    <Dialog title={SUBCLIPS.export} onClose={onClose}>
+      {children && <div>{children}</div>}
+      <div>
+        <p className="hint">{isEmpty ? EXPORT.stringoutEmpty : EXPORT.stringoutHint}</p>
+        <ExportRow name={EXPORT.linkTo}>
+          <Select
+            aria-label={EXPORT.linkTo}
+            value={media}
+            onChange={(event) => setMedia(event.currentTarget.value)}
+          >
+            <option value="originals">{EXPORT.originals}</option>
+            <option value="proxies">{EXPORT.proxies}</option>
+          </Select>
+        </ExportRow>
+        <FormatRows
+          stem={stringout.name}
+          disabled={isEmpty}
+          request={(format) => exportStringout(stringout.id, format, media)}
+          onDone={onClose}
+          onError={setError}
+        />
+      </div>
+      {error && (
+        <p className="bad" role="alert">
+          {error}
+        </p>
+      )}
+      <div className="dialog-actions">
+        <button className="button" type="button" onClick={onClose}>
+          {PLAYER.close}
+        </button>
+      </div>
+    </Dialog>
+  );
+}
