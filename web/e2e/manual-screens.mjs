@@ -86,6 +86,13 @@ export async function stageManual(cluster, trailer) {
   await ana.post(`/markers/${hold.id}/comments`, { text: "Will do, in the next version." });
   await comment(ana, "red", "Match the greens to the previous shot.", 150, 180);
 
+  const shots = await ana.list("/videos?q=A001C&sort=filename");
+  const items = shots
+    .map((video, index) => ({ video: video.id, in_frame: (index % 3) * 8 }))
+    .toSpliced(2, 0, { clip: teaser.id });
+  const stringout = await ana.post("/stringouts", { name: "Day 1 selects", items });
+  const inTeaser = stringout.items[2].start_frame + FRAME - teaser.in_frame;
+
   const link = await ana.post("/shares", { title: LINK_TITLE, items: [{ newest_of: id }] });
   const atComment = `/videos/${id}?comment=${hold.id}`;
 
@@ -140,6 +147,11 @@ export async function stageManual(cluster, trailer) {
     screens: [
       ["player", atComment, showFrame],
       ["subclips", atComment, showSubclips],
+      [
+        "stringout",
+        `/stringouts/${stringout.id}?frame=${inTeaser}`,
+        (page) => page.locator(".player[data-status=ready]").waitFor(),
+      ],
       ["card", "/?sort=filename", selectCard],
       ["relink-check", `/videos/${shot.id}`, (page) => playable(page).then(() => openRelinkCheck(page))],
       ["review-link", atComment, fillReviewLink],

@@ -89,6 +89,14 @@ async function capturePages() {
   // A node has only the logs of jobs that ran since it started.
   await api.waitForVideo(await api.upload(await makeVideo(join(node.folder, "Pickup.mov"))));
   const sequence = `/videos/${await addSequence(node, api)}`;
+  const clip = await api.post(`/videos/${main.id}/clips`, {
+    name: "Harbour, wide",
+    in_frame: 10,
+    out_frame: 60,
+  });
+  await api.post(`/videos/${main.id}/markers`, { text: "Use this take", author: "Mia", in_frame: 30 });
+  const items = [{ clip: clip.id }, { video: second.id }, { video: main.id, in_frame: 120 }];
+  const stringout = `/stringouts/${(await api.post("/stringouts", { name: "Selects", items })).id}`;
   // A draining node starts no jobs, so these two videos stay in their states.
   await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
   await api.post(`/videos/${second.id}/render`, { missing: false });
@@ -102,7 +110,9 @@ async function capturePages() {
     ["library-selection", "/", (page) => page.getByRole("checkbox").nth(1).check({ force: true })],
     ["library-palette", "/", (page) => press(page, "Control+k")],
     ["library-nothing", "/?q=zzzz"],
-    ["video", video, (page) => press(page, "3")],
+    ["all-subclips", "/subclips"],
+    ["inbox", "/inbox"],
+    ["video", video, (page) => press(page, "Shift+3")],
     ["video-keys", video, (page) => press(page, "?")],
     ["video-quality", video, (page) => button(page, /^Quality/).click()],
     ["video-marks", video, (page) => press(page, "Home", "i", "Shift+ArrowRight", "o", "Enter")],
@@ -112,6 +122,13 @@ async function capturePages() {
     ["video-probing", `/videos/${probing}`],
     ["video-failed", `/videos/${failed.id}`],
     ["video-missing", "/videos/00000000-0000-7000-8000-000000000000"],
+    ["subclips", "/subclips"],
+    ["inbox", "/inbox"],
+    ["stringouts", "/stringouts"],
+    ["stringout", stringout],
+    ["stringout-comments", stringout, (page) => page.getByRole("tab", { name: /^Comments/ }).click()],
+    ["stringout-export", stringout, (page) => button(page, "Export").click()],
+    ["stringout-add", video, (page) => press(page, "Shift+R")],
     ["jobs", "/jobs"],
     ["jobs-log", "/jobs?state=done", openJobLog],
     [

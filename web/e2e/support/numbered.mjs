@@ -13,13 +13,13 @@ const SIDE = 48;
 
 /**
  * Writes `frames` pictures at `rate`, such as `30000/1001`, `times` as large, with a key picture every `keys` pictures, and
- * ticks as sound if `seconds` is how long they last.
+ * ticks as sound if `seconds` is how long they last. The numbers start at `first`.
  */
 export async function makeNumbered(
   file,
   rate,
   frames,
-  { times = 1, keys = 60, bframes = 2, seconds = 0 } = {},
+  { times = 1, keys = 60, bframes = 2, seconds = 0, first = 0 } = {},
 ) {
   const pipeline = [
     "fdsrc ! rawvideoparse",
@@ -39,7 +39,7 @@ export async function makeNumbered(
   });
   const ended = once(child, "exit");
   for (let number = 0; number < frames; number += 1) {
-    if (!child.stdin.write(picture(number))) await once(child.stdin, "drain");
+    if (!child.stdin.write(picture(first + number))) await once(child.stdin, "drain");
   }
   child.stdin.end();
   const [code] = await ended;
@@ -66,8 +66,8 @@ export function picture(number) {
 }
 
 /** Reads the number off the picture that the page shows; to be run inside the page. `null` if there is none. */
-export function paintedNumber([bits, side, width, height]) {
-  const video = document.querySelector("video");
+export function paintedNumber([bits, side, width, height, selector = "video"]) {
+  const video = document.querySelector(selector);
   if (!video || video.videoWidth === 0) return null;
   globalThis.reading ??= new OffscreenCanvas(width, height);
   const canvas = globalThis.reading;

@@ -61,7 +61,7 @@ export async function request<T>(
 }
 
 /** Routes that ignore an `Idempotency-Key`. */
-const UNREPEATABLE = /^\/(tokens|imports)\b/;
+const UNREPEATABLE = /^\/(tokens|imports|stringouts\/[^/]+\/video)\b/;
 
 export function newIdempotencyKey(): string {
   // `randomUUID` is missing in pages without TLS.

@@ -49,8 +49,11 @@ export function withVideo(
   if (old) {
     const isMoved =
       (sort.endsWith("filename") && old.filename !== video.filename) ||
+      (sort.endsWith("timecode") && old.start_timecode !== video.start_timecode) ||
+      (sort.endsWith("recorded_at") && old.recorded_at !== video.recorded_at) ||
       (sort.endsWith("duration") && old.duration_frames !== video.duration_frames);
-    return isMoved ? null : replaced(data, video);
+    // Only search results have `matches`.
+    return isMoved ? null : replaced(data, { ...old, ...video });
   }
   const first = data.pages[0]?.items[0];
   if (sort !== "-created_at" || (first && first.created_at > video.created_at)) return null;

@@ -35,6 +35,7 @@ import type {
   Node,
   Page,
   EditProxy,
+  Stringout,
   Video,
 } from "./types";
 import { reachability } from "../cluster/sites/outage";
@@ -66,10 +67,21 @@ export function applyEvents(client: QueryClient) {
   const refreshSafety = () => {
     for (const key of ["video", "videos", "card", "sites", "originals"]) refresh(key);
   };
+  // A gap doesn't name its video, and an item that follows versions doesn't name the next one.
+  const refreshStringouts = (video: string) => {
+    const isAffected = client
+      .getQueriesData<Stringout>({ queryKey: ["stringout"] })
+      .some(([, data]) =>
+        data?.items.some(({ source }) => !source || source.follow_newest || source.video_id === video),
+      );
+    if (isAffected) refresh("stringout");
+  };
   return {
     video(video: Video) {
       refreshJobs(video.id);
+      refreshStringouts(video.id);
       client.setQueryData(["video", video.id], video);
+      if (video.status === "ready" && video.clips?.length) refresh("subclips");
       // While it is rendered, it changes every second.
       if (video.status === "ready") refresh("synced-sound");
       // A change of the video can make its proxies outdated, without an event for them.
@@ -84,6 +96,9 @@ export function applyEvents(client: QueryClient) {
       }
     },
     video_deleted({ id }: EventData["video_deleted"]) {
+      refresh("inbox");
+      refreshStringouts(id);
+      refresh("subclips");
       client.removeQueries({ queryKey: ["jobs", { video: id }] });
       for (const [key, data] of client.getQueriesData<Infinite<Video>>({ queryKey: ["videos"] })) {
         if (data) patch(client, key, removed(data, id));
@@ -91,19 +106,26 @@ export function applyEvents(client: QueryClient) {
       void client.invalidateQueries({ queryKey: ["video", id] });
     },
     clip(clip: Clip) {
+      refresh("subclips");
       refreshJobs(clip.video_id);
       if (!clip.video_id) return refresh("video");
       changeVideo(client, clip.video_id, (video) => withClip(video, clip));
     },
     clip_deleted({ id, video_id }: EventData["clip_deleted"]) {
+      refresh("subclips");
       if (video_id) return changeVideo(client, video_id, (video) => withoutClip(video, id));
       refresh("video");
       refresh("videos");
     },
     marker(marker: Marker) {
+      refreshStringouts(marker.video_id);
+      refresh("inbox");
       changeMarkers(client, marker.video_id, (markers) => withMarker(markers, marker));
     },
     marker_deleted({ id, video_id }: EventData["marker_deleted"]) {
+      refresh("inbox");
+      refreshStringouts(video_id);
+      refresh("inbox");
       changeMarkers(client, video_id, (markers) => markers.filter((marker) => marker.id !== id));
     },
     proxy(proxy: EditProxy) {
@@ -122,7 +144,12 @@ export function applyEvents(client: QueryClient) {
     shares() {
       refresh("shares");
     },
+    stringouts() {
+      refresh("stringouts");
+      refresh("stringout");
+    },
     told({ reason, author, video_id, filename, marker_id, verdict }: EventData["told"]) {
+      refresh("inbox");
       const place = marker_id ? ({ kind: "comment", id: marker_id } as const) : null;
       notify(SHELL.told[verdict ?? reason](author || SHELL.someone, filename), {
         link: { name: SHELL.show, to: placeUrl(video_id, place) },

@@ -52,12 +52,19 @@ export type ClipMode = Body<"Mode">;
 export type ClipStatus = Body<"ClipStatus">;
 export type Clip = Body<"Clip">;
 
+export type Stringout = Body<"Stringout">;
+export type StringoutItem = Body<"StringoutItem">;
+export type StringoutSource = Body<"StringoutSource">;
+export type StringoutChange = Partial<Request<"StringoutChange">>;
+export type NewStringoutItem = Partial<Request<"NewStringoutItem">>;
+
 export const EXPORT_FORMATS = [
   "edl",
   "fcpxml",
   "fcpxml-resolve",
   "fcp7xml",
   "otio",
+  "ale",
   "csv",
   "resolve-markers",
   "premiere-markers",
@@ -178,6 +185,7 @@ export interface EventData {
   marker_deleted: { id: string; video_id: string };
   bins: Record<string, never>;
   shares: Record<string, never>;
+  stringouts: Record<string, never>;
   proxy: EditProxy;
   proxy_deleted: { id: string; video_id: string };
   job: Job;

@@ -50,6 +50,7 @@ export const PROBLEMS = texts("PROBLEMS", {
 } as const);
 
 export const MARKS = texts("MARKS", {
+  stringout: "Add to string-out",
   markIn: "Mark in",
   markOut: "Mark out",
   in: "In",

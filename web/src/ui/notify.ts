@@ -97,3 +97,10 @@ export function runLatestAction(): boolean {
 export function pauseToasts(pause: boolean) {
   isPaused = pause;
 }
+
+/** Shows a notification, and returns a function that closes it. */
+export function notifyUntil(...args: Parameters<typeof notify>): () => void {
+  notify(...args);
+  const id = lastId;
+  return () => dismiss(id);
+}

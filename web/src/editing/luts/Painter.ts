@@ -39,7 +39,7 @@ void main() {
     least * texelFetch(table, corner + 1, 0).rgb, 1.0);
 }`;
 
-export type Picture = HTMLVideoElement | HTMLImageElement | HTMLCanvasElement;
+export type Picture = HTMLVideoElement | HTMLImageElement | HTMLCanvasElement | VideoFrame;
 
 export class Painter {
   private readonly black: WebGLUniformLocation | null;
@@ -115,6 +115,7 @@ export class Painter {
 /** The canvas has every pixel of a film, and is fitted into its box as the film is: at any size and in any orientation. */
 function sizeOf(picture: Picture) {
   if (picture instanceof HTMLCanvasElement) return picture;
+  if ("displayWidth" in picture) return { width: picture.displayWidth, height: picture.displayHeight };
   if (picture instanceof HTMLVideoElement) return { width: picture.videoWidth, height: picture.videoHeight };
   // Of several sources, an image has its size in pixels of CSS.
   const scale = (size: number) => Math.round(size * devicePixelRatio);

@@ -12,7 +12,8 @@ import { deleteWithUndo } from "../../lib/undoableDelete";
 import { notify } from "../../ui/notify";
 import { LazyShareDialog } from "../../review/links/LazyShareDialog";
 import { SUBCLIPS } from "./strings";
-import { PLAYER } from "../../playback/strings";
+import { MARKS, PLAYER } from "../../playback/strings";
+import { addToStringout } from "../stringouts/add";
 import { SHELL } from "../../app/strings";
 import { LINKS } from "../../playback/video-page/strings";
 import { Icon, type IconName } from "../../ui/Icon";
@@ -118,6 +119,10 @@ export default function Subclips({ video, editor, player, label }: SubclipsProps
                 chosen={clip.id === chosen}
                 drag={drag(clip, index)}
                 onPlay={onPlay}
+                onAdd={
+                  editor.addToStringout &&
+                  (() => addToStringout(client, { clips: [{ id: clip.id, project: video.project }] }, true))
+                }
               />
             ))}
           </ul>
@@ -144,9 +149,11 @@ interface ClipRowProps {
   chosen: boolean;
   drag: Drag;
   onPlay: (clip: Clip) => void;
+  /** Adds the subclip to a string-out. */
+  onAdd: (() => void) | null;
 }
 
-function ClipRow({ clip, can, label, chosen, drag, onPlay }: ClipRowProps) {
+function ClipRow({ clip, can, label, chosen, drag, onPlay, onAdd }: ClipRowProps) {
   const client = useQueryClient();
   const [renaming, setRenaming] = useState(false);
   const [busy, setBusy] = useState(false);
@@ -302,6 +309,17 @@ function ClipRow({ clip, can, label, chosen, drag, onPlay }: ClipRowProps) {
         >
           <Icon name="link" />
         </button>
+        {onAdd && (
+          <button
+            className="icon-button"
+            type="button"
+            aria-label={`${MARKS.stringout}: ${clip.name}`}
+            title={MARKS.stringout}
+            onClick={onAdd}
+          >
+            <Icon name="stringout" />
+          </button>
+        )}
         {can.share && (
           <button
             className="icon-button"

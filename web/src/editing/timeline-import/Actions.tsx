@@ -9,8 +9,11 @@ import { notify } from "../../ui/notify";
 import { IMPORT as I } from "./strings";
 import { MARKS } from "../../playback/strings";
 import { ActionMenu } from "../../ui/ActionMenu";
+import { navigate } from "../../lib/router";
+import { useChange } from "../../api/useChange";
+import { STRINGOUTS } from "../stringouts/strings";
 import type { OpenList } from "./lists";
-import { makeChosen } from "./make";
+import { makeChosen, makeStringout } from "./make";
 import { Result } from "./Result";
 import { SaveDialog } from "./SaveDialog";
 import { parseHandles, useSettings } from "./settings";
@@ -24,6 +27,7 @@ export function Actions({ list, chosen }: { list: OpenList; chosen: number }) {
   // An event doesn't name its project, so an editor of any project gets the buttons.
   const canCreate = canUpload(useMe().data);
   useShown("cut-bar");
+  const { busy, run } = useChange("stringouts");
   const isOff = chosen === 0 || making !== null;
   const make = (files: ClipMode | null) =>
     void makeChosen(list, { handles: settings.handles, files }).catch((error: Error) =>
@@ -58,6 +62,14 @@ export function Actions({ list, chosen }: { list: OpenList; chosen: number }) {
         </button>
         {canCreate && (
           <>
+            <button
+              className="button"
+              type="button"
+              disabled={isOff || busy}
+              onClick={() => void run(async () => navigate(`/stringouts/${(await makeStringout(list)).id}`))}
+            >
+              {STRINGOUTS.createFromImport}
+            </button>
             <ActionMenu
               label={I.render}
               text={I.render}

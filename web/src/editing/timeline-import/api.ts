@@ -6,9 +6,14 @@ import { attached, type Exported } from "../timeline-export/api";
 import { readResponse } from "../../lib/basePath";
 
 /** Only reads the list. `video`: the one that the whole list is for, if it names none. */
-export async function readCutList(list: Blob, video: string | null): Promise<CutList> {
+export async function readCutList(list: Blob, video: string | null, repeats = false): Promise<CutList> {
   const headers = { accept: "application/json", "content-type": "application/octet-stream" };
-  const response = await send("POST", "/imports", { video }, { headers, body: list });
+  const response = await send(
+    "POST",
+    "/imports",
+    { video, repeats: repeats || null },
+    { headers, body: list },
+  );
   return (await readResponse(response)) as CutList;
 }
 

@@ -112,6 +112,27 @@ export function carriedOver(choices: Choices, old: readonly CutLine[], lines: re
   return next;
 }
 
+/** The choices for `events`, which include the repeats that are merged in `merged`. */
+export function choicesForRepeats(
+  choices: Choices,
+  merged: readonly CutLine[],
+  events: readonly CutLine[],
+): Choices {
+  const keyOf = ({ media, start, end, match, candidates }: CutLine) =>
+    JSON.stringify([media, start, end, match, candidates.map(({ video_id }) => video_id)]);
+  const known = new Map<string, Choice | undefined>();
+  // Events with the same frames but different names can be listed separately.
+  for (const [index, line] of merged.entries())
+    known.set(keyOf(line), choices.get(index)).set(keyOf(line) + line.name, choices.get(index));
+  const next = new Map<number, Choice>();
+  for (const [index, event] of events.entries()) {
+    const key = keyOf(event);
+    const choice = known.get(known.has(key + event.name) ? key + event.name : key);
+    if (choice) next.set(index, choice);
+  }
+  return next;
+}
+
 /** A cut as it is sent, with the index of its line. */
 export interface ChosenCut {
   index: number;

@@ -1,10 +1,11 @@
 // Makes subclips of the chosen lines of a cut list, and writes them as a new list.
 
-import { makeClips, writeCutList, type ListWish } from "./api";
+import { makeClips, readCutList, writeCutList, type ListWish } from "./api";
 import type { MadeClip } from "../../api/types";
-import type { ClipMode } from "../../api/types";
+import type { ClipMode, Stringout } from "../../api/types";
+import { createStringout } from "../stringouts/api";
 import { download } from "../../lib/download";
-import { cutsOf, type ChosenCut } from "./choices";
+import { choicesForRepeats, cutsOf, type ChosenCut } from "./choices";
 import { changeList, type OpenList } from "./lists";
 
 /** Cuts in one request: few enough for an answer within seconds, so that the page can show progress. */
@@ -54,6 +55,21 @@ export function withMade(
     if (clip) next.set(index, { ...clip, video_id: cut.video_id });
   }
   return next;
+}
+
+/** Creates a string-out of the selected events, in the timeline's order and without handles. */
+export async function makeStringout({ read, choices, file, content, video }: OpenList): Promise<Stringout> {
+  // The page lists an event once, even if the timeline repeats it.
+  const { lines } = await readCutList(content ?? file, video, true);
+  const items = cutsOf(lines, choicesForRepeats(choices, read?.lines ?? [], lines))
+    .filter(({ cut }) => !cut.markers_only)
+    .map(({ cut: { video_id, in_frame, out_frame, name } }) => ({
+      video: video_id,
+      in_frame,
+      out_frame,
+      name,
+    }));
+  return createStringout({ name: read?.title || file.name.replace(/\.[^.]+$/, ""), items });
 }
 
 /** Saves a new list, and returns what its format could not hold. */

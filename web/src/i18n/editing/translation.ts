@@ -1,6 +1,7 @@
 // The texts of `src/editing` that every language must translate.
 
 import type { IMPORT } from "../../editing/timeline-import/strings";
+import type { STRINGOUTS } from "../../editing/stringouts/strings";
 import type { SUBCLIPS } from "../../editing/subclips/strings";
 import type { LUTS } from "../../editing/luts/strings";
 import type { PROXIES, REPORT, RELINK_RULES } from "../../editing/edit-proxies/strings";
@@ -21,5 +22,6 @@ export interface Translation {
   PROXY_RULES: Text<typeof PROXY_RULES>;
   RELINK_RULES: Text<typeof RELINK_RULES>;
   REPORT: Text<typeof REPORT>;
+  STRINGOUTS: Text<typeof STRINGOUTS>;
   SUBCLIPS: Text<typeof SUBCLIPS>;
 }

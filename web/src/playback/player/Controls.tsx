@@ -11,7 +11,7 @@ import { TimecodeField } from "./TimecodeField";
 import type { Playback } from "./usePlayback";
 import { VolumeControl } from "../audio/VolumeControl";
 
-const SPEEDS = [0.25, 0.5, 1, 1.5, 2, 4] as const;
+export const SPEEDS = [0.25, 0.5, 1, 1.5, 2, 4] as const;
 
 interface ControlsProps {
   playback: Playback;
@@ -122,6 +122,16 @@ export function Controls({ playback, frames, rate, hasAudio, trackList, refocus 
         >
           <Icon name="cancel" />
         </button>
+        {playback.canAddToStringout && (
+          <span className="player-stringout">
+            <Button
+              icon="stringout"
+              label={MARKS.stringout}
+              keys="R"
+              onPress={() => act({ kind: "stringout", choose: true })}
+            />
+          </span>
+        )}
       </div>
       <div className="player-group player-group-end">
         {hasAudio && (
@@ -182,7 +192,7 @@ interface ButtonProps {
   onPress: () => void;
 }
 
-function Button({ icon, label, keys, time, onPress }: ButtonProps) {
+export function Button({ icon, label, keys, time, onPress }: ButtonProps) {
   return (
     <button
       className="control"

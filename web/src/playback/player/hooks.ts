@@ -3,7 +3,7 @@
 import { useCallback, useEffect, useLayoutEffect, useRef, useState, type RefObject } from "react";
 import { hasPointerFocus } from "../../lib/pointerFocus";
 import { keysEverywhere } from "../../lib/singleKeys";
-import { actionFor, repeats, type Action } from "../shortcuts/keys";
+import { actionFor, repeats, type Action, type Key } from "../shortcuts/keys";
 
 /** On phones, Safari can fill the screen with a video only, and with its own controls. */
 interface PhoneVideo extends HTMLVideoElement {
@@ -52,6 +52,15 @@ export function useIdle(root: RefObject<HTMLDivElement | null>, enabled: boolean
 
 /** Keyboard shortcuts on the whole page, except in fields, menus and dialogs. `onRelease` is for J, K and L. */
 export function useKeys(act: (action: Action) => void, onRelease: (isStopKey: boolean) => void) {
+  useKeyMap(actionFor, act, onRelease);
+}
+
+/** Like `useKeys`, for a page with its own shortcuts. */
+export function useKeyMap<Mapped extends { kind: string }>(
+  keyMap: (key: Key) => Mapped | null,
+  act: (action: Mapped) => void,
+  onRelease: (isStopKey: boolean) => void,
+) {
   const latest = useRef(act);
   const latestRelease = useRef(onRelease);
   useLayoutEffect(() => {
@@ -77,7 +86,7 @@ export function useKeys(act: (action: Action) => void, onRelease: (isStopKey: bo
       // A control that was reached by keyboard keeps its own keys.
       if (!hasPointerFocus() && isOwnKey(event.key, target)) return;
       const { key, code, shiftKey: shift, altKey, repeat } = event;
-      const action = actionFor({ key, code, shift, alt: altKey && !altGraph, altGraph, repeat });
+      const action = keyMap({ key, code, shift, alt: altKey && !altGraph, altGraph, repeat });
       if (!action) return;
       event.preventDefault();
       isSpaceTaken = key === " ";
@@ -95,7 +104,7 @@ export function useKeys(act: (action: Action) => void, onRelease: (isStopKey: bo
       removeEventListener("keydown", onKeyDown);
       removeEventListener("keyup", onKeyUp);
     };
-  }, []);
+  }, [keyMap]);
 }
 
 function isOwnKey(key: string, target: HTMLElement): boolean {

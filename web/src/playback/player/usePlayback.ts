@@ -243,6 +243,8 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
       case "save":
         if (!editor.can.edit) return;
         return range ? write("subclips") : notify(MARKS.unmarked);
+      case "stringout":
+        return editor.addToStringout?.(range, action.choose);
       case "clip": {
         const next = neighbour(editor.clips, editor.chosen, here, action.by);
         if (!next) return;
@@ -301,6 +303,7 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
     marks,
     setMarks,
     range,
+    canAddToStringout: editor.addToStringout !== null,
     isLooping: rangeMode === "loop",
     act,
     seek,

@@ -147,10 +147,10 @@ export function useSeek(
   return { seek, accept, target: useCallback(() => target.current ?? queued.current, []) };
 }
 
-function bufferedRanges({ buffered }: HTMLVideoElement): [number, number][] {
+export function bufferedRanges({ buffered }: HTMLVideoElement): [number, number][] {
   return Array.from({ length: buffered.length }, (_, index) => [buffered.start(index), buffered.end(index)]);
 }
 
-function isBuffered(element: HTMLVideoElement, seconds: number): boolean {
+export function isBuffered(element: HTMLVideoElement, seconds: number): boolean {
   return bufferedRanges(element).some(([start, end]) => start <= seconds && seconds < end);
 }

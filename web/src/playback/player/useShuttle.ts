@@ -9,7 +9,7 @@ export async function play(element: HTMLVideoElement) {
 }
 
 /** With K held, a shorter press of J or L moves by exactly one frame, a longer one plays in slow motion. */
-const TAP_MS = 220;
+export const TAP_MS = 220;
 
 /** `onStep` moves by one frame. */
 export function useShuttle(video: RefObject<HTMLVideoElement | null>, onStep: (direction: 1 | -1) => void) {

@@ -7,12 +7,12 @@ import { KEY_NAMES, KEY_TEXTS, KEYS } from "./strings";
 import { PLAYER } from "../strings";
 import { Dialog } from "../../ui/Dialog";
 
-export default function KeySheet({ onClose }: { onClose: () => void }) {
+export default function KeySheet({ groups = KEYS, onClose }: { groups?: typeof KEYS; onClose: () => void }) {
   const [everywhere, setEverywhere] = useState(keysEverywhere);
   return (
     <Dialog title={PLAYER.shortcuts} onClose={onClose} wide>
       <div className="key-groups">
-        {KEYS.map(({ title, keys }) => (
+        {groups.map(({ title, keys }) => (
           <section key={title}>
             <h3>{KEY_TEXTS[title]}</h3>
             <dl className="keys">

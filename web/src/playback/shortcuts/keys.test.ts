@@ -65,7 +65,7 @@ it("works on other keyboards than those of the US", () => {
     ["Swedish", { key: "+", code: "Minus" }, CLOSER],
     ["Swedish", { key: "-", code: "Slash" }, AWAY],
     ["Greek", { key: "ξ", code: "KeyJ" }, { kind: "shuttle", direction: -1, repeat: false }],
-    ["US", { key: "%", code: "Digit5", shift: true }, null],
+    ["US", { key: "%", code: "Digit5", shift: true }, { kind: "tenth", of: 5 }],
   ];
   for (const [keyboard, key, action] of pressed)
     expect(actionFor({ key: "", shift: false, ...key }), `${keyboard} ${key.key}`).toEqual(action);

@@ -17,6 +17,7 @@ export type Action =
   | { kind: "goto"; what: "in" | "out" }
   | { kind: "range"; mode: "once" | "loop" }
   | { kind: "save" }
+  | { kind: "stringout"; choose: boolean }
   | { kind: "trim"; what: "in" | "out" }
   | { kind: "clip"; by: 1 | -1 }
   | { kind: "marker" }
@@ -60,7 +61,8 @@ export function actionFor(pressed: Key): Action | null {
   const letter = /^Key([A-Z])$/.exec(code)?.[1];
   // Greek, Cyrillic and other letters.
   if (letter && !isAscii(key)) return actionOf(letter, shift, repeat);
-  const place = shift ? undefined : PLACES[code];
+  // A digit with Shift jumps too, because 0 to 5 alone rate the video on its page.
+  const place = shift ? digit : PLACES[code];
   return actionOf(key, shift, repeat) ?? (place ? actionOf(place, shift, repeat) : null);
 }
 
@@ -123,6 +125,8 @@ function actionOf(key: string, shift: boolean, repeat: boolean): Action | null {
       return shift ? null : { kind: "clip", by: -1 };
     case "n":
       return shift ? null : { kind: "clip", by: 1 };
+    case "r":
+      return { kind: "stringout", choose: shift };
     case "e":
       return { kind: "export" };
     case "c":
@@ -157,6 +161,16 @@ function actionOf(key: string, shift: boolean, repeat: boolean): Action | null {
 }
 
 /** Whether a held key repeats the action. Holding Space must not play and pause in turn. */
-export function repeats({ kind }: Action): boolean {
-  return ["shuttle", "frames", "seconds", "edit-point", "clip", "to-marker", "zoom", "volume"].includes(kind);
+export function repeats({ kind }: Action | { kind: string }): boolean {
+  return [
+    "shuttle",
+    "frames",
+    "seconds",
+    "edit-point",
+    "clip",
+    "to-marker",
+    "zoom",
+    "volume",
+    "move",
+  ].includes(kind);
 }

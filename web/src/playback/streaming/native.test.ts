@@ -46,3 +46,10 @@ it("leaves the element alone after its stream was replaced", () => {
   element.dispatchEvent(new Event("pause"));
   expect(element.loaded).toEqual([]);
 });
+
+it("loads a renewed grant at once if playback has already stalled", () => {
+  const { element, renew } = follow(false);
+  Object.assign(element, { readyState: 2, HAVE_FUTURE_DATA: 3 });
+  renew();
+  expect(element).toMatchObject({ loaded: ["new"], currentTime: 42, paused: false });
+});

@@ -17,6 +17,7 @@ export function followUrl(element: HTMLVideoElement, url: () => string, signal: 
   for (const name of INTERRUPTIONS) element.addEventListener(name, reload, { signal });
   return () => {
     isOutdated = true;
-    if (element.paused || element.error) reload();
+    // If the renewal is late, playback has already stalled and no further event follows.
+    if (element.paused || element.error || element.readyState < element.HAVE_FUTURE_DATA) reload();
   };
 }

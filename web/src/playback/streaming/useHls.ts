@@ -3,17 +3,15 @@
 import { useCallback, useEffect, useLayoutEffect, useRef, useState, type RefObject } from "react";
 import type Hls from "hls.js";
 import type { Level as HlsLevel } from "hls.js";
-import { at, currentOrigin, fetchAnywhere, leave } from "../../api/endpoint";
+import { at, fetchAnywhere } from "../../api/endpoint";
 import type { Rendition } from "../../api/types";
 import { firstInteraction } from "../../lib/firstInteraction";
 import { PLAYER, PROBLEMS } from "../strings";
 import { play } from "../player/useShuttle";
 import { mediaUrl } from "./api";
 import { requestGrant, GrantRenewal } from "./grant";
-import { followUrl } from "./native";
 import type { OnDemand } from "./onDemand";
 import { countSubtitles, needsReload, type StreamSource } from "./source";
-import { Route } from "./route";
 import type { Numbering } from "../sequence/numbers";
 
 export interface Level {
@@ -67,9 +65,6 @@ interface Left {
   isLevelChosen: boolean;
 }
 
-/** Automatic retries after network errors, before an error is shown. */
-const NETWORK_RETRIES = 5;
-
 export function useHls(
   video: RefObject<HTMLVideoElement | null>,
   /** Nothing is loaded while this is `null`. */
@@ -111,7 +106,6 @@ export function useHls(
     attached.current = latest.current;
     const { url, privateId, isPortable, numbering } = latest.current;
     const stopped = new AbortController();
-    let timer: ReturnType<typeof setTimeout> | undefined;
     let hls: Hls | null = null;
     let update: typeof import("../sequence/update") | null = null;
     let renewal: GrantRenewal | null = null;
@@ -120,10 +114,10 @@ export function useHls(
     // hls.js is the largest script of the page, so it is loaded only after the first interaction.
     const wish = isWanted ? Promise.resolve() : firstInteraction();
     const scripts = wish.then(() =>
-      Promise.all([import("hls.js"), import("./onDemand"), numbering && import("../sequence/update")]),
+      Promise.all([import("./createHls"), import("./onDemand"), numbering && import("../sequence/update")]),
     );
     void Promise.all([scripts, grantRequest]).then(
-      ([[{ default: Engine }, { OnDemand }, loadedUpdate], grant]) => {
+      ([[{ Hls: Engine, createHls, followUrl }, { OnDemand }, loadedUpdate], grant]) => {
         if (stopped.signal.aborted) return;
         update = loadedUpdate;
         if (privateId !== null && grant) renewal = new GrantRenewal(privateId, grant);
@@ -143,21 +137,16 @@ export function useHls(
           if (resumes) void play(element);
           return;
         }
-        const route = new Route(isPortable);
-        hls = new Engine({
-          startPosition: Math.max(position, 0),
-          capLevelToPlayerSize: true,
-          backBufferLength: 60,
-          // URLs in playlists contain the node and the grant with which these were loaded. Both may have changed since.
-          xhrSetup: (xhr, plain) => xhr.open("GET", route.url(signed(plain)), true),
-        });
+        hls = createHls(
+          element,
+          { url, isPortable, signed, onProblem: setProblem },
+          { startPosition: Math.max(position, 0), backBufferLength: 60 },
+        );
         engine.current = hls;
         onDemand.current = new OnDemand(hls, element, {
           onRendering: setRenderingSegment,
           onFailure: setSegmentFailure,
         });
-        let networkFailures = 0;
-        let mediaFailures = 0;
         hls.on(Engine.Events.MANIFEST_PARSED, (_event, data) => {
           setProblem(null);
           // A sequence can be updated every few seconds, and must not start at the lowest quality each time.
@@ -204,33 +193,6 @@ export function useHls(
           // While paused, the old level would stay visible: a seek to the same position renders the new one.
           if (element.paused && element.currentTime > 0 && !element.seeking) element.currentTime += 0;
         });
-        // The decoder shows none of the last frames before it knows that nothing follows them, and hls.js tells it so
-        // only once something was shown: a video that starts near its end, or has a single frame, would never start.
-        const complete = new Set<string>();
-        hls.on(Engine.Events.FRAG_BUFFERED, (_event, { frag }) => {
-          networkFailures = 0;
-          if (frag.endList) complete.add(frag.type);
-          const isComplete = complete.has("main") && (!hls?.audioTracks.length || complete.has("audio"));
-          if (isComplete && element.readyState < HTMLMediaElement.HAVE_CURRENT_DATA)
-            hls?.trigger(Engine.Events.BUFFER_EOS, { type: null });
-        });
-        hls.on(Engine.Events.ERROR, (_event, data) => {
-          if (data.type === Engine.ErrorTypes.NETWORK_ERROR) route.fail(Boolean(data.response?.code));
-          // The engine tries again, and then at the node that answers.
-          if (data.type === Engine.ErrorTypes.NETWORK_ERROR && !data.response?.code)
-            void leave(currentOrigin());
-          if (!data.fatal || !hls) return;
-          if (data.type === Engine.ErrorTypes.NETWORK_ERROR && networkFailures < NETWORK_RETRIES) {
-            timer = setTimeout(
-              () => (data.details.startsWith("manifest") ? hls?.loadSource(signed(url)) : hls?.startLoad()),
-              1000 * 2 ** networkFailures++,
-            );
-          } else if (data.type === Engine.ErrorTypes.MEDIA_ERROR && mediaFailures++ < 2) {
-            hls.recoverMediaError();
-          } else {
-            setProblem(data.type === Engine.ErrorTypes.NETWORK_ERROR ? PROBLEMS.network : PROBLEMS.decode);
-          }
-        });
         // Play may have been pressed before the stream was ready.
         if (resumes) hls.once(Engine.Events.MANIFEST_PARSED, () => void play(element));
         hls.loadSource(signed(url));
@@ -243,7 +205,6 @@ export function useHls(
 
     return () => {
       stopped.abort();
-      clearTimeout(timer);
       renewal?.stop();
       // Not if the stream is replaced before it has begun.
       if (element.readyState > HTMLMediaElement.HAVE_NOTHING)

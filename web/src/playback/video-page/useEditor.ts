@@ -9,6 +9,7 @@ import { OUTBOX } from "../../review/outbox/strings";
 import type { Clip, ClipMode, Colour, Marker, Video } from "../../api/types";
 import { useMarkers } from "../../review/comments/queries";
 import { createClip, trimClip } from "../../editing/subclips/api";
+import { addToStringout } from "../../editing/stringouts/add";
 import { readDraft, saveDraftMarks } from "../../lib/drafts";
 import { useDeletedIds } from "../../lib/undoableDelete";
 import { notify } from "../../ui/notify";
@@ -78,6 +79,8 @@ export interface Editor {
   addMarker: (range: Range, options: MarkerOptions) => Promise<string | null>;
   /** Resolves to an error message, or `null` on success. */
   saveClip: (range: Range, options: ClipOptions) => Promise<string | null>;
+  /** Adds a range or the whole video. `null` if the user can't, or if this is an audio file. */
+  addToStringout: ((range: Range | null, choose: boolean) => void) | null;
   exportButton: RefObject<HTMLButtonElement | null>;
 }
 
@@ -195,6 +198,10 @@ export function useEditor(video: Video): Editor {
         return error instanceof Error ? error.message : String(error);
       }
     },
+    addToStringout:
+      can.edit && video.video_codec !== "none"
+        ? (range, choose) => addToStringout(client, { videos: [video], range }, choose)
+        : null,
     exportButton,
   };
 }

@@ -16,8 +16,8 @@ import { useWriter } from "./useWriter";
 
 interface CommentFormProps {
   video: string;
-  editor: Editor;
-  player: RefObject<PlayerHandle | null>;
+  editor: Pick<Editor, "playhead" | "marks" | "asked" | "drawing" | "first" | "isStill" | "addMarker">;
+  player: RefObject<Pick<PlayerHandle, "show" | "pause" | "focus"> | null>;
   label: (frame: number) => string;
 }
 

@@ -2,12 +2,10 @@
 
 import "./comments.css";
 import { useLayoutEffect, useRef, useState, type RefObject } from "react";
-import { useQueryClient } from "@tanstack/react-query";
-import { changeMarkers, withMarker } from "../../api/events";
 import { useHasLevel } from "../../access/projectRole";
 import type { Marker } from "../../api/types";
 import { useNow } from "../../lib/hooks";
-import { notify } from "../../ui/notify";
+import { useMarkerUpdate } from "./queries";
 import { COMMENTS as M } from "./strings";
 import { Icon } from "../../ui/Icon";
 import { CommentForm } from "./CommentForm";
@@ -34,7 +32,7 @@ interface CommentsProps {
 }
 
 export function Comments({ video, project, editor, player, label }: CommentsProps) {
-  const client = useQueryClient();
+  const update = useMarkerUpdate();
   const user = { id: useWriter().id, isManager: useHasLevel(project, "manager") };
   const canComment = editor.can.comment;
   const now = useNow(30_000);
@@ -54,21 +52,6 @@ export function Comments({ video, project, editor, player, label }: CommentsProp
   useLayoutEffect(() => {
     list.current?.querySelector("[aria-current=true]")?.scrollIntoView({ block: "nearest" });
   }, [shownComment, markers.length]);
-  const put = (marker: Marker) => changeMarkers(client, video, (all) => withMarker(all, marker));
-  /** Optimistic: shows `next` at once, and `old` again if the node rejects the request. */
-  const update = async (old: Marker, next: Marker, send: () => Promise<Marker>): Promise<boolean> => {
-    put(next);
-    try {
-      put(await send());
-      return true;
-    } catch (error) {
-      put(old);
-      // Somebody else may have changed it.
-      void client.invalidateQueries({ queryKey: ["markers", video] });
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
-      return false;
-    }
-  };
   return (
     <section className="comments" aria-label={M.title}>
       <div className="panel-scroll">

@@ -1,6 +1,9 @@
-// The query for the comments on a video.
+// The query for the comments on a video, and changes to them.
 
-import { useQuery } from "@tanstack/react-query";
+import { useQuery, useQueryClient } from "@tanstack/react-query";
+import { changeMarkers, withMarker } from "../../api/events";
+import type { Marker } from "../../api/types";
+import { notify } from "../../ui/notify";
 import { listMarkers } from "./api";
 import { usePolling } from "../../api/queries";
 
@@ -10,4 +13,23 @@ export function useMarkers(video: string) {
     queryFn: ({ signal }) => listMarkers(video, signal),
     refetchInterval: usePolling(),
   });
+}
+
+/** Returns an optimistic update, which shows `next` at once, and `old` again if the node rejects the request. */
+export function useMarkerUpdate() {
+  const client = useQueryClient();
+  const put = (marker: Marker) => changeMarkers(client, marker.video_id, (all) => withMarker(all, marker));
+  return async (old: Marker, next: Marker, send: () => Promise<Marker>): Promise<boolean> => {
+    put(next);
+    try {
+      put(await send());
+      return true;
+    } catch (error) {
+      put(old);
+      // Another user may have changed it.
+      void client.invalidateQueries({ queryKey: ["markers", old.video_id] });
+      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
+      return false;
+    }
+  };
 }

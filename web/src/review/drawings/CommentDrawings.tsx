@@ -8,7 +8,7 @@ import type { Editor } from "../../playback/video-page/useEditor";
 const NoteBoard = lazy(() => import("./CommentBoard"));
 
 interface NoteDrawingsProps {
-  editor: Editor;
+  editor: Pick<Editor, "drawing" | "markers" | "unsent" | "shownComment">;
   frame: number;
   paused: boolean;
   aspect: Aspect;

@@ -1,0 +1,174 @@
+import { join } from "node:path";
+import type { Page } from "@playwright/test";
+import { expect, poll, test } from "../support/fixtures.mjs";
+import { makeNumbered, paintedNumber, SHAPE } from "../support/numbered.mjs";
+import { button, expectText, press } from "../support/ui.mjs";
+
+/** Source `n` numbers its frames from `n` × 1000, so a number identifies the source too. */
+const SOURCES = [
+  { rate: "25/1", frames: 175, times: 0.5, seconds: 7 },
+  { rate: "30000/1001", frames: 90, times: 1, seconds: 3 },
+  { rate: "50/1", frames: 100, times: 0.25, seconds: 0 },
+  { rate: "24000/1001", frames: 72, times: 0.75, seconds: 3 },
+];
+
+/** In and out points. They include single frames, one source twice in a row, and the ends of sources. */
+const ITEMS =
+  "10-30 1020-1038 2031-2055 3005-3017 143-158 60-70 1050-1051 3030-3032 2080-2100 0-7 1078-1090 2010-2011 3060-3072 100-110 3040-3050 1000-1012 120-125"
+    .split(" ")
+    .map((range) => range.split("-").map(Number));
+
+const CANVAS = [...SHAPE, ".stringout-screen canvas"];
+
+interface Shown {
+  /** `null` for an image without a number, such as a black one. */
+  number: number | null;
+  atMs: number;
+}
+
+const expectNumber = (page: Page, number: number | null) =>
+  poll(() => page.evaluate(paintedNumber, CANVAS), "the displayed frame").toBe(number);
+
+/** Plays to the end, and reads the canvas after each drawing and at each display refresh. */
+async function recordPlayback(page: Page): Promise<Shown[]> {
+  await page.evaluate(
+    `globalThis.readNumber = () => (${paintedNumber})(${JSON.stringify(CANVAS)}); undefined`,
+  );
+  const shown = await page.evaluateHandle(() => {
+    const shown: Shown[] = [];
+    const read = () => {
+      const number = globalThis.readNumber();
+      if (number !== shown.at(-1)?.number) shown.push({ number, atMs: performance.now() });
+    };
+    const { drawImage } = CanvasRenderingContext2D.prototype;
+    CanvasRenderingContext2D.prototype.drawImage = function (...args) {
+      drawImage.apply(this, args);
+      if (this.canvas.isConnected) read();
+    };
+    const onRefresh = () => {
+      read();
+      requestAnimationFrame(onRefresh);
+    };
+    onRefresh();
+    return shown;
+  });
+  await press(page, "Space");
+  await page.waitForFunction(([shown, last]) => shown.at(-1).number === last, [shown, ITEMS.at(-1)[1] - 1]);
+  await expect(button(page, "Play")).toBeVisible();
+  return shown.jsonValue();
+}
+
+function expectOnlyItemFrames(name: string, shown: Shown[]): void {
+  const itemOf = ({ number }: Shown) =>
+    ITEMS.findIndex(([from, to]) => number !== null && number >= from && number < to);
+  expect(
+    shown.filter((each) => itemOf(each) < 0),
+    "wrong or black frames",
+  ).toEqual([]);
+  expect(shown, "the order").toEqual(shown.toSorted((a, b) => itemOf(a) - itemOf(b) || a.number - b.number));
+  const cuts = ITEMS.map(([from]) => shown.findIndex(({ number }) => number === from));
+  expect(cuts, "each item's first frame").not.toContain(-1);
+
+  // Only reported, because it depends on the machine's load.
+  const heldMs = (index: number) => Math.round(shown[index + 1].atMs - shown[index].atMs);
+  const holds = cuts
+    .slice(1)
+    .map((cut) => Math.max(heldMs(cut - 1), heldMs(cut)))
+    .sort((a, b) => a - b);
+  const frames = ITEMS.reduce((sum, [from, to]) => sum + to - from, 0);
+  console.log(
+    `${name}: ${shown.length} of ${frames} frames; hold at cuts: median ${holds[holds.length >> 1]} ms, longest ${holds.at(-1)} ms`,
+  );
+}
+
+// With users, the videos are private and need playback grants.
+test.use({ seed: "team", viewport: { width: 1000, height: 600 } });
+
+test("a string-out shows no wrong or black frame at any cut", async ({ page, api, node, errors }) => {
+  const ids: string[] = [];
+  for (const [index, { rate, frames, ...options }] of SOURCES.entries()) {
+    const file = join(node.folder, `${index}.mp4`);
+    await makeNumbered(file, rate, frames, { ...options, first: index * 1000 });
+    ids.push(await api.upload(file));
+  }
+  for (const id of ids) await api.waitForVideo(id);
+  const items = ITEMS.map(([from, to]) => ({
+    video: ids[Math.floor(from / 1000)],
+    in_frame: from % 1000,
+    out_frame: to % 1000,
+  }));
+  const stringout = await api.post("/stringouts", { name: "Cuts", items });
+  const open = async () => {
+    await page.goto(`/stringouts/${stringout.id}`);
+    await expectNumber(page, ITEMS[0][0]);
+  };
+
+  await test.step("playback", async () => {
+    await open();
+    expectOnlyItemFrames("playback", await recordPlayback(page));
+  });
+
+  await test.step("stepping over each cut shows the frames that are rendered", async () => {
+    await open();
+    for (const [index, { duration_frames, source }] of stringout.items.slice(0, -1).entries()) {
+      const { num, den } = source.frame_rate;
+      await press(page, "Shift+O");
+      await expectNumber(page, ITEMS[index][0] + Math.floor(((duration_frames - 1) * num) / (den * 25)));
+      await press(page, "ArrowRight");
+      await expectNumber(page, ITEMS[index + 1][0]);
+    }
+  });
+
+  for (const name of ["a busy page", "a busy page without VideoFrame"])
+    await test.step(name, async () => {
+      await open();
+      await page.evaluate(() =>
+        setInterval(() => {
+          const until = performance.now() + 130;
+          while (performance.now() < until);
+        }, 310),
+      );
+      expectOnlyItemFrames(name, await recordPlayback(page));
+      await page.addInitScript("delete globalThis.VideoFrame");
+    });
+
+  await test.step("a deleted source becomes a gap, and playback continues after it", async () => {
+    errors.allow(new RegExp(`404.*${ids[0]}`));
+    await open();
+    await api.delete(`/videos/${ids[0]}`);
+    await expectText(page.locator(".player-stage"), "Source unavailable");
+    await expectNumber(page, null);
+    await press(page, "Space");
+    await poll(() => page.evaluate(paintedNumber, CANVAS)).not.toBeNull();
+  });
+});
+
+test.describe("a lazy source", { tag: "@long" }, () => {
+  test.use({ seed: "lazy", viewport: { width: 1800, height: 1000 } });
+
+  test("plays on demand, in reverse and with its LUT", async ({ page, api, videos }) => {
+    const items = [400, 148, 300].map((start) => ({
+      video: videos.main.id,
+      in_frame: start,
+      out_frame: start + 20,
+    }));
+    await page.goto(`/stringouts/${(await api.post("/stringouts", { name: "Lazy", items })).id}`);
+    await expectNumber(page, 400);
+    await press(page, "l");
+    await expectNumber(page, 319);
+    await press(page, "j");
+    await expectNumber(page, 400);
+
+    const grey = () =>
+      page.$eval(
+        ".stringout-screen canvas",
+        (canvas) => canvas.getContext("2d").getImageData(4, 4, 1, 1).data[1],
+      );
+    const plain = await grey();
+    await api.put(`/videos/${videos.main.id}/look`, { look: "s-log2" });
+    await poll(grey).not.toBe(plain);
+    await expectNumber(page, 400);
+    await button(page, "LUT").click();
+    await poll(grey).toBe(plain);
+  });
+});

@@ -1,0 +1,264 @@
+import type { Locator, Page } from "@playwright/test";
+import { expectAccessible } from "../support/accessibility.mjs";
+import type { Client } from "../support/client.mjs";
+import { expect, PHONE, poll, test } from "../support/fixtures.mjs";
+import { giveName, openLink } from "../support/guest.mjs";
+import { playable } from "../support/page.mjs";
+import {
+  button,
+  chooseFromMenu,
+  comment,
+  download,
+  dropFiles,
+  enter,
+  expectFrame,
+  expectText,
+  expectVideoCount,
+  heading,
+  openLibrary,
+  press,
+  selectionBar,
+  selectVideos,
+} from "../support/ui.mjs";
+
+const rows = (page: Page) => page.getByRole("listbox", { name: "Items" }).getByRole("option");
+const link = (page: Page, name: string) => page.getByRole("link", { name, exact: true });
+const field = (page: Page, name: string | RegExp) => page.getByRole("textbox", { name, exact: true });
+const expectReady = (page: Page) => expect(page.locator(".player")).toHaveAttribute("data-status", "ready");
+
+/** Polls the source ranges of the only string-out. */
+const pollRanges = (api: Client) =>
+  poll(async () => {
+    const [listed] = await api.list("/stringouts");
+    const items = listed ? await api.list(`/stringouts/${listed.id}`) : [];
+    return items.map(({ source }) => `${source.in_frame}-${source.out_frame}`);
+  });
+
+/** Reaches a control with Tab, and presses Enter. */
+async function tabAndEnter(control: Locator, key = "Tab"): Promise<void> {
+  const element = await control.elementHandle();
+  for (let step = 0; step < 100 && !(await element.evaluate((each) => each.matches(":focus"))); step += 1)
+    await press(control.page(), key);
+  await expect(control).toBeFocused();
+  await press(control.page(), "Enter");
+}
+
+/** Clicks the middle of a frame on a timeline. */
+async function clickFrame(timeline: Locator, frame: number, frames: number): Promise<void> {
+  const { x, y, width } = await timeline.boundingBox();
+  await timeline.page().mouse.click(x + (width * (frame + 0.5)) / frames, y + 2);
+}
+
+const timecode = (frame: number) => `01:00:0${Math.floor(frame / 25)}:${String(frame % 25).padStart(2, "0")}`;
+
+for (const device of ["mouse", "keyboard"])
+  test(`from search to ten selects, a guest's comment and an export, by ${device}`, async ({
+    page,
+    newPage,
+    api,
+    videos,
+  }) => {
+    const isMouse = device === "mouse";
+    const activate = (control: Locator, key?: string) =>
+      isMouse ? control.click() : tabAndEnter(control, key);
+    const run = (name: string | RegExp, key: string) =>
+      isMouse ? button(page, name).click() : press(page, key);
+    const starts = Array.from({ length: 10 }, (_, tenth) => tenth * 20);
+    const reordered = [40, 0, 20, ...starts.slice(3)];
+
+    await test.step("search", async () => {
+      await openLibrary(page);
+      await (isMouse ? page.locator("input[type=search]").click() : press(page, "/"));
+      await page.keyboard.type("A003_C012");
+      await expectVideoCount(page, 1);
+      await (isMouse ? page.locator(".cell a").first().click() : press(page, "Enter", "Enter"));
+      await playable(page);
+    });
+
+    await test.step("ten selects", async () => {
+      for (const start of starts) {
+        await (isMouse
+          ? clickFrame(page.locator(".timeline"), start, 200)
+          : press(page, `Shift+Digit${start / 20}`));
+        await run(/^Mark in/, "i");
+        await (isMouse ? clickFrame(page.locator(".timeline"), start + 4, 200) : press(page, ..."...."));
+        await run(/^Mark out/, "o");
+        await run("Add to string-out", "r");
+        if (start === 0) {
+          await expect(field(page, "Name")).toBeFocused();
+          await page.keyboard.type("Harbour");
+          if (isMouse) await expectAccessible(page);
+        }
+        if (start === 0 || isMouse) await run("Add", "Enter");
+        await expect(page.getByRole("dialog")).toHaveCount(0);
+      }
+      await pollRanges(api).toHaveLength(10);
+      await expectText(page, "Added 1 item to Harbour. It now has 10 items.");
+      await activate(link(page, "Open"));
+      await expectReady(page);
+    });
+
+    await test.step("reorder", async () => {
+      await expect(rows(page)).toHaveCount(10);
+      if (isMouse)
+        await rows(page)
+          .nth(2)
+          .dragTo(rows(page).first(), { targetPosition: { x: 100, y: 5 } });
+      else await press(page, "ArrowDown", "ArrowDown", "Alt+ArrowUp", "Alt+ArrowUp");
+      await pollRanges(api).toEqual(reordered.map((start) => `${start}-${start + 5}`));
+      if (isMouse) await expectAccessible(page);
+    });
+
+    await test.step("a guest's comment lands on the source frame", async () => {
+      await activate(button(page, "Share"), "Shift+Tab");
+      await activate(button(page, "Create link"));
+      const url = await field(page, "Review link URL").inputValue();
+      await activate(button(page, "Done"));
+      const guest = await newPage();
+      await openLink(guest, url);
+      await (isMouse
+        ? clickFrame(guest.locator(".line"), 11.7, 49)
+        : press(guest, ...Array(12).fill("ArrowRight")));
+      await (isMouse ? field(guest, /^Comment at/).click() : press(guest, "m"));
+      await guest.keyboard.type("Use this one");
+      await (isMouse ? button(guest, "Send").click() : press(guest, "Enter"));
+      await expect(field(guest, "Your name")).toBeFocused();
+      await (isMouse ? giveName(guest, "Mia") : enter(guest, "Mia"));
+      await poll(() => api.list(`/videos/${videos.main.id}/markers`)).toMatchObject([
+        { in_frame: 22, out_frame: 23, author: "Mia" },
+      ]);
+      await guest.close();
+
+      await (isMouse ? page.getByRole("tab", { name: /^Comments/ }).click() : press(page, "m", "Escape"));
+      await expect(comment(page, "Use this one")).toBeVisible();
+      await run("Go to 00:00:00:12", "]");
+      await expectText(page, `Source ${timecode(22)}`);
+      if (!isMouse) await expectAccessible(page);
+    });
+
+    await test.step("export", async () => {
+      await run("Export", "e");
+      const { text } = await download(page, () =>
+        activate(button(page.getByRole("group", { name: "Media Composer" }), "EDL")),
+      );
+      const sourceIns = Array.from(text.matchAll(/^\d{3} .*? C +(\S+)/gm), ([, sourceIn]) => sourceIn);
+      expect(sourceIns).toEqual(reordered.map(timecode));
+    });
+  });
+
+test("trims, undoes, comments, downloads and restores", async ({ page, api, videos }) => {
+  const ranges = pollRanges(api);
+  await openLibrary(page);
+  await selectVideos(page, 0, 1, 6);
+  await expect(selectionBar(page)).toBeVisible();
+  await press(page, "r");
+  await button(page, "Add").click();
+  await expectText(page, "Added 2 items to Selects. 1 file was left out.");
+  await link(page, "Open").click();
+  await expectReady(page);
+
+  await test.step("trim with a handle, keys and fields", async () => {
+    const { width } = await page.locator(".timeline").boundingBox();
+    const { x, y } = await page.locator("[data-trim=out]").boundingBox();
+    await page.mouse.move(x + 3, y + 9);
+    await page.mouse.down();
+    await page.mouse.move(x + 3 - (width * 180) / 400, y + 9);
+    await expectText(page, `Source ${timecode(19)}`);
+    await page.mouse.up();
+    await press(page, "Home", ..."...q", "ArrowDown", ..."....w");
+    await ranges.toEqual(["3-20", "0-5"]);
+    await field(page, "Out").fill("02:00:00:00");
+    await press(page, "Enter");
+    await expectText(page, "Enter a timecode between 01:00:00:00 and 01:00:07:24.");
+    await field(page, "Out").fill(timecode(8));
+    await press(page, "Enter", "ArrowUp", "Escape");
+    await ranges.toEqual(["3-20", "0-10"]);
+  });
+
+  await test.step("undo reaches past a removal", async () => {
+    await press(page, "Shift+ArrowUp", "Delete");
+    await expectText(page, "This string-out is empty");
+    await press(page, "Control+z", "Control+z");
+    await ranges.toEqual(["3-20", "0-9"]);
+    await expectReady(page);
+  });
+
+  await test.step("comment, and open the source at that frame", async () => {
+    await press(page, "Home", ..."..m");
+    await enter(page, "Soft focus");
+    await expect(button(page, "Go to 00:00:00:02")).toBeVisible();
+    expect(await api.list(`/videos/${videos.main.id}/markers`)).toMatchObject([{ in_frame: 5 }]);
+    await press(page, "g");
+    await expectFrame(page, 5);
+    await page.goBack();
+    await expectText(page, `Source ${timecode(5)}`);
+  });
+
+  await test.step("render", async () => {
+    expect((await download(page, () => button(page, "Download MP4").click())).name).toBe("Selects.mp4");
+    await chooseFromMenu(page, "More actions", "Save as video");
+    await expectText(page, "Added Selects.mp4 to the library.");
+  });
+
+  await test.step("trash", async () => {
+    await chooseFromMenu(page, "More actions", "Move to Trash");
+    await expectText(page, "No string-outs yet");
+    await page.goto("/trash");
+    await button(page, "Restore: Selects").click();
+    await ranges.toHaveLength(2);
+  });
+});
+
+test("an imported timeline keeps its repeated events", async ({ page, api }) => {
+  const events = [50, 10, 50, 10, 90].map((start, index) => {
+    const times = [start, start + 5, index * 5, index * 5 + 5].map(timecode).join(" ");
+    return `00${index + 1}  AX       V     C        ${times}\n* FROM CLIP NAME: A003_C012.mov\n`;
+  });
+  await openLibrary(page);
+  await dropFiles(page, [["cut.edl", `TITLE: Reel 3\n${events.join("")}`]]);
+  await page.getByRole("checkbox", { name: /^Event 2:/ }).uncheck();
+  await button(page, "Create string-out").click();
+  await expect(heading(page, "Reel 3")).toBeVisible();
+  await pollRanges(api).toEqual(["50-55", "50-55", "90-95"]);
+});
+
+test.describe("on a phone", () => {
+  test.use({ ...PHONE, seed: "team" });
+
+  test("an editor reorders 2,000 items by touch, and a reviewer only sees it", async ({
+    page,
+    newPage,
+    node,
+    api,
+    videos,
+  }) => {
+    const items = Array.from({ length: 2000 }, (_, index) => ({
+      video: videos.main.id,
+      name: `Take ${index + 1}`,
+    }));
+    const { id } = await api.post("/stringouts", { name: "Dailies", items });
+    const reviewer = await newPage({ session: node.seed.sessions.kim });
+    await reviewer.goto("/stringouts");
+    await expectText(reviewer, "2,000 items");
+    await expectAccessible(reviewer);
+    await reviewer.getByRole("link", { name: "Dailies" }).tap();
+    await expect(rows(reviewer).first()).toContainText("Take 1");
+    await expect(button(reviewer, /^(Share|More actions|Remove|Trim|Move)/)).toHaveCount(0);
+
+    await page.goto(`/stringouts/${id}`);
+    const { x, y, height } = await page.locator(".stringout-grip").first().boundingBox();
+    const session = await page.context().newCDPSession(page);
+    const touch = (type: string, ...offsets: number[]) =>
+      session.send("Input.dispatchTouchEvent", {
+        type,
+        touchPoints: offsets.map((rows) => ({ x: x + 20, y: y + rows * height })),
+      });
+    await touch("touchStart", 0.5);
+    await touch("touchMove", 2);
+    await touch("touchEnd");
+    await expect(rows(reviewer).first()).toContainText("Take 2");
+    await press(page, "End");
+    await expect(rows(page).last()).toContainText("Take 2000");
+    expect(await rows(page).count()).toBeLessThan(40);
+  });
+});

@@ -1,0 +1,80 @@
+// Asks which string-out to add footage to, or for the name of a new one.
+
+import "./stringouts.css";
+import { useState } from "react";
+import type { Stringout } from "../../api/types";
+import { MARKS } from "../../playback/strings";
+import { Choice, Choices, Field } from "../../ui/Field";
+import { FormDialog } from "../../ui/FormDialog";
+import { STRINGOUTS as S } from "./strings";
+
+export interface AddDialogProps {
+  stringouts: readonly Stringout[];
+  current: Stringout | undefined;
+  binName: string | undefined;
+  onAdd: (id: string) => Promise<void>;
+  onCreate: (name: string) => Promise<void>;
+  onClose: () => void;
+}
+
+export function AddDialog({ stringouts, current, binName, onAdd, onCreate, onClose }: AddDialogProps) {
+  const [chosen, setChosen] = useState(current?.id ?? null);
+  const others = stringouts.filter((each) => each !== current);
+  return (
+    <FormDialog
+      title={MARKS.stringout}
+      action={S.add}
+      refetch={["stringouts"]}
+      onClose={onClose}
+      onSubmit={(fields) => (chosen ? onAdd(chosen) : onCreate(String(fields.get("name")).trim()))}
+    >
+      {stringouts.length > 0 && (
+        <Choices label={S.stringout}>
+          <div className="stringout-choices">
+            <Choice
+              type="radio"
+              name="target"
+              label={S.new}
+              checked={!chosen}
+              onChange={() => setChosen(null)}
+            />
+            {(current ? [current, ...others] : others).map(({ id, name, item_count }) => (
+              <Choice
+                key={id}
+                type="radio"
+                name="target"
+                label={name}
+                hint={S.itemCount(item_count)}
+                autoFocus={id === current?.id}
+                checked={id === chosen}
+                onChange={() => setChosen(id)}
+              />
+            ))}
+          </div>
+        </Choices>
+      )}
+      {!chosen && <NameInput name={binName ?? S.defaultName} />}
+      {binName === undefined ? (
+        <p className="hint stringout-key-hint">{S.addHint}</p>
+      ) : (
+        <p className="hint">{S.onlyVideos}</p>
+      )}
+    </FormDialog>
+  );
+}
+
+export function NameInput({ name }: { name: string }) {
+  return (
+    <Field label={S.name}>
+      <input
+        className="text-field"
+        name="name"
+        defaultValue={name}
+        required
+        autoFocus
+        autoComplete="off"
+        onFocus={(event) => event.currentTarget.select()}
+      />
+    </Field>
+  );
+}

@@ -1,0 +1,85 @@
+// Adds footage to the current or a chosen string-out, and reports the result.
+
+import { createRoot } from "react-dom/client";
+import { QueryClientProvider, type QueryClient } from "@tanstack/react-query";
+import type { Stringout } from "../../api/types";
+import { SHELL } from "../../app/strings";
+import { onNavigate } from "../../lib/router";
+import { notify, notifyUntil } from "../../ui/notify";
+import { AddDialog, type AddDialogProps } from "./AddDialog";
+import { addItems, cacheStringout, createStringout, listStringouts, sendEdit, trashStringout } from "./api";
+import { currentStringout, setCurrentStringout } from "./current";
+import { additionOf, type Footage } from "./footage";
+import { STRINGOUTS as S } from "./strings";
+
+let queue: Promise<unknown> = Promise.resolve();
+let closeToast: (() => void) | undefined;
+
+/** Additions run one at a time, so the items keep the order of the key presses. */
+export function addFootage(client: QueryClient, footage: Footage, choose: boolean): Promise<void> {
+  const done = queue.then(() => add(client, footage, choose));
+  queue = done.catch(() => undefined);
+  return done;
+}
+
+async function add(client: QueryClient, footage: Footage, choose: boolean): Promise<void> {
+  const { items, projects, leftOut } = additionOf(footage);
+  const [project] = projects;
+  if (project === undefined) throw new Error(S.onlyVideos);
+  if (projects.length > 1) throw new Error(S.oneProject);
+  const bin = "bin" in footage ? footage.bin : null;
+  const list = async () => (await listStringouts({ project })).items;
+
+  const report = (stringout: Stringout, added: number, undo: () => Promise<unknown>) => {
+    setCurrentStringout(stringout);
+    cacheStringout(client, stringout);
+    const text = [S.added(added, stringout.name)];
+    if (stringout.item_count > added) text.push(S.total(stringout.item_count));
+    if (leftOut > 0) text.push(S.leftOut(leftOut));
+    if (leftOut > 0 || added === 0) text.push(S.onlyVideos);
+    const run = () => void undo().catch((error: Error) => notify(error.message, { tone: "bad" }));
+    closeToast?.();
+    closeToast = notifyUntil(text.join(" "), {
+      action: { name: SHELL.undo, run },
+      link: { name: S.open, to: `/stringouts/${stringout.id}` },
+    });
+  };
+  const onAdd = async (id: string) => {
+    // The node expands a bin, so only the new length tells how many items it added.
+    const before = bin && (await list()).find((each) => each.id === id);
+    const stringout = await addItems(id, items);
+    const ids = stringout.items.slice(before?.item_count ?? -items.length).map((item) => item.id);
+    report(stringout, ids.length, () => sendEdit(id, { kind: "remove", ids }));
+  };
+  const onCreate = async (name: string) => {
+    const stringout = await createStringout({ name, project, items });
+    report(stringout, stringout.item_count, () => trashStringout(stringout.id));
+  };
+
+  const stringouts = await list();
+  const currentId = currentStringout(project);
+  const current = stringouts.find(({ id }) => id === currentId);
+  if (current && !choose) return onAdd(current.id);
+  return showDialog(client, { stringouts, current, binName: bin?.name, onAdd, onCreate });
+}
+
+/** Resolves when the dialog closes. It has its own root, so the pages that add footage don't have to mount it. */
+function showDialog(client: QueryClient, props: Omit<AddDialogProps, "onClose">): Promise<void> {
+  const host = document.body.appendChild(document.createElement("div"));
+  const root = createRoot(host);
+  return new Promise((resolve) => {
+    const close = () => {
+      unsubscribe();
+      root.unmount();
+      host.remove();
+      resolve();
+    };
+    const { pathname } = location;
+    const unsubscribe = onNavigate(() => location.pathname !== pathname && close());
+    root.render(
+      <QueryClientProvider client={client}>
+        <AddDialog {...props} onClose={close} />
+      </QueryClientProvider>,
+    );
+  });
+}

@@ -1,0 +1,95 @@
+// Pure: edits of a string-out's items, their optimistic results and their inverses.
+
+import type { NewStringoutItem, StringoutItem, StringoutSource } from "../../api/types";
+import { conformedFrames, type Timeline } from "./timeline";
+
+export type ItemChange = Partial<Pick<StringoutSource, "name" | "in_frame" | "out_frame" | "follow_newest">>;
+
+/** `ids` are adjacent items. `before` is `null` for the end. */
+export type Edit = { ids: number[] } & (
+  | { kind: "change"; change: ItemChange }
+  | { kind: "move"; before: number | null }
+  | { kind: "remove" }
+  /** Adds removed items again. They get new IDs. */
+  | { kind: "restore"; items: NewStringoutItem[]; before: number | null }
+);
+
+/** The expected result of an edit. It is idempotent, because a refetch may already contain the edit. */
+export function applyEdit<T extends Timeline>(timeline: T, edit: Edit): T {
+  let end = 0;
+  const items = editedItems(timeline.items, edit).map((item) => {
+    const duration_frames = item.source
+      ? conformedFrames(item.source, timeline.frame_rate)
+      : item.duration_frames;
+    end += duration_frames;
+    return { ...item, start_frame: end - duration_frames, duration_frames };
+  });
+  return { ...timeline, items, duration_frames: end };
+}
+
+function editedItems(items: StringoutItem[], edit: Edit): StringoutItem[] {
+  const ids = new Set(edit.ids);
+  const others = items.filter(({ id }) => !ids.has(id));
+  switch (edit.kind) {
+    case "change":
+      return items.map((item) =>
+        ids.has(item.id) && item.source ? { ...item, source: { ...item.source, ...edit.change } } : item,
+      );
+    case "move": {
+      const at = edit.before === null ? others.length : others.findIndex(({ id }) => id === edit.before);
+      return at < 0 ? items : others.toSpliced(at, 0, ...items.filter(({ id }) => ids.has(id)));
+    }
+    case "remove":
+      return others;
+    case "restore":
+      return items;
+  }
+}
+
+/** The edit that undoes `edit`. Removed gaps can't be restored, because they don't name their video. */
+export function inverseOf({ items }: Timeline, edit: Edit): Edit | null {
+  const edited = items.filter(({ id }) => edit.ids.includes(id));
+  const before = items[items.findIndex(({ id }) => id === edit.ids.at(-1)) + 1]?.id ?? null;
+  if (edit.kind === "move") return { ...edit, before };
+  const sources = edited.flatMap(({ source }) => source ?? []);
+  const [source] = sources;
+  if (!source) return null;
+  if (edit.kind === "change") {
+    const keys = Object.keys(edit.change) as (keyof ItemChange)[];
+    return { ...edit, change: Object.fromEntries(keys.map((key) => [key, source[key]])) };
+  }
+  const ids = edited.filter((item) => item.source).map(({ id }) => id);
+  return { kind: "restore", ids, items: sources.map(newItemOf), before };
+}
+
+function newItemOf(source: StringoutSource): NewStringoutItem {
+  const { in_frame, out_frame, name, follow_newest } = source;
+  // Without a range or a name, an item takes those of its video, also after a new version.
+  const isWhole = in_frame === 0 && out_frame === source.video_frames;
+  return {
+    video: source.video_id,
+    follow_newest,
+    ...(!isWhole && { in_frame, out_frame }),
+    ...(name !== source.filename && { name }),
+  };
+}
+
+/** Replaces the IDs of items that have been restored. */
+export function withNewIds(edit: Edit, newIds: ReadonlyMap<number, number>): Edit {
+  const renamed = (id: number) => newIds.get(id) ?? id;
+  const ids = edit.ids.map(renamed);
+  return "before" in edit && edit.before !== null
+    ? { ...edit, ids, before: renamed(edit.before) }
+    : { ...edit, ids };
+}
+
+/** An item's first or last source frame, and the frames that it can be trimmed or extended to. */
+export function trimLimits(
+  source: StringoutSource,
+  edge: "in" | "out",
+): Record<"frame" | "min" | "max", number> {
+  const last = source.out_frame - 1;
+  return edge === "in"
+    ? { frame: source.in_frame, min: 0, max: last }
+    : { frame: last, min: source.in_frame, max: source.video_frames - 1 };
+}

@@ -1,0 +1,159 @@
+// Streams one source video into an element, and follows changes to its stream and its LUT.
+
+import { QueryObserver, type QueryClient } from "@tanstack/react-query";
+import type Hls from "hls.js";
+import { hasRole } from "../../../access/projectRole";
+import { at } from "../../../api/endpoint";
+import type { Me, Video } from "../../../api/types";
+import { videoQuery } from "../../../library/useVideo";
+import { GrantRenewal, requestGrant } from "../../../playback/streaming/grant";
+import { needsReload, sourceOf, type StreamSource } from "../../../playback/streaming/source";
+import { PROBLEMS } from "../../../playback/strings";
+import { fetchLut } from "../../luts/api";
+import { tableOfLut } from "../../luts/cache";
+import { recall } from "../../luts/preferences";
+import { footageOf, isCurve, shownWith } from "../../luts/selection";
+import { tableOf, type Table } from "../../luts/table";
+
+/** In bit/s. All feeds share the estimate, so that the quality doesn't drop at each cut. */
+let bandwidth = 8_000_000;
+
+export class Feed {
+  /** `undefined` while loading, and `null` if the video can't be played yet. */
+  stream: StreamSource | null | undefined;
+  lut: Table | "loading" | "failed" | null = null;
+  /** Where to start loading, in seconds. */
+  position = 0;
+  /** Changes whenever the element gets a stream; `null` while it has none. */
+  attachment: object | null = null;
+  problem: string | null = null;
+  isRendering = false;
+  private lutName: string | null = null;
+  private hls: Hls | null = null;
+  private stopped = new AbortController();
+  private readonly unsubscribe: () => void;
+
+  constructor(
+    readonly video: string,
+    private readonly element: HTMLVideoElement,
+    private readonly client: QueryClient,
+    private readonly onChange: () => void,
+  ) {
+    const observer = new QueryObserver(client, videoQuery(video));
+    const update = () => {
+      const { data, error } = observer.getCurrentResult();
+      if (data) this.follow(data);
+      else this.problem = error?.message ?? null;
+      onChange();
+    };
+    this.unsubscribe = observer.subscribe(update);
+    update();
+  }
+
+  limitBuffer(seconds: number): void {
+    if (this.hls) this.hls.config.maxBufferLength = seconds;
+  }
+
+  close(): void {
+    this.unsubscribe();
+    this.detach();
+  }
+
+  private follow(video: Video): void {
+    void this.loadLut(video);
+    const stream = sourceOf(video);
+    if (this.stream !== undefined && !needsReload(this.stream, stream)) return;
+    this.stream = stream;
+    this.detach();
+    if (stream) this.attach(stream).catch(() => this.report(PROBLEMS.network));
+  }
+
+  private async loadLut(video: Video): Promise<void> {
+    const footage = footageOf(video);
+    const isEditor = hasRole(this.client.getQueryData<Me>(["me"]), "editor", video.project);
+    const shown = footage && shownWith(footage, isEditor ? null : recall(video.id, video.look));
+    const name = shown?.isOn ? shown.look : null;
+    if (name === this.lutName) return;
+    this.lutName = name;
+    this.lut = name === null ? null : "loading";
+    if (name === null) return;
+    const lut = isCurve(name)
+      ? tableOf(name)
+      : await tableOfLut(name, fetchLut).catch(() => "failed" as const);
+    if (name === this.lutName) this.lut = lut;
+    this.onChange();
+  }
+
+  private async attach(stream: StreamSource): Promise<void> {
+    const { element } = this;
+    const { signal } = this.stopped;
+    const [{ Hls, createHls }, { OnDemand }, grant] = await Promise.all([
+      import("../../../playback/streaming/createHls"),
+      import("../../../playback/streaming/onDemand"),
+      stream.privateId === null ? null : requestGrant(stream.privateId),
+    ]);
+    if (signal.aborted) return;
+    const renewal = grant && new GrantRenewal(this.video, grant);
+    signal.addEventListener("abort", () => renewal?.stop());
+    const signed = (url: string) => renewal?.url(url) ?? url;
+    const onProblem = (problem: string | null) => this.report(problem);
+    if (Hls.isSupported()) {
+      const hls = createHls(
+        element,
+        { ...stream, signed, onProblem },
+        {
+          startPosition: this.position,
+          abrEwmaDefaultEstimate: bandwidth,
+          testBandwidth: false,
+          // Leaves the limit to `limitBuffer`.
+          maxBufferSize: 0,
+          backBufferLength: 20,
+          // CMAF needs no transmuxing.
+          enableWorker: false,
+        },
+      );
+      this.hls = hls;
+      new OnDemand(hls, element, {
+        onFailure: onProblem,
+        onRendering: (isRendering) => {
+          this.isRendering = isRendering;
+        },
+      });
+      hls.on(Hls.Events.FRAG_BUFFERED, () => {
+        bandwidth = hls.bandwidthEstimate;
+      });
+      // Error recovery attaches the element again.
+      hls.on(Hls.Events.MEDIA_ATTACHED, () => this.onAttached());
+      hls.loadSource(signed(stream.url));
+      hls.attachMedia(element);
+    } else if (element.canPlayType("application/vnd.apple.mpegurl")) {
+      const load = () => {
+        element.src = at(signed(stream.url));
+        this.onAttached();
+      };
+      if (renewal) renewal.onRenew = load;
+      element.addEventListener("error", () => onProblem(PROBLEMS.network), { signal });
+      load();
+    } else onProblem(PROBLEMS.noHls);
+  }
+
+  private onAttached(): void {
+    this.attachment = {};
+    this.report(null);
+  }
+
+  private report(problem: string | null): void {
+    this.problem = problem;
+    this.onChange();
+  }
+
+  private detach(): void {
+    this.stopped.abort();
+    this.stopped = new AbortController();
+    this.hls?.destroy();
+    this.hls = null;
+    this.attachment = null;
+    this.element.removeAttribute("src");
+    this.element.load();
+  }
+}
