@@ -22,7 +22,9 @@ inEachLayout(() => {
     await openLibrary(page);
     await page.getByRole("checkbox").first().check({ force: true });
     await expectAccessibleWith(page, ".selection");
-    await button(page, "Tags and bins").click();
+    const isPhone = page.viewportSize().width < 600;
+    if (isPhone) await button(page, "More actions").click();
+    await page.getByRole(isPhone ? "menuitem" : "button", { name: "Tags and bins" }).click();
     await expectAccessibleWith(page, "dialog .label");
 
     for (const [path, selector] of [

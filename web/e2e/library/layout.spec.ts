@@ -60,15 +60,14 @@ for (const locale of ["en", "de", "fr"])
       await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
       await api.post(`/videos/${videos.main.id}/proxies`, { preset: "h264-intra" });
       const page = await newPage({ locale, viewport: { width: 390, height: 844 } });
-      for (const path of ["/", "/jobs", "/nodes", "/sound"]) {
+      for (const path of ["/", "/subclips", "/inbox", "/jobs", "/nodes", "/sound"]) {
         await page.goto(path);
         await expect(page.getByRole("heading", { level: 1 })).toBeVisible();
         await expectToFit(page);
       }
-      const wrapped = await page.$$eval("nav a", (links) =>
-        links.filter(({ offsetTop }) => offsetTop > links[0].offsetTop).map(({ textContent }) => textContent),
-      );
-      expect(wrapped, "navigation links that don't fit").toEqual([]);
+      await page.locator(".topbar nav button").click();
+      await expect(page.getByRole("menuitem")).toHaveCount(5);
+      await expectToFit(page, "[role=menu]");
 
       await page.goto("/jobs?state=waiting");
       await page.locator(".work-actions [aria-haspopup]").first().click();

@@ -93,7 +93,7 @@ fn unrelated_audio_does_not_match() {
 fn a_test_tone_matches_nothing() {
     let phase = |at: u16| std::f32::consts::TAU * f32::from(at) * 11.0 / 400.0;
     let cycles: Vec<f32> = (0..400).map(|at| 0.1 * phase(at).sin()).collect();
-    // 440 Hz. Its abrupt start correlates with any other sound that starts after silence.
+    // 440 Hz. Its abrupt start correlates with any other signal that starts after silence.
     let tone = [vec![0.0; 2_000], cycles.repeat(400)].concat();
     assert_eq!(places(&bands(&tone), &bands(&tone)), []);
     // A take can still start with a line-up tone.

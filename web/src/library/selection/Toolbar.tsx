@@ -137,9 +137,24 @@ function useSurplus(actions: readonly Action[]) {
     return () => removeEventListener("resize", onResize);
   }, []);
   useLayoutEffect(() => {
-    const last = bar.current?.lastElementChild as HTMLElement | undefined;
-    const isWrapped = last && last.offsetTop > last.offsetHeight * (width < 600 ? 2 : 1);
-    if (isWrapped && surplus < actions.length) setMeasured({ layout, surplus: surplus + 1 });
-  });
+    const element = bar.current;
+    if (!element) return;
+    const measure = () => {
+      const last = element.lastElementChild as HTMLElement;
+      const isWrapped = last.offsetTop > last.offsetHeight * (width < 600 ? 2 : 1);
+      if (isWrapped && surplus < actions.length) setMeasured({ layout, surplus: surplus + 1 });
+    };
+    measure();
+    // In the next frame, because resizing an element in its observer raises an error.
+    let frame = 0;
+    const observer = new ResizeObserver(() => {
+      frame = requestAnimationFrame(measure);
+    });
+    observer.observe(element);
+    return () => {
+      observer.disconnect();
+      cancelAnimationFrame(frame);
+    };
+  }, [layout, width, surplus, actions.length]);
   return { bar, surplus };
 }

@@ -53,6 +53,9 @@ async fn without_users_each_name_has_an_inbox() {
     let comment = node
         .succeed(CLIENT, "POST", &format!("/videos/{video}/markers"), body)
         .await;
+    // The fixture's clock stands at zero, which counts as read. New names inherit this state.
+    let unread = json!({"unread": [comment["id"]]});
+    node.succeed(CLIENT, "PATCH", "/inbox", unread).await;
     let read = json!({"read": [comment["id"]], "author": "Sam"});
     node.succeed(CLIENT, "PATCH", "/inbox", read).await;
     let states = async |query: &str| {
