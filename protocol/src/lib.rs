@@ -22,6 +22,7 @@ pub mod preset;
 pub mod review_link;
 pub mod role;
 pub mod sequence;
+pub mod stringout;
 pub mod subclip;
 pub mod webhook;
 

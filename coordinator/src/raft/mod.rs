@@ -34,6 +34,7 @@ mod backup;
 
 pub(crate) mod blocking;
 pub mod storage;
+pub mod stringouts;
 pub(crate) mod thin_worker;
 pub mod types;
 

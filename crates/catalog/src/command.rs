@@ -30,6 +30,7 @@ use crate::editing::bulk_add::Addition;
 use crate::editing::colour_transform::SetLook;
 use crate::editing::proxy::ProxyCommand;
 use crate::editing::proxy_rule::RuleCommand;
+use crate::editing::stringout::StringoutCommand;
 use crate::library::fields::ChangeFields;
 use crate::library::in_place::InPlaceCommand;
 use crate::library::trash::TrashCommand;
@@ -166,6 +167,8 @@ pub enum Command {
     Sequence(Only<3, SequenceCommand>) = 45,
     /// Changes the free-form fields of a video.
     ChangeFields(Only<3, ChangeFields>) = 46,
+    /// String-outs and their rendering.
+    Stringout(Only<3, StringoutCommand>) = 47,
 }
 
 /// The whole file is verified and stored in the blob store of `node`.

@@ -245,6 +245,14 @@ fn videos_are_consistent(catalog: &Catalog, found: &mut Violations) {
 fn generations_are_consistent(catalog: &Catalog, found: &mut Violations) {
     for generation in catalog.generations() {
         let id = generation.id;
+        if generation.stringout.is_some() {
+            if generation.stage != Stage::Retired {
+                let has_video = catalog.video(generation.video).is_some();
+                found.require(has_video, "a part of a string-out has its video", id);
+                units_and_jobs_agree(catalog, generation, found);
+            }
+            continue;
+        }
         if generation.is_of_clip() {
             clip_file_is_consistent(catalog, generation, found);
             continue;

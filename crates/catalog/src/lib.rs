@@ -46,7 +46,7 @@ use imbl::OrdMap;
 use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{
     BinId, BlobHash, CardId, ClipId, CommentId, GenerationId, JobId, MarkerId, NodeId, RuleId,
-    SearchId, UploadId, VideoId,
+    SearchId, StringoutId, UploadId, VideoId,
 };
 use protocol::time::Timestamp;
 
@@ -67,6 +67,7 @@ use editing::audio_sync::AudioSyncTables;
 use editing::colour_transform::ColourTransformTable;
 use editing::proxy::ProxyTables;
 use editing::proxy_rule::Rule;
+use editing::stringout::Stringout;
 use editing::subclip::Clip;
 use idempotency::StoredReplies;
 use index::SharedIndex;
@@ -102,6 +103,7 @@ pub struct Catalog {
     uploads: OrdMap<UploadId, Arc<Upload>>,
     generations: OrdMap<GenerationId, Arc<Generation>>,
     clips: OrdMap<ClipId, Arc<Clip>>,
+    stringouts: OrdMap<StringoutId, Arc<Stringout>>,
     jobs: OrdMap<JobId, Arc<Job>>,
     nodes: BTreeMap<NodeId, Arc<Node>>,
     pools: PoolTables,
@@ -250,6 +252,7 @@ impl Catalog {
             Command::ClipMetadata(Only(command)) => self.set_clip_metadata(context, command),
             Command::Sequence(Only(command)) => self.change_sequence(context, command),
             Command::ChangeFields(Only(command)) => self.change_fields(context, &command),
+            Command::Stringout(Only(command)) => self.change_stringouts(context, command),
         }
     }
 

@@ -150,6 +150,7 @@ pub enum Effect {
     RulesChanged,
     /// Review links, their videos or their guests changed.
     SharesChanged,
+    StringoutsChanged,
     /// A comment or its replies changed.
     MarkerChanged(MarkerId),
     MarkerDeleted {

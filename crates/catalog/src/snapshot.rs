@@ -31,6 +31,7 @@ use crate::editing::audio_sync::AudioSyncRecord;
 use crate::editing::colour_transform::{Look, TransformScope};
 use crate::editing::proxy::ProxyRecord;
 use crate::editing::proxy_rule::Rule;
+use crate::editing::stringout::Stringout;
 use crate::editing::subclip::Clip;
 use crate::library::bins::Bin;
 use crate::library::in_place::InPlaceRecord;
@@ -92,6 +93,7 @@ pub enum Record {
     Pool(Only<3, PoolRecord>) = 33,
     Receipt(Only<3, Receipt>) = 34,
     SequenceDefaults(Only<3, (ProjectId, sequence::Settings)>) = 35,
+    Stringout(Only<3, Stringout>) = 36,
 }
 
 impl Catalog {
@@ -146,6 +148,7 @@ impl Catalog {
         )
         .chain(self.pools.records().map(|p| Record::Pool(Only(p))))
         .chain(self.offline.records().map(|r| Record::Receipt(Only(r))))
+        .chain((self.stringouts()).map(|s| Record::Stringout(Only(s.clone()))))
         .chain(
             (self.sequence_defaults.clone().into_iter()).map(|d| Record::SequenceDefaults(Only(d))),
         )
@@ -248,6 +251,9 @@ impl Catalog {
             Record::Receipt(Only(receipt)) => self.offline.load(receipt),
             Record::SequenceDefaults(Only((project, settings))) => {
                 self.sequence_defaults.insert(project, settings);
+            }
+            Record::Stringout(Only(stringout)) => {
+                self.stringouts.insert(stringout.id, Arc::new(stringout));
             }
             Record::Card(card) => {
                 self.cards.insert(card.id, Arc::new(card));

@@ -15,26 +15,28 @@ use super::route::{self, AccessTable, Declaration, Route, RouteAccess, route};
 use super::state::Api;
 use super::{events, openapi, ui};
 use crate::access::permissions::Object::{
-    Bin, Card, Clip, Comment, Job, Marker, Proxy, Search, Share, Video,
+    Bin, Card, Clip, Comment, Job, Marker, Proxy, Search, Share, Stringout, Video,
 };
 use crate::access::{api_token, audit_log, device_login, project, session, sign_in, sso, users};
+use crate::access::{authenticate, branding};
 use crate::cluster::{backup, format_level, health, membership, metrics, node, origin_sweep, pool};
 use crate::cluster::{connection, sites};
 use crate::editing::timeline_import::one_step;
 use crate::editing::{
-    audio_sync, colour_transform, export, marker_import, preset, proxy, proxy_rule, subclip,
-    timeline_import,
+    audio_sync, colour_transform, export, marker_import, preset, proxy, proxy_rule, stringout,
+    subclip, timeline_import,
 };
 use crate::library::{
     bins_and_tags, checksum_file, fields, folder, hidden_projects, original, probe, safety,
     saved_search, sequence, thumbnail, trash, trash_comments, video, zip_download,
 };
+use crate::library::{rating, subclip_list};
 use crate::notify::{unsubscribe, webhook};
-use crate::playback::{grants, hls, steering};
+use crate::playback::{grants, hls, mp4, steering};
 use crate::render::{job, rerender};
-use crate::review::{comment, drawing, guest, review_link, version};
+use crate::review::{comment, drawing, guest, inbox, review_link, version};
 use crate::server::{idempotency, middleware};
-use crate::upload::{card, card_match, quic, tus};
+use crate::upload::{card, card_match, link as upload_link, quic, tus};
 
 /// The path of the API. The annotations of its handlers include it.
 const PREFIX: &str = "/api/v1";
@@ -88,6 +90,7 @@ fn api() -> Vec<Route> {
     let groups = [
         videos(),
         sequences(),
+        stringouts(),
         imports(),
         proxies(),
         reviews(),
@@ -114,11 +117,14 @@ fn videos() -> Vec<Route> {
         route!(video::remove, On(Video, Permission::Edit), Keyed),
         route!(users::of_video, On(Video, Permission::Watch), Safe),
         route!(original::original, On(Video, Permission::DownloadOriginal), Safe),
+        route!(mp4::download_mp4, On(Video, Permission::DownloadFile), Safe),
         route!(checksum_file::hash_list, On(Video, Permission::DownloadOriginal), Safe),
         route!(probe::facts, On(Video, Permission::Watch), Safe),
         route!(probe::raw, On(Video, Permission::Edit), Safe),
         route!(probe::frames, On(Video, Permission::Watch), Safe),
         route!(thumbnail::thumbnail, On(Video, Permission::Watch), Safe),
+        route!(rating::rate_videos, CheckedByHandler, Keyed),
+        route!(subclip_list::list_subclips, CheckedByHandler, Safe),
         route!(subclip::mark, On(Video, Permission::Edit), Keyed),
         route!(subclip::one, On(Clip, Permission::Watch), Safe),
         route!(subclip::change, On(Clip, Permission::Edit), Keyed),
@@ -155,6 +161,28 @@ fn sequences() -> Vec<Route> {
         route!(sequence::status::status, On(Video, Permission::Watch), Safe),
         route!(sequence::frames::list, On(Video, Permission::Watch), Safe),
         route!(sequence::frames::download, On(Video, Permission::DownloadOriginal), Safe),
+    ]
+}
+
+/// String-outs.
+#[rustfmt::skip]
+fn stringouts() -> Vec<Route> {
+    vec![
+        route!(export::stringout::export_stringout, On(Stringout, Permission::Watch), Safe),
+        route!(stringout::list_stringouts, CheckedByHandler, Safe),
+        route!(stringout::create_stringout, CheckedByHandler, Keyed).body_limit(stringout::BODY_MAX_BYTES),
+        route!(stringout::get_stringout, On(Stringout, Permission::Watch), Safe),
+        route!(stringout::change_stringout, On(Stringout, Permission::Edit), Keyed),
+        route!(stringout::delete_stringout, On(Stringout, Permission::Edit), Keyed),
+        route!(stringout::restore_stringout, On(Stringout, Permission::Edit), Keyed),
+        route!(stringout::purge_stringout, On(Stringout, Permission::Manage), Keyed),
+        route!(stringout::render_stringout, On(Stringout, Permission::Edit), Keyed),
+        route!(mp4::stringout::download_stringout, On(Stringout, Permission::DownloadFile), Safe),
+        route!(mp4::stringout::save_stringout_as_video, On(Stringout, Permission::Edit), Ignored("each request starts an upload")),
+        route!(stringout::items::add_stringout_items, On(Stringout, Permission::Edit), Keyed).body_limit(stringout::BODY_MAX_BYTES),
+        route!(stringout::items::change_stringout_item, On(Stringout, Permission::Edit), Keyed),
+        route!(stringout::items::move_stringout_items, On(Stringout, Permission::Edit), Keyed),
+        route!(stringout::items::remove_stringout_items, On(Stringout, Permission::Edit), Keyed),
     ]
 }
 
@@ -219,6 +247,8 @@ fn reviews() -> Vec<Route> {
         route!(comment::comment, On(Marker, Permission::Comment), Keyed),
         route!(comment::reword, On(Comment, Permission::Comment), Keyed),
         route!(comment::retract, On(Comment, Permission::Comment), Keyed),
+        route!(inbox::list_inbox, CheckedByHandler, Safe),
+        route!(inbox::mark_inbox, CheckedByHandler, Keyed),
         route!(drawing::draw, On(Marker, Permission::Comment), Keyed),
         route!(drawing::erase, On(Marker, Permission::Comment), Keyed),
         route!(version::list, On(Video, Permission::Watch), Safe),
@@ -236,6 +266,13 @@ fn reviews() -> Vec<Route> {
         route!(review_link::one, On(Share, Permission::Share), Safe),
         route!(review_link::change, On(Share, Permission::Share), Keyed),
         route!(review_link::remove, On(Share, Permission::Share), Keyed),
+        route!(upload_link::list_links, CheckedByHandler, Safe),
+        route!(upload_link::create_link, CheckedByHandler, Keyed),
+        route!(upload_link::change_link, CheckedByHandler, Keyed),
+        route!(upload_link::remove_link, CheckedByHandler, Keyed),
+        route!(branding::branding, Account, Safe),
+        route!(branding::set_branding, Admin, Keyed).body_limit(branding::CHANGE_MAX_BYTES),
+        route!(branding::studio_logo, Public("guests see the logo"), Safe),
     ]
 }
 
@@ -254,6 +291,7 @@ fn projects() -> Vec<Route> {
         route!(project::take_videos, CheckedByHandler, Keyed),
         route!(project::preview_move, CheckedByHandler, Safe),
         route!(trash::list, CheckedByHandler, Safe),
+        route!(trash::trash_thumbnail, CheckedByHandler, Safe),
         route!(trash::remove, CheckedByHandler, Keyed),
         route!(trash::restore, CheckedByHandler, Keyed),
         route!(trash_comments::list_comments, CheckedByHandler, Safe),
@@ -355,7 +393,6 @@ fn pools() -> Vec<Route> {
 fn api_pages() -> Vec<Route> {
     const SIGN_IN: RouteAccess = Public("browsers sign in here");
     const PROVIDER: RouteAccess = Public("the identity provider's token is verified");
-    const LINK: RouteAccess = Public("the code in the link is verified");
     vec![
         route!(GET "/api/v1/sign-in", sign_in::ask, SIGN_IN, Safe),
         route!(POST "/api/v1/sign-in", sign_in::sign_in, SIGN_IN, FORM),
@@ -373,12 +410,18 @@ fn api_pages() -> Vec<Route> {
     ]
 }
 
+const LINK: RouteAccess = Public("the code in the link is verified");
 const DESCRIPTION: RouteAccess = Public("the API description is the same everywhere");
 
 /// Pages for browsers outside the API.
 #[rustfmt::skip]
 fn pages() -> Vec<Route> {
     vec![
+        route!(GET authenticate::SETUP, session::setup::page, LINK, Safe),
+        route!(POST authenticate::SETUP, session::setup::submit, LINK, FORM),
+        route!(GET authenticate::INVITATION, session::invitation_page, LINK, Safe),
+        route!(POST authenticate::INVITATION, session::choose_password, LINK, FORM),
+        route!(GET "/upload/{link}", upload_link::page, LINK, Safe),
         route!(GET "/terminal", device_login::ask, Account, Safe),
         route!(POST "/terminal", device_login::allow, Account, FORM),
         route!(GET "/docs", openapi::page, DESCRIPTION, Safe),

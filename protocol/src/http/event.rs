@@ -2,8 +2,8 @@
 //!
 //! The `event` field is `video`, `video_deleted`, `clip`, `clip_deleted`, `marker`,
 //! `marker_deleted`, `bins`, `shares`, `told`, `proxy`, `proxy_deleted`, `job`, `node`, `pools`,
-//! `connection` or `reset`; the data is the JSON below. `reset` means that events may have been
-//! missed: reload everything that is displayed.
+//! `stringouts`, `connection` or `reset`; the data is the JSON below. `reset` means that events may
+//! have been missed: reload everything that is displayed.
 
 use serde::{Deserialize, Serialize};
 
@@ -62,6 +62,8 @@ pub enum Event {
     Bins {},
     /// Review links or their visitors have changed. Fetch `/shares` again.
     Shares {},
+    /// A string-out or the progress of its file has changed. Fetch `/stringouts` again.
+    Stringouts {},
     /// A notification for the subscribed user.
     Told(Box<Told>),
     Job(Box<Job>),

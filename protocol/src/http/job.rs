@@ -28,8 +28,8 @@ pub struct Job {
     /// File name of the video.
     pub filename: String,
     /// `probe` (analysis of the original), `piece-0000` (a range of frames), `audio-0000`,
-    /// `stills`, `subtitles`, `clip` (a subclip's file) or `proxy` (an edit proxy). Pieces and
-    /// audio are numbered.
+    /// `stills`, `subtitles`, `clip` (a subclip's file), `stringout` (a part of a string-out)
+    /// or `proxy` (an edit proxy). Pieces and audio are numbered.
     pub kind: String,
     pub state: JobState,
     /// Name of the node that runs it or ran it last; `null` if none has started it. A pool

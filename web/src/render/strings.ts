@@ -82,6 +82,7 @@ export const JOB_NAMES = texts("JOB_NAMES", {
   subtitles: "Extract subtitles",
   proxy: "Render proxy",
   clip: "Render subclip",
+  stringout: "Render string-out",
   audioOnDemand: "Encode audio on demand",
   videoOnDemand: "Encode video on demand",
   audio: (part: number) => `Encode audio, part ${part}`,
@@ -94,6 +95,7 @@ export function jobName({ kind, on_demand }: Pick<Job, "kind" | "on_demand">): s
   const part = /^(piece|audio)-(\d+)$/.exec(kind);
   if (part) return JOB_NAMES[part[1] === "audio" ? "audio" : "video"](Number(part[2]) + 1);
   if (kind.startsWith("clip")) return JOB_NAMES.clip;
+  if (kind === "stringout") return JOB_NAMES.stringout;
   if (kind === "probe" || kind === "stills" || kind === "subtitles" || kind === "proxy")
     return JOB_NAMES[kind];
   return kind;

@@ -6,4 +6,5 @@ pub mod colour_transform;
 pub mod lut;
 pub mod proxy;
 pub mod proxy_rule;
+pub mod stringout;
 pub mod subclip;

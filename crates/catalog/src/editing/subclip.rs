@@ -5,7 +5,6 @@
 
 use crate::command::{ChangeClip, CreateClip};
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Since;
 use protocol::failure::Failure;
 use protocol::id::{ClipId, GenerationId, VideoId};
 use protocol::job::Unit;
@@ -18,7 +17,7 @@ use crate::Catalog;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Rejection, Reply};
-use crate::render::generation::{Generation, Stage, UnitState};
+use crate::render::generation::Generation;
 use crate::render::job::{Job, Kind, Phase};
 
 /// One subclip.
@@ -215,29 +214,8 @@ impl Catalog {
         let job = context.job_id();
         let kind = Kind::Unit { generation, unit };
         self.put_job(context, Job::new(job, clip.video, kind, context.at));
-        self.put_generation(
-            context,
-            Generation {
-                id: generation,
-                video: clip.video,
-                created_at: context.at,
-                renditions: Vec::new(),
-                gop_frames: 0,
-                segment_frames: 0,
-                cuts: Vec::new(),
-                encoded_because: String::new(),
-                audio_kbps: 0,
-                sound: Vec::new(),
-                has_subtitles: false,
-                pieces: vec![clip.frames],
-                units: [(unit, UnitState::Pending)].into(),
-                stage: Stage::Building,
-                source: Since(None),
-                is_lazy: Since(false),
-                rendered_offline_on: Since(None),
-                update: Since(None),
-            },
-        );
+        let file = Generation::of_file(generation, clip.video, unit, clip.frames, context.at);
+        self.put_generation(context, file);
         clip.rendering = Some(generation);
         clip.failure = None;
         self.put_clip(context, clip);

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use protocol::id::{GenerationId, NodeId, VideoId};
+use protocol::id::{BlobHash, GenerationId, NodeId, VideoId};
 use protocol::time::Timestamp;
 
 use super::{link, unlink};
@@ -23,6 +23,8 @@ pub(crate) struct GenerationIndex {
     pub(crate) active_renders: BTreeSet<GenerationId>,
     /// Those that are published or were given up.
     pub(crate) settled_renders: BTreeSet<(Timestamp, GenerationId)>,
+    /// The parts of string-outs that are not retired, by their recipe's key.
+    pub(crate) by_recipe: BTreeMap<BlobHash, GenerationId>,
 }
 
 impl GenerationIndex {
@@ -47,6 +49,9 @@ impl GenerationIndex {
             for node in holders(old) {
                 self.rendered_on.remove(&(node, old.id));
             }
+            if let Some(key) = recipe_key(old) {
+                self.by_recipe.remove(&key);
+            }
             if let Some(key) = on_demand_key(old) {
                 self.on_demand.remove(&key);
                 self.active_renders.remove(&old.id);
@@ -58,6 +63,8 @@ impl GenerationIndex {
             self.by_video.insert((new.video, new.id));
             self.rendered_on
                 .extend(holders(new).into_iter().map(|node| (node, new.id)));
+            self.by_recipe
+                .extend(recipe_key(new).map(|key| (key, new.id)));
             if let Some(key) = on_demand_key(new) {
                 self.on_demand.insert(key, new.id);
                 let has_failed = new.on_demand().is_some_and(|it| it.failure.is_some());
@@ -69,6 +76,11 @@ impl GenerationIndex {
             }
         }
     }
+}
+
+fn recipe_key(generation: &Generation) -> Option<BlobHash> {
+    let recipe = generation.stringout.as_deref()?;
+    (generation.stage != Stage::Retired).then_some(recipe.key)
 }
 
 fn on_demand_key(generation: &Generation) -> Option<(GenerationId, Stream, u32)> {

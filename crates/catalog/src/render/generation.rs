@@ -18,6 +18,7 @@ use super::units::Units;
 use crate::Catalog;
 use crate::command::UnitTotals;
 use crate::context::Context;
+use crate::editing::stringout::render::Recipe;
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::sequence::update::Update;
 
@@ -60,6 +61,8 @@ pub struct Generation {
     pub rendered_offline_on: Since<3, Option<NodeId>>,
     /// Set for the renditions of an image sequence.
     pub update: Since<3, Option<Box<Update>>>,
+    /// Set for a piece or the audio of a string-out.
+    pub stringout: Since<3, Option<Box<Recipe>>>,
 }
 
 /// Progress of a unit. Append only.
@@ -90,6 +93,37 @@ pub enum Stage {
 }
 
 impl Generation {
+    /// A new generation whose only unit renders `frames`.
+    pub(crate) fn of_file(
+        id: GenerationId,
+        video: VideoId,
+        unit: Unit,
+        frames: FrameRange,
+        created_at: Timestamp,
+    ) -> Self {
+        Self {
+            id,
+            video,
+            created_at,
+            renditions: Vec::new(),
+            gop_frames: 0,
+            segment_frames: 0,
+            cuts: Vec::new(),
+            encoded_because: String::new(),
+            audio_kbps: 0,
+            sound: Vec::new(),
+            has_subtitles: false,
+            pieces: vec![frames],
+            units: [(unit, UnitState::Pending)].into(),
+            stage: Stage::Building,
+            source: Since(None),
+            is_lazy: Since(false),
+            rendered_offline_on: Since(None),
+            update: Since(None),
+            stringout: Since(None),
+        }
+    }
+
     /// Whether the top rendition is a copy of the source.
     pub fn keeps_top(&self) -> bool {
         !self.cuts.is_empty()
@@ -104,7 +138,7 @@ impl Generation {
         passthrough::keys(&probe.web.entries, cuts, frames.end, apart)
     }
 
-    /// Whether it is the file of a subclip, without renditions and playlists.
+    /// Whether it is the file of a subclip or a part of a string-out, without playlists.
     pub fn is_of_clip(&self) -> bool {
         self.units.contains_key(&Unit::Clip)
     }
@@ -241,6 +275,12 @@ impl Catalog {
                 what: format!("generation {id}"),
                 state: "not whole yet".to_owned(),
             });
+        }
+        if generation.stringout.is_some() {
+            generation.stage = Stage::Published;
+            self.put_generation(context, generation);
+            context.wake(Effect::StringoutsChanged);
+            return Ok(Reply::Done);
         }
         if let Some(clip) = self.clip_of_generation(id) {
             let clip = (**clip).clone();

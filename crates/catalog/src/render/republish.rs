@@ -17,6 +17,10 @@ impl Catalog {
         id: GenerationId,
     ) -> Result<Reply, Rejection> {
         let mut generation = self.generation_or_refuse(id)?;
+        if generation.stringout.is_some() {
+            // The leader queues it again if a timeline needs it.
+            return Ok(self.prune_recipes(context, vec![id]));
+        }
         if generation.is_on_demand() && generation.stage != Stage::Retired {
             // The next request renders its segments again.
             self.retire_generation(context, id);

@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Only;
-use protocol::id::{BinId, ClipId, GuestId, PersonId, ProjectId, ShareId, VideoId};
+use protocol::cluster::format_level::{Only, Since};
+use protocol::id::{BinId, ClipId, GuestId, PersonId, ProjectId, ShareId, StringoutId, VideoId};
 use protocol::review_link::Download;
 use protocol::time::Timestamp;
 
@@ -85,6 +85,43 @@ pub struct Share {
     pub downloads: BTreeSet<Download>,
     pub created_at: Timestamp,
     pub created_by: Option<PersonId>,
+    pub options: Since<3, ShareOptions>,
+}
+
+/// The settings of a review link that need format level 3.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+pub struct ShareOptions {
+    pub stringouts: Vec<StringoutId>,
+    /// Whether guests get a render of each subclip instead of access to its video.
+    pub restricts_subclips: bool,
+    pub has_watermark: bool,
+    pub offers_mp4: bool,
+}
+
+impl ShareOptions {
+    pub(crate) const fn has_timelines(&self) -> bool {
+        self.restricts_subclips || !self.stringouts.is_empty()
+    }
+}
+
+/// Changes [`ShareOptions`]. Fields that are `None` stay unchanged.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+pub struct ChangeShareOptions {
+    pub stringouts: Option<Vec<StringoutId>>,
+    pub restricts_subclips: Option<bool>,
+    pub has_watermark: Option<bool>,
+    pub offers_mp4: Option<bool>,
+}
+
+impl ChangeShareOptions {
+    fn applied_to(self, old: ShareOptions) -> ShareOptions {
+        ShareOptions {
+            stringouts: self.stringouts.unwrap_or(old.stringouts),
+            restricts_subclips: self.restricts_subclips.unwrap_or(old.restricts_subclips),
+            has_watermark: self.has_watermark.unwrap_or(old.has_watermark),
+            offers_mp4: self.offers_mp4.unwrap_or(old.offers_mp4),
+        }
+    }
 }
 
 /// A guest's viewing activity on one link.
@@ -143,6 +180,7 @@ pub struct CreateShare {
     pub comments: bool,
     pub verdicts: bool,
     pub downloads: BTreeSet<Download>,
+    pub options: Since<3, ShareOptions>,
 }
 
 /// Changes a review link. Fields that are `None` stay unchanged.
@@ -160,6 +198,7 @@ pub struct ChangeShare {
     pub comments: Option<bool>,
     pub verdicts: Option<bool>,
     pub downloads: Option<BTreeSet<Download>>,
+    pub options: Since<3, ChangeShareOptions>,
 }
 
 /// Sets the playback position that the link's other guests follow. A `video` of `None` stops
@@ -265,6 +304,7 @@ impl Catalog {
             && !video.is_kept
             && share.items.iter().any(|item| match item {
                 ShareItem::Video(named) => *named == id,
+                ShareItem::Clip(_) if share.options.restricts_subclips => false,
                 ShareItem::Clip(clip) => self.clip(*clip).is_some_and(|clip| clip.video == id),
                 ShareItem::Bin(bin) => {
                     let mut bins = video.labels.bins.iter();
@@ -274,13 +314,15 @@ impl Catalog {
             })
     }
 
-    /// The videos and subclips that a link currently shows, in the order of its items.
+    /// The videos and subclips that a link currently shows, in the order of its items. See also
+    /// [`Self::shared_timelines`].
     pub fn shared(&self, share: &Share) -> Vec<(VideoId, Option<ClipId>)> {
         let mut shown = Vec::new();
         for item in &share.items {
             match *item {
                 ShareItem::Video(id) => shown.push((id, None)),
                 ShareItem::NewestOf(id) => shown.push((self.newest_version(id), None)),
+                ShareItem::Clip(_) if share.options.restricts_subclips => {}
                 ShareItem::Clip(id) => {
                     shown.extend(self.clip(id).map(|clip| (clip.video, Some(id))));
                 }
@@ -345,6 +387,7 @@ impl Catalog {
             downloads: command.downloads,
             created_at: context.at,
             created_by: self.calling_user(context),
+            options: command.options,
         };
         self.check_share(context, &share, true)?;
         self.wake_named(context, &share);
@@ -360,7 +403,8 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let old = self.share_or_refuse(command.share)?;
         let mut share = old.clone();
-        let has_new_items = command.items.is_some();
+        let has_new_items = command.items.is_some() || command.options.stringouts.is_some();
+        share.options = Since(command.options.0.applied_to(share.options.0));
         share.title = command.title.unwrap_or(share.title);
         share.welcome = command.welcome.unwrap_or(share.welcome);
         share.items = command.items.unwrap_or(share.items);
@@ -414,14 +458,22 @@ impl Catalog {
         if !has_new_items {
             return Ok(());
         }
-        if share.items.is_empty() {
+        let stringouts = &share.options.stringouts;
+        if share.items.is_empty() && stringouts.is_empty() {
             return Err(refused("the link", "without a video"));
         }
         limits::at_most(
             "the link's number of items",
-            count(share.items.len()),
+            count(share.items.len() + stringouts.len()),
             count(ITEMS_MAX),
         )?;
+        for id in stringouts {
+            if self.stringout(*id).map(|it| it.project) != Some(share.project) {
+                return Err(Rejection::NotFound {
+                    what: format!("string-out {id} in the link's project"),
+                });
+            }
+        }
         for item in &share.items {
             if self.project_of_item(*item) != Some(share.project) {
                 let what = match item {
@@ -460,13 +512,18 @@ impl Catalog {
         tables.visits.retain(|(share, _), _| *share != id);
     }
 
-    /// Before `video` is permanently deleted, points the links that show its newest version
-    /// (`NewestOf`) at another version in the same stack, so that they keep working.
+    /// Before `video` is permanently deleted, points the links and string-out items that show its
+    /// newest version at another version in the same stack, so that they keep working.
     pub(crate) fn hand_over_links(&mut self, video: VideoId) {
         let mut others = self.versions_with_trashed(video).into_iter();
         let Some(heir) = others.rfind(|other| *other != video) else {
             return;
         };
+        self.change_items_of(video, |item| {
+            if item.follows_newest {
+                item.video = heir;
+            }
+        });
         let ids = self
             .reviews
             .shares
@@ -585,7 +642,7 @@ impl Catalog {
             return Ok(Reply::Done);
         };
         limits::check_text("the name", &command.name, GUEST_NAME_MAX_CHARS)?;
-        if !self.shares_video(&share, video) {
+        if !self.shares_video(&share, video) && self.shared_timeline(&share, video).is_none() {
             return Err(Rejection::NotFound {
                 what: format!("video {video} behind this link"),
             });
@@ -614,7 +671,7 @@ impl Catalog {
         allows: impl Fn(&Share) -> bool,
     ) -> Result<(), Rejection> {
         let share = self.open_share(share, context_at);
-        let shows = |share: &&Share| video.is_some_and(|video| self.shares_video(share, video));
+        let shows = |share: &&Share| video.is_some_and(|video| self.shows_frames_of(share, video));
         let may = share.filter(shows).is_some_and(allows);
         may.then_some(()).ok_or_else(|| {
             Rejection::Denied(Only("this link does not allow it, or has ended".to_owned()))

@@ -79,6 +79,11 @@ impl Catalog {
         };
         if change.offset() != 0 || new.last < old.last {
             self.shift_comments(context, video.id, &change);
+            self.change_items_of(video.id, |item| item.frames = change.shift(item.frames));
+        }
+        let rate = update.probe.video.frame_rate;
+        if rate != before.video.frame_rate {
+            self.change_items_of(video.id, |item| item.rate = rate);
         }
         self.shift_audio(video.id, &before, &update.probe, change.offset());
         self.refresh_clips(context, video.id, &change);

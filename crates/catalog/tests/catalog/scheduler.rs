@@ -89,6 +89,7 @@ pub(crate) fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
         folder: None,
         is_unread: false,
         extra_encoder: None,
+        reads_origin: false,
         pools: Vec::new(),
         excluded_sites: BTreeSet::new(),
         wanted: false,
@@ -987,4 +988,17 @@ fn a_project_with_many_videos_does_not_hold_up_another() {
     assert_eq!(started, BTreeMap::from([(bin(1), 2), (bin(2), 2)]));
     view = carried_out(view, &decisions, at_ms(1000));
     assert_eq!(plan(&view, at_ms(1000)), []);
+}
+
+#[test]
+fn a_node_without_slots_encodes_stringout_audio_only_if_no_other_can() {
+    let audio = |number| WaitingJob {
+        reads_origin: true,
+        ..waiting(number, 1, Class::Interactive)
+    };
+    let jobs = vec![waiting(1, 1, Class::Interactive), audio(2), audio(3)];
+    let alone = view(vec![node_view(1, 0)], jobs);
+    assert_eq!(assigned(&alone, at_ms(0)), [(2, 1)]);
+    let both = view(vec![node_view(1, 0), node_view(2, 1)], vec![audio(2)]);
+    assert_eq!(assigned(&both, at_ms(0)), [(2, 2)]);
 }

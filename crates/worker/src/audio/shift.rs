@@ -17,7 +17,7 @@ use crate::ladder::fragments::samples;
 const FRAME: u64 = 1024;
 /// A silent stereo AAC-LC frame (ISO/IEC 14496-3, 4.4.2.1): a channel pair whose bands are all
 /// zero.
-const SILENCE: [u8; 9] = [0x21, 0x00, 0x49, 0x90, 0x02, 0x19, 0x00, 0x23, 0x80];
+pub(crate) const SILENCE: [u8; 9] = [0x21, 0x00, 0x49, 0x90, 0x02, 0x19, 0x00, 0x23, 0x80];
 
 /// Why a segment cannot be written.
 #[derive(Debug, thiserror::Error)]

@@ -26,6 +26,7 @@ pub(crate) enum Object {
     Bin,
     Search,
     Share,
+    Stringout,
     Card,
 }
 
@@ -132,6 +133,11 @@ impl PathObject {
                 let id = text.parse().ok()?;
                 let project = catalog.share(id)?.project;
                 (vec![project], Error::share_not_found(id))
+            }
+            Object::Stringout => {
+                let id = text.parse().ok()?;
+                let project = catalog.any_stringout(id)?.project;
+                (vec![project], Error::stringout_not_found(id))
             }
             Object::Card => {
                 let id = text.parse().ok()?;

@@ -10,6 +10,7 @@ pub(crate) mod preset;
 pub(crate) mod proxy;
 pub(crate) mod proxy_rule;
 mod source;
+pub(crate) mod stringout;
 pub(crate) mod subclip;
 pub(crate) mod timeline_import;
 

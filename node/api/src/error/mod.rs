@@ -12,8 +12,8 @@ use node_core::auth::grant;
 use node_core::blob;
 use protocol::http::problem::Problem;
 use protocol::id::{
-    BinId, CardId, ClipId, CommentId, JobId, MarkerId, ProxyId, RuleId, SearchId, ShareId, VideoId,
-    WebhookId,
+    BinId, CardId, ClipId, CommentId, JobId, MarkerId, ProxyId, RuleId, SearchId, ShareId,
+    StringoutId, VideoId, WebhookId,
 };
 use tracing::error;
 
@@ -88,6 +88,11 @@ impl Error {
         )
     }
 
+    pub(super) fn stringout_not_found(id: StringoutId) -> Self {
+        let detail = format!("String-out {id} was not found.");
+        Self::new(StatusCode::NOT_FOUND, "stringout_not_found", detail)
+    }
+
     pub(super) fn bin_not_found(id: BinId) -> Self {
         let detail = format!("Bin {id} was not found.");
         Self::new(StatusCode::NOT_FOUND, "bin_not_found", detail)
@@ -123,6 +128,11 @@ impl Error {
     pub(super) fn share_not_found(id: ShareId) -> Self {
         let detail = format!("Review link {id} was not found.");
         Self::new(StatusCode::NOT_FOUND, "share_not_found", detail)
+    }
+
+    pub(super) fn upload_link_not_found(id: protocol::id::UploadLinkId) -> Self {
+        let detail = format!("Upload link {id} was not found.");
+        Self::new(StatusCode::NOT_FOUND, "upload_link_not_found", detail)
     }
 
     /// The error for guests whose review link is invalid. An expired or revoked link gets the same

@@ -150,7 +150,8 @@ impl Changed {
             return;
         }
         self.jobs.insert(job.id);
-        self.stringouts |= job.failure.is_some() && catalog.recipe_of_job(job).is_some();
+        let is_running = matches!(job.state, JobState::Running { .. });
+        self.stringouts |= !is_running && catalog.recipe_of_job(job).is_some();
         self.videos.insert(job.video);
         self.clips.extend(clip_of(catalog, job));
         self.proxies.extend(proxy_of(catalog, job));

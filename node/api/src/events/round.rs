@@ -158,6 +158,9 @@ fn library(catalog: &Catalog, figures: &LiveStats, changed: &Changed) -> Vec<(Ev
     if changed.bins {
         events.push((Event::Bins {}, Audience::All));
     }
+    if changed.stringouts {
+        events.push((Event::Stringouts {}, Audience::All));
+    }
     if changed.shares {
         events.push((Event::Shares {}, Audience::All));
     }

@@ -20,6 +20,7 @@ use super::routes;
         (name = "uploads", description = "Resumable uploads (tus 1.0.0)"),
         (name = "cards", description = "Camera cards, uploaded as a folder with all of their files"),
         (name = "clips", description = "Subclips"),
+        (name = "stringouts", description = "String-outs: ordered lists of subclips and videos"),
         (name = "proxies", description = "Edit proxies"),
         (name = "presets", description = "Edit proxy presets and LUTs"),
         (name = "rules", description = "Rules that create edit proxies automatically"),

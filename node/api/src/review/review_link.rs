@@ -1,28 +1,29 @@
 //! Serves `/api/v1/shares`: creates and manages review links.
 
 use axum::extract::State;
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::http::{HeaderMap, StatusCode};
 use catalog::access::caller::Caller;
 use catalog::review::review_link::{
-    self, ChangeShare, CreateShare, PassphraseHash, ShareCommand, ShareItem, ShareSecret,
+    self, ChangeShare, ChangeShareOptions, CreateShare, PassphraseHash, ShareCommand, ShareItem,
+    ShareOptions, ShareSecret,
 };
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::Only;
+use protocol::cluster::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::review::review_link::{self as body, NewShare, Share, ShareChange};
-use protocol::id::{ProjectId, ShareId};
+use protocol::id::{ClipId, ProjectId, ShareId, StringoutId, VideoId};
 use protocol::time::Timestamp;
 
 use super::guest::link;
 use crate::access::permissions::{Access, check_synced};
 use crate::access::session::new_secret;
-use crate::access::sign_in::is_tls;
-use crate::cluster::node_urls::url_for_links;
+use crate::cluster::node_urls::origin_for_guests;
 use crate::error::Error;
-use crate::server::extract::{Id, Json, text};
+use crate::server::extract::{Id, Json};
 use crate::server::idempotency::new_id;
 use crate::state::Api;
+use crate::view;
 
 /// Minimum length of a link's password in characters.
 const PASSPHRASE_MIN_CHARS: usize = 4;
@@ -71,7 +72,13 @@ pub(crate) async fn create(
     let items = items(&new.items)?;
     let (project, name) = api
         .catalog
-        .read(|catalog| place(catalog, &access, &items))?;
+        .read(|catalog| place(catalog, &access, &items, &new.stringouts))?;
+    let options = ShareOptions {
+        stringouts: new.stringouts,
+        restricts_subclips: new.restrict_subclips,
+        has_watermark: new.watermark,
+        offers_mp4: new.download_mp4,
+    };
     let id = ShareId::from_uuid(new_id());
     let title = match new.title.trim() {
         "" => name,
@@ -88,6 +95,7 @@ pub(crate) async fn create(
         comments: new.comments,
         verdicts: new.verdicts,
         downloads: new.download.into_iter().collect(),
+        options: Since(options),
     }));
     let caller = caller.in_project(api.catalog.node(), project);
     api.catalog
@@ -126,11 +134,19 @@ pub(crate) async fn change(
     Json(change): Json<ShareChange>,
 ) -> Result<axum::Json<Share>, Error> {
     let site = LinkContext::of(&api, &access, &headers);
-    site.find(&api, id)?;
+    let old = site.find(&api, id)?;
     let items = change.items.as_deref().map(items).transpose()?;
     if let Some(items) = &items {
-        api.catalog.read(|catalog| place(catalog, &access, items))?;
+        let stringouts = change.stringouts.as_ref().unwrap_or(&old.stringouts);
+        api.catalog
+            .read(|catalog| place(catalog, &access, items, stringouts))?;
     }
+    let options = ChangeShareOptions {
+        stringouts: change.stringouts,
+        restricts_subclips: change.restrict_subclips,
+        has_watermark: change.watermark,
+        offers_mp4: change.download_mp4,
+    };
     let passphrase = match change.passphrase {
         None => None,
         Some(passphrase) => Some(hashed(&api, passphrase).await?),
@@ -146,6 +162,7 @@ pub(crate) async fn change(
         comments: change.comments,
         verdicts: change.verdicts,
         downloads: change.download.map(|kinds| kinds.into_iter().collect()),
+        options: Since(options),
     }));
     api.catalog
         .propose(caller, Command::Share(Only(change)))
@@ -200,43 +217,47 @@ fn place(
     catalog: &Catalog,
     access: &Access,
     items: &[ShareItem],
+    stringouts: &[StringoutId],
 ) -> Result<(ProjectId, String), Error> {
     let missing = |item: &ShareItem| match item {
         ShareItem::Video(id) | ShareItem::NewestOf(id) => Error::video_not_found(*id),
         ShareItem::Clip(id) => Error::clip_not_found(*id),
         ShareItem::Bin(id) => Error::bin_not_found(*id),
     };
-    for item in items {
-        let project = catalog.project_of_item(*item);
-        if !project.is_some_and(|project| access.0.sees(project)) {
-            return Err(missing(item));
-        }
-        if let ShareItem::Video(id) | ShareItem::NewestOf(id) = item {
-            check_synced(catalog, *id)?;
-        }
+    let mut found = Vec::new();
+    for id in stringouts {
+        let stringout = catalog
+            .stringout(*id)
+            .filter(|it| access.0.sees(it.project));
+        let stringout = stringout.ok_or_else(|| Error::stringout_not_found(*id))?;
+        found.push((stringout.project, Some(&stringout.name)));
     }
-    let first = items.first().ok_or_else(|| {
+    for item in items {
+        let project = catalog
+            .project_of_item(*item)
+            .filter(|it| access.0.sees(*it));
+        let project = project.ok_or_else(|| missing(item))?;
+        let name = match *item {
+            ShareItem::Video(id) | ShareItem::NewestOf(id) => {
+                check_synced(catalog, id)?;
+                catalog.video(id).map(|video| &video.filename)
+            }
+            ShareItem::Clip(id) => catalog.clip(id).map(|clip| &clip.name),
+            ShareItem::Bin(id) => catalog.bin(id).map(|bin| &bin.name),
+        };
+        found.push((project, name));
+    }
+    let (project, name) = *found.first().ok_or_else(|| {
         Error::bad_request(
             "share_is_empty",
-            "A review link needs at least one video, subclip or bin.",
+            "A review link needs at least one video, subclip, bin or string-out.",
         )
     })?;
-    let project = catalog.project_of_item(*first);
-    if items
-        .iter()
-        .any(|item| catalog.project_of_item(*item) != project)
-    {
+    if found.iter().any(|(other, _)| *other != project) {
         let detail = "A review link can only contain videos from one project. Create a separate link for each project.";
         return Err(Error::bad_request("several_projects", detail));
     }
-    let name = match first {
-        ShareItem::Video(id) | ShareItem::NewestOf(id) => {
-            catalog.video(*id).map(|video| video.filename.clone())
-        }
-        ShareItem::Clip(id) => catalog.clip(*id).map(|clip| clip.name.clone()),
-        ShareItem::Bin(id) => catalog.bin(*id).map(|bin| bin.name.clone()),
-    };
-    Ok((project.unwrap_or_default(), name.unwrap_or_default()))
+    Ok((project, name.cloned().unwrap_or_default()))
 }
 
 /// Hashes a link's password. An empty password is rejected, so that a link that was meant to be
@@ -256,7 +277,7 @@ async fn hashed(api: &Api, password: Option<String>) -> Result<Option<Passphrase
     Ok(Some(PassphraseHash(hash)))
 }
 
-fn secret() -> Result<ShareSecret, Error> {
+pub(crate) fn secret() -> Result<ShareSecret, Error> {
     let hash = new_secret()?.hash();
     let mut secret = [0; 16];
     secret.copy_from_slice(&hash.as_bytes()[..16]);
@@ -271,19 +292,10 @@ struct LinkContext {
 }
 
 impl LinkContext {
-    /// Uses the public address, or else the host of the request. A loopback host is replaced with
-    /// the node's own address.
     fn of(api: &Api, access: &Access, headers: &HeaderMap) -> Self {
-        let asked = || {
-            let host = text(headers, &header::HOST)?;
-            let scheme = if is_tls(headers) { "https" } else { "http" };
-            Some(format!("{scheme}://{host}"))
-        };
-        let public = api.pages.public().map(ToString::to_string);
-        let known = public.or_else(|| url_for_links(api, headers));
         Self {
             access: access.clone(),
-            origin: known.or_else(asked).unwrap_or_default(),
+            origin: origin_for_guests(api, headers),
             now: api.catalog.now(),
         }
     }
@@ -313,6 +325,11 @@ impl LinkContext {
                 share.project,
             );
         let url = can_use.then(|| format!("{}{}", self.origin, link::path(share)));
+        let (timelines, videos) = (catalog.shared_timelines(share), catalog.shared(share));
+        let first = (timelines.first())
+            .and_then(|id| Some(catalog.timeline(*id)?.sources().next()?.video))
+            .or_else(|| videos.first().map(|(id, _)| *id))
+            .and_then(|id| catalog.video(id));
         Share {
             id: share.id,
             url: url.unwrap_or_default(),
@@ -320,7 +337,7 @@ impl LinkContext {
             welcome: share.welcome.clone(),
             project: share.project,
             items: share.items.iter().map(item).collect(),
-            videos: catalog.shared(share).len() as u64,
+            videos: (timelines.len() + videos.len()) as u64,
             has_passphrase: share.passphrase.is_some(),
             ends_at: share.ends_at,
             ended_at: share.ended_at,
@@ -331,6 +348,11 @@ impl LinkContext {
             created_at: share.created_at,
             created_by: created_by.map(|user| user.shown().to_owned()),
             visits,
+            stringouts: share.options.stringouts.clone(),
+            restrict_subclips: share.options.restricts_subclips,
+            watermark: share.options.has_watermark,
+            download_mp4: share.options.offers_mp4,
+            thumbnail: first.and_then(|it| view::thumbnails(catalog, it).into_iter().next()),
         }
     }
 }
@@ -350,7 +372,7 @@ fn visit_of(catalog: &Catalog, visit: &review_link::Visit) -> body::Visit {
     let watched = visit.watched.iter().filter_map(|(id, permille)| {
         Some(body::Watched {
             video: *id,
-            filename: catalog.video(*id)?.filename.clone(),
+            filename: name_of(catalog, *id)?.clone(),
             permille: *permille,
         })
     });
@@ -361,4 +383,12 @@ fn visit_of(catalog: &Catalog, visit: &review_link::Visit) -> body::Visit {
         last_at: visit.last_at,
         watched: watched.collect(),
     }
+}
+
+/// The name of the video, string-out or restricted subclip that guests know by this ID.
+fn name_of(catalog: &Catalog, id: VideoId) -> Option<&String> {
+    let uuid = *id.as_uuid();
+    (catalog.video(id).map(|video| &video.filename))
+        .or_else(|| Some(&catalog.stringout(StringoutId::from_uuid(uuid))?.name))
+        .or_else(|| Some(&catalog.clip(ClipId::from_uuid(uuid))?.name))
 }

@@ -131,6 +131,11 @@ async fn every_retried_creation_returns_the_first_result() {
             "/api/v1/sequences",
             json!({"pattern": "sh010.####.exr", "folder": "/renders", "project": film()}),
         ),
+        (
+            "/api/v1/upload-links",
+            json!({"title": "Drone", "expires_at": "2999-01-01T00:00:00Z", "limit_bytes": 9}),
+        ),
+        ("/api/v1/stringouts", json!({"name": "Selects"})),
         ("/api/v1/luts", Value::String(cube)),
         (
             "/api/v1/videos/{id}/clips",

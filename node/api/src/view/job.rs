@@ -34,6 +34,7 @@ pub(crate) fn job(catalog: &Catalog, figures: &LiveStats, job: &Job) -> body::jo
             .unwrap_or_default(),
         kind: match job.kind {
             Kind::Probe => "probe".to_owned(),
+            Kind::Unit { .. } if catalog.recipe_of_job(job).is_some() => "stringout".to_owned(),
             Kind::Unit { unit, .. } => unit.to_string(),
         },
         state: job_state(job.state.phase()),

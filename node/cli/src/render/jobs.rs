@@ -342,6 +342,7 @@ pub(crate) fn title(kind: &str, is_on_demand: bool) -> String {
         ("subtitles", _) => "Extract subtitles".to_owned(),
         ("proxy", _) => "Render proxy".to_owned(),
         ("clip", _) => "Render subclip".to_owned(),
+        ("stringout", _) => "Render string-out".to_owned(),
         _ => kind.to_owned(),
     }
 }

@@ -62,6 +62,7 @@ fn generation(frames: u64, segment: u32) -> Generation {
         has_subtitles: true,
         is_lazy: Since(false),
         rendered_offline_on: Since(None),
+        stringout: Since(None),
         source: Since(None),
         update: Since(None),
     }

@@ -75,5 +75,8 @@ pub(crate) fn start(
     services.add_on_replica("proxy rules", |stop| {
         raft::proxy_rules::run(catalog.clone(), stop)
     });
+    services.add_on_replica("string-outs", |stop| {
+        raft::stringouts::run(catalog.clone(), stop)
+    });
     Cluster { file, unannounced }
 }

@@ -5,5 +5,6 @@ pub mod colour_transform;
 pub mod marker_import;
 pub mod proxy;
 pub mod proxy_rule;
+pub mod stringout;
 pub mod subclip;
 pub mod timeline_import;

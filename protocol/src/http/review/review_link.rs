@@ -7,7 +7,7 @@ use crate::http::library::sequence::Sequence;
 use crate::http::library::video::{Thumbnail, VideoStatus};
 use crate::id::{
     BinId, ClipId, CommentId, GenerationId, GuestId, MarkerId, PersonId, ProjectId, ShareId,
-    StrokeId, VideoId,
+    StringoutId, StrokeId, VideoId,
 };
 use crate::marker::Colour;
 use crate::media::FrameRate;
@@ -66,6 +66,22 @@ pub struct Share {
     pub created_by: Option<String>,
     /// The guests who used the link, most recent first.
     pub visits: Vec<Visit>,
+    /// The string-outs that the link shows before its `items`. Guests get only their frames.
+    #[serde(default)]
+    pub stringouts: Vec<StringoutId>,
+    /// Whether guests get only the frames of a subclip, which is rendered for them. Otherwise they
+    /// can fetch its whole video.
+    #[serde(default)]
+    pub restrict_subclips: bool,
+    /// Whether the player overlays the guest's name.
+    #[serde(default)]
+    pub watermark: bool,
+    /// Whether guests can download an MP4 of what they are shown.
+    #[serde(default)]
+    pub download_mp4: bool,
+    /// The smallest poster of the first video.
+    #[serde(default)]
+    pub thumbnail: Option<Thumbnail>,
 }
 
 /// A guest's activity on a review link.
@@ -91,6 +107,7 @@ pub struct Watched {
 }
 
 /// The review link to create.
+#[expect(clippy::struct_excessive_bools, reason = "independent options")]
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -101,6 +118,7 @@ pub struct NewShare {
     #[serde(default)]
     pub welcome: String,
     /// All items must be from the same project.
+    #[serde(default)]
     pub items: Vec<ShareItem>,
     /// The password that guests must enter, at least 4 characters long; `null` for none.
     #[serde(default)]
@@ -113,6 +131,19 @@ pub struct NewShare {
     pub verdicts: bool,
     #[serde(default)]
     pub download: Vec<Download>,
+    /// The string-outs that the link shows before its `items`. Guests get only their frames.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub stringouts: Vec<StringoutId>,
+    /// Whether guests get only the frames of a subclip, which is rendered for them. Otherwise they
+    /// can fetch its whole video.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub restrict_subclips: bool,
+    /// Whether the player overlays the guest's name.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub watermark: bool,
+    /// Whether guests can download an MP4 of what they are shown.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub download_mp4: bool,
 }
 
 const fn yes() -> bool {
@@ -148,6 +179,14 @@ pub struct ShareChange {
     pub verdicts: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub download: Option<Vec<Download>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stringouts: Option<Vec<StringoutId>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restrict_subclips: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub watermark: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub download_mp4: Option<bool>,
 }
 
 /// Distinguishes `null` from a missing field.
@@ -305,6 +344,18 @@ pub struct Review {
     /// The presenter's playback position, which other guests follow; `null` if there is no
     /// presenter.
     pub leading: Option<Leading>,
+    /// Name of the user who created the link; `null` in a cluster without users.
+    #[serde(default)]
+    pub sender: Option<String>,
+    /// The studio's name, if an administrator has set one.
+    #[serde(default)]
+    pub studio: Option<String>,
+    /// The URL of the studio's logo, if there is one.
+    #[serde(default)]
+    pub logo_url: Option<String>,
+    /// Whether the player overlays the guest's name.
+    #[serde(default)]
+    pub watermark: bool,
 }
 
 /// A video on a review link. The fields have the same meaning as in `Video`.
@@ -348,6 +399,36 @@ pub struct ReviewVideo {
     pub notes: Vec<ReviewNote>,
     pub verdicts: Vec<ReviewVerdict>,
     pub files: Vec<ReviewFile>,
+    /// The URL of an MP4 download, if the link allows it and the video is ready.
+    #[serde(default)]
+    pub mp4_url: Option<String>,
+    /// Set for a string-out or a restricted subclip. `id` is then its ID instead of a video's, and
+    /// all frames count from its start.
+    #[serde(default)]
+    pub timeline: Option<ReviewTimeline>,
+}
+
+/// A string-out or a restricted subclip, as guests see it.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ReviewTimeline {
+    /// Whether it is a string-out, which can't be approved.
+    pub is_stringout: bool,
+    /// Changes whenever its frames do. Send it with a new comment.
+    pub revision: String,
+    /// Progress of rendering, 0 to 1000. It plays when rendering has finished.
+    pub progress_permille: u16,
+    pub items: Vec<ReviewTimelineItem>,
+}
+
+/// An item of a string-out, as guests see it.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ReviewTimelineItem {
+    /// `null` for a gap.
+    pub name: Option<String>,
+    pub start_frame: u64,
+    pub duration_frames: u64,
 }
 
 /// The subclip that a review link shows.
@@ -462,6 +543,10 @@ pub struct NewNote {
     pub name: String,
     #[serde(default)]
     pub strokes: Vec<NewStroke>,
+    /// The revision of the timeline that the frames refer to. If it has changed since, the comment
+    /// is refused instead of landing on another shot.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revision: Option<String>,
 }
 
 /// The new text of your own comment or reply.

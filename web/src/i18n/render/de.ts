@@ -64,6 +64,7 @@ export default {
     subtitles: "Untertitel extrahieren",
     proxy: "Proxy rendern",
     clip: "Subclip rendern",
+    stringout: "String-out rendern",
     audioOnDemand: "Audio auf Abruf codieren",
     videoOnDemand: "Video auf Abruf codieren",
     audio: (part) => `Audio codieren, Teil ${part}`,

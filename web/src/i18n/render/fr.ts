@@ -64,6 +64,7 @@ export default {
     subtitles: "Extraction des sous-titres",
     proxy: "Rendu du proxy",
     clip: "Rendu du sous-clip",
+    stringout: "Rendu du bout-à-bout",
     audioOnDemand: "Encodage audio à la demande",
     videoOnDemand: "Encodage vidéo à la demande",
     audio: (part) => `Encodage audio, partie ${part}`,

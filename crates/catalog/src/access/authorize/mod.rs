@@ -3,6 +3,7 @@
 mod accounts;
 pub(crate) mod safeguard;
 mod sequence;
+mod stringout;
 
 use std::collections::BTreeSet;
 
@@ -22,8 +23,8 @@ use crate::editing::audio_sync::{AudioSyncCommand, Choice, DecideAudioMatch};
 use crate::editing::colour_transform::{SetLook, TransformScope};
 use crate::editing::proxy::ProxyCommand;
 use crate::editing::proxy_rule::RuleCommand;
+use crate::library::annotation::Annotate;
 use crate::library::fields::ChangeFields;
-use crate::library::tags::SetLabels;
 use crate::library::trash::TrashCommand;
 use crate::library::video::Video;
 use crate::notify::NotifyCommand;
@@ -31,6 +32,7 @@ use crate::outcome::Rejection;
 use crate::playback::DeliveryCommand;
 use crate::render::priority::PriorityCommand;
 use crate::review::ReviewCommand;
+use crate::review::inbox::Reader;
 use crate::review::review_link::ShareCommand;
 use crate::upload::card::{AddFile, CardCommand, Slot};
 use crate::upload::resume::IngestCommand;
@@ -106,6 +108,21 @@ impl Authorization {
         }
     }
 
+    pub(crate) fn in_project(
+        project: ProjectId,
+        act: Permission,
+        action: Action,
+        subject: &str,
+    ) -> Self {
+        Self {
+            needs: Requirement::In(act, [project].into()),
+            action: Some(action),
+            subject: subject.to_owned(),
+            project,
+            ..Self::nothing()
+        }
+    }
+
     fn admin(action: Action, subject: impl Into<String>) -> Self {
         Self {
             needs: Requirement::Admin,
@@ -138,6 +155,7 @@ impl Catalog {
         }
         if rules >= FormatLevel::THIRD {
             self.check_safeguards(by, command)?;
+            self.check_link_command(by, command)?;
         }
         Ok(authorization)
     }
@@ -325,6 +343,7 @@ impl Catalog {
             Command::Pool(Only(command)) => self.on_pool(command),
             Command::Sequence(Only(command)) => self.on_sequence(by, command),
             Command::ChangeFields(Only(change)) => self.on_fields(change),
+            Command::Stringout(Only(command)) => self.on_stringout(by, command),
             Command::AnnounceNode { .. }
             | Command::CompleteUpload(_)
             | Command::AbortUpload { .. }
@@ -547,12 +566,8 @@ impl Catalog {
     }
 
     fn on_review(&self, by: &Actor, command: &ReviewCommand) -> Authorization {
-        let in_project = |project: ProjectId, action, subject: &str| Authorization {
-            needs: Requirement::In(Permission::Edit, [project].into()),
-            action: Some(action),
-            subject: subject.to_owned(),
-            project,
-            ..Authorization::nothing()
+        let in_project = |project: ProjectId, action, subject: &str| {
+            Authorization::in_project(project, Permission::Edit, action, subject)
         };
         let of_bin = |bin, action| {
             self.bin(bin).map_or_else(Authorization::nothing, |bin| {
@@ -560,7 +575,12 @@ impl Catalog {
             })
         };
         match command {
-            ReviewCommand::Label(labels) => self.on_labels(labels),
+            ReviewCommand::Label(labels) => self.on_videos(&labels.videos, Action::VideoLabel),
+            ReviewCommand::Annotate(Only(change)) => self.on_annotation(change),
+            ReviewCommand::MarkRead(Only(mark)) => Authorization::needing(match mark.reader {
+                Reader::User(user) => Requirement::Own(user),
+                Reader::Named(_) => Requirement::Admin,
+            }),
             ReviewCommand::CreateBin(bin) => in_project(by.project, Action::BinCreate, &bin.name),
             ReviewCommand::RenameBin(bin) => of_bin(bin.bin, Action::BinRename),
             ReviewCommand::MoveBin(Only(moved)) => of_bin(moved.bin, Action::BinMove),
@@ -641,24 +661,32 @@ impl Catalog {
         }
     }
 
-    fn on_labels(&self, labels: &SetLabels) -> Authorization {
-        let videos = labels.videos.iter().filter_map(|id| self.video(*id));
+    fn on_annotation(&self, change: &Annotate) -> Authorization {
+        let action = match change.description {
+            Some(_) => Action::VideoDescribe,
+            None => Action::VideoRate,
+        };
+        let mut entry = self.on_videos(&change.videos, action);
+        if change.rating.is_some() && change.description.is_some() {
+            entry.also.push((entry.project, Action::VideoRate));
+        }
+        entry
+    }
+
+    fn on_videos(&self, ids: &[VideoId], action: Action) -> Authorization {
+        let videos = ids.iter().filter_map(|id| self.video(*id));
         let projects: BTreeSet<ProjectId> = videos.map(|video| *video.project).collect();
-        let subject = match &labels.videos[..] {
+        let subject = match ids {
             [one] => self.name_of(*one).to_owned(),
             many => format!("{} videos", many.len()),
         };
         Authorization {
-            also: others(&projects, Action::VideoLabel),
+            also: others(&projects, action),
             project: projects.first().copied().unwrap_or_default(),
             needs: Requirement::In(Permission::Edit, projects),
-            action: Some(Action::VideoLabel),
+            action: Some(action),
             subject,
-            video: labels
-                .videos
-                .first()
-                .copied()
-                .filter(|_| labels.videos.len() == 1),
+            video: ids.first().copied().filter(|_| ids.len() == 1),
             ..Authorization::nothing()
         }
     }

@@ -4,7 +4,7 @@
 //! same result. Below that, the proposing node runs them against its own replica, in
 //! [`Catalog::proposals`].
 
-use protocol::cluster::format_level::Only;
+use protocol::cluster::format_level::{Only, Since};
 use protocol::id::{BinId, ProjectId, VideoId};
 use protocol::review_link::Download;
 use protocol::upload::card;
@@ -188,6 +188,7 @@ impl Catalog {
                 comments: None,
                 verdicts: None,
                 downloads: None,
+                options: Since::default(),
             };
         let project = share.filter(|_| !only_ends).map(|share| share.project);
         self.require(rights, Permission::DownloadOriginal, project)

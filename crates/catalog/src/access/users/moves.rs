@@ -61,7 +61,10 @@ impl Catalog {
         let links = self.shares().filter(|share| {
             projects.contains(&share.project)
                 && share.is_open(now)
-                && plan.videos.iter().any(|id| self.shares_video(share, *id))
+                && plan
+                    .videos
+                    .iter()
+                    .any(|id| self.shows_frames_of(share, *id))
         });
         (bins.collect(), links.map(|share| share.id).collect())
     }

@@ -28,6 +28,7 @@ impl Catalog {
         let can_render = |video: &Video| self.pool_can_render(pool, *video.project);
         self.video(job.video).is_some_and(|video| can_render(video))
             && self.sources_of(job).all(can_render)
+            && !self.reads_origin(job)
     }
 
     /// Whether `worker` is a pool worker with a running job that reads this original.
@@ -62,7 +63,7 @@ impl Catalog {
             return None;
         };
         let uses_recording = match unit {
-            Unit::Clip => true,
+            Unit::Clip => self.reads_original(job),
             Unit::Proxy => (self.proxy_of_generation(generation))
                 .is_some_and(|proxy| *proxy.preset.synced_sound),
             Unit::Piece(_) | Unit::Audio(_) | Unit::Stills | Unit::Subtitles => false,

@@ -1,6 +1,5 @@
 //! Pure: the file of an edit proxy: a generation with a single unit.
 
-use protocol::cluster::format_level::Since;
 use protocol::id::{GenerationId, RuleId, VideoId};
 use protocol::job::{Priority, Unit};
 use protocol::media::FrameRange;
@@ -8,7 +7,7 @@ use protocol::media::FrameRange;
 use super::Proxy;
 use crate::Catalog;
 use crate::context::Context;
-use crate::render::generation::{Generation, Stage, UnitState};
+use crate::render::generation::Generation;
 use crate::render::job::{Job, Kind};
 
 impl Catalog {
@@ -30,32 +29,12 @@ impl Catalog {
             job.priority = rule.map_or(Priority::Low, |rule| rule.priority);
         }
         self.put_job(context, job);
-        self.put_generation(
-            context,
-            Generation {
-                id: generation,
-                video,
-                created_at: context.at,
-                renditions: Vec::new(),
-                gop_frames: 0,
-                segment_frames: 0,
-                audio_kbps: 0,
-                sound: Vec::new(),
-                has_subtitles: false,
-                pieces: vec![FrameRange {
-                    start: 0,
-                    end: frames,
-                }],
-                cuts: Vec::new(),
-                encoded_because: String::new(),
-                units: [(unit, UnitState::Pending)].into(),
-                stage: Stage::Building,
-                source: Since(None),
-                is_lazy: Since(false),
-                rendered_offline_on: Since(None),
-                update: Since(None),
-            },
-        );
+        let frames = FrameRange {
+            start: 0,
+            end: frames,
+        };
+        let file = Generation::of_file(generation, video, unit, frames, context.at);
+        self.put_generation(context, file);
         generation
     }
 

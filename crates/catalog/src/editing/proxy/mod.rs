@@ -445,14 +445,17 @@ impl Catalog {
         }
     }
 
-    /// Whether `job` renders a subclip, an edit proxy or segments on demand. Such a job fails
-    /// independently of the video's other jobs.
+    /// Whether `job` renders a subclip, an edit proxy, a string-out or segments on demand. Such a
+    /// job fails independently of the video's other jobs.
     pub(crate) fn is_independent(&self, job: &Job) -> bool {
-        job.is_on_demand() || self.clip_of_job(job).is_some() || self.proxy_of_job(job).is_some()
+        job.is_on_demand()
+            || self.clip_of_job(job).is_some()
+            || self.proxy_of_job(job).is_some()
+            || self.recipe_of_job(job).is_some()
     }
 
-    /// Stores or clears the failure on the subclip or edit proxy that `job` renders. Returns false
-    /// if the job renders neither.
+    /// Stores or clears the failure on the subclip or edit proxy that `job` renders. A string-out
+    /// reads it from the job. Returns false if the job renders none of these.
     pub(crate) fn record_failure(
         &mut self,
         context: &mut Context,
@@ -471,7 +474,7 @@ impl Catalog {
             self.put_proxy(context, proxy);
             return true;
         }
-        false
+        self.recipe_of_job(job).is_some()
     }
 
     pub(crate) fn remove_proxies_of_video(&mut self, context: &mut Context, video: VideoId) {

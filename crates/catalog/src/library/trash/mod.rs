@@ -231,7 +231,8 @@ impl Catalog {
             self.remove_clip(context, clip);
         }
         parts.extend(self.take_proxies(context, id).into_iter().map(Part::Proxy));
-        // On-demand renders are a cache, so they aren't kept in the trash.
+        // String-out pieces and on-demand renders are caches, so they aren't kept in the trash.
+        self.prune_recipes(context, self.generation_ids_of_video(id));
         for parent in [trashed.video.published, trashed.video.building]
             .into_iter()
             .flatten()

@@ -4,7 +4,7 @@
 //! thread. It checks the lock and the permission, and writes the audit log entry.
 
 use protocol::cluster::format_level::FormatLevel;
-use protocol::id::{MarkerId, VideoId};
+use protocol::id::{MarkerId, ProjectId, VideoId};
 use protocol::time::Timestamp;
 
 use crate::Catalog;
@@ -95,10 +95,10 @@ impl Catalog {
         self.purge(context, context.by, Item::Video(id))
     }
 
-    /// Refuses while the video's project, or a project that it was moved from, has a deletion lock.
-    pub(super) fn check_lock(&self, video: &Video, at: Timestamp) -> Result<(), Rejection> {
+    /// Refuses while the project has a deletion lock.
+    pub(crate) fn check_project_lock(&self, id: ProjectId, at: Timestamp) -> Result<(), Rejection> {
         let is_locked = |until: Option<Timestamp>| until.is_some_and(|until| at < until);
-        let project = self.project(*video.project);
+        let project = self.project(id);
         if let Some(project) = project.filter(|project| is_locked(project.locked_until)) {
             return Err(Rejection::WrongState {
                 what: format!("project {:?}", project.name),
@@ -111,6 +111,12 @@ impl Catalog {
                 },
             });
         }
+        Ok(())
+    }
+
+    /// Refuses while the video's project, or a project that it was moved from, has a deletion lock.
+    pub(super) fn check_lock(&self, video: &Video, at: Timestamp) -> Result<(), Rejection> {
+        self.check_project_lock(*video.project, at)?;
         match self.locked_until(video).filter(|until| at < *until) {
             Some(until) => Err(Rejection::WrongState {
                 what: format!("video {:?}", video.filename),

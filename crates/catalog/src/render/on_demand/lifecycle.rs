@@ -81,6 +81,7 @@ impl Catalog {
             source: Since(Some(Box::new(source))),
             is_lazy: Since(false),
             rendered_offline_on: Since(None),
+            stringout: Since(None),
             update: Since(None),
         };
         self.put_generation(context, render);

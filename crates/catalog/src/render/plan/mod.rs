@@ -26,6 +26,7 @@ use pieces::{
     shared_piece, shared_segment, split_first_gop, split_last_segments,
 };
 use renditions::{add_av1, add_reduced_frame_rate, below, renditions};
+pub(crate) use renditions::{fit, stringout_renditions};
 
 /// Pieces are made longer for GPUs if at least one in this many rendering nodes has one. With
 /// fewer, CPUs render most pieces, and gain nothing from longer ones.
@@ -161,6 +162,7 @@ fn generation(
         source: Since(None),
         is_lazy: Since(false),
         rendered_offline_on: Since(None),
+        stringout: Since(None),
         update: Since(None),
     };
     generation.sound = if probe.audio.is_empty() {

@@ -4,6 +4,7 @@ use std::ops::RangeInclusive;
 
 use protocol::cluster::format_level::Since;
 use protocol::media::{FrameRate, Ladder, Rendition, Resolution, Rung, VideoCodec};
+use protocol::stringout::Format;
 
 use super::narrow;
 
@@ -46,6 +47,23 @@ pub(super) fn renditions(ladder: &Ladder, source: Resolution, rate: FrameRate) -
         skipped: Since(0),
         codec: Since::default(),
     }]
+}
+
+/// The renditions of a string-out: its own size at a bit rate for delivery, and for a large one, a
+/// small rendition for guests on slow connections. They don't depend on the cluster's ladder, so
+/// pieces from before and after a change of the settings still fit together.
+pub(crate) fn stringout_renditions(Format { size, rate }: Format) -> Vec<Rendition> {
+    let rendition = |resolution, height, video_kbps| Rendition {
+        name: format!("{}p", class_of(resolution)),
+        resolution,
+        video_kbps: bit_rate(&Rung { height, video_kbps }, resolution, rate).max(1_000),
+        skipped: Since(0),
+        codec: Since::default(),
+    };
+    let small = (class_of(size) >= 720).then(|| rendition(fit(size, 480), 480, 1_400));
+    std::iter::once(rendition(size, 2160, 40_000))
+        .chain(small)
+        .collect()
 }
 
 /// Highest frame rate that televisions and many phones can decode. It is the limit in Apple's HLS
@@ -152,7 +170,7 @@ fn reaches(source: Resolution, rung: &Rung) -> bool {
 }
 
 /// The source scaled into the rung's box, with even dimensions and without upscaling.
-fn fit(source: Resolution, height: u32) -> Resolution {
+pub(crate) fn fit(source: Resolution, height: u32) -> Resolution {
     let frame = box_of(source, height);
     let (width, height) = (u64::from(source.width), u64::from(source.height));
     let (box_width, box_height) = (u64::from(frame.width), u64::from(frame.height));

@@ -18,6 +18,8 @@ const INDEX_BYTES: u64 = 16 << 20;
 const SMALL_MEGAPIXELS: u64 = 200;
 /// Cost of a second of audio, in equivalent megapixels.
 const AUDIO_MEGAPIXELS_PER_S: u64 = 1;
+/// Room for a string-out's stereo audio, both as PCM and encoded.
+const PCM_KBPS: u64 = 3_500;
 /// The approximate share of decoding in the time for a whole ladder.
 const DECODING_PERCENT: u64 = 40;
 
@@ -33,6 +35,7 @@ pub struct Workload {
 pub fn workload(catalog: &Catalog, job: &Job) -> Option<Workload> {
     let product = match unit_of(catalog, job)?.1 {
         Unit::Piece(_) => Product::Piece,
+        Unit::Clip if catalog.recipe_of_job(job).is_some() => return None,
         Unit::Clip => Product::Subclip,
         Unit::Proxy => Product::Proxy,
         Unit::Audio(_) | Unit::Stills | Unit::Subtitles => return None,
@@ -56,6 +59,15 @@ pub fn result_bytes(catalog: &Catalog, job: &Job) -> u64 {
     let (Some(video), Some(probe)) = (video, probe) else {
         return SMALL_BYTES;
     };
+    if let Some(recipe) = generation.stringout.as_deref() {
+        let video = generation
+            .renditions
+            .iter()
+            .map(|it| u64::from(it.video_kbps));
+        let kbps = 2 * video.sum::<u64>() + PCM_KBPS;
+        let ns = (recipe.content.format().rate).frame_to_ns(frames_of(generation, unit));
+        return (kbps * 125 * ns.div_ceil(1_000_000_000)).saturating_add(SMALL_BYTES);
+    }
     let (kbps, ns) = match unit {
         Unit::Piece(_) => {
             let renditions = generation.up_front().iter();
@@ -165,6 +177,7 @@ pub(super) fn megapixels(catalog: &Catalog, job: &Job) -> u64 {
             let source = frames.map_or(0, |it| size(it.video.coded.width, it.video.coded.height));
             source + (encoding + pixels(ladder) * DECODING_PERCENT) / 100
         }
+        Unit::Clip if !catalog.reads_original(job) => return SMALL_MEGAPIXELS,
         Unit::Clip | Unit::Proxy => probe.map_or(0, |probe| {
             size(probe.video.display.width, probe.video.display.height)
         }),

@@ -88,6 +88,9 @@ pub(super) fn assign(rules: Rules<'_>, loads: BTreeMap<NodeId, Load>) -> Planned
             jobs.retain(|job| !started.contains(&job.id));
         }
     }
+    for job in waiting.into_iter().filter(|job| job.reads_origin) {
+        round.assign_without_slot(job);
+    }
     round.planned
 }
 
@@ -174,6 +177,30 @@ impl<'a> Round<'a> {
             slot: self.chooser.own_slot(&self.planned.loads, node, job),
             runner_up: None,
         })
+    }
+
+    /// Gives a job that pools can't run to an idle node with `slots = 0`, unless another node can run
+    /// it. A cluster that leaves all rendering to pools could otherwise never finish a string-out.
+    fn assign_without_slot(&mut self, job: &WaitingJob) {
+        let rules = self.rules;
+        let nodes = || rules.view.nodes.values();
+        if nodes().any(|node| rules.lasting_obstacle(node, job).is_none()) {
+            return;
+        }
+        let loads = &mut self.planned.loads;
+        let idle = nodes().filter(|node| node.slots == 0 && load_of(loads, node).total() == 0);
+        let able = idle.filter(|node| {
+            let with_slot = NodeView {
+                slots: 1,
+                ..(*node).clone()
+            };
+            rules.lasting_obstacle(&with_slot, job).is_none()
+        });
+        let failed_on = job.failed.as_ref().and_then(|(node, _)| *node);
+        if let Some(node) = able.min_by_key(|node| failed_on == Some(node.id)) {
+            loads.entry(node.id).or_insert(node.load).interactive += 1;
+            self.planned.assigned.push((job.id, node.id, None));
+        }
     }
 
     /// Chooses a barred node for a trial job. A node gets one trial at a time, and never a job that

@@ -80,6 +80,7 @@ pub struct View {
 }
 
 /// A job waiting to be assigned.
+#[expect(clippy::struct_excessive_bools, reason = "independent facts")]
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WaitingJob {
     pub id: JobId,
@@ -113,6 +114,8 @@ pub struct WaitingJob {
     pub is_unread: bool,
     /// A software encoder that it needs in addition to the one that every rendering node has.
     pub extra_encoder: Option<Encoder>,
+    /// See [`Catalog::reads_origin`].
+    pub reads_origin: bool,
     /// The pools that are allowed to run it.
     pub pools: Vec<usize>,
     /// The sites that its project excludes.
@@ -728,6 +731,7 @@ impl WaitingJob {
                 .or_else(|| Some(video?.sequence()?.storage()?.to_owned())),
             is_unread: video.is_some_and(Video::is_unread),
             extra_encoder: encodes_av1(catalog, job).then_some(Encoder::SvtAv1),
+            reads_origin: catalog.reads_origin(job),
             pools: (catalog.pools().enumerate())
                 .filter(|(_, pool)| catalog.pool_can_run(pool, job))
                 .filter(|_| pools_can_fetch_recording(catalog, job))

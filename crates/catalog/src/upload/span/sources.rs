@@ -35,8 +35,8 @@ impl Catalog {
     /// The files that `job` reads as its video. A probe also reads those that are being joined.
     pub fn inputs_of<'a>(&'a self, job: &Job) -> impl Iterator<Item = &'a Video> + use<'a> {
         let is_probe = job.kind == Kind::Probe;
-        let video = self.video(job.video).into_iter();
-        video.flat_map(move |video| {
+        let video = self.video(job.video).filter(|_| self.reads_original(job));
+        video.into_iter().flat_map(move |video| {
             let span = video.span();
             let is_joining = is_probe && video.is_joining();
             self.footage_with(
@@ -48,6 +48,11 @@ impl Catalog {
                 },
             )
         })
+    }
+
+    /// Whether `job` reads its video. The gaps and the audio of a string-out don't.
+    pub fn reads_original(&self, job: &Job) -> bool {
+        (self.recipe_of_job(job)).is_none_or(|recipe| recipe.content.reads_original())
     }
 
     fn footage_with<'a>(

@@ -82,6 +82,8 @@ mod reviews;
 mod rules;
 mod safety;
 mod sequence;
+mod stringouts;
+mod upload_links;
 mod webhooks;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/catalog/golden");
@@ -182,6 +184,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::ClipMetadata(_) => "clip_metadata",
         Command::Sequence(Only(command)) => sequence::name_of(command),
         Command::ChangeFields(_) => "change_fields",
+        Command::Stringout(Only(command)) => stringouts::name_of(command),
         Command::Pool(Only(command)) => pools::name_of(command),
         Command::RenewLease(_) => "renew_lease",
         Command::FinishJob(FinishJob {
@@ -269,6 +272,8 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             AccessCommand::OpenUpload(_) => "access_open_upload",
             AccessCommand::ReplaceSecret(_) => "access_replace_secret",
             AccessCommand::SetScope(_) => "access_set_scope",
+            AccessCommand::UploadLink(Only(command)) => upload_links::name(command),
+            AccessCommand::SetBranding(_) => "set_branding",
         },
     }
 }
@@ -311,6 +316,8 @@ const fn name_of_review_command(command: &ReviewCommand) -> &'static str {
         ReviewCommand::SetApproval(_) => "review_set_verdict",
         ReviewCommand::CarryComments(_) => "review_carry_notes",
         ReviewCommand::RequestApproval(_) => "review_ask_for_verdict",
+        ReviewCommand::Annotate(_) => "review_annotate",
+        ReviewCommand::MarkRead(_) => "review_mark_read",
         ReviewCommand::DeleteSearch { .. } => "review_delete_search",
     }
 }
@@ -360,7 +367,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 161;
+const COMMANDS: usize = 175;
 
 fn person_id() -> PersonId {
     PersonId::derived(at_ms(0), 1, 11)
@@ -1053,6 +1060,7 @@ fn video() -> Video {
         sequence: Since(None),
         pack: Since(None),
         fields: Since::default(),
+        annotation: Since::default(),
     }
 }
 
@@ -1104,6 +1112,7 @@ fn generation() -> Generation {
         source: Since::default(),
         is_lazy: Since::default(),
         rendered_offline_on: Since::default(),
+        stringout: Since(None),
         update: Since(None),
     }
 }
@@ -1204,6 +1213,7 @@ fn access_records() -> [(&'static str, Record); 5] {
                 previous: Since::default(),
                 person: Since::default(),
                 scope: Since::default(),
+                upload_link: Since::default(),
             }),
         ),
         (
@@ -1309,10 +1319,12 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.extend(audio_sync::commands());
     commands.push(colour_transforms::command());
     commands.extend(safety::commands());
+    commands.extend(upload_links::commands());
     commands.extend(pools::commands());
     commands.extend(on_demand::commands());
     commands.push(offline::command());
     commands.extend(sequence::commands());
+    commands.extend(stringouts::commands());
     let changes = [("artist", None), ("shot", Some("sh010"))];
     commands.push(crate::fields::change(1, &changes));
     commands
@@ -1361,9 +1373,11 @@ fn stored_bytes_never_change() {
     let records = records
         .chain(colour_transforms::records())
         .chain(safety::records())
+        .chain(upload_links::records())
         .chain(pools::records())
         .chain(offline::records())
         .chain(sequence::records())
+        .chain(stringouts::records())
         .chain(on_demand::records());
     for (name, record) in records.chain(notes()) {
         golden.check(&format!("record_{name}"), &record);

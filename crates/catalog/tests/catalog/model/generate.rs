@@ -21,6 +21,9 @@ use catalog::editing::bulk_add::Addition;
 use catalog::editing::colour_transform::{Look, SetLook, TransformScope};
 use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::editing::proxy_rule::{PutRule, RuleCommand};
+use catalog::editing::stringout::StringoutCommand;
+use catalog::editing::stringout::edit::{Edit, NewItem};
+use catalog::library::annotation::Annotate;
 use catalog::library::bins::{CreateBin, MoveBin, RenameBin};
 use catalog::library::fields::ChangeFields;
 use catalog::library::saved_search::SaveSearch;
@@ -43,12 +46,13 @@ use catalog::sequence::SequenceCommand;
 use catalog::sequence::command::OpenSequence;
 use catalog::upload::OpenUpload;
 use catalog::upload::card::{AddFile, CardCommand};
+use catalog::upload::link::UploadLinkCommand;
 use catalog::upload::resume::{AdoptOriginal, IngestCommand, OpenWithKey};
 use catalog::{Catalog, Command};
 use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::id::{
     BinId, BlobHash, ClipId, CommentId, GroupId, JobId, MarkerId, NodeId, PersonId, ProjectId,
-    RuleId, SearchId, ShareId, StackId, StrokeId, VideoId, WebhookId,
+    RuleId, SearchId, ShareId, StackId, StringoutId, StrokeId, VideoId, WebhookId,
 };
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
@@ -187,7 +191,10 @@ impl Generator<'_> {
                 filename: self.rng.name(),
             }),
             // Nodes propose this command only at format level 1.
-            Command::DeleteVideo { .. } | Command::Sequence(_) | Command::ChangeFields(_)
+            Command::DeleteVideo { .. }
+            | Command::Sequence(_)
+            | Command::ChangeFields(_)
+            | Command::Stringout(_)
                 if self.catalog.level() < FormatLevel::THIRD =>
             {
                 return None;
@@ -229,6 +236,9 @@ impl Generator<'_> {
                 changes: [("shot".to_owned(), self.rng.maybe(2, Rng::name))].into(),
             }),
             Command::Sequence(Only(sample)) => self.sequence(sample, node)?.into(),
+            Command::Stringout(Only(sample)) => {
+                Command::Stringout(Only(self.stringout(sample, node)?))
+            }
             Command::Rule(Only(sample)) => Command::Rule(Only(self.rule(sample)?)),
             Command::AuditCommand(Only(AuditCommand::Original { .. })) => {
                 Command::AuditCommand(Only(AuditCommand::Original {
@@ -309,6 +319,40 @@ impl Generator<'_> {
             | Command::InPlace(_)
             | Command::Card(CardCommand::Rename(_))
             | Command::RaiseLevel(_) => return of_node(node),
+        })
+    }
+
+    fn stringout(
+        &mut self,
+        sample: &StringoutCommand,
+        node: &mut bool,
+    ) -> Option<StringoutCommand> {
+        let id = self.rng.pick(self.catalog.stringouts().map(|it| it.id));
+        let item = NewItem {
+            video: self.video()?,
+            name: String::new(),
+            frames: self.rng.maybe(2, Rng::frames),
+            follows_newest: true,
+        };
+        let add = Edit::Add {
+            items: vec![item],
+            before: None,
+        };
+        Some(match sample {
+            StringoutCommand::Create { .. } => StringoutCommand::Create {
+                stringout: StringoutId::derived(at_ms(0), self.rng.fresh(), 60),
+                name: self.rng.name(),
+                edits: vec![add],
+            },
+            StringoutCommand::Edit(..) => StringoutCommand::Edit(id?, add),
+            StringoutCommand::Render(_) => StringoutCommand::Render(id?),
+            StringoutCommand::Trash(_) => StringoutCommand::Trash(id?),
+            StringoutCommand::Restore(_) => StringoutCommand::Restore(id?),
+            StringoutCommand::Purge(_) => StringoutCommand::Purge(id?),
+            StringoutCommand::Advance(_) | StringoutCommand::Prune(_) => {
+                *node = true;
+                return None;
+            }
         })
     }
 
@@ -465,6 +509,15 @@ impl Generator<'_> {
                     ..ask.clone()
                 }))
             }
+            ReviewCommand::Annotate(Only(sample)) if self.catalog.level() >= FormatLevel::THIRD => {
+                ReviewCommand::Annotate(Only(Annotate {
+                    videos: vec![self.video()?, self.video()?],
+                    rating: sample.rating,
+                    description: self.rng.maybe(2, Rng::name),
+                }))
+            }
+            // A read state belongs to no project, and is not audited.
+            ReviewCommand::Annotate(_) | ReviewCommand::MarkRead(_) => return None,
             ReviewCommand::CarryComments(_) => return of_node(node),
         })
     }
@@ -525,6 +578,13 @@ impl Generator<'_> {
                 previous_until: self.catalog.at(),
             })),
             AccessCommand::SetScope(_) => AccessCommand::SetScope(Only(SetScope { name, scope })),
+            AccessCommand::UploadLink(Only(UploadLinkCommand::Create(new))) => {
+                let mut new = new.clone();
+                (new.project, new.title) = (self.rng.project(), self.rng.name());
+                AccessCommand::UploadLink(Only(UploadLinkCommand::Create(new)))
+            }
+            // The samples change and delete the link that is created above.
+            AccessCommand::UploadLink(_) | AccessCommand::SetBranding(_) => sample.clone(),
         }
     }
 
@@ -670,6 +730,7 @@ impl Generator<'_> {
                 ends_at: None,
                 is_ended: self.rng.flag(),
                 comments: None,
+                options: Since::default(),
                 verdicts: None,
                 downloads: self.rng.maybe(4, |_| downloads),
             })),
@@ -867,6 +928,7 @@ pub(crate) fn new_share(
         passphrase: None,
         ends_at: None,
         comments: true,
+        options: Since::default(),
         verdicts: true,
         downloads,
     }

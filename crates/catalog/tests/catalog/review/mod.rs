@@ -2,6 +2,7 @@
 
 mod carry_comments;
 mod pending_approval;
+mod stringouts;
 
 use catalog::access::caller::{Actor, Principal};
 use catalog::access::users::{ChangeProject, MoveVideos, UserCommand};
@@ -43,6 +44,7 @@ pub(crate) fn share(number: u64, items: Vec<ShareItem>) -> Command {
         passphrase: None,
         ends_at: None,
         comments: true,
+        options: Since::default(),
         verdicts: true,
         downloads: [Download::Proxy].into(),
     }))))
@@ -58,6 +60,7 @@ fn change(number: u64) -> ChangeShare {
         ends_at: None,
         is_ended: None,
         comments: None,
+        options: Since::default(),
         verdicts: None,
         downloads: None,
     }

@@ -3,6 +3,7 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::Command;
+use catalog::editing::stringout::timeline::Timeline;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::{ChangeComment, ChangeMarker, CreateComment, CreateMarker};
 use protocol::cluster::format_level::{Only, Since};
@@ -13,7 +14,7 @@ use protocol::marker::Colour;
 use protocol::media::FrameRange;
 
 use super::link::Guest;
-use super::view;
+use super::{timeline, view};
 use crate::editing::subclip::{Point, Source};
 use crate::error::Error;
 use crate::review::comment::text;
@@ -29,20 +30,13 @@ use crate::state::Api;
 pub(super) async fn create(
     State(api): State<Api>,
     guest: Guest,
-    Json(new): Json<NewNote>,
+    Json(mut new): Json<NewNote>,
 ) -> Result<(StatusCode, axum::Json<ReviewNote>), Error> {
-    let video = guest.video(&api)?;
-    let source = Source::of(&api, video)?;
-    let start = source.point(Point::In, new.in_frame, new.in_frame_number, None)?;
-    let start = start.ok_or_else(|| {
-        let detail = "A comment needs `in_frame` or `in_frame_number`.";
-        Error::bad_request("marker_point_missing", detail)
-    })?;
-    let end = source.point(Point::Out, new.out_frame, new.out_frame_number, None)?;
-    let frames = source.checked(FrameRange {
-        start,
-        end: end.unwrap_or_else(|| start.saturating_add(1)),
-    })?;
+    let on = guest.timeline(&api);
+    let (video, frames) = match &on {
+        Some(on) => (api.catalog).read(|catalog| timeline::place(catalog, on, &mut new))?,
+        None => place(&api, &guest, &new)?,
+    };
     if new.text.trim().is_empty() && new.strokes.is_empty() {
         let detail = "A comment needs text or a drawing.";
         return Err(Error::bad_request("note_is_empty", detail));
@@ -61,7 +55,25 @@ pub(super) async fn create(
     guest
         .propose(&api, drawing::with_drawings(create, new.strokes))
         .await?;
-    shown(&api, &guest, marker).map(|note| (StatusCode::CREATED, axum::Json(note)))
+    let created = shown_on(&api, &guest, marker, on.as_ref())?;
+    Ok((StatusCode::CREATED, axum::Json(created)))
+}
+
+/// The video and the frames of a new comment that isn't on a timeline.
+fn place(api: &Api, guest: &Guest, new: &NewNote) -> Result<(VideoId, FrameRange), Error> {
+    let video = guest.video(api)?;
+    let source = Source::of(api, video)?;
+    let start = source.point(Point::In, new.in_frame, new.in_frame_number, None)?;
+    let start = start.ok_or_else(|| {
+        let detail = "A comment needs `in_frame` or `in_frame_number`.";
+        Error::bad_request("marker_point_missing", detail)
+    })?;
+    let end = source.point(Point::Out, new.out_frame, new.out_frame_number, None)?;
+    let frames = source.checked(FrameRange {
+        start,
+        end: end.unwrap_or_else(|| start.saturating_add(1)),
+    })?;
+    Ok((video, frames))
 }
 
 /// Edit your own comment
@@ -158,9 +170,13 @@ pub(super) async fn retract(State(api): State<Api>, guest: Guest) -> Result<Stat
 pub(super) async fn draw(
     State(api): State<Api>,
     guest: Guest,
-    Json(new): Json<NewStroke>,
+    Json(mut new): Json<NewStroke>,
 ) -> Result<(StatusCode, axum::Json<ReviewNote>), Error> {
     let marker = note(&api, &guest)?;
+    if let Some((on, video)) = timeline_of(&api, &guest, marker) {
+        let letterbox = (api.catalog).read(|catalog| timeline::letterbox(catalog, &on, video));
+        letterbox.to_source(&mut new.points);
+    }
     let draw = Command::Review(drawing::command(marker, new));
     guest.propose(&api, draw).await?;
     shown(&api, &guest, marker).map(|note| (StatusCode::CREATED, axum::Json(note)))
@@ -196,9 +212,35 @@ fn comment(api: &Api, guest: &Guest) -> Result<(MarkerId, CommentId), Error> {
     Ok((marker, id))
 }
 
+/// The timeline on which the guest sees a comment, and the comment's video. `None` if the link
+/// shares the video itself.
+fn timeline_of(api: &Api, guest: &Guest, id: MarkerId) -> Option<(Timeline, VideoId)> {
+    api.catalog.read(|catalog| {
+        let marker = catalog.marker(id);
+        let marker = marker.filter(|it| !catalog.shares_video(&guest.share, it.video))?;
+        let timelines = catalog.shared_timelines(&guest.share).into_iter();
+        let mut timelines = timelines.filter_map(|id| catalog.timeline(id));
+        let found = timelines.find(|it| it.locate(marker.video, marker.frames).is_some())?;
+        Some((found, marker.video))
+    })
+}
+
 fn shown(api: &Api, guest: &Guest, id: MarkerId) -> Result<ReviewNote, Error> {
+    let on = timeline_of(api, guest, id).map(|(on, _)| on);
+    shown_on(api, guest, id, on.as_ref())
+}
+
+fn shown_on(
+    api: &Api,
+    guest: &Guest,
+    id: MarkerId,
+    on: Option<&Timeline>,
+) -> Result<ReviewNote, Error> {
     let found = api.catalog.read(|catalog| {
         let marker = catalog.marker(id).filter(|marker| *marker.is_shared)?;
+        if let Some(on) = on {
+            return timeline::comment(catalog, guest, on, marker);
+        }
         let shows = catalog.shares_video(&guest.share, marker.video);
         shows.then(|| view::note(catalog, guest, marker))
     });

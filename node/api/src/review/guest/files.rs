@@ -11,10 +11,12 @@ use protocol::id::{ClipId, ProxyId, VideoId};
 use protocol::review_link::Download;
 
 use super::link::Guest;
+use super::timeline;
 use crate::editing::{colour_transform, proxy, subclip};
 use crate::error::{Blocked, Error};
 use crate::library::sequence::is_sequence;
 use crate::library::{original, thumbnail};
+use crate::playback::mp4;
 use crate::server::extract::Id;
 use crate::state::Api;
 
@@ -112,7 +114,35 @@ pub(super) async fn subclip(
     subclip::download(State(api), Id(id), headers).await
 }
 
+/// Download a video, a string-out or a restricted subclip as an MP4
+#[utoipa::path(get, path = "/r/{link}/files/mp4/{video}", tag = "guests",
+    params(("link" = String, Path), ("video" = VideoId, Path)),
+    responses((status = 200, content_type = "video/mp4"), (status = 404, body = Problem), (status = 409, body = Problem)))]
+pub(super) async fn download_shared_mp4(
+    State(api): State<Api>,
+    guest: Guest,
+    headers: HeaderMap,
+) -> Result<Response, Error> {
+    let id = guest.named("video")?;
+    if let Some(shown) = guest.timeline(&api).filter(|it| guest.can_download(it.id)) {
+        let rendered = timeline::rendered(&api, &shown).ok_or_else(Error::object_not_found)?;
+        return mp4::of_timeline(&api, &rendered, &shown.name, &headers).await;
+    }
+    if !guest.share.options.offers_mp4 || !guest.sees_whole(&api, id) {
+        return Err(Error::video_not_found(id));
+    }
+    mp4::of_video(&api, id, None, &headers).await
+}
+
 impl Guest {
+    pub(super) fn mp4_url(&self, id: VideoId) -> String {
+        format!("{}/files/mp4/{id}", self.path)
+    }
+
+    fn sees_whole(&self, api: &Api, video: VideoId) -> bool {
+        (api.catalog).read(|catalog| catalog.shared(&self.share).contains(&(video, None)))
+    }
+
     /// The spanned recording that the link shares in full, and that has `file` as a later part.
     fn video_with_part(&self, api: &Api, file: VideoId) -> Option<VideoId> {
         api.catalog.read(|catalog| {
@@ -131,11 +161,7 @@ impl Guest {
         kind: Download,
         video: VideoId,
     ) -> Result<(), Error> {
-        let is_whole = api.catalog.read(|catalog| {
-            let mut shared = catalog.shared(&self.share).into_iter();
-            shared.any(|(id, clip)| id == video && clip.is_none())
-        });
-        let may = is_whole && self.share.downloads.contains(&kind);
+        let may = self.sees_whole(api, video) && self.share.downloads.contains(&kind);
         may.then_some(())
             .ok_or_else(|| Error::video_not_found(video))
     }

@@ -6,9 +6,11 @@
 mod comments;
 mod events;
 mod files;
+mod letterbox;
 pub(crate) mod link;
 mod page;
 mod sequence;
+mod timeline;
 mod view;
 mod visits;
 
@@ -70,6 +72,8 @@ pub(crate) fn routes() -> Vec<Route> {
         route!(sequence::frame, ReviewLink, Safe),
         route!(files::proxy, ReviewLink, Safe),
         route!(files::subclip, ReviewLink, Safe),
+        route!(files::download_shared_mp4, ReviewLink, Safe),
+        route!(timeline::stream_timeline, ReviewLink, Safe),
     ]
 }
 
@@ -97,7 +101,12 @@ async fn decide(
     guest: Guest,
     Json(new): Json<NewVerdict>,
 ) -> Result<axum::Json<Vec<ReviewVerdict>>, Error> {
-    let video = guest.video(&api)?;
+    let video = match guest.timeline(&api) {
+        Some(shown) => timeline::approved_video(&shown).ok_or_else(|| {
+            Error::not_allowed("A string-out can't be approved. Leave a comment instead.")
+        })?,
+        None => guest.video(&api)?,
+    };
     let set = SetApproval {
         video,
         name: guest.called(&api, &new.name)?,
@@ -120,7 +129,10 @@ async fn progress(
     guest: Guest,
     Json(Progress { permille }): Json<Progress>,
 ) -> Result<StatusCode, Error> {
-    let video = guest.video(&api)?;
+    let video = match guest.timeline(&api) {
+        Some(shown) => shown.id.for_guests(),
+        None => guest.video(&api)?,
+    };
     let now = api.catalog.now();
     api.transient
         .visits

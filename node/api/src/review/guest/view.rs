@@ -19,6 +19,7 @@ use protocol::subclip::Clock;
 use protocol::time::Timestamp;
 
 use super::link::Guest;
+use super::timeline;
 use crate::editing::colour_transform;
 use crate::playback::grants::{self, GuestGrant};
 use crate::playback::hls_audio_sync::{master_url, peaks_url};
@@ -37,6 +38,10 @@ pub(super) fn review(api: &Api, guest: &Guest) -> body::Review {
             let grant = grants::for_guests(api, catalog, id, now, share.ends_at);
             video(catalog, location, guest, id, clip, grant.as_ref())
         });
+        let timelines = catalog.shared_timelines(share).into_iter();
+        let timelines = timelines.filter_map(|id| catalog.timeline(id));
+        let timelines = timelines.map(|it| timeline::video(catalog, guest, &it));
+        let sender = share.created_by.and_then(|id| catalog.person(id));
         body::Review {
             title: share.title.clone(),
             welcome: share.welcome.clone(),
@@ -45,7 +50,11 @@ pub(super) fn review(api: &Api, guest: &Guest) -> body::Review {
             download: share.downloads.iter().copied().collect(),
             ends_at: share.ends_at,
             name: visit.map_or_else(String::new, |visit| visit.name.clone()),
-            videos: videos.collect(),
+            sender: sender.map(|user| public_name(user.shown(), false)),
+            studio: crate::access::branding::studio(catalog),
+            logo_url: crate::access::branding::logo_url(catalog),
+            watermark: share.options.has_watermark,
+            videos: timelines.chain(videos).collect(),
             leading: (catalog.leading(share.id)).map(|leading| self::leading(guest, leading, now)),
         }
     })
@@ -101,6 +110,8 @@ fn video(
         Some(_) => has_audio(catalog, generation).then(|| names::peaks_url(id, generation)),
         None => peaks_url(catalog, id, generation),
     };
+    let has_mp4 = video.published.is_some() && probe.is_some_and(|probe| !probe.is_still());
+    let offers_mp4 = guest.share.options.offers_mp4 && clip.is_none() && has_mp4;
     Some(body::ReviewVideo {
         id,
         filename: video.filename.clone(),
@@ -135,6 +146,8 @@ fn video(
         notes: notes.map(|marker| note(catalog, guest, marker)).collect(),
         verdicts: verdicts(catalog, guest, id),
         files: files(catalog, guest, video, clip.map(|clip| clip.id)),
+        mp4_url: offers_mp4.then(|| guest.mp4_url(id)),
+        timeline: None,
     })
 }
 

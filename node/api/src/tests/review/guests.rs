@@ -11,14 +11,14 @@ use protocol::http::review::review_link::{Review, ReviewNote, Share, Versions};
 use crate::tests::*;
 
 /// A guest's browser, which keeps its cookie between requests.
-struct Browser<'a> {
+pub(super) struct Browser<'a> {
     node: &'a Node,
     link: String,
     cookie: std::cell::RefCell<String>,
 }
 
 impl<'a> Browser<'a> {
-    fn new(node: &'a Node, share: &Share) -> Self {
+    pub(super) fn new(node: &'a Node, share: &Share) -> Self {
         let (_, link) = share.url.split_once("/r/").unwrap();
         Self {
             node,
@@ -27,7 +27,7 @@ impl<'a> Browser<'a> {
         }
     }
 
-    async fn ask(&self, method: Method, path: &str, body: &serde_json::Value) -> Answer {
+    pub(super) async fn ask(&self, method: Method, path: &str, body: &serde_json::Value) -> Answer {
         let cookie = self.cookie.borrow().clone();
         let mut headers = vec![("content-type", "application/json")];
         if !cookie.is_empty() {
@@ -48,17 +48,17 @@ impl<'a> Browser<'a> {
         answer
     }
 
-    async fn get(&self, path: &str) -> Answer {
+    pub(super) async fn get(&self, path: &str) -> Answer {
         self.ask(Method::GET, path, &serde_json::Value::Null).await
     }
 
-    async fn review(&self) -> Review {
+    pub(super) async fn review(&self) -> Review {
         self.get("/review").await.json()
     }
 }
 
 impl Node {
-    async fn share(&self, body: serde_json::Value) -> Share {
+    pub(super) async fn share(&self, body: serde_json::Value) -> Share {
         let answer = self
             .by("editor", "POST", "/api/v1/shares", &body.to_string())
             .await;

@@ -15,10 +15,11 @@ use super::url_problem;
 
 /// First segments of the node's own routes. A base path can't start with one, because the node
 /// accepts requests both with and without the base path.
-const RESERVED: [&str; 23] = [
-    "account", "api", "assets", "docs", "healthz", "history", "hls", "import", "jobs", "links",
-    "metrics", "nodes", "people", "projects", "r", "readyz", "rules", "sound", "terminal", "trash",
-    "upload", "videos", "webhooks",
+#[rustfmt::skip]
+const RESERVED: [&str; 28] = [
+    "account", "api", "assets", "branding", "docs", "healthz", "history", "hls", "import", "inbox",
+    "jobs", "links", "metrics", "nodes", "people", "projects", "r", "readyz", "rules", "sound",
+    "stringouts", "subclips", "terminal", "trash", "upload", "upload-links", "videos", "webhooks",
 ];
 
 /// A URL such as `https://reels.example` or `http://10.0.0.1:8080/reelmesh`, without the default

@@ -1,0 +1,258 @@
+//! Pure: resolves a string-out or a subclip into the frames that it shows now.
+//!
+//! Playback, rendering, exports and review links all read a [`Timeline`]. A gap has no source in
+//! it, so none of them can reveal one.
+
+use bincode::{Decode, Encode};
+use protocol::id::{BlobHash, ClipId, ProjectId, StringoutId, VideoId};
+use protocol::media::probe::Probe;
+use protocol::media::{FrameRange, FrameRate, Resolution};
+use protocol::stringout::{Conform, Format};
+
+use super::edit::{DURATION_MAX_HOURS, FPS_MAX, is_supported};
+use super::{Item, Stringout};
+use crate::Catalog;
+use crate::library::video::Video;
+use crate::render::plan::fit;
+
+/// The format of a string-out that has never had an item.
+const DEFAULT_FORMAT: Format = Format {
+    size: Resolution {
+        width: 1920,
+        height: 1080,
+    },
+    rate: FrameRate::new(25, 1).expect("neither number is zero"),
+};
+
+/// The object that a timeline is resolved from. Append only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[repr(u8)]
+pub enum TimelineId {
+    Stringout(StringoutId) = 0,
+    /// A subclip on a review link that exposes only its frames.
+    Subclip(ClipId) = 1,
+}
+
+impl TimelineId {
+    /// The ID under which guests get the timeline, as if it were a video.
+    pub const fn for_guests(self) -> VideoId {
+        VideoId::from_uuid(match self {
+            Self::Stringout(id) => *id.as_uuid(),
+            Self::Subclip(id) => *id.as_uuid(),
+        })
+    }
+}
+
+/// Items and gaps in order, each starting where the previous one ends.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Timeline {
+    pub id: TimelineId,
+    pub name: String,
+    pub project: ProjectId,
+    pub format: Format,
+    pub items: Vec<TimelineItem>,
+}
+
+/// An item or a gap.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TimelineItem {
+    pub id: u32,
+    /// Its frames on the timeline.
+    pub record: FrameRange,
+    /// `None` for a gap.
+    pub source: Option<ItemSource>,
+}
+
+/// The frames that an item shows.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ItemSource {
+    pub video: VideoId,
+    /// The item's own name, or else the video's.
+    pub name: String,
+    pub conform: Conform,
+    pub follows_newest: bool,
+}
+
+impl Timeline {
+    /// The duration in frames.
+    pub fn frames(&self) -> u64 {
+        self.items.last().map_or(0, |item| item.record.end)
+    }
+
+    pub(super) fn duration_ns(&self) -> u64 {
+        self.format.rate.frame_to_ns(self.frames())
+    }
+
+    pub(super) fn is_too_long(&self) -> bool {
+        self.duration_ns() > DURATION_MAX_HOURS * 3600 * 1_000_000_000
+    }
+
+    /// The sources of the items that aren't gaps.
+    pub fn sources(&self) -> impl Iterator<Item = &ItemSource> {
+        self.items.iter().filter_map(|item| item.source.as_ref())
+    }
+
+    /// A hash that changes whenever a frame of the timeline shows another source frame.
+    pub fn revision(&self) -> BlobHash {
+        let cuts = self.items.iter().map(|item| {
+            let source = item.source.as_ref();
+            (item.record, source.map(|it| (it.video, it.conform)))
+        });
+        hash(&(self.format, cuts.collect::<Vec<_>>()))
+    }
+
+    /// The source frames that `frames` show, up to the next cut. `None` if they start in a gap or
+    /// after the end.
+    pub fn to_source(&self, frames: FrameRange) -> Option<(VideoId, FrameRange)> {
+        let item = self.items.iter().find(|it| frames.start < it.record.end)?;
+        let source = item.source.as_ref()?;
+        let offsets = FrameRange {
+            start: frames.start - item.record.start,
+            end: frames.end.clamp(frames.start + 1, item.record.end) - item.record.start,
+        };
+        Some((source.video, source.conform.source_frames(offsets)))
+    }
+
+    /// Where the timeline first shows any of these frames of `video`.
+    pub fn locate(&self, video: VideoId, frames: FrameRange) -> Option<FrameRange> {
+        self.items.iter().find_map(|item| {
+            let source = item.source.as_ref().filter(|it| it.video == video)?;
+            let offsets = source.conform.offsets(frames)?;
+            // A comment on one frame stays on one frame, even if the timeline repeats it.
+            let length = if frames.len() == 1 { 1 } else { offsets.len() };
+            let start = item.record.start + offsets.start;
+            Some(FrameRange {
+                start,
+                end: start + length,
+            })
+        })
+    }
+}
+
+impl Catalog {
+    /// Returns `None` if the string-out or subclip doesn't exist or is in the trash.
+    pub fn timeline(&self, id: TimelineId) -> Option<Timeline> {
+        let clip = match id {
+            TimelineId::Stringout(id) => return Some(self.timeline_of(self.stringout(id)?)),
+            TimelineId::Subclip(id) => self.clip(id)?,
+        };
+        let video = self.video(clip.video)?;
+        let probe = video.probe.as_deref()?;
+        let format = default_format(probe);
+        let conform = Conform {
+            source: clip.frames,
+            source_rate: probe.video.frame_rate,
+            rate: format.rate,
+        };
+        let item = TimelineItem {
+            id: 1,
+            record: FrameRange {
+                start: 0,
+                end: conform.frames(),
+            },
+            source: Some(ItemSource {
+                video: video.id,
+                name: clip.name.clone(),
+                conform,
+                follows_newest: false,
+            }),
+        };
+        Some(Timeline {
+            id,
+            name: clip.name.clone(),
+            project: *video.project,
+            format,
+            items: vec![item],
+        })
+    }
+
+    pub fn timeline_of(&self, stringout: &Stringout) -> Timeline {
+        let format = Format {
+            size: stringout.size.unwrap_or(DEFAULT_FORMAT.size),
+            rate: stringout.rate.unwrap_or(DEFAULT_FORMAT.rate),
+        };
+        let mut end = 0_u64;
+        let items = stringout.items.iter().map(|item| {
+            let shown = self.resolve_item(stringout.project, item);
+            let (source, source_rate) =
+                shown.map_or((item.frames, item.rate), |(_, frames, rate)| (frames, rate));
+            let conform = Conform {
+                source,
+                source_rate,
+                rate: format.rate,
+            };
+            let start = end;
+            end = start.saturating_add(conform.frames());
+            TimelineItem {
+                id: item.id,
+                record: FrameRange { start, end },
+                source: shown.map(|(video, ..)| ItemSource {
+                    video: video.id,
+                    name: match item.name.as_str() {
+                        "" => video.filename.clone(),
+                        name => name.to_owned(),
+                    },
+                    conform,
+                    follows_newest: item.follows_newest,
+                }),
+            }
+        });
+        Timeline {
+            id: TimelineId::Stringout(stringout.id),
+            name: stringout.name.clone(),
+            project: stringout.project,
+            format,
+            items: items.collect(),
+        }
+    }
+
+    /// The video that an item shows, with its frames and their rate; `None` for a gap.
+    pub(super) fn resolve_item(
+        &self,
+        project: ProjectId,
+        item: &Item,
+    ) -> Option<(&Video, FrameRange, FrameRate)> {
+        let usable = |id: VideoId| {
+            let video = self.video(id).filter(|video| *video.project == project)?;
+            Some((video.as_ref(), &footage_probe(video)?.video))
+        };
+        let (video, track) = if item.follows_newest {
+            self.versions(item.video).into_iter().rev().find_map(usable)
+        } else {
+            usable(item.video)
+        }?;
+        // Another version can have another frame rate, so the points keep their time.
+        let same_time = |frame| track.frame_rate.ns_to_frame(item.rate.frame_to_ns(frame));
+        let (start, end) = if item.is_whole {
+            (0, track.frames)
+        } else {
+            (same_time(item.frames.start), same_time(item.frames.end))
+        };
+        let end = end.max(start.saturating_add(1)).min(track.frames);
+        (start < end).then_some((video, FrameRange { start, end }, track.frame_rate))
+    }
+}
+
+/// The probe result of a video that can be an item: one that is neither a still nor an audio file.
+pub fn footage_probe(video: &Video) -> Option<&Probe> {
+    let probe = video.probe.as_deref();
+    probe.filter(|probe| !video.is_kept && !probe.is_still() && !probe.is_audio())
+}
+
+/// The source's own format, scaled down to HD. An unusual frame rate is rounded.
+pub(super) fn default_format(probe: &Probe) -> Format {
+    let own = probe.video.frame_rate;
+    let whole = u32::try_from(own.frames_in_ms(1000).min(FPS_MAX)).ok();
+    let is_standard = is_supported(own) && matches!(own.den(), 1 | 1001);
+    let rounded = whole.and_then(|fps| FrameRate::new(fps, 1));
+    Format {
+        size: fit(probe.video.display, DEFAULT_FORMAT.size.height),
+        rate: rounded.filter(|_| !is_standard).unwrap_or(own),
+    }
+}
+
+/// Hashes a value whose encoding doesn't depend on the format level.
+pub(super) fn hash(value: &impl Encode) -> BlobHash {
+    let bytes = bincode::encode_to_vec(value, bincode::config::standard());
+    BlobHash::of(&bytes.expect("plain data always encodes"))
+}

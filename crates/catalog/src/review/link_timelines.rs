@@ -1,0 +1,46 @@
+//! Pure: the string-outs and restricted subclips of review links.
+//!
+//! Their sources don't count as shared videos, so guests get no playback grant, poster or file for
+//! them.
+
+use std::collections::BTreeSet;
+
+use protocol::id::VideoId;
+
+use super::review_link::{Share, ShareItem};
+use crate::Catalog;
+use crate::editing::stringout::timeline::{Timeline, TimelineId};
+
+impl Catalog {
+    /// The timelines that a link currently shows, in order.
+    pub fn shared_timelines(&self, share: &Share) -> Vec<TimelineId> {
+        let stringouts = share.options.stringouts.iter();
+        let stringouts = stringouts.filter_map(|id| self.stringout(*id));
+        let stringouts = stringouts.map(|it| (TimelineId::Stringout(it.id), it.project));
+        let subclips = share.items.iter().filter_map(|item| match *item {
+            ShareItem::Clip(id) if share.options.restricts_subclips => {
+                Some((TimelineId::Subclip(id), self.project_of_item(*item)?))
+            }
+            _ => None,
+        });
+        let mut seen = BTreeSet::new();
+        (stringouts.chain(subclips))
+            .filter(|(id, project)| *project == share.project && seen.insert(*id))
+            .map(|(id, _)| id)
+            .collect()
+    }
+
+    /// The timeline that a link's guests know by this ID.
+    pub fn shared_timeline(&self, share: &Share, id: VideoId) -> Option<Timeline> {
+        let mut shared = self.shared_timelines(share).into_iter();
+        self.timeline(shared.find(|timeline| timeline.for_guests() == id)?)
+    }
+
+    /// Whether a link shows any frame of `video`, directly or in a timeline.
+    pub(crate) fn shows_frames_of(&self, share: &Share, video: VideoId) -> bool {
+        let timelines = self.shared_timelines(share).into_iter();
+        let mut timelines = timelines.filter_map(|id| self.timeline(id));
+        self.shares_video(share, video)
+            || timelines.any(|timeline| timeline.sources().any(|it| it.video == video))
+    }
+}

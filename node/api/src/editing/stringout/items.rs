@@ -1,0 +1,216 @@
+//! Serves `/api/v1/stringouts/{id}/items`: adds, trims, moves and removes items.
+
+use axum::extract::rejection::PathRejection;
+use axum::extract::{Path, State};
+use catalog::Catalog;
+use catalog::access::caller::Caller;
+use catalog::editing::stringout::edit::{ChangeItem, Edit, ITEMS_MAX, NewItem};
+use catalog::editing::stringout::timeline::footage_probe;
+use protocol::http::editing::stringout::{
+    NewStringoutItem, NewStringoutItems, Stringout, StringoutItemChange, StringoutMove,
+    StringoutRemoval,
+};
+use protocol::http::problem::Problem;
+use protocol::id::{ProjectId, StringoutId, VideoId};
+use protocol::media::FrameRange;
+
+use super::{edit, timeline};
+use crate::access::permissions::{Access, check_synced};
+use crate::editing::subclip::Source;
+use crate::error::Error;
+use crate::server::extract::{Id, Json};
+use crate::state::Api;
+
+/// Room for items in one command, and the most that an item needs besides its name.
+const BATCH_BYTES: usize = 56_000;
+const ITEM_BYTES: usize = 40;
+
+/// Add videos, subclips or bins to a string-out
+#[utoipa::path(post, path = "/api/v1/stringouts/{id}/items", tag = "stringouts",
+    params(("id" = StringoutId, Path)), request_body = NewStringoutItems,
+    responses((status = 200, body = Stringout), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn add_stringout_items(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Id(id): Id<StringoutId>,
+    Json(new): Json<NewStringoutItems>,
+) -> Result<axum::Json<Stringout>, Error> {
+    let edits = api.catalog.read(|catalog| {
+        let stringout = catalog.stringout(id);
+        let stringout = stringout.ok_or_else(|| Error::stringout_not_found(id))?;
+        let (_, items) = resolve(catalog, &access, Some(stringout.project), &new.items)?;
+        let edits = batches(items, new.before);
+        if edits.len() > 1 {
+            // Check all batches first, so that an invalid request adds nothing.
+            catalog.edited_stringout(stringout.clone(), edits.clone())?;
+        }
+        Ok::<_, Error>(edits)
+    })?;
+    edit(&api, caller, id, edits).await
+}
+
+/// Trim or rename an item, or choose whether it follows the newest version
+#[utoipa::path(patch, path = "/api/v1/stringouts/{id}/items/{item}", tag = "stringouts",
+    params(("id" = StringoutId, Path), ("item" = u32, Path)), request_body = StringoutItemChange,
+    responses((status = 200, body = Stringout), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn change_stringout_item(
+    State(api): State<Api>,
+    caller: Caller,
+    path: Result<Path<(StringoutId, u32)>, PathRejection>,
+    Json(change): Json<StringoutItemChange>,
+) -> Result<axum::Json<Stringout>, Error> {
+    let Path((id, item)) = path.map_err(|error| Error::bad_id(error.body_text()))?;
+    let mut items = timeline(&api, id)?.items.into_iter();
+    if let Some(source) = items.find(|it| it.id == item).and_then(|it| it.source) {
+        Source::of(&api, source.video)?.checked(FrameRange {
+            start: change.in_frame.unwrap_or(source.conform.source.start),
+            end: change.out_frame.unwrap_or(source.conform.source.end),
+        })?;
+    }
+    let change = Edit::Change(ChangeItem {
+        item,
+        name: change.name.map(|name| name.trim().to_owned()),
+        start: change.in_frame,
+        end: change.out_frame,
+        follows_newest: change.follow_newest,
+    });
+    edit(&api, caller, id, vec![change]).await
+}
+
+/// Reorder the items of a string-out
+#[utoipa::path(post, path = "/api/v1/stringouts/{id}/items/move", tag = "stringouts",
+    params(("id" = StringoutId, Path)), request_body = StringoutMove,
+    responses((status = 200, body = Stringout), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn move_stringout_items(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(id): Id<StringoutId>,
+    Json(StringoutMove { items, before }): Json<StringoutMove>,
+) -> Result<axum::Json<Stringout>, Error> {
+    check_count(items.len())?;
+    edit(&api, caller, id, vec![Edit::Move { items, before }]).await
+}
+
+/// Remove items from a string-out
+#[utoipa::path(post, path = "/api/v1/stringouts/{id}/items/remove", tag = "stringouts",
+    params(("id" = StringoutId, Path)), request_body = StringoutRemoval,
+    responses((status = 200, body = Stringout), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn remove_stringout_items(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(id): Id<StringoutId>,
+    Json(StringoutRemoval { items }): Json<StringoutRemoval>,
+) -> Result<axum::Json<Stringout>, Error> {
+    check_count(items.len())?;
+    edit(&api, caller, id, vec![Edit::Remove(items)]).await
+}
+
+/// Resolves subclips and bins into ranges of videos. Also returns their project, which must be
+/// `project` if that is given.
+pub(super) fn resolve(
+    catalog: &Catalog,
+    access: &Access,
+    mut project: Option<ProjectId>,
+    requested: &[NewStringoutItem],
+) -> Result<(Option<ProjectId>, Vec<NewItem>), Error> {
+    check_count(requested.len())?;
+    let visible = |id| catalog.video(id).filter(|it| access.0.sees(*it.project));
+    let mut items = Vec::new();
+    for new in requested {
+        let (videos, subclip) = match (new.video, new.clip, new.bin) {
+            (Some(id), None, None) => (vec![id], None),
+            (None, Some(id), None) => {
+                let subclip = catalog.clip(id).filter(|it| visible(it.video).is_some());
+                let subclip = subclip.ok_or_else(|| Error::clip_not_found(id))?;
+                (vec![subclip.video], Some(subclip))
+            }
+            (None, None, Some(id)) => {
+                let bin = catalog.bin(id).filter(|it| access.0.sees(*it.project));
+                bin.ok_or_else(|| Error::bin_not_found(id))?;
+                let mut videos = catalog.videos_within_bin(id, usize::MAX);
+                videos.retain(|id| visible(*id).is_some_and(|it| footage_probe(it).is_some()));
+                (videos, None)
+            }
+            _ => {
+                let detail = "Each item must have exactly one of `video`, `clip` or `bin`.";
+                return Err(invalid(detail));
+            }
+        };
+        check_count(items.len() + videos.len())?;
+        for id in videos {
+            let video = visible(id).ok_or_else(|| Error::video_not_found(id))?;
+            if *project.get_or_insert(*video.project) != *video.project {
+                return Err(invalid(format!(
+                    "{:?} is in another project. A string-out can only contain videos from its own project.",
+                    video.filename
+                )));
+            }
+            let name = new.name.as_ref().or_else(|| subclip.map(|it| &it.name));
+            items.push(NewItem {
+                video: id,
+                name: name.map_or("", |name| name.trim()).to_owned(),
+                frames: frames(catalog, id, new, subclip.map(|it| it.frames))?,
+                follows_newest: new.follow_newest.unwrap_or_default(),
+            });
+        }
+    }
+    Ok((project, items))
+}
+
+/// The validated range of a new item, or `None` for the whole video.
+fn frames(
+    catalog: &Catalog,
+    id: VideoId,
+    new: &NewStringoutItem,
+    subclip: Option<FrameRange>,
+) -> Result<Option<FrameRange>, Error> {
+    check_synced(catalog, id)?;
+    let source = Source::in_catalog(catalog, id)?;
+    let Some(probe) = catalog.video(id).and_then(|video| footage_probe(video)) else {
+        return Err(invalid(format!(
+            "{:?} is a still image or an audio file. A string-out can only contain videos.",
+            source.filename()
+        )));
+    };
+    let whole = FrameRange {
+        start: 0,
+        end: probe.video.frames,
+    };
+    let default = subclip.unwrap_or(whole);
+    let frames = source.checked(FrameRange {
+        start: new.in_frame.unwrap_or(default.start),
+        end: new.out_frame.unwrap_or(default.end),
+    })?;
+    Ok((frames != whole).then_some(frames))
+}
+
+/// Splits `items` into edits that each fit into a command.
+pub(super) fn batches(items: Vec<NewItem>, before: Option<u32>) -> Vec<Edit> {
+    let (mut edits, mut room) = (Vec::new(), 0);
+    for item in items {
+        let size = ITEM_BYTES + item.name.len();
+        match edits.last_mut() {
+            Some(Edit::Add { items, .. }) if size <= room => items.push(item),
+            _ => {
+                room = BATCH_BYTES;
+                let items = vec![item];
+                edits.push(Edit::Add { items, before });
+            }
+        }
+        room = room.saturating_sub(size);
+    }
+    edits
+}
+
+fn check_count(items: usize) -> Result<(), Error> {
+    if items <= ITEMS_MAX {
+        return Ok(());
+    }
+    let detail = format!("A string-out can have at most {ITEMS_MAX} items.");
+    Err(Error::bad_clip("limit_exceeded", detail))
+}
+
+fn invalid(detail: impl Into<String>) -> Error {
+    Error::bad_clip("bad_stringout_item", detail)
+}

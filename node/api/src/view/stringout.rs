@@ -1,0 +1,93 @@
+//! Converts string-outs into response bodies.
+
+use std::collections::BTreeSet;
+
+use catalog::Catalog;
+use catalog::editing::stringout::Stringout;
+use catalog::editing::stringout::render::RenderState;
+use catalog::editing::stringout::timeline::{ItemSource, TimelineId};
+use protocol::http::editing::stringout as body;
+use protocol::http::editing::subclip::ClipStatus;
+use protocol::subclip::Clock;
+
+use super::stills::thumbnails;
+use super::video::error;
+
+/// A string-out without its items. `wanted` are the timelines that the leader renders.
+pub(crate) fn summary(
+    catalog: &Catalog,
+    stringout: &Stringout,
+    wanted: &BTreeSet<TimelineId>,
+) -> body::Stringout {
+    let timeline = catalog.timeline_of(stringout);
+    let (status, progress_permille, error) = match catalog.render_state(&timeline) {
+        RenderState::Ready(_) => (ClipStatus::Ready, 1000, None),
+        _ if !wanted.contains(&timeline.id) => (ClipStatus::Virtual, 0, None),
+        RenderState::Failed(failure) => (ClipStatus::Failed, 0, Some(error(&failure))),
+        RenderState::Incomplete {
+            permille: 0,
+            is_running: false,
+        } => (ClipStatus::Queued, 0, None),
+        RenderState::Incomplete { permille, .. } => (ClipStatus::Rendering, permille, None),
+    };
+    let first = timeline.sources().find_map(|it| catalog.video(it.video));
+    body::Stringout {
+        id: stringout.id,
+        name: stringout.name.clone(),
+        project: stringout.project,
+        frame_rate: timeline.format.rate,
+        size: timeline.format.size,
+        duration_frames: timeline.frames(),
+        item_count: timeline.items.len() as u64,
+        gap_count: (timeline.items.len() - timeline.sources().count()) as u64,
+        items: Vec::new(),
+        thumbnails: first.map_or_else(Vec::new, |video| thumbnails(catalog, video)),
+        status,
+        progress_permille,
+        error,
+        created_at: stringout.created_at,
+        updated_at: stringout.updated_at,
+        deleted_at: stringout.trashed.map(|it| it.deleted_at),
+        kept_until: stringout.trashed.map(|it| it.kept_until),
+    }
+}
+
+pub(crate) fn with_items(catalog: &Catalog, stringout: &Stringout) -> body::Stringout {
+    let items = catalog.timeline_of(stringout).items.into_iter();
+    let items = items.map(|item| body::StringoutItem {
+        id: item.id,
+        start_frame: item.record.start,
+        duration_frames: item.record.len(),
+        source: item.source.and_then(|it| source(catalog, it)),
+    });
+    body::Stringout {
+        items: items.collect(),
+        ..summary(catalog, stringout, &catalog.wanted_timelines(catalog.at()))
+    }
+}
+
+fn source(catalog: &Catalog, source: ItemSource) -> Option<body::StringoutSource> {
+    let video = catalog.video(source.video)?;
+    let probe = video.probe.as_deref()?;
+    let clock = Clock::of(probe);
+    let timecode = |frame| clock.map(|clock| clock.at(frame).to_string());
+    let (conform, versions) = (source.conform, catalog.versions(video.id));
+    let comments = catalog.markers_of_video(video.id);
+    let comments = comments.filter(|it| conform.offsets(it.frames).is_some());
+    Some(body::StringoutSource {
+        video_id: video.id,
+        filename: video.filename.clone(),
+        name: source.name,
+        frame_rate: conform.source_rate,
+        video_frames: probe.video.frames,
+        in_frame: conform.source.start,
+        out_frame: conform.source.end,
+        in_timecode: timecode(conform.source.start),
+        out_timecode: timecode(conform.source.end),
+        follow_newest: source.follows_newest,
+        version: versions.iter().take_while(|id| **id != video.id).count() as u64 + 1,
+        versions: versions.len() as u64,
+        comments: comments.count() as u64,
+        thumbnail: thumbnails(catalog, video).into_iter().next(),
+    })
+}

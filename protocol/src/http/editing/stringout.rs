@@ -1,0 +1,175 @@
+//! Pure: HTTP bodies for string-outs.
+
+use serde::{Deserialize, Serialize};
+
+use crate::http::editing::subclip::ClipStatus;
+use crate::http::library::video::{Thumbnail, VideoError};
+use crate::id::{BinId, ClipId, ProjectId, StringoutId, VideoId};
+use crate::media::{FrameRate, Resolution};
+use crate::time::Timestamp;
+
+/// A string-out: an ordered list of subclips and whole videos from one project.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Stringout {
+    pub id: StringoutId,
+    pub name: String,
+    pub project: ProjectId,
+    /// The timeline's frame rate. Unless it is set, the first item that is added decides it.
+    pub frame_rate: FrameRate,
+    /// The frame size of the rendered file, which is chosen in the same way.
+    pub size: Resolution,
+    pub duration_frames: u64,
+    pub item_count: u64,
+    /// Number of items whose source is unavailable.
+    pub gap_count: u64,
+    /// The items in order. Empty in lists of string-outs.
+    pub items: Vec<StringoutItem>,
+    /// The posters of the first item's video.
+    pub thumbnails: Vec<Thumbnail>,
+    /// The status of the file with the current items; `virtual` if none was requested.
+    pub status: ClipStatus,
+    /// Progress of rendering the file, 0 to 1000.
+    pub progress_permille: u16,
+    /// Why rendering failed; `null` if it did not fail.
+    pub error: Option<VideoError>,
+    pub created_at: Timestamp,
+    pub updated_at: Timestamp,
+    /// When it was moved to the trash; `null` if it isn't there.
+    pub deleted_at: Option<Timestamp>,
+    /// When it will be permanently deleted from the trash.
+    pub kept_until: Option<Timestamp>,
+}
+
+/// An item of a string-out.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct StringoutItem {
+    /// Identifies the item within its string-out. It doesn't change when the item moves.
+    pub id: u32,
+    /// The item's first frame on the timeline.
+    pub start_frame: u64,
+    /// Its duration in timeline frames.
+    pub duration_frames: u64,
+    /// `null` for a gap: the video was deleted or moved to another project, or it no longer has
+    /// these frames.
+    pub source: Option<StringoutSource>,
+}
+
+/// The frames that an item shows. Its timeline frame `n` shows the source frame
+/// `in_frame + floor(n × source rate / timeline rate)`.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct StringoutSource {
+    /// The video that is shown, which is the newest version if the item follows versions.
+    pub video_id: VideoId,
+    pub filename: String,
+    /// The item's own name, or else the video's.
+    pub name: String,
+    pub frame_rate: FrameRate,
+    /// The duration of the whole video.
+    pub video_frames: u64,
+    pub in_frame: u64,
+    /// First frame after the item.
+    pub out_frame: u64,
+    #[serde(rename = "in")]
+    pub in_timecode: Option<String>,
+    #[serde(rename = "out")]
+    pub out_timecode: Option<String>,
+    pub follow_newest: bool,
+    /// The video's version number, starting at 1. `versions` is the total.
+    pub version: u64,
+    pub versions: u64,
+    /// Number of comments on the item's frames.
+    pub comments: u64,
+    /// The video's smallest poster.
+    pub thumbnail: Option<Thumbnail>,
+}
+
+/// The string-out to create.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct NewStringout {
+    pub name: String,
+    /// Defaults to the project of the first item, or else to the request's project.
+    pub project: Option<ProjectId>,
+    pub frame_rate: Option<FrameRate>,
+    pub size: Option<Resolution>,
+    #[serde(default)]
+    pub items: Vec<NewStringoutItem>,
+}
+
+/// Changes to a string-out; fields that are left out keep their value.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct StringoutChange {
+    pub name: Option<String>,
+    pub frame_rate: Option<FrameRate>,
+    pub size: Option<Resolution>,
+}
+
+/// An item to add. Set exactly one of `video`, `clip` and `bin`.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct NewStringoutItem {
+    pub video: Option<VideoId>,
+    /// A subclip, whose range and name are copied.
+    pub clip: Option<ClipId>,
+    /// All videos of a bin and its nested bins, sorted by name. Stills, audio files and videos that
+    /// haven't been analysed are left out.
+    pub bin: Option<BinId>,
+    /// Defaults to the start of the video or subclip.
+    pub in_frame: Option<u64>,
+    /// First frame after the item. Defaults to the end of the video or subclip.
+    pub out_frame: Option<u64>,
+    pub name: Option<String>,
+    /// Always show the newest version of the video.
+    pub follow_newest: Option<bool>,
+}
+
+/// Items to add to a string-out.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct NewStringoutItems {
+    pub items: Vec<NewStringoutItem>,
+    /// The ID of the item to insert them before. By default, they are appended.
+    pub before: Option<u32>,
+}
+
+/// Changes to an item; fields that are left out keep their value.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct StringoutItemChange {
+    /// An empty name shows the video's name.
+    pub name: Option<String>,
+    pub in_frame: Option<u64>,
+    /// First frame after the item.
+    pub out_frame: Option<u64>,
+    /// `false` keeps the version that the item shows now.
+    pub follow_newest: Option<bool>,
+}
+
+/// Items to move within a string-out.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct StringoutMove {
+    /// The IDs of the items, in their new order.
+    pub items: Vec<u32>,
+    /// The ID of the item to put them before. By default, they move to the end.
+    pub before: Option<u32>,
+}
+
+/// Items to remove from a string-out.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct StringoutRemoval {
+    /// The IDs of the items.
+    pub items: Vec<u32>,
+}
