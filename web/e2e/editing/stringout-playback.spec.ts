@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import type { Page } from "@playwright/test";
+import type { Client } from "../support/client.mjs";
 import { expect, poll, test } from "../support/fixtures.mjs";
 import { makeNumbered, paintedNumber, SHAPE } from "../support/numbered.mjs";
 import { button, expectText, press } from "../support/ui.mjs";
@@ -84,10 +85,10 @@ function expectOnlyItemFrames(name: string, shown: Shown[]): void {
 // With users, the videos are private and need playback grants.
 test.use({ seed: "team", viewport: { width: 1000, height: 600 } });
 
-test("a string-out shows no wrong or black frame at any cut", async ({ page, api, node, errors }) => {
+async function createCuts(page: Page, api: Client, folder: string) {
   const ids: string[] = [];
   for (const [index, { rate, frames, ...options }] of SOURCES.entries()) {
-    const file = join(node.folder, `${index}.mp4`);
+    const file = join(folder, `${index}.mp4`);
     await makeNumbered(file, rate, frames, { ...options, first: index * 1000 });
     ids.push(await api.upload(file));
   }
@@ -102,6 +103,19 @@ test("a string-out shows no wrong or black frame at any cut", async ({ page, api
     await page.goto(`/stringouts/${stringout.id}`);
     await expectNumber(page, ITEMS[0][0]);
   };
+  return { ids, stringout, open };
+}
+
+const keepBusy = (page: Page) =>
+  page.evaluate(() =>
+    setInterval(() => {
+      const until = performance.now() + 130;
+      while (performance.now() < until);
+    }, 310),
+  );
+
+test("a string-out shows no wrong or black frame at any cut", async ({ page, api, node, errors }) => {
+  const { ids, stringout, open } = await createCuts(page, api, node.folder);
 
   await test.step("playback", async () => {
     await open();
@@ -119,18 +133,11 @@ test("a string-out shows no wrong or black frame at any cut", async ({ page, api
     }
   });
 
-  for (const name of ["a busy page", "a busy page without VideoFrame"])
-    await test.step(name, async () => {
-      await open();
-      await page.evaluate(() =>
-        setInterval(() => {
-          const until = performance.now() + 130;
-          while (performance.now() < until);
-        }, 310),
-      );
-      expectOnlyItemFrames(name, await recordPlayback(page));
-      await page.addInitScript("delete globalThis.VideoFrame");
-    });
+  await test.step("a busy page", async () => {
+    await open();
+    await keepBusy(page);
+    expectOnlyItemFrames("busy", await recordPlayback(page));
+  });
 
   await test.step("a deleted source becomes a gap, and playback continues after it", async () => {
     errors.allow(new RegExp(`404.*${ids[0]}`));
@@ -141,6 +148,16 @@ test("a string-out shows no wrong or black frame at any cut", async ({ page, api
     await press(page, "Space");
     await poll(() => page.evaluate(paintedNumber, CANVAS)).not.toBeNull();
   });
+});
+
+test("a browser without VideoFrame stays inside the items", { tag: "@long" }, async ({ page, api, node }) => {
+  const { open } = await createCuts(page, api, node.folder);
+  await page.addInitScript("delete globalThis.VideoFrame");
+  for (const name of ["playback", "busy"]) {
+    await open();
+    if (name === "busy") await keepBusy(page);
+    expectOnlyItemFrames(name, await recordPlayback(page));
+  }
 });
 
 test.describe("a lazy source", { tag: "@long" }, () => {

@@ -34,7 +34,7 @@ export const STRINGOUT_KEYS: typeof KEYS = [
       [["Shift I", "Shift O"], "goto"],
       [["[", "]"], "nextComment"],
       [["Home", "End"], "edges"],
-      [["0", "9"], "tenths"],
+      [["1", "9"], "tenths"],
       [["T"], "timecode"],
       [["G"], "source"],
     ],

@@ -42,7 +42,9 @@ export function useWorkspace(saved: Stringout) {
   const nameOf = (from: number, to: number) =>
     from === to ? (items[from]?.source?.name ?? S.gapCount(1)) : S.itemCount(to - from + 1);
 
-  const [tab, setTab] = useState<"items" | "comments">("items");
+  const [tab, setTab] = useState<"items" | "comments">(() =>
+    new URLSearchParams(location.search).get("tab") === "comments" ? "comments" : "items",
+  );
   const [dialog, setDialog] = useState<DialogName | null>(null);
   /** The field that has been asked to take the focus. */
   const [field, setField] = useState<"name" | "comment" | null>(null);

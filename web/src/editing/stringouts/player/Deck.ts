@@ -18,6 +18,10 @@ const RETRY_MS = 400;
 const RETRIES_MAX = 8;
 /** Browsers release the decoder of an element that has been paused for a little longer than this. */
 const IDLE_MS = 6000;
+/** A browser selects frames up to two display refreshes ahead of the media clock. */
+const MARGIN_S = 0.04;
+/** How long a reading of the media clock is extrapolated. */
+const READING_MS = 2000;
 
 interface Seek {
   frame: number;
@@ -35,6 +39,7 @@ export class Deck {
   /** The time in seconds between `play` and the start of the media clock, once it is known. */
   latency: number | null = null;
   private started: { at: number; position: number } | null = null;
+  private readings: { at: number; position: number }[] = [];
   private seek: Seek | null = null;
   private retries = 0;
   private attachment: object | null = null;
@@ -110,6 +115,7 @@ export class Deck {
     if (element.playbackRate !== speed) element.playbackRate = speed;
     if (this.started) return;
     this.started = { at: performance.now(), position: element.currentTime };
+    this.readings = [this.started];
     this.latency = null;
     this.seek = null;
     // An element that has ended would start again from its first frame. The engine notices a refusal as a pause.
@@ -125,7 +131,8 @@ export class Deck {
   advance({ in_frame, out_frame, frame_rate }: StringoutSource, last: number): number {
     const { element, started } = this;
     const captured = capture(element, frame_rate);
-    const isInside = captured && captured.frame >= in_frame && captured.latest <= last;
+    const latest = captured?.isExact ? captured.frame : Math.floor(framesIn(this.latestTime(), frame_rate));
+    const isInside = captured && captured.frame >= in_frame && latest <= last;
     if (isInside && (!captured.isExact || captured.frame !== this.held?.frame)) this.hold(captured);
     else release(captured);
     const played = (element.currentTime - (started?.position ?? 0)) / element.playbackRate;
@@ -133,6 +140,22 @@ export class Deck {
     const left = element.ended ? 0 : secondsOf(out_frame, frame_rate) - element.currentTime;
     this.feed?.limitBuffer(Math.min(BUFFER_PLAYING_S, Math.max(0, left) + 1));
     return left / element.playbackRate;
+  }
+
+  /**
+   * The latest media time that the element can be showing. Under load, the media clock stalls while the frames follow
+   * the wall clock, and a browser that is asked less often selects frames further ahead.
+   */
+  private latestTime(): number {
+    const { currentTime, playbackRate } = this.element;
+    const now = performance.now();
+    const interval = (now - (this.readings.at(-1)?.at ?? now)) / 1000;
+    this.readings = [
+      ...this.readings.filter(({ at }) => now - at < READING_MS),
+      { at: now, position: currentTime },
+    ];
+    const times = this.readings.map(({ at, position }) => position + ((now - at) / 1000) * playbackRate);
+    return Math.max(...times) + (MARGIN_S + interval) * playbackRate;
   }
 
   private seekTo(frame: number, rate: FrameRate): void {

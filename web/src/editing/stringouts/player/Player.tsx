@@ -1,6 +1,15 @@
 // The string-out's player: the image, the timeline with its items, and the controls.
 
-import { lazy, Suspense, useCallback, useLayoutEffect, useRef, useState, type CSSProperties } from "react";
+import {
+  lazy,
+  Suspense,
+  useCallback,
+  useLayoutEffect,
+  useMemo,
+  useRef,
+  useState,
+  type CSSProperties,
+} from "react";
 import { useIdle } from "../../../playback/player/hooks";
 import { PLAYER } from "../../../playback/strings";
 import { UNMARKED } from "../../../playback/timeline/marks";
@@ -19,6 +28,9 @@ import { useTransport } from "./useTransport";
 
 const KeySheet = lazy(() => import("../../../playback/shortcuts/KeySheet"));
 
+/** Comments that are closer share a pin, because the timeline is rendered for every frame. */
+const PIN_PX = 8;
+
 export function Player({ workspace }: { workspace: Workspace }) {
   const { engine, stringout, comments, video, drawing, shownComment } = workspace;
   const { size, duration_frames: frames } = stringout;
@@ -29,8 +41,15 @@ export function Player({ workspace }: { workspace: Workspace }) {
   const isIdle = useIdle(workspace.player, fullscreen.on && speed !== 0);
   const screen = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => (screen.current ? engine.mount(screen.current) : undefined), [engine]);
-  const [width, setWidth] = useState(0);
-  const onView = useCallback((_view: View, pixels: number) => setWidth(pixels), []);
+  const [{ width, scale }, setZoom] = useState({ width: 0, scale: 0 });
+  const onView = useCallback(
+    ({ from, to }: View, width: number) => setZoom({ width, scale: width / (to - from) }),
+    [],
+  );
+  const pins = useMemo(
+    () => [...new Map(comments.map((each) => [Math.floor((each.in_frame * scale) / PIN_PX), each])).values()],
+    [comments, scale],
+  );
   const speedBeforeDrag = useRef(0);
   // The drawing in progress is on a source frame, and the comments are on timeline frames.
   const range = drawing.range?.in === engine.sourceFrame ? { in: frame, out: frame + 1 } : null;
@@ -84,7 +103,7 @@ export function Player({ workspace }: { workspace: Workspace }) {
             privateId={null}
             clips={[]}
             chosen={null}
-            markers={comments}
+            markers={pins}
             marks={UNMARKED}
             range={null}
             playing={speed !== 0}

@@ -2,21 +2,16 @@
 //
 // An element advances on another thread, so the frame that a script copies can be newer than any that was reported
 // before. A `VideoFrame` has its own timestamp and, unlike the decoders of WebCodecs, needs no secure context. In
-// browsers without it or its timestamps, the number comes from the media clock, with a safety margin.
+// browsers without it or its timestamps, the number comes from the media clock.
 
 import type { FrameRate } from "../../../api/types";
 
 export interface Capture {
   image: VideoFrame | HTMLCanvasElement;
   frame: number;
-  /** The image is no later than this frame. */
-  latest: number;
   /** Whether `frame` comes from the image itself. */
   isExact: boolean;
 }
-
-/** A browser selects frames up to two display refreshes ahead of the media clock. */
-const MARGIN_S = 0.04;
 
 /** Some browsers stamp a `VideoFrame` with 0 or the media clock. Set when one has the start time of a frame. */
 let hasTimestamps = false;
@@ -27,8 +22,7 @@ export const framesIn = (seconds: number, { num, den }: FrameRate): number => (s
 /** `null` if the element has no frame. The result must be released. */
 export function capture(element: HTMLVideoElement, rate: FrameRate): Capture | null {
   if (element.seeking || element.readyState < element.HAVE_CURRENT_DATA) return null;
-  const startedAt = performance.now();
-  const { currentTime, paused, playbackRate } = element;
+  const { currentTime } = element;
   const image = copyFrame(element);
   if (!image) return null;
   if ("timestamp" in image) {
@@ -36,11 +30,9 @@ export function capture(element: HTMLVideoElement, rate: FrameRate): Capture | n
     const errorUs = Math.abs(image.timestamp - secondsOf(frame, rate) * 1e6);
     const clockUs = Math.abs(image.timestamp - currentTime * 1e6);
     hasTimestamps ||= frame > 0 && errorUs < 100 && clockUs > 1000;
-    if (hasTimestamps) return { image, frame, latest: frame, isExact: true };
+    if (hasTimestamps) return { image, frame, isExact: true };
   }
-  const ahead = paused ? 0 : (MARGIN_S + (performance.now() - startedAt) / 1000) * playbackRate;
-  const frameAt = (seconds: number) => Math.floor(framesIn(seconds, rate));
-  return { image, frame: frameAt(currentTime), latest: frameAt(currentTime + ahead), isExact: false };
+  return { image, frame: Math.floor(framesIn(currentTime, rate)), isExact: false };
 }
 
 export function release(captured: Capture | null): void {
