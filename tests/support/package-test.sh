@@ -102,7 +102,8 @@ container() { systemd-nspawn --register=no --keep-unit --directory "$root" "$@";
 for suite in "$@"; do
   root=$work/$suite
   say "Making an empty Debian ($suite)."
-  mmdebstrap --quiet --variant=apt --include=curl,dbus,procps,systemd-sysv "$suite" "$root" 2>"$work/log" || {
+  # The container is thrown away, so dpkg needn't sync its files.
+  mmdebstrap --quiet --dpkgopt=force-unsafe-io --variant=apt --include=curl,dbus,procps,systemd-sysv "$suite" "$root" 2>"$work/log" || {
     tail -n 3 "$work/log"
     skip "$suite, because its packages cannot be installed"
     continue

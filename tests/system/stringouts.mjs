@@ -102,6 +102,7 @@ assert.equal((await renderAndCheck("reordered")).length, 1, "only the audio is e
 
 const saved = await post(`${path}/video`);
 await ready(`videos/${saved.id}`);
+assert.equal((await get(`videos/${saved.id}`)).look.look, "off", "the project's LUT isn't applied twice");
 await new Timeline(FORMAT, items).checkFrames(await download(`videos/${saved.id}/mp4`));
 
 // A piece whose audio has disappeared from the origin is rendered again.

@@ -21,9 +21,9 @@ import { makeFrames, uploadFrames } from "./support/sequence.mjs";
 import { button, menuItem, press } from "./support/ui.mjs";
 
 const SIZES = {
-  wall: { viewport: { width: 3840, height: 2160 } },
-  desktop: { viewport: { width: 1280, height: 800 } },
-  mobile: { viewport: { width: 360, height: 780 }, hasTouch: true, isMobile: true, deviceScaleFactor: 2 },
+  wall: { viewport: { width: 2560, height: 1440 } },
+  desktop: { viewport: { width: 1440, height: 900 } },
+  mobile: { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true, deviceScaleFactor: 2 },
 };
 const MANUAL = { viewport: { width: 1440, height: 900 }, colorScheme: "dark" };
 /** Time for images and animations to finish. */
@@ -110,8 +110,6 @@ async function capturePages() {
     ["library-selection", "/", (page) => page.getByRole("checkbox").nth(1).check({ force: true })],
     ["library-palette", "/", (page) => press(page, "Control+k")],
     ["library-nothing", "/?q=zzzz"],
-    ["all-subclips", "/subclips"],
-    ["inbox", "/inbox"],
     ["video", video, (page) => press(page, "Shift+3")],
     ["video-keys", video, (page) => press(page, "?")],
     ["video-quality", video, (page) => button(page, /^Quality/).click()],

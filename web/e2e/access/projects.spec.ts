@@ -130,3 +130,20 @@ test("shows who deleted the open video and restores it", async ({ page, node, vi
   await button(page, "Restore").click();
   await expect(page.locator(".timeline")).toBeVisible();
 });
+
+test("uploads into the open project, or into the chosen one", async ({ page, api }) => {
+  const upload = async (name) => {
+    await page
+      .getByTestId("file-picker")
+      .setInputFiles({ name, mimeType: "video/mp4", buffer: Buffer.from(name) });
+    await poll(() => api.list(`/videos?q=${name}`)).toHaveLength(1);
+    return (await api.list(`/videos?q=${name}`))[0].project;
+  };
+  const [coast, library] = [await project(api, "Coast"), await project(api, "Library")];
+  await page.goto(`/?project=${coast.id}`);
+  await page.getByRole("link", { name: "Upload", exact: true }).click();
+  await expect(page.getByLabel("Upload to project")).toHaveValue(coast.id);
+  expect(await upload("first.mp4")).toBe(coast.id);
+  await page.getByLabel("Upload to project").selectOption(library.id);
+  expect(await upload("second.mp4")).toBe(library.id);
+});

@@ -187,7 +187,8 @@ test("trims, undoes, comments, downloads and restores", async ({ page, api, vide
     await press(page, "Home", ..."..m");
     await enter(page, "Soft focus");
     await expect(button(page, "Go to 00:00:00:02")).toBeVisible();
-    expect(await api.list(`/videos/${videos.main.id}/markers`)).toMatchObject([{ in_frame: 5 }]);
+    // The selection was added oldest first.
+    expect(await api.list(`/videos/${videos.second.id}/markers`)).toMatchObject([{ in_frame: 5 }]);
     await press(page, "g");
     await expectFrame(page, 5);
     await page.goBack();
@@ -195,7 +196,9 @@ test("trims, undoes, comments, downloads and restores", async ({ page, api, vide
   });
 
   await test.step("render", async () => {
-    expect((await download(page, () => button(page, "Download MP4").click())).name).toBe("Selects.mp4");
+    // The second download starts without a render.
+    for (let round = 0; round < 2; round += 1)
+      expect((await download(page, () => button(page, "Download MP4").click())).name).toBe("Selects.mp4");
     await chooseFromMenu(page, "More actions", "Save as video");
     await expectText(page, "Added Selects.mp4 to the library.");
   });

@@ -76,8 +76,8 @@ test("collects subclips and search results in a string-out, and empties the tras
   await button(dialog, "Add").click();
   const path = `/stringouts/${(await api.list("/stringouts"))[0].id}`;
   await poll(async () => (await api.list(path)).map(({ source }) => source.name)).toEqual([
-    "Boat close",
     "Boat wide",
+    "Boat close",
     "Market evening.mov",
     "Market morning.mov",
   ]);

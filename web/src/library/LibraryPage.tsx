@@ -1,6 +1,6 @@
 // The library: all videos, with search, filters and selection. The URL contains the view.
 
-import { lazy, Suspense, useCallback, useMemo, useRef, useState } from "react";
+import { lazy, Suspense, useCallback, useLayoutEffect, useMemo, useRef, useState } from "react";
 import { useMe } from "../access/api";
 import { deleteVideo } from "../api/client";
 import { useVideos } from "../api/queries";
@@ -18,6 +18,8 @@ import { Filters } from "./search/Filters";
 import { titleOf } from "./search/title";
 import { useFacets } from "./tags/queries";
 import { hasRole } from "../access/projectRole";
+import { uploadTarget } from "../upload/project";
+import { inPlayOrder } from "./playOrder";
 import { LIBRARY } from "./strings";
 import { SHELL } from "../app/strings";
 import { Icon } from "../ui/Icon";
@@ -46,6 +48,10 @@ export function Library() {
   const me = useMe().data;
   const title = titleOf(view, useFacets(Boolean(view.bin || view.card)).data, me);
   const heading = usePageTitle(title);
+  const target = hasRole(me, "editor", view.project) ? view.project : null;
+  useLayoutEffect(() => {
+    uploadTarget.project = target;
+  }, [target]);
   // Without the layout, so that grid and list share one query.
   const videos = useVideos(
     useMemo(() => {
@@ -114,7 +120,7 @@ export function Library() {
     const targets = isLoadingAll ? [] : targetsOf(event, items, selection.ids);
     if (targets.length === 0 || !targets.every(({ project }) => hasRole(me, "editor", project))) return false;
     if (event.key.toLowerCase() !== "r") return rateByKey(event, client, targets);
-    addToStringout(client, { videos: targets }, event.shiftKey);
+    addToStringout(client, { videos: inPlayOrder(targets) }, event.shiftKey);
     return true;
   });
   const canAddAll =

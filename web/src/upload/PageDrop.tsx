@@ -5,14 +5,15 @@ import { useMe } from "../access/api";
 import { canUpload } from "../access/projectRole";
 import { SHELL } from "../app/strings";
 import { Icon } from "../ui/Icon";
-import { dropTarget, fileProjects } from "./project";
+import { assignProject, uploadTarget } from "./project";
 import { uploadFiles } from "./summary";
 
 const loadDropped = () => import("./dropped");
 
 export function PageDrop() {
   const [isOver, setOver] = useState(false);
-  const isAllowed = canUpload(useMe().data);
+  const me = useMe().data;
+  const isAllowed = canUpload(me);
   useLayoutEffect(() => {
     // `dragenter` of a child comes before `dragleave` of its parent. The pointer is outside when the depth is 0.
     let depth = 0;
@@ -45,8 +46,7 @@ export function PageDrop() {
       // The entries are readable only during this event, so this part cannot be in the lazy-loaded module.
       const entries = [...data.items].map((item) => item.webkitGetAsEntry?.() ?? null);
       const files = [...data.files];
-      if (files[0] && files.length === 1 && dropTarget.project)
-        fileProjects.set(files[0], dropTarget.project);
+      assignProject(files);
       void loadDropped().then(
         ({ takeEntries, takeFiles }) =>
           entries.some((entry) => entry?.isDirectory)
@@ -72,6 +72,7 @@ export function PageDrop() {
       <div>
         <Icon name="upload" />
         <p>{SHELL.drop}</p>
+        <p>{me?.projects.find(({ id }) => id === uploadTarget.project)?.name}</p>
       </div>
     </div>
   );

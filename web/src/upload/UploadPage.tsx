@@ -14,6 +14,7 @@ import { Icon } from "../ui/Icon";
 import { takeFiles } from "./dropped";
 import { NoProject, NotAllowed } from "./NotAllowed";
 import { PickButton } from "./PickButton";
+import { ProjectPicker } from "./ProjectPicker";
 import { totalOf } from "./queue/progress";
 import {
   addFiles,
@@ -54,6 +55,7 @@ export default function Upload() {
   return (
     <section className="upload">
       {title}
+      <ProjectPicker />
       <DropZone isSmall={sessions.length > 0} />
       <label className="upload-separate">
         <input

@@ -4,6 +4,7 @@ import { ApiError, request } from "../api/client";
 import type { components } from "../api/generated";
 import { hashOf } from "./queue/duplicates";
 import { fetchCard } from "../library/originals/api";
+import { assignProject, uploadTarget } from "./project";
 import type { Phase } from "./session";
 import type { CardFile } from "../api/types";
 
@@ -86,6 +87,11 @@ export async function rememberPlaces(
   files: readonly (readonly [path: string, file: File])[],
   skipped: readonly string[],
 ) {
+  const { project } = uploadTarget;
+  assignProject(
+    files.map(([, file]) => file),
+    project,
+  );
   const cards = new Map<string, [Place, File][]>();
   placesOf(files).forEach((place, index) => {
     const file = files[index]?.[1];
@@ -94,7 +100,7 @@ export async function rememberPlaces(
     cards.get(place.name)?.push([place, file]);
   });
   for (const [name, onCard] of cards) {
-    const match = await matchCard(name, onCard).catch(() => null);
+    const match = await matchCard(name, onCard, project).catch(() => null);
     const stored = new Set(match?.stored_paths);
     const contents = match && (await filesOnCard(match.id));
     const earlier = contents && [...contents.parts, ...contents.sidecars];
@@ -161,7 +167,7 @@ export function cardsOf(uploads: readonly (readonly [Place | null, Phase])[]) {
   return [...cards.values()];
 }
 
-async function matchCard(name: string, onCard: readonly [Place, File][]) {
+async function matchCard(name: string, onCard: readonly [Place, File][], project: string | null) {
   const files: components["schemas"]["ManifestFile"][] = [];
   for (const [{ path }, file] of onCard) {
     if (file.size === 0) continue;
@@ -170,7 +176,9 @@ async function matchCard(name: string, onCard: readonly [Place, File][]) {
     if (sample !== null) files.push({ path, size_bytes: file.size, sample });
   }
   if (files.length === 0) return null;
-  return request<components["schemas"]["CardMatch"]>("POST", "/cards/match", { body: { name, files } });
+  return request<components["schemas"]["CardMatch"]>("POST", "/cards/match", {
+    body: { name, files, ...(project && { project }) },
+  });
 }
 
 export function placeOf(file: File): Place | null {

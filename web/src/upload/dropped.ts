@@ -5,6 +5,7 @@ import { isCutList } from "../editing/timeline-import/recognise";
 import { navigate } from "../lib/router";
 import { placeOf } from "./cards";
 import { filesOf } from "./folders";
+import { assignProject, uploadTarget } from "./project";
 import { skippedFiles } from "./skipped";
 import { uploadFiles } from "./summary";
 import { routePath } from "../lib/basePath";
@@ -16,11 +17,13 @@ const LIST_IN_BUNDLE = "Info.fcpxml";
 
 /** Files without folders. */
 export async function takeFiles(files: readonly File[]) {
+  const { project } = uploadTarget;
   const { sequences, others } = await separateSequences(files.map((file) => [file.name, file]));
-  await distribute([...sequences, ...others.map(([, file]) => file)]);
+  await distribute([...sequences, ...others.map(([, file]) => file)], project);
 }
 
-async function distribute(files: readonly File[]) {
+async function distribute(files: readonly File[], project: string | null) {
+  assignProject(files, project);
   // Files in folders belong to a card, which keeps its lists.
   const areLists = await Promise.all(files.map((file) => placeOf(file) === null && isCutList(file)));
   uploadFiles(files.filter((_, index) => !areLists[index]));
@@ -29,12 +32,13 @@ async function distribute(files: readonly File[]) {
 
 /** Files and folders. */
 export async function takeEntries(entries: readonly FileSystemEntry[]) {
+  const { project } = uploadTarget;
   const isBundle = ({ name, isDirectory }: FileSystemEntry) => isDirectory && BUNDLE.test(name);
   const bundles = entries.filter(isBundle) as FileSystemDirectoryEntry[];
   const lists = await Promise.all(bundles.map(listIn));
   const skippedBefore = skippedFiles().size;
   const files = await filesOf(entries.filter((entry) => !isBundle(entry)));
-  await distribute(files);
+  await distribute(files, project);
   // Without an upload there is no panel to list the skipped files.
   if (files.length === 0 && skippedFiles().size > skippedBefore) navigate("/upload");
   showLists(lists.filter((list) => list !== null));

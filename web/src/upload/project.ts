@@ -1,6 +1,19 @@
 // The project that a file is uploaded to. For files without one, the node chooses the user's default project.
 
-export const fileProjects = new WeakMap<File, string>();
+import type { Me } from "../api/types";
+import { hasRole } from "../access/projectRole";
 
-/** The project for a single file that is dropped on the current page. */
-export const dropTarget: { project: string | null } = { project: null };
+export const fileProjects = new WeakMap<File, string | null>();
+
+/** The project for new uploads: the one that the user last opened or chose. */
+export const uploadTarget: { project: string | null } = { project: null };
+
+/** Fixes the project of files that have none yet, so that it can't change while they are queued. */
+export function assignProject(files: readonly File[], project: string | null = uploadTarget.project): void {
+  for (const file of files) if (!fileProjects.has(file)) fileProjects.set(file, project);
+}
+
+/** The projects that the user can upload to. */
+export function uploadProjects(me: Me | undefined): Me["projects"] {
+  return me?.projects.filter(({ id }) => hasRole(me, "editor", id)) ?? [];
+}

@@ -72,6 +72,7 @@ export const UPLOAD = texts("UPLOAD", {
   open: "Open",
   cards: "Cards",
   cardIncomplete: "Some of its files haven’t been uploaded yet.",
+  project: "Upload to project",
   separate: "Upload numbered images separately, not as a sequence",
   frames: (range: string, number: number) => `Frames ${range} (${count(number, "file")})`,
   framesExist: "Frames with these numbers already exist in",

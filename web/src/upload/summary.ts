@@ -1,6 +1,7 @@
 // The progress of uploads for the rest of the page, without loading the upload code.
 
 import { useSyncExternalStore } from "react";
+import { assignProject } from "./project";
 
 export interface UploadSummary {
   /** Number of active uploads. */
@@ -39,6 +40,7 @@ export function useUploadSummary(): UploadSummary {
 /** Uploads files. They are kept here until the upload code is loaded, which the panel of the uploads does. */
 export function uploadFiles(files: Iterable<File>) {
   pendingFiles = [...pendingFiles, ...files];
+  assignProject(pendingFiles);
   if (pendingFiles.length === 0) return;
   summary = { ...summary, listed: summary.listed + pendingFiles.length };
   emit();

@@ -3,11 +3,11 @@
 use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::Catalog;
-use catalog::access::caller::Caller;
+use catalog::access::caller::{AuthorId, Caller};
 use catalog::review::inbox::{INBOX_ITEMS_MAX, Item, MarkRead, Post, Reader};
 use protocol::http::Page;
 use protocol::http::problem::Problem;
-use protocol::http::review::inbox::{InboxChange, InboxItem};
+use protocol::http::review::inbox::{InboxChange, InboxItem, InboxStringout};
 use protocol::id::{CommentId, MarkerId};
 use protocol::subclip::Clock;
 use protocol::time::Timestamp;
@@ -66,7 +66,7 @@ pub(crate) async fn list_inbox(
         Page {
             next_cursor: last.map(|item| cursor::write((item.at, item.post), 0)),
             items: (items.iter().take(limit))
-                .map(|item| shown(catalog, item, mentions(item)))
+                .map(|item| shown(&api, catalog, item, mentions(item)))
                 .collect(),
             total,
         }
@@ -106,7 +106,7 @@ fn reader(access: &Access, author: Option<&str>) -> Reader {
     access.person().map_or_else(named, Reader::User)
 }
 
-fn shown(catalog: &Catalog, item: &Item<'_>, mentioned: bool) -> InboxItem {
+fn shown(api: &Api, catalog: &Catalog, item: &Item<'_>, mentioned: bool) -> InboxItem {
     let (video, frame) = (item.video, item.marker.frames.start);
     let probe = video.probe.as_deref().filter(|probe| !probe.is_still());
     InboxItem {
@@ -128,5 +128,29 @@ fn shown(catalog: &Catalog, item: &Item<'_>, mentioned: bool) -> InboxItem {
         resolved: item.marker.resolved.is_some(),
         read: item.is_read,
         created_at: item.at,
+        stringout: stringout(api, catalog, item),
     }
+}
+
+/// Finds the string-out through the guest's review link. It includes the video, so it is in a
+/// project that the reader can see.
+fn stringout(api: &Api, catalog: &Catalog, item: &Item<'_>) -> Option<InboxStringout> {
+    let Some(AuthorId::Guest(guest)) = *item.marker.by else {
+        return None;
+    };
+    let mut links = catalog
+        .shares()
+        .filter(|it| !it.options.stringouts.is_empty());
+    let link = links.find(|it| {
+        catalog.visit(it.id, guest).is_some() || api.transient.visits.contains(it.id, guest)
+    })?;
+    link.options.stringouts.iter().find_map(|id| {
+        let timeline = catalog.timeline_of(catalog.stringout(*id)?);
+        let frames = timeline.locate(item.video.id, item.marker.frames)?;
+        Some(InboxStringout {
+            id: *id,
+            name: timeline.name,
+            frame: frames.start,
+        })
+    })
 }

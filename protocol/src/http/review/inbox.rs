@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::id::{CommentId, MarkerId, ProjectId, VideoId};
+use crate::id::{CommentId, MarkerId, ProjectId, StringoutId, VideoId};
 use crate::time::Timestamp;
 
 /// A comment or reply by another user or a guest.
@@ -34,6 +34,18 @@ pub struct InboxItem {
     pub resolved: bool,
     pub read: bool,
     pub created_at: Timestamp,
+    /// The string-out on which a guest started the thread, if it still shows that frame.
+    pub stringout: Option<InboxStringout>,
+}
+
+/// The position of a comment on a string-out.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct InboxStringout {
+    pub id: StringoutId,
+    pub name: String,
+    /// The frame on the string-out's timeline.
+    pub frame: u64,
 }
 
 /// Marks inbox items as read or unread.

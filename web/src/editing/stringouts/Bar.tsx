@@ -122,7 +122,7 @@ export function Bar({ workspace, heading }: BarProps) {
       {dialog === "share" && <LazyShareDialog name={name} items={[]} stringouts={[id]} onClose={close} />}
       {dialog === "format" && <FormatDialog stringout={stringout} onClose={close} />}
       {(dialog === "download" || dialog === "saveAsVideo") && (
-        <RenderDialog stringout={stringout} purpose={dialog} onClose={close} />
+        <RenderDialog key={dialog} stringout={stringout} purpose={dialog} onClose={close} />
       )}
       {dialog === "export" && (
         <Suspense fallback={null}>

@@ -1,8 +1,7 @@
-// Renders a string-out if necessary, and then downloads it or saves it as a video.
+// Shows the progress of a string-out's render.
 
-import { useLayoutEffect } from "react";
-import { useMutation, useQueryClient } from "@tanstack/react-query";
-import { at } from "../../api/endpoint";
+import { useLayoutEffect, useRef, useState } from "react";
+import { useQueryClient } from "@tanstack/react-query";
 import type { Stringout } from "../../api/types";
 import { PLAYER } from "../../playback/strings";
 import { VIDEO } from "../../playback/video-page/strings";
@@ -13,39 +12,33 @@ import { notify } from "../../ui/notify";
 import { ProgressBar } from "../../ui/ProgressBar";
 import { Chip, JobChip } from "../../ui/StateChip";
 import { STATUS_WORDS } from "../../ui/statusStrings";
-import { cacheStringout, downloadUrl, renderStringout, saveAsVideo } from "./api";
+import { deliver, type Purpose } from "./deliver";
 import { STRINGOUTS as S } from "./strings";
 
 interface RenderDialogProps {
   stringout: Stringout;
-  purpose: "download" | "saveAsVideo";
+  purpose: Purpose;
   onClose: () => void;
 }
 
 export function RenderDialog({ stringout, purpose, onClose }: RenderDialogProps) {
-  const { id, status } = stringout;
   const client = useQueryClient();
-  const isReady = status === "ready";
-  const step = useMutation({
-    mutationFn: async (isRendered: boolean) => {
-      if (!isRendered) return cacheStringout(client, await renderStringout(id));
-      if (purpose === "download") {
-        Object.assign(document.createElement("a"), { href: at(downloadUrl(id)), download: "" }).click();
-      } else {
-        const video = await saveAsVideo(id);
-        notify(S.saved(video.filename), { link: { name: S.open, to: `/videos/${video.id}` } });
-      }
-    },
-  });
-  const next = () => step.mutate(isReady, { onSuccess: () => isReady && onClose() });
-  // biome-ignore lint/correctness/useExhaustiveDependencies: runs when the dialog opens and when the file is ready.
-  useLayoutEffect(next, [isReady]);
-  const stopped =
-    status === "failed"
-      ? (stringout.error?.message ?? VIDEO.renderFailed)
-      : status === "virtual" && S.changed;
-  const problem = step.error?.message ?? (step.isSuccess && stopped);
-  if (isReady && purpose === "download") return null;
+  const [problem, setProblem] = useState<string | null>(null);
+  const isOpen = useRef(true);
+  const start = () => {
+    setProblem(null);
+    deliver(client, stringout, purpose).then(
+      () => isOpen.current && onClose(),
+      ({ message }: Error) => (isOpen.current ? setProblem(message) : notify(message, { tone: "bad" })),
+    );
+  };
+  // biome-ignore lint/correctness/useExhaustiveDependencies: runs once, when the dialog opens.
+  useLayoutEffect(() => {
+    start();
+    return () => {
+      isOpen.current = false;
+    };
+  }, []);
   return (
     <Dialog title={S[purpose]} onClose={onClose}>
       {problem ? (
@@ -62,7 +55,7 @@ export function RenderDialog({ stringout, purpose, onClose }: RenderDialogProps)
       )}
       <DialogActions close={PLAYER.close} onClose={onClose}>
         {problem && (
-          <button className="button button-primary" type="button" onClick={next}>
+          <button className="button button-primary" type="button" onClick={start}>
             {PLAYER.tryAgain}
           </button>
         )}

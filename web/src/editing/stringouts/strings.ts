@@ -68,7 +68,7 @@ export const STRINGOUTS = texts("STRINGOUTS", {
   saveAsVideo: "Save as video",
   downloadHint: "The download starts when rendering is complete.",
   saveHint: "The video is added to the library when rendering is complete.",
-  closeHint: "If you close this dialog, rendering continues and you can come back for the file.",
+  closeHint: "You can close this dialog and keep working, but leave the browser tab open.",
   changed: "The string-out has changed and must be rendered again.",
   saved: (name: string) => `Added ${name} to the library.`,
   trash: "Move to Trash",

@@ -4,6 +4,7 @@ import { useState } from "react";
 import type { Video } from "../../api/types";
 import { download } from "../../lib/download";
 import { Camera } from "../../review/print/FrameGrabber";
+import { Icon } from "../../ui/Icon";
 import { fetchLut } from "../luts/api";
 import { tableOfLut } from "../luts/cache";
 import { Painter } from "../luts/Painter";
@@ -16,18 +17,26 @@ interface StillButtonProps {
   video: Video;
   frame: number;
   lut: string | null;
-  onDone: () => void;
+  className?: string;
+  onDone?: () => void;
   onError: (message: string | null) => void;
 }
 
-export function StillButton({ video, frame, lut, onDone, onError }: StillButtonProps) {
+export function StillButton({
+  video,
+  frame,
+  lut,
+  className = "button button-small",
+  onDone,
+  onError,
+}: StillButtonProps) {
   const [isCapturing, setCapturing] = useState(false);
   const { frame_rate: rate, duration_frames: frames } = video;
   if (rate === null || frames === null) return null;
   return (
     <>
       <button
-        className="button button-small"
+        className={className}
         type="button"
         aria-disabled={isCapturing}
         onClick={() => {
@@ -35,7 +44,8 @@ export function StillButton({ video, frame, lut, onDone, onError }: StillButtonP
           setCapturing(true);
         }}
       >
-        {isCapturing ? EXPORT.capturing : EXPORT.still}
+        <Icon name="download" />
+        <span>{isCapturing ? EXPORT.capturing : EXPORT.still}</span>
       </button>
       {isCapturing && (
         <Camera
@@ -49,7 +59,7 @@ export function StillButton({ video, frame, lut, onDone, onError }: StillButtonP
             setCapturing(false);
             if (!image) return onError(EXPORT.stillFailed);
             download(image, stillName(video, captured, rate));
-            onDone();
+            onDone?.();
           }}
         />
       )}

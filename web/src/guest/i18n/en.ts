@@ -161,7 +161,7 @@ export const en = {
     noFolders: "Folders can’t be uploaded here. Drop the files inside them instead.",
     failed: "The upload failed. Try again, or contact the sender.",
     errors: {
-      quota_exceeded: "Not enough space left. Ask the sender to raise the limit.",
+      quota_exceeded: "Not enough space left. Ask the link’s owner to raise the limit.",
       too_large: "This file is too large.",
       empty_file: "This file is empty.",
       unreadable: "This file can’t be read. Choose it again.",

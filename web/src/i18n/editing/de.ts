@@ -175,8 +175,7 @@ export default {
     saveAsVideo: "Als Video speichern",
     downloadHint: "Der Download beginnt, sobald das Rendern abgeschlossen ist.",
     saveHint: "Das Video wird der Bibliothek hinzugefügt, sobald das Rendern abgeschlossen ist.",
-    closeHint:
-      "Wenn Sie diesen Dialog schließen, läuft das Rendern weiter und Sie können die Datei später abrufen.",
+    closeHint: "Sie können diesen Dialog schließen und weiterarbeiten. Lassen Sie den Browser-Tab geöffnet.",
     changed: "Der String-out wurde geändert und muss erneut gerendert werden.",
     saved: (name) => `${name} zur Bibliothek hinzugefügt.`,
     trash: "In den Papierkorb",

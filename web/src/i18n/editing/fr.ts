@@ -178,8 +178,7 @@ export default {
     saveAsVideo: "Enregistrer comme vidéo",
     downloadHint: "Le téléchargement démarre à la fin du rendu.",
     saveHint: "La vidéo est ajoutée à la bibliothèque à la fin du rendu.",
-    closeHint:
-      "Si vous fermez cette fenêtre, le rendu continue et vous pourrez récupérer le fichier plus tard.",
+    closeHint: "Vous pouvez fermer cette fenêtre et continuer à travailler, mais laissez l’onglet ouvert.",
     changed: "Le bout-à-bout a changé : il faut relancer le rendu.",
     saved: (name) => `${name} ajouté à la bibliothèque.`,
     trash: "Mettre à la corbeille",

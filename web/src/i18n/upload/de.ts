@@ -73,6 +73,7 @@ export default {
     open: "Öffnen",
     cards: "Karten",
     cardIncomplete: "Einige ihrer Dateien sind noch nicht hochgeladen.",
+    project: "In Projekt hochladen",
     separate: "Nummerierte Bilder einzeln statt als Bildsequenz hochladen",
     frames: (range, number) => `Frames ${range} (${files(number)})`,
     framesExist: "Frames mit diesen Nummern gibt es bereits in",

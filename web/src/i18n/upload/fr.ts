@@ -72,6 +72,7 @@ export default {
     open: "Ouvrir",
     cards: "Cartes",
     cardIncomplete: "Certains de ses fichiers n’ont pas encore été importés.",
+    project: "Importer dans le projet",
     separate: "Importer les images numérotées séparément, et non comme une séquence",
     frames: (range, number) => `Images ${range} (${files(number)})`,
     framesExist: "Des images portant ces numéros existent déjà dans",

@@ -29,6 +29,7 @@ import { SELECTION } from "../selection/strings";
 import { usePermissions } from "../../access/permissions";
 import { exportSubclips, isExportable, retryFailedJobs } from "./bulk";
 import { addToStringout } from "../../editing/stringouts/add";
+import { inPlayOrder } from "../playOrder";
 import { MARKS } from "../../playback/strings";
 import { hasMp4, mp4Url } from "../downloads/mp4";
 import { rate, STARS } from "../rating/rate";
@@ -158,7 +159,7 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
       key: "stringout",
       name: MARKS.stringout,
       icon: "stringout",
-      run: () => addToStringout(client, { videos }, true),
+      run: () => addToStringout(client, { videos: inPlayOrder(videos) }, true),
     }),
     ...only<Action>(allowed.edit, {
       key: "rate",

@@ -1,16 +1,17 @@
 // The downloads of a video: the original, its checksum file, MP4 files and edit proxies.
 
 import { lazy, Suspense } from "react";
-import type { Video } from "../../api/types";
 import { useCommands } from "../../app/command-palette/commands";
 import { useEditProxies } from "../../editing/edit-proxies/useEditProxies";
 import { presetName, PROXIES } from "../../editing/edit-proxies/strings";
 import { VIDEO } from "../../playback/video-page/strings";
 import { Popover } from "../../ui/Popover";
+import type { StillProps } from "./DownloadMenu";
 
 const DownloadMenu = lazy(() => import("./DownloadMenu"));
 
-export function Download({ video }: { video: Video }) {
+export function Download(props: StillProps) {
+  const { video } = props;
   const hasProxies = video.duration_frames !== null && !video.is_still;
   const editProxies = useEditProxies(video, hasProxies);
   useCommands(
@@ -24,7 +25,7 @@ export function Download({ video }: { video: Video }) {
   return (
     <Popover label={VIDEO.download} icon="download">
       <Suspense fallback={null}>
-        <DownloadMenu video={video} proxies={editProxies} hasProxies={hasProxies} />
+        <DownloadMenu {...props} proxies={editProxies} hasProxies={hasProxies} />
       </Suspense>
     </Popover>
   );

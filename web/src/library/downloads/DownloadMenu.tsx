@@ -1,11 +1,15 @@
 // The entries of a video's download menu.
 
-import { useLayoutEffect } from "react";
+import { useLayoutEffect, type RefObject } from "react";
 import type { Video } from "../../api/types";
 import Proxies from "../../editing/edit-proxies/Proxies";
 import type { EditProxies } from "../../editing/edit-proxies/useEditProxies";
 import { OtherTracks } from "../../editing/audio-sync/OtherTracks";
 import { bytes } from "../../lib/format";
+import { useRestingFrame } from "../../playback/player/playhead";
+import type { Editor } from "../../playback/video-page/useEditor";
+import type { PlayerHandle } from "../../playback/player/Player";
+import { StillButton } from "../../editing/timeline-export/StillButton";
 import { VIDEO } from "../../playback/video-page/strings";
 import { Icon } from "../../ui/Icon";
 import { notify } from "../../ui/notify";
@@ -13,13 +17,19 @@ import { downloadArchive, originalUrl } from "../api";
 import { filesOf, totalBytes } from "../parts";
 import { Mp4Files } from "./Mp4Files";
 
-interface DownloadMenuProps {
+export interface StillProps {
   video: Video;
+  editor: Editor;
+  player: RefObject<PlayerHandle | null>;
+}
+
+interface DownloadMenuProps extends StillProps {
   proxies: EditProxies;
   hasProxies: boolean;
 }
 
-export default function DownloadMenu({ video, proxies, hasProxies }: DownloadMenuProps) {
+export default function DownloadMenu({ video, editor, player, proxies, hasProxies }: DownloadMenuProps) {
+  const frame = useRestingFrame(editor.playhead);
   // On first use, the popover opens before this code has loaded.
   useLayoutEffect(
     () => document.querySelector<HTMLElement>(".popover .download")?.focus({ preventScroll: true }),
@@ -29,6 +39,15 @@ export default function DownloadMenu({ video, proxies, hasProxies }: DownloadMen
     <>
       {proxies.can.originals && <Original video={video} />}
       <Mp4Files video={video} />
+      {hasProxies && video.video_codec !== "none" && (
+        <StillButton
+          className="download"
+          video={video}
+          frame={frame}
+          lut={player.current?.lut?.() ?? null}
+          onError={(message) => message && notify(message, { tone: "bad" })}
+        />
+      )}
       {hasProxies && (
         <>
           <Proxies {...proxies} />

@@ -4,6 +4,7 @@ import { useQueryClient } from "@tanstack/react-query";
 import type { Video } from "../../api/types";
 import { useChange } from "../../api/useChange";
 import { addToStringout } from "../../editing/stringouts/add";
+import { inPlayOrder } from "../playOrder";
 import { Icon } from "../../ui/Icon";
 import { LIBRARY } from "../strings";
 import { FILTERS as F } from "./strings";
@@ -32,7 +33,11 @@ export default function AddResults({ total, isStale, load }: AddResultsProps) {
       className="button button-small chips-end"
       type="button"
       disabled={busy || isStale}
-      onClick={() => void run(loadAll).then((videos) => videos && addToStringout(client, { videos }, true))}
+      onClick={() =>
+        void run(loadAll).then(
+          (videos) => videos && addToStringout(client, { videos: inPlayOrder(videos) }, true),
+        )
+      }
     >
       <Icon name="stringout" />
       {F.addAll}

@@ -7,6 +7,7 @@ import { allowedIn } from "../../access/permissions";
 import type { Me } from "../../api/types";
 import { SHELL } from "../../app/strings";
 import { addToStringout } from "../../editing/stringouts/add";
+import { inPlayOrder } from "../playOrder";
 import { deleteClip } from "../../editing/subclips/api";
 import { plural } from "../../lib/format";
 import { deleteWithUndo } from "../../lib/undoableDelete";
@@ -98,7 +99,7 @@ export function SubclipList({ query, items, total, projects }: SubclipListProps)
         key: "stringout",
         name: MARKS.stringout,
         icon: "stringout",
-        run: () => addToStringout(client, { clips }, true),
+        run: () => addToStringout(client, { clips: inPlayOrder(clips) }, true),
       },
       share && { key: "share", name: SELECTION.share, icon: "link", run: () => setShared(clips) },
       one && {
@@ -113,7 +114,7 @@ export function SubclipList({ query, items, total, projects }: SubclipListProps)
   };
   usePlainKeys((event) => {
     const clips = event.key.toLowerCase() === "r" ? targetsOf(event, items, selection.ids) : [];
-    if (canEdit(clips)) addToStringout(client, { clips }, event.shiftKey);
+    if (canEdit(clips)) addToStringout(client, { clips: inPlayOrder(clips) }, event.shiftKey);
     return clips.length > 0;
   });
 

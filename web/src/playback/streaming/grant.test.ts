@@ -12,6 +12,7 @@ it("moves plain URLs, URLs of an older grant and URLs of a CDN to the new grant"
   expect(withGrant("https://cdn.example.com/reel/hls/v/g/a.m4s", `https://cdn.example.com/reel${NEW}`)).toBe(
     `https://cdn.example.com/reel${NEW}v/g/a.m4s`,
   );
+  expect(withGrant("/hls/steering.json?x=1", NEW)).toBe("/hls/steering.json?x=1");
   expect(withGrant("blob:nothing", NEW)).toBe("blob:nothing");
 });
 

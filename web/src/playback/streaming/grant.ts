@@ -11,9 +11,9 @@ const RETRY_MS = 15_000;
 
 export const requestGrant = (video: string) => request<Grant>("POST", `/videos/${encode(video)}/grant`);
 
-/** Replaces the prefix of a plain URL, or of one with an older grant. */
+/** Replaces the prefix of a plain URL, or of one with an older grant. The steering manifest belongs to no video. */
 export function withGrant(url: string, prefix: string): string {
-  const match = /^(?:https?:\/\/[^/]+)?(?:\/[^?#]*?)??\/hls\/(?:s\/[^/]+\/)?(.+)$/.exec(url);
+  const match = /^(?:https?:\/\/[^/]+)?(?:\/[^?#]*?)??\/hls\/(?:s\/[^/]+\/)?([^/?]+\/.+)$/.exec(url);
   return match ? `${prefix}${match[1]}` : url;
 }
 

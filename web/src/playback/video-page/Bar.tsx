@@ -24,6 +24,7 @@ import { VersionMenu } from "../../review/versions/VersionMenu";
 import { copyLink } from "./copyLink";
 import { Download } from "../../library/downloads/Download";
 import { hasOriginal } from "../../library/parts";
+import type { PlayerHandle } from "../player/Player";
 import { Name } from "./Name";
 import { Neighbours } from "./Neighbours";
 import { useQueryClient } from "@tanstack/react-query";
@@ -38,12 +39,13 @@ const ProxyDialog = lazy(() => import("../../editing/edit-proxies/ProxyDialog"))
 type DialogName = "labels" | "proxies";
 
 interface BarProps {
+  player: RefObject<PlayerHandle | null>;
   video: Video;
   editor: Editor;
   heading: RefObject<HTMLHeadingElement | null>;
 }
 
-export function Bar({ video, editor, heading }: BarProps) {
+export function Bar({ video, editor, heading, player }: BarProps) {
   const [renaming, setRenaming] = useState(false);
   const [dialog, setDialog] = useState<DialogName | null>(null);
   const newVersion = useNewVersion(video);
@@ -67,7 +69,9 @@ export function Bar({ video, editor, heading }: BarProps) {
         </div>
       )}
       <Neighbours video={video.id} />
-      {editor.can.download && hasOriginal(video) && <Download video={video} />}
+      {editor.can.download && hasOriginal(video) && (
+        <Download video={video} editor={editor} player={player} />
+      )}
       <Share video={video} editor={editor} />
       <Actions
         video={video}

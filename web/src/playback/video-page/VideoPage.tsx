@@ -55,7 +55,7 @@ function VideoArticle(props: { video: Video; heading: RefObject<HTMLHeadingEleme
   useShown("video");
   return (
     <article className="video">
-      <Bar video={video} editor={editor} heading={heading} />
+      <Bar video={video} editor={editor} heading={heading} player={player} />
       <Stage
         video={video}
         editor={editor}

@@ -26,7 +26,11 @@ export function InboxRow({ item, nowMs, onMark }: InboxRowProps) {
   return (
     <li className="inbox-item" data-unread={!read || undefined}>
       <Link
-        to={placeUrl(item.video_id, { kind: "comment", id: item.marker_id })}
+        to={
+          item.stringout
+            ? `/stringouts/${item.stringout.id}?frame=${item.stringout.frame}&tab=comments`
+            : placeUrl(item.video_id, { kind: "comment", id: item.marker_id })
+        }
         onClick={onOpen}
         onAuxClick={({ button }) => button === 1 && onOpen()}
       >
@@ -47,7 +51,7 @@ export function InboxRow({ item, nowMs, onMark }: InboxRowProps) {
           </span>
           <span className="inbox-text">{item.text || I.drawing}</span>
           <span className="inbox-place numeric">
-            {[item.timecode, item.filename].filter(Boolean).join(" · ")}
+            {[item.stringout?.name, item.timecode, item.filename].filter(Boolean).join(" · ")}
           </span>
         </span>
         <SmallPoster url={item.thumbnail_url} />

@@ -55,7 +55,7 @@ export function ShareFields({ title, items, share, hasOptions }: ShareFieldsProp
       <Choices label={S.allowed}>
         <Choice name="comments" label={S.comments} defaultChecked={share?.comments ?? true} />
         {items.length > 0 && (
-          <Choice name="verdicts" label={S.approvals} defaultChecked={share?.verdicts ?? true} />
+          <Choice name="verdicts" label={S.approvals} defaultChecked={share?.verdicts ?? !hasSubclips} />
         )}
         {hasOptions && hasMp4 && (
           <Choice name="mp4" label={S.mp4} defaultChecked={share?.download_mp4 ?? false} />

@@ -7,7 +7,7 @@ import type { Video } from "../../api/types";
 import { useCommands } from "../../app/command-palette/commands";
 import { SHELL } from "../../app/strings";
 import { notify } from "../../ui/notify";
-import { dropTarget } from "../../upload/project";
+import { uploadTarget } from "../../upload/project";
 import { VERSIONS as V } from "./strings";
 
 const DropDialog = lazy(() => import("./DropDialog"));
@@ -20,15 +20,12 @@ export function useNewVersion(video: Video) {
   useLayoutEffect(() => {
     if (!isAllowed) return;
     // The page's drop zone starts the upload.
-    dropTarget.project = video.project;
+    uploadTarget.project = video.project;
     const onDrop = ({ dataTransfer }: DragEvent) => {
       if (dataTransfer?.files.length === 1) setDropped(dataTransfer.files[0] ?? null);
     };
     addEventListener("drop", onDrop);
-    return () => {
-      dropTarget.project = null;
-      removeEventListener("drop", onDrop);
-    };
+    return () => removeEventListener("drop", onDrop);
   }, [isAllowed, video.project]);
   const choose = () => {
     const picker = document.createElement("input");

@@ -448,10 +448,14 @@ async function startSequence(key: string, entry: Entry, sequence: FoundSequence)
   const starts = ++entry.starts;
   const isCurrent = () => entry.starts === starts && isSending(key);
   try {
-    const plan = await planUpload(sequence, () => {
-      if (!isCurrent()) throw new Error("The upload was stopped.");
-      dispatch(key, { kind: "progress", atMs: Date.now(), sentBytes: 0 });
-    });
+    const plan = await planUpload(
+      sequence,
+      () => {
+        if (!isCurrent()) throw new Error("The upload was stopped.");
+        dispatch(key, { kind: "progress", atMs: Date.now(), sentBytes: 0 });
+      },
+      fileProjects.get(entry.file),
+    );
     if (!isCurrent()) return;
     // A browser doesn't reveal full paths, so these could be the frames of another shot with the same names.
     if (plan.replaces)

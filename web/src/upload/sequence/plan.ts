@@ -22,10 +22,14 @@ export interface Plan {
 }
 
 /** Comparing frames takes a while, so `onProgress` is called after each. */
-export async function planUpload(sequence: FoundSequence, onProgress: () => void): Promise<Plan> {
+export async function planUpload(
+  sequence: FoundSequence,
+  onProgress: () => void,
+  project?: string | null,
+): Promise<Plan> {
   const { pattern, folder, frames } = sequence;
   const { video, is_new } = await request<Body<"OpenedSequence">>("POST", "/sequences", {
-    body: { pattern, folder },
+    body: { pattern, folder, ...(project && { project }) },
   });
   const stored = is_new ? new Map<number, FrameFile>() : await storedFrames(video);
   const unsent: File[] = [];

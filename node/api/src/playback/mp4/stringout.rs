@@ -6,14 +6,18 @@ use axum::Extension;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
+use catalog::Command;
 use catalog::access::caller::Caller;
+use catalog::editing::colour_transform::{Look, SetLook, TransformScope};
 use catalog::editing::stringout::render::Rendered;
 use catalog::editing::stringout::timeline::Timeline;
 use node_base::runtime::join;
 use node_ingest::upload::generated::GeneratedFile;
+use protocol::cluster::format_level::Only;
 use protocol::http::library::video::Video;
 use protocol::http::problem::Problem;
 use protocol::id::StringoutId;
+use tracing::warn;
 
 use super::layout::Layout;
 use super::source::Source;
@@ -82,7 +86,18 @@ pub(crate) async fn save_stringout_as_video(
         let bytes = layout.stream(api.edge.clone(), 0..size_bytes);
         let imported = Box::pin(uploads.import_generated(caller, file, bytes, COPY_WAIT));
         Ok(match imported.await {
-            Ok(id) => (StatusCode::CREATED, axum::Json(video::shown(&api, id)?)).into_response(),
+            Ok(id) => {
+                // The sources' LUTs are baked in, so the project's LUT must not be applied again.
+                let no_lut = SetLook {
+                    of: TransformScope::Video(id),
+                    look: Some(Look::Off),
+                };
+                let command = Command::SetLook(Only(no_lut));
+                if let Err(error) = api.catalog.propose(Caller::Node, command).await {
+                    warn!(video = %id, %error, "cannot turn off the LUT of a saved string-out");
+                }
+                (StatusCode::CREATED, axum::Json(video::shown(&api, id)?)).into_response()
+            }
             // The sender is this node, which has failed to read a segment.
             Err(node_ingest::upload::Error::Gone(why)) => {
                 return Err(node_core::edge::Error::Unavailable(why.into()).into());

@@ -30,6 +30,11 @@ const WAITING_MAX: usize = 10_000;
 pub(crate) struct Visits(Arc<Mutex<BTreeMap<(ShareId, GuestId), Visit>>>);
 
 impl Visits {
+    pub(crate) fn contains(&self, share: ShareId, guest: GuestId) -> bool {
+        let visits = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        visits.contains_key(&(share, guest))
+    }
+
     pub(super) fn opened(&self, guest: &Guest, now: Timestamp) {
         self.note(guest, now, |_| {});
     }

@@ -76,6 +76,10 @@ async fn a_guests_comment_lands_on_the_source_frame() {
     let comments = guest.review().await.videos.remove(0).notes;
     let frames: Vec<_> = comments.iter().map(|it| it.in_frame).collect();
     assert_eq!(frames, [3]);
+    let inbox: Value = node.by("editor", "GET", "/api/v1/inbox", "").await.json();
+    let places = inbox["items"].as_array().unwrap().iter();
+    let places = places.filter_map(|item| item["stringout"]["frame"].as_u64());
+    assert!(places.eq([3]), "{inbox}");
     let stale = guest.ask(Method::POST, &path, &new).await;
     stale.check_problem(409, "timeline_changed");
     let reply = json!({ "text": "Hello", "name": "Guest" });
