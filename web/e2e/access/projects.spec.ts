@@ -140,6 +140,8 @@ test("uploads into the open project, or into the chosen one", async ({ page, api
     return (await api.list(`/videos?q=${name}`))[0].project;
   };
   const [coast, library] = [await project(api, "Coast"), await project(api, "Library")];
+  await page.goto("/upload");
+  await expect(page.getByLabel("Upload to project")).toHaveValue(library.id);
   await page.goto(`/?project=${coast.id}`);
   await page.getByRole("link", { name: "Upload", exact: true }).click();
   await expect(page.getByLabel("Upload to project")).toHaveValue(coast.id);

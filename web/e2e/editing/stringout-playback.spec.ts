@@ -14,10 +14,13 @@ const SOURCES = [
 ];
 
 /** In and out points. They include single frames, one source twice in a row, and the ends of sources. */
-const ITEMS =
-  "10-30 1020-1038 2031-2055 3005-3017 143-158 60-70 1050-1051 3030-3032 2080-2100 0-7 1078-1090 2010-2011 3060-3072 100-110 3040-3050 1000-1012 120-125"
-    .split(" ")
-    .map((range) => range.split("-").map(Number));
+const SHORT_ITEMS =
+  "10-30 1020-1038 2031-2055 3005-3017 143-158 60-70 1050-1051 3030-3032 2080-2100 0-7 1078-1090 2010-2011 3060-3072 100-110 3040-3050 1000-1012 120-125";
+/** With `TYPICAL=1`, the reported holds are those of items that last one or two seconds. */
+const TYPICAL_ITEMS = "10-50 1002-1044 2011-2091 3001-3034 130-170 1047-1088 3037-3070 70-110";
+const ITEMS = (process.env.TYPICAL ? TYPICAL_ITEMS : SHORT_ITEMS)
+  .split(" ")
+  .map((range) => range.split("-").map(Number));
 
 const CANVAS = [...SHAPE, ".stringout-screen canvas"];
 

@@ -10,7 +10,9 @@ import { UPLOAD } from "./strings";
 export function ProjectPicker() {
   const projects = uploadProjects(useMe().data);
   const [chosen, setChosen] = useState(uploadTarget.project);
-  const project = (projects.find(({ id }) => id === chosen) ?? projects[0])?.id;
+  // The default project has the lowest ID.
+  const ids = projects.map(({ id }) => id).sort();
+  const project = ids.find((id) => id === chosen) ?? ids[0];
   useLayoutEffect(() => {
     if (project) uploadTarget.project = project;
   }, [project]);

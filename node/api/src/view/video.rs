@@ -79,7 +79,6 @@ pub(crate) fn stored(catalog: &Catalog, video: &Video) -> Option<GenerationId> {
 }
 
 /// Converts a video. [`crate::render::stalled::explain`] adds why it is not progressing.
-#[expect(clippy::too_many_lines, reason = "one expression per field")]
 pub(crate) fn video(
     catalog: &Catalog,
     figures: &LiveStats,
