@@ -1,7 +1,7 @@
 // The frame of every settings page: the side navigation and the page's header.
 
 import "./access.css";
-import { useLayoutEffect, useRef, type ReactNode } from "react";
+import type { ReactNode } from "react";
 import { loadPage } from "../app/routes";
 import { Link, usePath } from "../lib/router";
 import { Icon } from "../ui/Icon";
@@ -16,15 +16,9 @@ export function Settings({ children, ...header }: PageHeaderProps & { children: 
   const me = useMe().data;
   const pages = settingsPages(me);
   const isForbidden = me?.has_people && !pages.some((page) => page.path === path);
-  const nav = useRef<HTMLElement>(null);
-  // On a phone, the navigation is one row that scrolls.
-  useLayoutEffect(() => {
-    const link = nav.current?.querySelector<HTMLElement>("[aria-current]");
-    if (me && link) nav.current?.scrollTo(link.offsetLeft - (innerWidth - link.offsetWidth) / 2, 0);
-  }, [me]);
   return (
     <div className="settings">
-      <nav className="settings-nav" aria-label={ACCESS.menu} ref={nav}>
+      <nav className="settings-nav" aria-label={ACCESS.menu}>
         <p aria-hidden="true">{ACCESS.menu}</p>
         {pages.map((page) => {
           // The navigation would disappear while the next page's code loads.
