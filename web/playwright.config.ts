@@ -1,5 +1,5 @@
 // Browser tests against real nodes. REELMESH names the binary, and LONG=1 runs the tests tagged @long instead.
-// The default set has a budget of six minutes on two cores, so less central tests are tagged too.
+// The default set must fit CI's time limit (see CONTRIBUTING.md), so less central tests are tagged too.
 
 import { defineConfig } from "@playwright/test";
 import { launchOptions } from "./e2e/support/browser.mjs";

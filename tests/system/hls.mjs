@@ -1,13 +1,16 @@
 // Checks a rendered video against the HLS rules, and checks that the linter detects a violation of each rule.
+//
+// @setup test
 
 import { join } from "node:path";
 import { fetchJson } from "../support/api.mjs";
-import { makeReel } from "../support/files.mjs";
 import { TestNode } from "../support/node.mjs";
-import { step } from "../support/process.mjs";
+import { run, step } from "../support/process.mjs";
 
 const node = await TestNode.create(process.argv[2], "hls");
-const video = await makeReel(node.program, join(node.folder, "reel.mp4"), 20);
+const video = join(node.folder, "reel.mp4");
+const inputs = "-f lavfi -i testsrc2=s=1280x720:r=24000/1001 -f lavfi -i sine=r=48000";
+await run("ffmpeg", [...`-v error ${inputs} -t 20 -c:v mpeg2video -q:v 4 -ac 2`.split(" "), video]);
 await node.start();
 node.command(["upload", "--wait", video]);
 const { items } = await fetchJson(`${node.url}/api/v1/videos`);

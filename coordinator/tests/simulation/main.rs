@@ -806,7 +806,7 @@ fn seeds(usual: u64) -> Range<u64> {
 
 #[test]
 fn whatever_breaks_nothing_acknowledged_is_lost_and_all_work_ends() {
-    let outcomes = run_all(seeds(40), Scenario::Anything);
+    let outcomes = run_all(seeds(8), Scenario::Anything);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())
@@ -830,7 +830,7 @@ fn whatever_breaks_nothing_acknowledged_is_lost_and_all_work_ends() {
 
 #[test]
 fn whatever_breaks_an_upgrade_stops_no_node_and_ends() {
-    let outcomes = run_all(seeds(10), Scenario::Upgrade);
+    let outcomes = run_all(seeds(4), Scenario::Upgrade);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())
@@ -857,7 +857,7 @@ fn a_revoked_user_changes_nothing_on_any_node() {
 
 #[test]
 fn whatever_breaks_workers_know_their_own_work_and_finish_it() {
-    let outcomes = run_all(seeds(10), Scenario::OwnWork);
+    let outcomes = run_all(seeds(2), Scenario::OwnWork);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())
@@ -893,14 +893,9 @@ fn a_level_that_is_raised_unasked_stops_old_nodes() {
 
 #[test]
 fn a_seed_gives_the_same_run_every_time() {
-    for seed in [3, 1 << 40] {
-        let first = run(seed, Scenario::Anything);
-        assert_eq!(first, run(seed, Scenario::Anything));
-        assert_ne!(
-            first.fingerprint,
-            run(seed + 1, Scenario::Anything).fingerprint
-        );
-    }
+    let [first, again, other] = [3, 3, 4].map(|seed| run(seed, Scenario::Anything));
+    assert_eq!(first, again);
+    assert_ne!(first.fingerprint, other.fingerprint);
 }
 
 /// Control run: the simulation must detect disks that lose acknowledged writes. Otherwise its

@@ -16,8 +16,15 @@ const SPEECH_INPUT = words(`-f s16le -ar ${SPEECH_RATE} -ac 1 -i`);
  * to use as audio instead, from its second second on. `metadata` has QuickTime keys.
  */
 export async function makeVideo(file, options = {}) {
-  const { seconds = 8, timecode = "01:00:00:00", tracks = [], speech, metadata = {} } = options;
-  const inputs = words(`-f lavfi -i testsrc2=s=320x180:r=25:d=${seconds}`);
+  const {
+    seconds = 8,
+    size = "320x180",
+    timecode = "01:00:00:00",
+    tracks = [],
+    speech,
+    metadata = {},
+  } = options;
+  const inputs = words(`-f lavfi -i testsrc2=s=${size}:r=25:d=${seconds}`);
   const output = words(`-map 0 -t ${seconds} -timecode ${timecode} -c:v libx264 -preset ultrafast -g 25`);
   output.push(...words("-pix_fmt yuv420p -colorspace bt709 -color_primaries bt709 -color_trc bt709"));
   for (const [index, label] of tracks.entries()) {

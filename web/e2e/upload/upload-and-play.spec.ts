@@ -1,5 +1,5 @@
-import { makeReel } from "../../../tests/support/files.mjs";
 import { expect, poll, test } from "../support/fixtures.mjs";
+import { makeVideo } from "../support/media.mjs";
 import { shownFrame } from "../support/page.mjs";
 import { button, expectFrame, expectText, heading, pollVideo, press } from "../support/ui.mjs";
 
@@ -9,7 +9,11 @@ const SECONDS = 12;
 
 test("uploads a file and plays it, during and after rendering", async ({ page, context, node, api }) => {
   test.slow();
-  const file = await makeReel(node.program, `${node.folder}/reel.mp4`, SECONDS);
+  const file = await makeVideo(`${node.folder}/reel.mp4`, {
+    seconds: SECONDS,
+    size: "1280x720",
+    tracks: ["Mix"],
+  });
   const play = () => page.$eval("video", (video) => void video.play());
   const pause = () => page.$eval("video", (video) => video.pause());
 

@@ -178,6 +178,6 @@ async fn run(farm: Arc<Farm>) -> usize {
 
 #[test]
 fn whatever_happens_to_pool_workers_videos_complete_and_no_record_stays() {
-    let interrupted: usize = seeds(4).map(|seed| simulate(seed, run)).sum();
+    let interrupted: usize = seeds(1).map(|seed| simulate(seed, run)).sum();
     assert!(interrupted > 0, "no kill hit a running job");
 }

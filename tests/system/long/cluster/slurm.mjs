@@ -1,7 +1,7 @@
 // Runs packaging/slurm/reelmesh-slurm.sh against real Slurm: first with a mock of `reelmesh`, to test its scaling and its
 // error handling, and then with a cluster whose workers are preempted while they render.
 //
-//   node tests/system/slurm.mjs PROGRAM [--only script|cluster]
+//   node tests/system/long/cluster/slurm.mjs PROGRAM [--only script|cluster]
 //
 // @root
 // @setup test slurm
@@ -9,13 +9,13 @@
 import assert from "node:assert/strict";
 import { chmodSync, copyFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { readArguments } from "../support/arguments.mjs";
-import { FarmCluster } from "../support/farm/cluster.mjs";
-import { enterNamespaces } from "../support/farm/namespaces.mjs";
-import { Slurm } from "../support/farm/slurm.mjs";
-import { AS_NOBODY, freezeMidPiece, NOBODY, processes } from "../support/farm/workers.mjs";
-import { atExit, start, stop, temporaryFolder } from "../support/process.mjs";
-import { until } from "../support/wait.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { FarmCluster } from "../../../support/farm/cluster.mjs";
+import { enterNamespaces } from "../../../support/farm/namespaces.mjs";
+import { Slurm } from "../../../support/farm/slurm.mjs";
+import { AS_NOBODY, freezeMidPiece, NOBODY, processes } from "../../../support/farm/workers.mjs";
+import { atExit, start, stop, temporaryFolder } from "../../../support/process.mjs";
+import { until } from "../../../support/wait.mjs";
 
 const [options, binary] = readArguments("slurm.mjs PROGRAM [--only script|cluster]", { only: "" });
 const program = await enterNamespaces(binary);

@@ -1,7 +1,7 @@
 // Writes 240 EXR frames as a render farm would: in random order, with gaps, half-written files and re-rendered frames.
 // One of three nodes is killed while it renders. The shot must play throughout, and end up frame-exact.
 //
-//   node tests/system/sequences.mjs PROGRAM [--folders watch,in_place] [--seed 1]
+//   node tests/system/long/ingest/sequences.mjs PROGRAM [--folders watch,in_place] [--seed 1]
 //
 // Each kind of folder gets its own shot, and the shots are written at the same time.
 //
@@ -11,15 +11,15 @@ import assert from "node:assert/strict";
 import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { readArguments } from "../support/arguments.mjs";
-import { seeded } from "../support/chance.mjs";
-import { FarmCluster, isPiece, TINY_VIDEOS } from "../support/farm/cluster.mjs";
-import { freezeMidPiece } from "../support/farm/workers.mjs";
-import { killNow } from "../support/process.mjs";
-import { exrFrame, frameName, framePath, numbers } from "../support/sequences/frames.mjs";
-import { assertShows } from "../support/sequences/playback.mjs";
-import { Viewer } from "../support/sequences/viewer.mjs";
-import { until } from "../support/wait.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { seeded } from "../../../support/chance.mjs";
+import { FarmCluster, isPiece, TINY_VIDEOS } from "../../../support/farm/cluster.mjs";
+import { freezeMidPiece } from "../../../support/farm/workers.mjs";
+import { killNow } from "../../../support/process.mjs";
+import { exrFrame, frameName, framePath, numbers } from "../../../support/sequences/frames.mjs";
+import { assertShows } from "../../../support/sequences/playback.mjs";
+import { Viewer } from "../../../support/sequences/viewer.mjs";
+import { until } from "../../../support/wait.mjs";
 
 const [FIRST, LAST] = [1001, 1270];
 /** Frames that are never written. Pieces have 24 frames: the first gap spans two, and the second contains one. */
