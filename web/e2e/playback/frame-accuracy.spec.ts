@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, poll, test } from "../support/fixtures.mjs";
 import { makeNumbered, paintedNumber, SHAPE } from "../support/numbered.mjs";
 import { shownFrame } from "../support/page.mjs";
-import { button, openVideo, pollVideo } from "../support/ui.mjs";
+import { button, openVideo } from "../support/ui.mjs";
 
 const FRAMES = 200;
 
@@ -51,50 +51,34 @@ test("shows the right frames while switching between a copied and an encoded ren
   node,
   api,
 }) => {
-  const video = await uploadNumbered(node, api, "25/1", 400, { times: 2, keys: 45 });
+  const video = await uploadNumbered(node, api, "25/1", FRAMES, { times: 2, keys: 45 });
   const [copied, encoded] = video.renditions;
   expect([copied.copy, encoded.copy], video.encoded_because ?? undefined).toEqual([true, false]);
   await openVideo(page, video);
 
   await page.evaluate(`globalThis.paintedNumber = ${paintedNumber}`);
-  await page.$eval(
-    "video",
-    (media, shape) => {
-      const frames = { right: 0, wrong: [], widths: new Set() };
-      const check = (_, { mediaTime, width }) => {
-        // If this callback is late, the frame on screen is a later one, but never one that is not yet due.
-        const [painted, due] = [globalThis.paintedNumber(shape), Math.round(mediaTime * 25)];
-        const latest = Math.max(due + 1, Math.floor(media.currentTime * 25));
-        frames.widths.add(width);
-        if (painted >= due && painted <= latest) frames.right += 1;
-        else frames.wrong.push({ painted, due, width });
-        media.requestVideoFrameCallback(check);
-      };
-      media.requestVideoFrameCallback(check);
-      globalThis.checkedFrames = frames;
-      return media.play();
-    },
-    SHAPE,
-  );
+  const frames = await page.locator("video").evaluateHandle((media, shape) => {
+    const frames = [];
+    const record = () => {
+      media.requestVideoFrameCallback(record);
+      if (media.readyState < media.HAVE_CURRENT_DATA) return;
+      // The image and its timestamp come from one object, so they match however late this callback is.
+      const frame = new VideoFrame(media);
+      const due = Math.round(frame.timestamp / 40_000);
+      frames.push({ painted: globalThis.paintedNumber(shape, frame), due, width: frame.displayWidth });
+      frame.close();
+    };
+    media.requestVideoFrameCallback(record);
+    media.loop = true;
+    return frames;
+  }, SHAPE);
 
-  for (const [second, { name }] of [
-    [1, copied],
-    [4, encoded],
-    [8, copied],
-    [12, encoded],
-  ]) {
-    await pollVideo(page, "currentTime").toBeGreaterThanOrEqual(second);
+  for (const { name, resolution } of [copied, encoded, copied, encoded]) {
     await button(page, /^Quality/).click();
     await page.getByRole("menuitemradio", { name, exact: true }).click();
     await page.$eval("video", (media) => media.play());
+    const count = (all, width) => all.length - 1 - all.findLastIndex((frame) => frame.width !== width);
+    await poll(() => frames.evaluate(count, resolution.width), `frames of ${name}`).toBeGreaterThan(25);
   }
-  await pollVideo(page, "currentTime").toBeGreaterThanOrEqual(15.9);
-
-  const { right, wrong, widths } = await page.evaluate(() => {
-    const { checkedFrames } = globalThis;
-    return { ...checkedFrames, widths: [...checkedFrames.widths] };
-  });
-  expect(wrong).toEqual([]);
-  expect(right).toBeGreaterThan(100);
-  expect(widths, "both renditions were shown").toHaveLength(2);
+  expect((await frames.jsonValue()).filter(({ painted, due }) => painted !== due)).toEqual([]);
 });

@@ -65,9 +65,9 @@ export function picture(number) {
   return bytes;
 }
 
-/** Reads the number off the picture that the page shows; to be run inside the page. `null` if there is none. */
-export function paintedNumber([bits, side, width, height, selector = "video"]) {
-  const video = document.querySelector(selector);
+/** Reads the number from an element or a `VideoFrame`. Runs inside the page. `null` if there is none. */
+export function paintedNumber([bits, side, width, height, selector = "video"], frame = null) {
+  const video = frame ?? document.querySelector(selector);
   if (!video || video.videoWidth === 0) return null;
   globalThis.reading ??= new OffscreenCanvas(width, height);
   const canvas = globalThis.reading;
