@@ -117,6 +117,14 @@ test("the command palette opens pages and videos", async ({ page, videos }) => {
   await expect(heading(page, videos.log.filename)).toBeVisible();
 });
 
+test("a phone doesn't load the video page's script for the library", async ({ page }) => {
+  await page.setViewportSize({ width: 390, height: 844 });
+  const urls = [];
+  page.on("request", (request) => urls.push(request.url()));
+  await Promise.all([page.waitForResponse(/\/inbox\?/), page.waitForResponse(/\/events\?/), page.goto("/")]);
+  expect(urls.filter((url) => url.includes("VideoPage"))).toEqual([]);
+});
+
 test("a shortcut works as soon as the page is rendered", async ({ page }) => {
   await page.addInitScript(() => {
     const observer = new MutationObserver(() => {

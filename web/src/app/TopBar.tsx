@@ -13,7 +13,7 @@ import { lazyOverlay } from "./lazyPage";
 import { PageBarSlot } from "./pageBar";
 import { SHELL } from "./strings";
 import { useMedia } from "../lib/hooks";
-import { usePosterPainted } from "../lib/posterPainted";
+import { AfterPoster } from "../lib/posterPainted";
 import { ActionMenu } from "../ui/ActionMenu";
 
 const AccountMenu = lazyOverlay(() => import("../access/account/AccountMenu"));
@@ -110,7 +110,6 @@ function Back({ path }: { path: string }) {
 }
 
 function InboxButton({ isCurrent }: { isCurrent: boolean }) {
-  const isPainted = usePosterPainted();
   return (
     <Link
       className="icon-button topbar-inbox"
@@ -120,7 +119,11 @@ function InboxButton({ isCurrent }: { isCurrent: boolean }) {
     >
       <Icon name="inbox" />
       <span className="sr-only">{SHELL.pages.inbox}</span>
-      <Suspense fallback={null}>{isPainted && <UnreadCount />}</Suspense>
+      <AfterPoster>
+        <Suspense fallback={null}>
+          <UnreadCount />
+        </Suspense>
+      </AfterPoster>
     </Link>
   );
 }

@@ -9,6 +9,8 @@ import "../review/comments/comments.css";
 import "../render/work.css";
 import "../review/versions/versions.css";
 import "../editing/audio-sync/audio-sync.css";
+// The inbox needs this on every page. It would otherwise be bundled with the video page.
+import "../review/comments/author";
 import { StrictMode } from "react";
 import { createRoot } from "react-dom/client";
 import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
@@ -52,7 +54,8 @@ async function start(root: HTMLElement) {
     </StrictMode>,
   );
   restoreScroll();
-  const [{ followEvents }] = await Promise.all([loadChunk(() => import("../api/stream")), posterPainted()]);
+  await posterPainted();
+  const { followEvents } = await loadChunk(() => import("../api/stream"));
   // The stream also delivers the events since `eventPosition`.
   followEvents(client, eventPosition);
 }

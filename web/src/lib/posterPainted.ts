@@ -1,31 +1,42 @@
 // Lets secondary work wait for the first poster of a visit, so that it doesn't delay the poster on a slow phone.
 
-import { useEffect, useState } from "react";
+import { useLayoutEffect, useState, type ReactNode } from "react";
+import { firstInteraction } from "./firstInteraction";
 
-/** Applies if the poster fails to load or is not the largest content. */
-const TIMEOUT_MS = 1000;
+/** Applies if the poster loads slowly or not at all. */
+const TIMEOUT_MS = 500;
 
 let isPainted = false;
+let painted: Promise<void> | undefined;
 
-/** Resolves once the browser has painted an image as the page's largest content. */
-export async function posterPainted(): Promise<void> {
-  await new Promise<void>((resolve) => {
+/** Resolves once the browser has painted the poster, or the user interacts. Call it after the first render. */
+export function posterPainted(): Promise<void> {
+  painted ??= new Promise<void>((resolve) => {
     const type = "largest-contentful-paint";
     const hasPoster = document.querySelector("img[fetchpriority=high]") !== null;
     if (!hasPoster || !PerformanceObserver.supportedEntryTypes.includes(type)) return resolve();
     setTimeout(resolve, TIMEOUT_MS);
+    void firstInteraction().then(resolve);
     new PerformanceObserver((list) => {
       if (list.getEntries().some((entry) => "url" in entry && entry.url)) resolve();
     }).observe({ type, buffered: true });
+  }).then(() => {
+    isPainted = true;
   });
-  isPainted = true;
+  return painted;
 }
 
-/** Whether the first poster has been painted. True from the start on later pages of the visit. */
-export function usePosterPainted(): boolean {
-  const [isDone, setDone] = useState(isPainted);
-  useEffect(() => {
-    if (!isDone) void posterPainted().then(() => setDone(true));
-  }, [isDone]);
-  return isDone;
+/** Renders its children after the poster, in a task of their own. On later pages of the visit, it renders them at once. */
+export function AfterPoster({
+  children,
+  fallback,
+}: {
+  children: ReactNode;
+  fallback?: ReactNode;
+}): ReactNode {
+  const [isShown, setShown] = useState(isPainted);
+  useLayoutEffect(() => {
+    if (!isShown) void posterPainted().then(() => setTimeout(() => setShown(true)));
+  }, [isShown]);
+  return isShown || isPainted ? children : fallback;
 }

@@ -15,6 +15,7 @@ import { NoteDrawings } from "../../review/drawings/CommentDrawings";
 import { Timeline } from "../timeline/Timeline";
 import type { View } from "../timeline/zoom";
 import { usePlayback, type Source } from "./usePlayback";
+import { AfterPoster } from "../../lib/posterPainted";
 import { POSTER_SIZES } from "../../ui/imageSizes";
 
 const KeySheet = lazy(() => import("../shortcuts/KeySheet"));
@@ -191,41 +192,43 @@ export function Player(props: PlayerProps) {
           className="timeline-place"
           data-parts={(props.spritesUrl ? "pictures " : "") + (props.peaksUrl ? "sound" : "")}
         >
-          <Timeline
-            ref={playback.timeline}
-            frame={state.frame}
-            frames={frames}
-            playable={state.playable}
-            buffered={state.buffered}
-            rate={props.rate}
-            startTimecode={props.startTimecode}
-            first={first}
-            spritesUrl={fullscreen.on ? null : props.spritesUrl}
-            peaksUrl={fullscreen.on ? null : props.peaksUrl}
-            privateId={props.stream.privateId}
-            clips={editor.clips}
-            chosen={editor.chosen}
-            markers={editor.markers}
-            marks={playback.marks}
-            range={range}
-            playing={!state.paused}
-            label={label}
-            overlay={(view) =>
-              first !== undefined && (
-                <Suspense fallback={null}>
-                  <HeldMarks video={props.id} first={first} view={view} />
-                </Suspense>
-              )
-            }
-            onSeek={playback.seek}
-            onHold={playback.hold}
-            onMarks={playback.setMarks}
-            onComment={({ id, in_frame }) => {
-              editor.showComment(id);
-              playback.show(in_frame);
-            }}
-            onView={playback.tracksOpen ? showView : undefined}
-          />
+          <AfterPoster>
+            <Timeline
+              ref={playback.timeline}
+              frame={state.frame}
+              frames={frames}
+              playable={state.playable}
+              buffered={state.buffered}
+              rate={props.rate}
+              startTimecode={props.startTimecode}
+              first={first}
+              spritesUrl={fullscreen.on ? null : props.spritesUrl}
+              peaksUrl={fullscreen.on ? null : props.peaksUrl}
+              privateId={props.stream.privateId}
+              clips={editor.clips}
+              chosen={editor.chosen}
+              markers={editor.markers}
+              marks={playback.marks}
+              range={range}
+              playing={!state.paused}
+              label={label}
+              overlay={(view) =>
+                first !== undefined && (
+                  <Suspense fallback={null}>
+                    <HeldMarks video={props.id} first={first} view={view} />
+                  </Suspense>
+                )
+              }
+              onSeek={playback.seek}
+              onHold={playback.hold}
+              onMarks={playback.setMarks}
+              onComment={({ id, in_frame }) => {
+                editor.showComment(id);
+                playback.show(in_frame);
+              }}
+              onView={playback.tracksOpen ? showView : undefined}
+            />
+          </AfterPoster>
         </div>
         {playback.tracksOpen && (
           <Suspense fallback={null}>
@@ -242,14 +245,16 @@ export function Player(props: PlayerProps) {
           </Suspense>
         )}
         <div className="player-rows">
-          <Controls
-            playback={playback}
-            frames={frames}
-            rate={props.rate}
-            hasAudio={props.hasAudio}
-            trackList={trackList}
-            refocus={focus}
-          />
+          <AfterPoster>
+            <Controls
+              playback={playback}
+              frames={frames}
+              rate={props.rate}
+              hasAudio={props.hasAudio}
+              trackList={trackList}
+              refocus={focus}
+            />
+          </AfterPoster>
         </div>
       </div>
       {playback.shortcutsOpen && (

@@ -14,7 +14,6 @@ import {
   type Ref,
 } from "react";
 import type { Clip, Marker } from "../../api/types";
-import { usePosterPainted } from "../../lib/posterPainted";
 import { PLAYER } from "../strings";
 import { withIn, withOut, type Marks, type Range } from "./marks";
 import { frameUnder, nearest, pinched, resized, scrolled, withFrame, zoomed, type View } from "./zoom";
@@ -62,7 +61,6 @@ const ZOOM_STEP = 1.6;
 const NEAR_PX = 6;
 
 export function Timeline(props: TimelineProps) {
-  const showsMedia = usePosterPainted();
   const { frame, frames, playable, clips, markers, marks, range, playing, label, onSeek, onHold, onMarks } =
     props;
   const [view, setView] = useState<View>({ from: 0, to: frames });
@@ -224,7 +222,7 @@ export function Timeline(props: TimelineProps) {
           ))}
         </div>
         <div className="timeline-strip">
-          {showsMedia && width > 0 && (props.spritesUrl || props.peaksUrl) && (
+          {width > 0 && (props.spritesUrl || props.peaksUrl) && (
             <TimelineMedia
               view={view}
               width={width}

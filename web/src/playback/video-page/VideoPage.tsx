@@ -8,7 +8,7 @@ import type { Video } from "../../api/types";
 import { useVideo } from "../../library/useVideo";
 import { cleanDrafts } from "../../lib/drafts";
 import { useDelay, usePageTitle } from "../../lib/hooks";
-import { usePosterPainted } from "../../lib/posterPainted";
+import { AfterPoster } from "../../lib/posterPainted";
 import { useShown } from "../../app/shown";
 import type { PlayerHandle } from "../player/Player";
 import { useEditor } from "./useEditor";
@@ -51,22 +51,21 @@ function VideoArticle(props: { video: Video; heading: RefObject<HTMLHeadingEleme
   const video = useEarlyRender(props.video);
   const editor = useEditor(video);
   const player = useRef<PlayerHandle>(null);
-  const showsPanel = usePosterPainted() || editor.asked;
   useShown("video");
   return (
     <article className="video">
-      <Bar video={video} editor={editor} heading={heading} player={player} />
+      <AfterPoster>
+        <Bar video={video} editor={editor} heading={heading} player={player} />
+      </AfterPoster>
       <Stage
         video={video}
         editor={editor}
         player={player}
         onOpen={(place) => openPlace(place, editor, player.current)}
       />
-      {showsPanel ? (
+      <AfterPoster fallback={<aside className="panel surround" />}>
         <Panel video={video} editor={editor} player={player} />
-      ) : (
-        <aside className="panel surround" />
-      )}
+      </AfterPoster>
     </article>
   );
 }
