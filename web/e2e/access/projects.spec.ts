@@ -30,6 +30,7 @@ test(
     await library.getByLabel("Default proxy preset").selectOption("prores-lt");
     await library.getByLabel("Lock originals until").fill("2099-12-31");
     await button(library, "Save").click();
+    await button(page.getByRole("dialog", { name: "Lock originals until 2099-12-31?" }), "Lock").click();
     await expectText(page, "MB of 2.5 TB");
     expect(await project(api, "Library")).toMatchObject({
       quota_bytes: 2.5e12,
@@ -48,11 +49,16 @@ test(
   },
 );
 
-test("asks before a move that affects a bin and a review link", async ({ page, api, videos }) => {
+test("asks before a move that affects a bin, a review link and a string-out", async ({
+  page,
+  api,
+  videos,
+}) => {
   const { id, project: source } = videos.main;
   const currentProject = poll(async () => (await api.get(`/videos/${id}`)).project);
   await api.post("/labels", { videos: [id], add_bins: [(await api.post("/bins", { name: "Selects" })).id] });
   await createLink(api, [videos.main], { title: "Cut 3" });
+  await api.post("/stringouts", { name: "Assembly", items: [{ video: id }] });
   await openLibrary(page);
   const dialog = page.getByRole("dialog", { name: "Move 1 video to Coast?" });
   await page
@@ -66,6 +72,7 @@ test("asks before a move that affects a bin and a review link", async ({ page, a
   await selectVideos(page, 0);
   await chooseFromMenu(page, "Move to another project", "Coast");
   await expectText(dialog, "Cut 3");
+  await expect(dialog.getByRole("list", { name: /will have gaps/ })).toHaveText("Assembly");
   await expectAccessible(page, "move dialog");
   await button(dialog, "Move").click();
   await expectText(page, "1 video moved to Coast.");

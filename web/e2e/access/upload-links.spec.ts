@@ -106,4 +106,9 @@ test("sets up a new studio, and receives a file through an upload link", async (
   await expectAccessible(page);
   await button(guest, "Try again: large.mov").click();
   await expectText(guest, "This link has expired or been disabled.");
+
+  await page.getByRole("link", { name: "Inbox" }).click();
+  await page.getByText("1 file received through “Drone”").click();
+  await expect(page.getByRole("link", { name: "Küste.mov" })).toHaveAttribute("href", /^\/videos\//);
+  await expectAccessible(page);
 });

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import type { Page } from "@playwright/test";
 import type { Client } from "../support/client.mjs";
+import { openFirefox } from "../support/firefox.mjs";
 import { expect, poll, test } from "../support/fixtures.mjs";
 import { makeNumbered, paintedNumber, SHAPE } from "../support/numbered.mjs";
 import { button, expectText, press } from "../support/ui.mjs";
@@ -36,10 +37,11 @@ const expectNumber = (page: Page, number: number | null) =>
 /** Plays to the end, and reads the canvas after each drawing and at each display refresh. */
 async function recordPlayback(page: Page): Promise<Shown[]> {
   await page.evaluate(
-    `globalThis.readNumber = () => (${paintedNumber})(${JSON.stringify(CANVAS)}); undefined`,
+    new Function(`globalThis.readNumber = () => (${paintedNumber})(${JSON.stringify(CANVAS)})`),
   );
-  const shown = await page.evaluateHandle(() => {
+  await page.evaluate(() => {
     const shown: Shown[] = [];
+    globalThis.shown = shown;
     const read = () => {
       const number = globalThis.readNumber();
       if (number !== shown.at(-1)?.number) shown.push({ number, atMs: performance.now() });
@@ -54,12 +56,12 @@ async function recordPlayback(page: Page): Promise<Shown[]> {
       requestAnimationFrame(onRefresh);
     };
     onRefresh();
-    return shown;
   });
   await press(page, "Space");
-  await page.waitForFunction(([shown, last]) => shown.at(-1).number === last, [shown, ITEMS.at(-1)[1] - 1]);
-  await expect(button(page, "Play")).toBeVisible();
-  return shown.jsonValue();
+  const hasEnded = (last: number) =>
+    globalThis.shown.at(-1).number === last && document.querySelector("button[aria-label=Play]") !== null;
+  await expect.poll(() => page.evaluate(hasEnded, ITEMS.at(-1)[1] - 1), { timeout: 60_000 }).toBe(true);
+  return page.evaluate(() => globalThis.shown);
 }
 
 function expectOnlyItemFrames(name: string, shown: Shown[]): void {
@@ -88,7 +90,7 @@ function expectOnlyItemFrames(name: string, shown: Shown[]): void {
 // With users, the videos are private and need playback grants.
 test.use({ seed: "team", viewport: { width: 1000, height: 600 } });
 
-async function createCuts(page: Page, api: Client, folder: string) {
+async function createCuts(page: Page, api: Client, { folder, url }) {
   const ids: string[] = [];
   for (const [index, { rate, frames, ...options }] of SOURCES.entries()) {
     const file = join(folder, `${index}.mp4`);
@@ -103,7 +105,7 @@ async function createCuts(page: Page, api: Client, folder: string) {
   }));
   const stringout = await api.post("/stringouts", { name: "Cuts", items });
   const open = async () => {
-    await page.goto(`/stringouts/${stringout.id}`);
+    await page.goto(`${url}/stringouts/${stringout.id}`);
     await expectNumber(page, ITEMS[0][0]);
   };
   return { ids, stringout, open };
@@ -118,7 +120,7 @@ const keepBusy = (page: Page) =>
   );
 
 test("a string-out shows no wrong or black frame at any cut", async ({ page, api, node, errors }) => {
-  const { ids, stringout, open } = await createCuts(page, api, node.folder);
+  const { ids, stringout, open } = await createCuts(page, api, node);
 
   await test.step("playback", async () => {
     await open();
@@ -154,13 +156,32 @@ test("a string-out shows no wrong or black frame at any cut", async ({ page, api
 });
 
 test("a browser without VideoFrame stays inside the items", { tag: "@long" }, async ({ page, api, node }) => {
-  const { open } = await createCuts(page, api, node.folder);
+  const { open } = await createCuts(page, api, node);
   await page.addInitScript("delete globalThis.VideoFrame");
   for (const name of ["playback", "busy"]) {
     await open();
     if (name === "busy") await keepBusy(page);
     expectOnlyItemFrames(name, await recordPlayback(page));
   }
+});
+
+test.describe("in Firefox", { tag: "@long" }, () => {
+  test.use({ seed: "empty" });
+
+  test("a string-out shows no wrong or black frame", async ({ api, node, viewport }) => {
+    const browser = await openFirefox();
+    try {
+      const page = await browser.newPage({ viewport });
+      const { open } = await createCuts(page, api, node);
+      for (const name of ["playback", "busy"]) {
+        await open();
+        if (name === "busy") await keepBusy(page);
+        expectOnlyItemFrames(name, await recordPlayback(page));
+      }
+    } finally {
+      await browser.close();
+    }
+  });
 });
 
 test.describe("a lazy source", { tag: "@long" }, () => {

@@ -144,6 +144,19 @@ for (const device of ["mouse", "keyboard"])
       const sourceIns = Array.from(text.matchAll(/^\d{3} .*? C +(\S+)/gm), ([, sourceIn]) => sourceIn);
       expect(sourceIns).toEqual(reordered.map(timecode));
     });
+    if (!isMouse) return;
+
+    await test.step("the link, the inbox and a deletion lead back to the string-out", async () => {
+      await page.goto("/inbox");
+      await page.getByRole("link", { name: /Use this one.*00:00:00:12/ }).click();
+      await expect(page.locator(".comments [aria-current=true]")).toContainText("Use this one");
+      await expectText(page.getByRole("banner"), "Shared");
+      await button(page, "Share").click();
+      await expect(button(page.getByRole("region", { name: "Active links" }), /^Copy/)).toBeVisible();
+      await page.goto(`/videos/${videos.main.id}`);
+      await chooseFromMenu(page, "More actions", "Delete");
+      await expectText(page, "This leaves gaps in these string-outs: ");
+    });
   });
 
 test("trims, undoes, comments, downloads and restores", async ({ page, api, videos }) => {
@@ -204,7 +217,7 @@ test("trims, undoes, comments, downloads and restores", async ({ page, api, vide
   });
 
   await test.step("trash", async () => {
-    await chooseFromMenu(page, "More actions", "Move to Trash");
+    await chooseFromMenu(page, "More actions", "Delete");
     await expectText(page, "No string-outs yet");
     await page.goto("/trash");
     await button(page, "Restore: Selects").click();

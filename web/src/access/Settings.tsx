@@ -7,14 +7,14 @@ import { Link, usePath } from "../lib/router";
 import { Icon } from "../ui/Icon";
 import { PageHeader, type PageHeaderProps } from "../ui/PageHeader";
 import { Notice } from "../ui/states";
-import { useMe } from "./api";
+import { useMe, useProjects } from "./api";
 import { settingsPages } from "./settingsPages";
 import { ACCESS } from "./strings";
 
 export function Settings({ children, ...header }: PageHeaderProps & { children: ReactNode }) {
   const path = usePath();
   const me = useMe().data;
-  const pages = settingsPages(me);
+  const pages = settingsPages(me, useProjects(me?.has_people === true && !me.is_admin).data?.items);
   const isForbidden = me?.has_people && !pages.some((page) => page.path === path);
   return (
     <div className="settings">

@@ -31,3 +31,15 @@ test.each([
   expect(canUpload(me)).toBe(uploads);
   expect(settingsPages(me).map(({ name }) => name)).toEqual(pages.split(" "));
 });
+
+test("hides the links pages from an editor who can't share in any project", () => {
+  const project = {
+    id: "editor",
+    editors_share: false,
+    editors_download_originals: true,
+    viewers_download: false,
+  };
+  const names = (me: Me) => settingsPages(me, [project]).map(({ name }) => name);
+  expect(names(user("editor"))).toEqual(["account", "projects", "rules"]);
+  expect(names(user("editor", "manager"))).toContain("links");
+});

@@ -143,7 +143,7 @@ export const PROJECTS = texts("PROJECTS", {
   },
   archived: "Archived",
   archive: "Archive project",
-  archiveNote: "Hides the project’s videos until you unarchive it.",
+  archiveNote: "Hides the project’s videos, and stops its review and upload links, until you unarchive it.",
   unarchive: "Unarchive project",
   viewersDownload: "Viewers can download subclips and proxies",
   editorsDownload: "Editors can download originals",
@@ -198,6 +198,8 @@ export const SETTINGS = texts("SETTINGS", {
   presetHint: "Listed first when you create a proxy.",
   noPreset: "None",
   locked: "Lock originals until",
+  lockTitle: (day: string) => `Lock originals until ${day}?`,
+  lock: "Lock",
   lockedHint:
     "Originals can’t be deleted permanently before this date. You can extend the lock, but not shorten it.",
 } as const);

@@ -143,6 +143,7 @@ export function applyEvents(client: QueryClient) {
     },
     shares() {
       refresh("shares");
+      refresh("stringout");
     },
     stringouts() {
       refresh("stringouts");

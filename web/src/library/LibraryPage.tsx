@@ -2,13 +2,13 @@
 
 import { lazy, Suspense, useCallback, useLayoutEffect, useMemo, useRef, useState } from "react";
 import { useMe } from "../access/api";
-import { deleteVideo } from "../api/client";
+import { deleteVideos } from "./trash/deleteVideos";
 import { useVideos } from "../api/queries";
 import { useRecheck } from "../api/useRecheck";
 import { canStall } from "../render/waiting";
 import { CardSkeleton } from "./video-list/VideoCard";
 import { useDelay, useMedia, usePageTitle } from "../lib/hooks";
-import { deleteWithUndo, useDeletedIds } from "../lib/undoableDelete";
+import { useDeletedIds } from "../lib/undoableDelete";
 import { navigate, useSearch } from "../lib/router";
 import { allSelected, restrictedTo, EMPTY_SELECTION, type Selection } from "./selection/selection";
 import { urlOf, countFilters, parseView, withoutFilters, type View } from "./search/viewUrl";
@@ -21,7 +21,6 @@ import { hasRole } from "../access/projectRole";
 import { uploadTarget } from "../upload/project";
 import { inPlayOrder } from "./playOrder";
 import { LIBRARY } from "./strings";
-import { SHELL } from "../app/strings";
 import { Icon } from "../ui/Icon";
 import { Failed, Notice } from "../ui/states";
 import { routePath } from "../lib/basePath";
@@ -93,13 +92,7 @@ export function Library() {
     const chosen = items.filter(({ id }) => wanted.has(id));
     if (isLoadingAll || !chosen.every(({ project }) => hasRole(me, "editor", project))) return;
     const name = chosen[0]?.filename ?? "";
-    deleteWithUndo({
-      ids,
-      send: deleteVideo,
-      text: LIBRARY.deleted(ids.length, name),
-      undo: SHELL.undo,
-      failed: LIBRARY.deleteFailed(ids.length, name),
-    });
+    deleteVideos(ids, name);
   };
   const selectAll = async () => {
     if (isLoadingAll) return;

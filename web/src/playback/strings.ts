@@ -103,7 +103,7 @@ export const COMMAND_NAMES = texts("COMMAND_NAMES", {
   timecode: "Go to timecode",
   comment: "Add comment",
   link: "Copy link to this frame or the marked range",
-  export: "Export subclips and comments",
+  export: "Export subclips, comments or a still",
   lut: "Toggle LUT",
   tracks: "Show or hide audio tracks",
   fullscreen: "Full screen",

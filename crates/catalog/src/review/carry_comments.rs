@@ -77,6 +77,27 @@ impl Catalog {
         open.filter(move |note| note.resolved.is_none() && !self.is_repeated(note.id, to))
     }
 
+    /// A comment, followed by its copies on later versions.
+    pub fn with_copies<'a>(&'a self, comment: &'a Marker) -> Vec<&'a Marker> {
+        let mut found = vec![comment];
+        for version in self.versions(comment.video) {
+            let copy = self.markers_of_video(version).find(|it| {
+                (it.carried).is_some_and(|copy| found.iter().any(|known| known.id == copy.from))
+            });
+            found.extend(copy);
+        }
+        found
+    }
+
+    /// Whether a reply was copied with its thread, and the original still exists.
+    pub(super) fn is_copied_reply(&self, reply: &Comment) -> bool {
+        let carried = self.marker(reply.marker).and_then(|it| *it.carried);
+        carried.is_some_and(|carried| {
+            self.comments_of_marker(carried.from)
+                .any(|it| (it.created_at, &it.author) == (reply.created_at, &reply.author))
+        })
+    }
+
     /// Whether `video` already has a direct or indirect copy of the comment `marker`.
     fn is_repeated(&self, marker: MarkerId, video: VideoId) -> bool {
         self.markers_of_video(video).any(|note| {

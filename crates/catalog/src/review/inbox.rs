@@ -103,7 +103,7 @@ impl Catalog {
                     (marker, &marker.text, &marker.author, *marker.by)
                 }
                 Post::Reply(id) => {
-                    let reply = self.comment(id)?;
+                    let reply = self.comment(id).filter(|it| !self.is_copied_reply(it))?;
                     (
                         self.marker(reply.marker)?,
                         &reply.text,

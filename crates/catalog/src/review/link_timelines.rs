@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use protocol::id::VideoId;
+use protocol::id::{StringoutId, VideoId};
 
 use super::review_link::{Share, ShareItem};
 use crate::Catalog;
@@ -28,6 +28,12 @@ impl Catalog {
             .filter(|(id, project)| *project == share.project && seen.insert(*id))
             .map(|(id, _)| id)
             .collect()
+    }
+
+    /// Whether an active link shows this string-out.
+    pub fn is_stringout_shared(&self, id: StringoutId) -> bool {
+        self.shares()
+            .any(|share| share.options.stringouts.contains(&id) && share.is_open(self.at))
     }
 
     /// The timeline that a link's guests know by this ID.

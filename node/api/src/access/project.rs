@@ -310,8 +310,8 @@ pub(crate) async fn take_videos(
 
 /// Preview moving videos into a project
 ///
-/// Lists the videos that would move, and the bins and review links that they would leave. This
-/// request changes nothing.
+/// Lists the videos that would move, and the bins, review links and string-outs that they would
+/// leave. This request changes nothing.
 #[utoipa::path(post, path = "/api/v1/projects/{id}/videos/preview", tag = "projects",
     params(("id" = ProjectId, Path)), request_body = Moved,
     responses((status = 200, body = MovePreview), (status = 403, body = Problem), (status = 404, body = Problem)))]
@@ -346,6 +346,9 @@ pub(crate) async fn preview_move(
                 .collect(),
             links: links
                 .map(|link| losing(link.id.to_string(), &link.title))
+                .collect(),
+            stringouts: (catalog.stringouts_showing(&plan.videos))
+                .map(|stringout| losing(stringout.id.to_string(), &stringout.name))
                 .collect(),
             locked_until: plan.locked_until,
         }

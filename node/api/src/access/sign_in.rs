@@ -66,11 +66,15 @@ pub(crate) fn page(api: &Api, message: &str, next: &str) -> Html<String> {
         let text = html::escaped(message);
         format!("<p class=\"wrong\" role=\"alert\">{text}</p>")
     };
-    let company = if has_people && api.oidc.is_some() {
+    let alternative = if has_people && api.oidc.is_some() {
         let address = html::escaped(&sso::address(next));
         format!("<a class=\"company\" href=\"{address}\">Continue with single sign-on</a>")
-    } else {
+    } else if has_people {
         String::new()
+    } else {
+        "<p>This cluster has no users yet. To create the first administrator, open the setup link \
+         that the node prints when it starts.</p>"
+            .to_owned()
     };
     let (users, open) = if has_people {
         ("", "")
@@ -80,7 +84,7 @@ pub(crate) fn page(api: &Api, message: &str, next: &str) -> Html<String> {
     let page = html::account_page("Sign in", include_str!("session/sign-in.html"));
     let page = page.replace("{people}", users).replace("{open}", open);
     let page = page
-        .replace("{company}", &company)
+        .replace("{alternative}", &alternative)
         .replace("{message}", &message);
     Html(page.replace("{next}", &html::escaped(&return_url::path(next))))
 }

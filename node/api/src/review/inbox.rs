@@ -4,6 +4,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::Catalog;
 use catalog::access::caller::{AuthorId, Caller};
+use catalog::review::comment::Marker;
 use catalog::review::inbox::{INBOX_ITEMS_MAX, Item, MarkRead, Post, Reader};
 use protocol::http::Page;
 use protocol::http::problem::Problem;
@@ -107,14 +108,17 @@ fn reader(access: &Access, author: Option<&str>) -> Reader {
 }
 
 fn shown(api: &Api, catalog: &Catalog, item: &Item<'_>, mentioned: bool) -> InboxItem {
-    let (video, frame) = (item.video, item.marker.frames.start);
+    let (thread, stringout) = guest_thread(api, catalog, item).unwrap_or((item.marker, None));
+    let video = catalog.video(thread.video).map_or(item.video, |it| it);
+    let frame = thread.frames.start;
     let probe = video.probe.as_deref().filter(|probe| !probe.is_still());
     InboxItem {
         id: match item.post {
             Post::Comment(id) => CommentId::from_uuid(*id.as_uuid()),
             Post::Reply(id) => id,
         },
-        marker_id: item.marker.id,
+        marker_id: thread.id,
+        reply: matches!(item.post, Post::Reply(_)),
         video_id: video.id,
         filename: video.filename.clone(),
         project: *video.project,
@@ -125,32 +129,42 @@ fn shown(api: &Api, catalog: &Catalog, item: &Item<'_>, mentioned: bool) -> Inbo
         author: item.author.to_owned(),
         guest: item.is_by_guest,
         mentioned,
-        resolved: item.marker.resolved.is_some(),
+        resolved: thread.resolved.is_some(),
         read: item.is_read,
         created_at: item.at,
-        stringout: stringout(api, catalog, item),
+        stringout,
     }
 }
 
-/// Finds the string-out through the guest's review link. It includes the video, so it is in a
-/// project that the reader can see.
-fn stringout(api: &Api, catalog: &Catalog, item: &Item<'_>) -> Option<InboxStringout> {
+/// The copy of a guest's thread that their review link shows now, so that a reply reaches them.
+/// Versions and their string-outs are in one project, which the reader can see.
+fn guest_thread<'a>(
+    api: &Api,
+    catalog: &'a Catalog,
+    item: &Item<'a>,
+) -> Option<(&'a Marker, Option<InboxStringout>)> {
     let Some(AuthorId::Guest(guest)) = *item.marker.by else {
         return None;
     };
-    let mut links = catalog
-        .shares()
-        .filter(|it| !it.options.stringouts.is_empty());
-    let link = links.find(|it| {
-        catalog.visit(it.id, guest).is_some() || api.transient.visits.contains(it.id, guest)
+    let link = catalog.shares().find(|it| {
+        it.project == *item.video.project
+            && (catalog.visit(it.id, guest).is_some()
+                || api.transient.visits.contains(it.id, guest))
     })?;
-    link.options.stringouts.iter().find_map(|id| {
-        let timeline = catalog.timeline_of(catalog.stringout(*id)?);
-        let frames = timeline.locate(item.video.id, item.marker.frames)?;
-        Some(InboxStringout {
-            id: *id,
-            name: timeline.name,
-            frame: frames.start,
+    catalog
+        .with_copies(item.marker)
+        .into_iter()
+        .find_map(|thread| {
+            let stringout = link.options.stringouts.iter().find_map(|id| {
+                let timeline = catalog.timeline_of(catalog.stringout(*id)?);
+                Some(InboxStringout {
+                    id: *id,
+                    frame: timeline.locate(thread.video, thread.frames)?.start,
+                    frame_rate: timeline.format.rate,
+                    name: timeline.name,
+                })
+            });
+            let is_shown = stringout.is_some() || catalog.shares_video(link, thread.video);
+            is_shown.then_some((thread, stringout))
         })
-    })
 }

@@ -17,8 +17,8 @@ use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
 use protocol::cluster::format_level::Only;
 use protocol::http::Page;
-use protocol::http::upload::link::{NewUploadLink, UploadLink, UploadLinkChange};
-use protocol::id::{BlobHash, UploadLinkId};
+use protocol::http::upload::link::{NewUploadLink, ReceivedFile, UploadLink, UploadLinkChange};
+use protocol::id::{BlobHash, UploadLinkId, VideoId};
 use protocol::time::Timestamp;
 use serde_json::json;
 use subtle::ConstantTimeEq as _;
@@ -34,6 +34,8 @@ use crate::server::extract::{Id, Json};
 use crate::server::idempotency::new_id;
 use crate::state::Api;
 use crate::ui;
+
+const RECENT_FILES: usize = 100;
 
 /// List upload links, newest first
 #[utoipa::path(get, path = "/api/v1/upload-links", tag = "uploads",
@@ -237,6 +239,7 @@ fn visible(api: &Api, access: &Access, headers: &HeaderMap) -> Vec<UploadLink> {
         let links = links.filter(|link| can_manage(catalog, access, link));
         let shown = links.map(|link| {
             let account = link_account(link.id);
+            let files = files.get(&account).map_or(&[][..], Vec::as_slice);
             UploadLink {
                 id: link.id,
                 url: format!("{origin}/upload/{}", token(link)),
@@ -246,7 +249,8 @@ fn visible(api: &Api, access: &Access, headers: &HeaderMap) -> Vec<UploadLink> {
                 expires_at: link.expires_at,
                 limit_bytes: link.limit_bytes,
                 used_bytes: catalog.api_token(&account).map_or(0, |it| it.used_bytes),
-                files: files.get(&account).copied().unwrap_or(0),
+                files: files.len() as u64,
+                recent_files: recent_files(catalog, link, files),
                 is_disabled: link.is_disabled,
                 is_open: catalog.accepts_uploads(link, now),
                 created_at: link.created_at,
@@ -259,13 +263,27 @@ fn visible(api: &Api, access: &Access, headers: &HeaderMap) -> Vec<UploadLink> {
     links
 }
 
-/// Counts the complete files of each link.
-fn files_by_account(catalog: &Catalog) -> BTreeMap<BlobHash, u64> {
-    let mut files = BTreeMap::new();
+/// The complete files of each link.
+fn files_by_account(catalog: &Catalog) -> BTreeMap<BlobHash, Vec<VideoId>> {
+    let mut files = BTreeMap::<_, Vec<_>>::new();
     for charge in catalog.charges().filter(|it| is_link_account(&it.token)) {
-        let video = catalog.original(charge.video);
-        *files.entry(charge.token).or_default() +=
-            u64::from(video.is_some_and(|video| video.blob.is_some()));
+        if (catalog.original(charge.video)).is_some_and(|video| video.blob.is_some()) {
+            files.entry(charge.token).or_default().push(charge.video);
+        }
     }
     files
+}
+
+/// Leaves out files that were moved to another project, which the caller may not see.
+fn recent_files(catalog: &Catalog, link: &Stored, files: &[VideoId]) -> Vec<ReceivedFile> {
+    let videos = files.iter().filter_map(|id| catalog.video(*id));
+    let mut videos: Vec<_> = videos.filter(|it| *it.project == link.project).collect();
+    videos.sort_by_key(|video| video.created_at);
+    (videos.iter().rev().take(RECENT_FILES))
+        .map(|video| ReceivedFile {
+            video_id: video.id,
+            filename: video.filename.clone(),
+            created_at: video.created_at,
+        })
+        .collect()
 }

@@ -40,6 +40,7 @@ pub(crate) fn summary(
         duration_frames: timeline.frames(),
         item_count: timeline.items.len() as u64,
         gap_count: (timeline.items.len() - timeline.sources().count()) as u64,
+        is_shared: catalog.is_stringout_shared(stringout.id),
         items: Vec::new(),
         thumbnails: first.map_or_else(Vec::new, |video| thumbnails(catalog, video)),
         status,

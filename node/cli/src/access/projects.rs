@@ -463,6 +463,9 @@ async fn move_videos(
                 link.name
             );
         }
+        for stringout in &preview.stringouts {
+            eprintln!("Moving leaves gaps in the string-out {:?}.", stringout.name);
+        }
         if let Some(until) = preview.locked_until {
             eprintln!(
                 "The videos stay locked against deletion until {}.",

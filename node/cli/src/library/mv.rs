@@ -46,6 +46,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         videos: Vec::new(),
         bins: Vec::new(),
         links: Vec::new(),
+        stringouts: Vec::new(),
         locked_until: None,
     };
     // Preview every batch first, so that nothing moves if a permission is missing.
@@ -54,6 +55,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         merge(&mut plan.videos, part.videos, |a, b| a.id == b.id);
         merge(&mut plan.bins, part.bins, |a, b| a.id == b.id);
         merge(&mut plan.links, part.links, |a, b| a.id == b.id);
+        merge(&mut plan.stringouts, part.stringouts, |a, b| a.id == b.id);
         plan.locked_until = plan.locked_until.max(part.locked_until);
     }
     if !args.dry_run {
@@ -101,6 +103,13 @@ fn describe(plan: &MovePreview, project: &str, is_dry_run: bool) -> Vec<String> 
     if !plan.bins.is_empty() || !plan.links.is_empty() {
         let undo = "If you move the videos back, they return to their bins and review links.";
         lines.push(undo.to_owned());
+    }
+    if !plan.stringouts.is_empty() {
+        let have = if is_dry_run { "would have" } else { "have" };
+        lines.push(format!(
+            "These string-outs {have} gaps until you move the videos back:"
+        ));
+        lines.extend(plan.stringouts.iter().map(|one| format!("  {}", one.name)));
     }
     lines.extend(plan.locked_until.map(|until| {
         format!(

@@ -1,5 +1,7 @@
 //! `reelmesh rm`: deletes videos.
 
+use protocol::http::Page;
+use protocol::http::editing::stringout::Stringout;
 use protocol::http::library::trash::TrashedVideo;
 use protocol::http::library::video::Video;
 use protocol::id::VideoId;
@@ -51,6 +53,9 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             }
         };
         let (id, filename) = (video.id, table::printable(&video.filename));
+        // Older nodes have no string-outs.
+        let query = [("video", id.to_string())];
+        let affected: Option<Page<Stringout>> = client.fetch("/stringouts", &query).await.ok();
         client.delete(&format!("/videos/{id}")).await?;
         if args.permanently {
             purge(&client, id).await?;
@@ -58,6 +63,9 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         if shared.json {
             println!("{}", serde_json::json!({ "deleted": id }));
             continue;
+        }
+        for Stringout { name, .. } in affected.into_iter().flat_map(|page| page.items) {
+            eprintln!("Deleting {filename} leaves a gap in the string-out {name:?}.");
         }
         // The video is already deleted, so a failure to read the trash is not an error.
         let is_trashed = if args.permanently {

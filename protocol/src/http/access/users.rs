@@ -367,6 +367,9 @@ pub struct MovePreview {
     pub bins: Vec<LosingVideo>,
     /// The active review links that would lose a video.
     pub links: Vec<LosingVideo>,
+    /// The string-outs in which a video would become a gap.
+    #[serde(default)]
+    pub stringouts: Vec<LosingVideo>,
     /// The deletion lock that would move with the videos; `null` if there is none.
     pub locked_until: Option<Timestamp>,
 }
@@ -381,7 +384,7 @@ pub struct MovingVideo {
     pub project: ProjectId,
 }
 
-/// A bin or review link that a move affects.
+/// A bin, review link or string-out that a move affects.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct LosingVideo {

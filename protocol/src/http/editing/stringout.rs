@@ -23,6 +23,8 @@ pub struct Stringout {
     pub item_count: u64,
     /// Number of items whose source is unavailable.
     pub gap_count: u64,
+    /// Whether an active review link shows it. Editing it then needs permission to share.
+    pub is_shared: bool,
     /// The items in order. Empty in lists of string-outs.
     pub items: Vec<StringoutItem>,
     /// The posters of the first item's video.

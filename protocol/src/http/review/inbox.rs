@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::id::{CommentId, MarkerId, ProjectId, StringoutId, VideoId};
+use crate::media::FrameRate;
 use crate::time::Timestamp;
 
 /// A comment or reply by another user or a guest.
@@ -12,8 +13,11 @@ use crate::time::Timestamp;
 pub struct InboxItem {
     /// ID of the comment or reply.
     pub id: CommentId,
-    /// The top-level comment of the thread. It differs from `id` for a reply.
+    /// The top-level comment of the thread. If a guest started it and their link now shows another
+    /// version of the video, this is the copy on that version.
     pub marker_id: MarkerId,
+    /// Whether the item is a reply.
+    pub reply: bool,
     pub video_id: VideoId,
     pub filename: String,
     pub project: ProjectId,
@@ -46,6 +50,7 @@ pub struct InboxStringout {
     pub name: String,
     /// The frame on the string-out's timeline.
     pub frame: u64,
+    pub frame_rate: FrameRate,
 }
 
 /// Marks inbox items as read or unread.

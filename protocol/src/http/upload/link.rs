@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::id::{ProjectId, UploadLinkId};
+use crate::id::{ProjectId, UploadLinkId, VideoId};
 use crate::time::Timestamp;
 
 /// A link through which guests upload files to one project, without seeing anything in it.
@@ -22,12 +22,23 @@ pub struct UploadLink {
     pub used_bytes: u64,
     /// Number of files that have arrived completely.
     pub files: u64,
+    /// The newest 100 of those files that are still in the link's project, newest first.
+    pub recent_files: Vec<ReceivedFile>,
     pub is_disabled: bool,
     /// Whether the link is enabled and has not expired.
     pub is_open: bool,
     pub created_at: Timestamp,
     /// Name of the user who created the link.
     pub created_by: Option<String>,
+}
+
+/// A file that arrived through an upload link.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ReceivedFile {
+    pub video_id: VideoId,
+    pub filename: String,
+    pub created_at: Timestamp,
 }
 
 /// The upload link to create.

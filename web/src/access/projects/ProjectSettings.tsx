@@ -9,6 +9,7 @@ import { notify } from "../../ui/notify";
 import { ACCESS, SETTINGS as S } from "../strings";
 import { presetName } from "../../editing/edit-proxies/strings";
 import { Field } from "../../ui/Field";
+import { FormDialog } from "../../ui/FormDialog";
 import { Select } from "../../ui/Select";
 import { changeOf, fieldsOf, type SettingsFields } from "./settingsChange";
 import { useChange } from "../../api/useChange";
@@ -22,8 +23,14 @@ export function ProjectSettings({ project }: { project: Project }) {
   const fields = { ...fieldsOf(project), ...typed };
   const [rules, setRules] = useState<SiteRules | null>(null);
   const change = { ...changeOf(project, fields), ...(rules && changedRules(project, rules)) };
-  const save = async (event: FormEvent) => {
+  const [isConfirming, setConfirming] = useState(false);
+  const submit = (event: FormEvent) => {
     event.preventDefault();
+    // A lock can't be undone.
+    if (change.locked_until) setConfirming(true);
+    else void save();
+  };
+  const save = async () => {
     if (!(await run(() => changeProject(project.id, change)))) return;
     setTyped({});
     setRules(null);
@@ -35,53 +42,66 @@ export function ProjectSettings({ project }: { project: Project }) {
       setTyped({ ...typed, [name]: event.currentTarget.value }),
   });
   return (
-    <form className="settings-fields" onSubmit={(event) => void save(event)}>
-      <Field label={S.quota} hint={S.quotaHint}>
-        <input
-          className="text-field"
-          type="number"
-          min={0}
-          step="any"
-          placeholder={S.noLimit}
-          {...field("quota_gb")}
-        />
-      </Field>
-      <Field label={S.copies} hint={S.copiesHint}>
-        <input
-          className="text-field"
-          type="number"
-          min={1}
-          max={16}
-          placeholder={S.asCluster}
-          {...field("copies")}
-        />
-      </Field>
-      <Field label={S.priority} hint={S.priorityHint}>
-        <input className="text-field" type="number" min={1} max={1000} required {...field("share")} />
-      </Field>
-      <Field label={S.preset} hint={S.presetHint}>
-        <Select {...field("preset")}>
-          <option value="">{S.noPreset}</option>
-          {presets.map(({ name }) => (
-            <option key={name} value={name}>
-              {presetName(name)}
-            </option>
-          ))}
-        </Select>
-      </Field>
-      <Field label={S.locked} hint={S.lockedHint}>
-        <input
-          className="text-field"
-          type="date"
-          min={dayText(project.locked_until ?? new Date().toISOString())}
-          required={project.locked_until !== null}
-          {...field("locked_until")}
-        />
-      </Field>
-      <ProjectSites saved={project} rules={rules ?? project} onChange={setRules} />
-      <button className="button" type="submit" disabled={busy || Object.keys(change).length === 0}>
-        {ACCESS.save}
-      </button>
-    </form>
+    <>
+      <form className="settings-fields" onSubmit={submit}>
+        <Field label={S.quota} hint={S.quotaHint}>
+          <input
+            className="text-field"
+            type="number"
+            min={0}
+            step="any"
+            placeholder={S.noLimit}
+            {...field("quota_gb")}
+          />
+        </Field>
+        <Field label={S.copies} hint={S.copiesHint}>
+          <input
+            className="text-field"
+            type="number"
+            min={1}
+            max={16}
+            placeholder={S.asCluster}
+            {...field("copies")}
+          />
+        </Field>
+        <Field label={S.priority} hint={S.priorityHint}>
+          <input className="text-field" type="number" min={1} max={1000} required {...field("share")} />
+        </Field>
+        <Field label={S.preset} hint={S.presetHint}>
+          <Select {...field("preset")}>
+            <option value="">{S.noPreset}</option>
+            {presets.map(({ name }) => (
+              <option key={name} value={name}>
+                {presetName(name)}
+              </option>
+            ))}
+          </Select>
+        </Field>
+        <Field label={S.locked} hint={S.lockedHint}>
+          <input
+            className="text-field"
+            type="date"
+            min={dayText(project.locked_until ?? new Date().toISOString())}
+            required={project.locked_until !== null}
+            {...field("locked_until")}
+          />
+        </Field>
+        <ProjectSites saved={project} rules={rules ?? project} onChange={setRules} />
+        <button className="button" type="submit" disabled={busy || Object.keys(change).length === 0}>
+          {ACCESS.save}
+        </button>
+      </form>
+      {isConfirming && (
+        <FormDialog
+          title={S.lockTitle(fields.locked_until)}
+          action={S.lock}
+          refetch={[]}
+          onSubmit={save}
+          onClose={() => setConfirming(false)}
+        >
+          <p>{S.lockedHint}</p>
+        </FormDialog>
+      )}
+    </>
   );
 }

@@ -23,6 +23,7 @@ import { allowedIn } from "../permissions";
 import { Settings } from "../Settings";
 import { ACCESS } from "../strings";
 import { changeUploadLink, deleteUploadLink, useUploadLinks, type UploadLink } from "./api";
+import { ReceivedFiles } from "./ReceivedFiles";
 import { UPLOAD_LINKS as U } from "./strings";
 import { UploadLinkDialog } from "./UploadLinkDialog";
 
@@ -98,12 +99,14 @@ export default function UploadLinks() {
   );
 }
 
-function Usage({ files, used_bytes, limit_bytes }: UploadLink) {
+function Usage(link: UploadLink) {
+  const { files, used_bytes, limit_bytes } = link;
   const text = U.usage(files, bytes(used_bytes), bytes(limit_bytes));
   return (
     <div className="share-usage">
       <p className="numeric">{text}</p>
       <ProgressBar permille={(1000 * used_bytes) / limit_bytes} label={text} />
+      <ReceivedFiles link={link}>{U.showFiles}</ReceivedFiles>
     </div>
   );
 }

@@ -13,6 +13,8 @@ export const UPLOAD_LINKS = texts("UPLOAD_LINKS", {
   created: "Anyone who has this link can upload files until it expires.",
   address: "Upload link URL",
   received: "Received",
+  showFiles: "Show files",
+  arrived: (files: number, link: string) => `${count(files, "file")} received through “${link}”`,
   usage: (files: number, used: string, limit: string) => `${count(files, "file")} · ${used} of ${limit}`,
   disabled: "Disabled",
   disableNote: "Cancels unfinished uploads",

@@ -3,12 +3,12 @@
 import "./palette.css";
 import { useId, useLayoutEffect, useMemo, useRef, useState, type KeyboardEvent } from "react";
 import { useQuery } from "@tanstack/react-query";
-import { useMe } from "../../access/api";
+import { useMe, useProjects } from "../../access/api";
 import { canUpload } from "../../access/projectRole";
 import { settingsPages } from "../../access/settingsPages";
 import { ACCESS } from "../../access/strings";
 import { listVideos } from "../../api/client";
-import type { Me } from "../../api/types";
+import type { Me, Project } from "../../api/types";
 import { NO_FILTER } from "../../library/search/filter";
 import { useDebounced } from "../../lib/hooks";
 import { navigate } from "../../lib/router";
@@ -35,7 +35,7 @@ const link = (name: string, to: string, icon: IconName): Entry => ({
 });
 
 /** Made anew each time, since the texts may be replaced by another language. */
-const links = (me: Me | undefined): Entry[] => [
+const links = (me: Me | undefined, projects?: readonly Project[]): Entry[] => [
   link(PALETTE.library, "/", "grid"),
   link(PALETTE.list, "/?view=list", "list"),
   link(PALETTE.subclips, "/subclips", "subclip"),
@@ -52,7 +52,7 @@ const links = (me: Me | undefined): Entry[] => [
   link(PALETTE.runningJobs, "/jobs?state=running", "progress"),
   link(PALETTE.waitingJobs, "/jobs?state=waiting", "clock"),
   link(PALETTE.failedJobs, "/jobs?state=failed", "alert"),
-  ...settingsPages(me).map(({ name, path }) => link(PALETTE.settings(ACCESS[name]), path, "gear")),
+  ...settingsPages(me, projects).map(({ name, path }) => link(PALETTE.settings(ACCESS[name]), path, "gear")),
   { ...link(PALETTE.docs, "", "info"), run: () => location.assign(withBase("/docs")) },
 ];
 
@@ -65,6 +65,7 @@ export default function Palette({ onClose }: { onClose: () => void }) {
   const [active, setActive] = useState(0);
   const id = useId();
   const me = useMe().data;
+  const projects = useProjects(me?.has_people === true && !me.is_admin).data?.items;
   const typed = useDebounced(text.trim(), 120);
   // Read once: the page does not change while the palette is open.
   const [pageCommands] = useState(commandsOfPage);
@@ -99,8 +100,8 @@ export default function Palette({ onClose }: { onClose: () => void }) {
           },
         ]
       : [];
-    return [...matching(onPage, q), ...matching(links(me), q), ...found];
-  }, [text, pageCommands, videos.data, me]);
+    return [...matching(onPage, q), ...matching(links(me, projects), q), ...found];
+  }, [text, pageCommands, videos.data, me, projects]);
   const chosen = Math.min(active, entries.length - 1);
   const groups = useMemo(() => grouped(entries), [entries]);
 

@@ -38,13 +38,13 @@ export function AddDialog({ stringouts, current, binName, onAdd, onCreate, onClo
               checked={!chosen}
               onChange={() => setChosen(null)}
             />
-            {(current ? [current, ...others] : others).map(({ id, name, item_count }) => (
+            {(current ? [current, ...others] : others).map(({ id, name, item_count, is_shared }) => (
               <Choice
                 key={id}
                 type="radio"
                 name="target"
                 label={name}
-                hint={S.itemCount(item_count)}
+                hint={S.itemCount(item_count) + (is_shared ? ` · ${S.sharedHint}` : "")}
                 autoFocus={id === current?.id}
                 checked={id === chosen}
                 onChange={() => setChosen(id)}

@@ -101,6 +101,11 @@ export function Bar({ workspace, heading }: BarProps) {
             {size.width}×{size.height} · {S.fps(frameRate(stringout.frame_rate))}
           </span>
         )}
+        {stringout.is_shared && (
+          <Chip tone="idle" icon="link">
+            {S.shared}
+          </Chip>
+        )}
         {gap_count > 0 && (
           <Chip tone="warn" icon="alert">
             {S.gapCount(gap_count)}

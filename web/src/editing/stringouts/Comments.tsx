@@ -65,7 +65,7 @@ export function Comments({ workspace }: { workspace: Workspace }) {
               user={can.comment ? user : null}
               place={placeText({ in: in_frame, out: out_frame }, workspace.label)}
               isStill={false}
-              isShown={id === shownComment}
+              isShown={id === shownComment || original.id === shownComment}
               now={now}
               update={update}
               playhead={playheadIn(engine, original.video_id, original.in_frame)}

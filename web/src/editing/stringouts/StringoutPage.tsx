@@ -128,6 +128,12 @@ function Panel({ workspace }: { workspace: Workspace }) {
           <Comments workspace={workspace} />
         ) : (
           <>
+            {workspace.isLocked && (
+              <p className="panel-waiting">
+                <Icon name="link" />
+                {S.sharedLocked}
+              </p>
+            )}
             <ItemList workspace={workspace} />
             <Inspector workspace={workspace} />
           </>

@@ -125,6 +125,11 @@ function Tile({ stringout, project, now }: { stringout: Stringout; project: stri
         </span>
         <span className="stringout-facts">
           {[S.itemCount(item_count), project, ago(stringout.updated_at, now)].filter(Boolean).join(" · ")}
+          {stringout.is_shared && (
+            <Chip tone="idle" icon="link">
+              {S.shared}
+            </Chip>
+          )}
           {gap_count > 0 && (
             <Chip tone="warn" icon="alert">
               {S.gapCount(gap_count)}

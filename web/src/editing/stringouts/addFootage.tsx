@@ -35,6 +35,7 @@ async function add(client: QueryClient, footage: Footage, choose: boolean): Prom
     cacheStringout(client, stringout);
     const text = [S.added(added, stringout.name)];
     if (stringout.item_count > added) text.push(S.total(stringout.item_count));
+    if (stringout.is_shared) text.push(S.sharedHint);
     if (leftOut > 0) text.push(S.leftOut(leftOut));
     if (leftOut > 0 || added === 0) text.push(S.onlyVideos);
     const run = () => void undo().catch((error: Error) => notify(error.message, { tone: "bad" }));

@@ -6,7 +6,7 @@ import { usePolling } from "../../api/queries";
 import type { NewStringoutItem, Page, Stringout, StringoutChange, Video } from "../../api/types";
 import type { Edit } from "./edits";
 
-type Filter = { project?: string; trashed?: boolean };
+type Filter = { project?: string; video?: string; trashed?: boolean };
 
 const pathOf = (id: string) => `/stringouts/${encode(id)}`;
 

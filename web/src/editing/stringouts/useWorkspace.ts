@@ -24,7 +24,9 @@ export type Edge = "in" | "out";
 export function useWorkspace(saved: Stringout) {
   const { stringout, edit, undo, isSaving } = useEdits(saved);
   const { items } = stringout;
-  const can = usePermissions([stringout.project]);
+  const allowed = usePermissions([stringout.project]);
+  const can = { ...allowed, edit: stringout.is_shared ? allowed.share : allowed.edit };
+  const [linkedComment] = useState(() => new URLSearchParams(location.search).get("comment"));
   const engine = useEngine(stringout);
   const currentId = useEngineValue(engine, ({ item }) => item?.id);
   const index = Math.max(
@@ -42,13 +44,11 @@ export function useWorkspace(saved: Stringout) {
   const nameOf = (from: number, to: number) =>
     from === to ? (items[from]?.source?.name ?? S.gapCount(1)) : S.itemCount(to - from + 1);
 
-  const [tab, setTab] = useState<"items" | "comments">(() =>
-    new URLSearchParams(location.search).get("tab") === "comments" ? "comments" : "items",
-  );
+  const [tab, setTab] = useState<"items" | "comments">(() => (linkedComment ? "comments" : "items"));
   const [dialog, setDialog] = useState<DialogName | null>(null);
   /** The field that has been asked to take the focus. */
   const [field, setField] = useState<"name" | "comment" | null>(null);
-  const [shownComment, setShownComment] = useState<string | null>(null);
+  const [shownComment, setShownComment] = useState(linkedComment);
   const [announcement, announce] = useState("");
   const drawing = useDrawing(0);
   const player = useRef<HTMLDivElement>(null);
@@ -84,6 +84,7 @@ export function useWorkspace(saved: Stringout) {
   return {
     stringout,
     can,
+    isLocked: allowed.edit && !can.edit,
     engine,
     player,
     undo,

@@ -88,6 +88,8 @@ export default {
     created: "Alle mit diesem Link können Dateien hochladen, bis er abläuft.",
     address: "URL des Upload-Links",
     received: "Empfangen",
+    showFiles: "Dateien anzeigen",
+    arrived: (files, link) => `${n(files, "Datei", "Dateien")} über „${link}“ empfangen`,
     usage: (files, used, limit) => `${n(files, "Datei", "Dateien")} · ${used} von ${limit}`,
     disabled: "Deaktiviert",
     disableNote: "Bricht laufende Uploads ab",
@@ -174,7 +176,8 @@ export default {
     },
     archived: "Archiviert",
     archive: "Projekt archivieren",
-    archiveNote: "Blendet die Videos des Projekts aus, bis Sie die Archivierung aufheben.",
+    archiveNote:
+      "Blendet die Videos des Projekts aus und deaktiviert seine Review- und Upload-Links, bis Sie die Archivierung aufheben.",
     unarchive: "Archivierung aufheben",
     viewersDownload: "Betrachter können Subclips und Proxys herunterladen",
     editorsDownload: "Bearbeiter können Originale herunterladen",
@@ -208,6 +211,8 @@ export default {
     presetHint: "Wird beim Erstellen eines Proxys an erster Stelle angezeigt.",
     noPreset: "Keines",
     locked: "Originale sperren bis",
+    lockTitle: (day) => `Originale bis ${day} sperren?`,
+    lock: "Sperren",
     lockedHint:
       "Vor diesem Datum können Originale nicht endgültig gelöscht werden. Sie können die Sperre verlängern, aber nicht verkürzen.",
   },

@@ -90,6 +90,8 @@ export default {
     created: "Ce lien permet d’envoyer des fichiers jusqu’à son expiration.",
     address: "URL du lien de dépôt",
     received: "Reçu",
+    showFiles: "Afficher les fichiers",
+    arrived: (files, link) => `${n(files, "fichier reçu", "fichiers reçus")} via « ${link} »`,
     usage: (files, used, limit) => `${n(files, "fichier", "fichiers")} · ${used} sur ${limit}`,
     disabled: "Désactivé",
     disableNote: "Annule les envois en cours",
@@ -175,7 +177,8 @@ export default {
     },
     archived: "Archivé",
     archive: "Archiver le projet",
-    archiveNote: "Masque les vidéos du projet jusqu’à ce que vous le désarchiviez.",
+    archiveNote:
+      "Masque les vidéos du projet et suspend ses liens de révision et d’import jusqu’à ce que vous le désarchiviez.",
     unarchive: "Désarchiver le projet",
     viewersDownload: "Les spectateurs peuvent télécharger les sous-clips et les proxys",
     editorsDownload: "Les éditeurs peuvent télécharger les originaux",
@@ -210,6 +213,8 @@ export default {
     presetHint: "Proposé en premier lorsque vous créez un proxy.",
     noPreset: "Aucun",
     locked: "Verrouiller les originaux jusqu’au",
+    lockTitle: (day) => `Verrouiller les originaux jusqu’au ${day} ?`,
+    lock: "Verrouiller",
     lockedHint:
       "Les originaux ne peuvent pas être supprimés définitivement avant cette date. Vous pouvez prolonger le verrouillage, mais pas le raccourcir.",
   },

@@ -302,7 +302,8 @@ export default {
   MOVE: {
     title: (number, project) => `${videos(number)} in das Projekt ${project} verschieben?`,
     versions: "Alle Versionen eines Videos werden zusammen verschoben.",
-    links: "Diese Review-Links anzeigen die verschobenen Videos dann nicht mehr:",
+    links: "Diese Review-Links zeigen die verschobenen Videos dann nicht mehr an:",
+    stringouts: "Diese String-outs haben Lücken, bis Sie die Videos zurückverschieben:",
     bins: "Diese Bins enthalten die verschobenen Videos dann nicht mehr:",
     undoHint: "Wenn Sie die Videos zurückverschieben, erscheinen sie wieder in ihren Bins und Review-Links.",
     locked: (day) =>

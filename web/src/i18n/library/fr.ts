@@ -302,6 +302,7 @@ export default {
     title: (number, project) => `Déplacer ${videos(number)} vers le projet ${project} ?`,
     versions: "Toutes les versions d’une vidéo sont déplacées ensemble.",
     links: "Ces liens de révision n’afficheront plus les vidéos déplacées :",
+    stringouts: "Ces bout-à-bout auront des trous tant que les vidéos ne seront pas remises en place :",
     bins: "Ces chutiers ne contiendront plus les vidéos déplacées :",
     undoHint:
       "Si vous remettez les vidéos dans leur projet, elles retrouvent leurs chutiers et leurs liens de révision.",

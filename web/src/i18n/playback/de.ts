@@ -232,7 +232,7 @@ export default {
     timecode: "Zu Timecode springen",
     comment: "Kommentar hinzufügen",
     link: "Link zu diesem Frame oder zum markierten Bereich kopieren",
-    export: "Subclips und Kommentare exportieren",
+    export: "Subclips, Kommentare oder Standbild exportieren",
     lut: "LUT ein- oder ausschalten",
     tracks: "Audiospuren ein- oder ausblenden",
     fullscreen: "Vollbild",
@@ -264,7 +264,7 @@ export default {
     comments: "Vorheriger / nächster Kommentar (auch [ und ])",
     clips: "Vorheriger / nächster Subclip (mit Umschalt: vorheriges / nächstes Video)",
     link: "Link zu diesem Frame oder zum markierten Bereich kopieren",
-    export: "Subclips und Kommentare exportieren",
+    export: "Subclips, Kommentare oder Standbild exportieren",
     stringout:
       "Markierten Bereich oder ganzes Video zum aktuellen String-out hinzufügen (mit Umschalt: auswählen)",
     editing: "Bearbeiten",

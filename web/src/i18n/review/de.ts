@@ -95,6 +95,8 @@ export default {
     message: "Begrüßungstext",
     create: "Link erstellen",
     createdCopied: "Link in die Zwischenablage kopiert. Senden Sie ihn an Ihre Reviewer.",
+    existing: "Aktive Links",
+    commentsHint: "Gäste anderer Links zum selben Video sehen diese Kommentare ebenfalls.",
     createdOnly: "Kopieren Sie den Link und senden Sie ihn an Ihre Reviewer.",
     address: "URL des Review-Links",
     copy: "Link kopieren",

@@ -95,6 +95,8 @@ export default {
     message: "Message d’accueil",
     create: "Créer le lien",
     createdCopied: "Lien copié dans le presse-papiers. Envoyez-le à vos réviseurs.",
+    existing: "Liens actifs",
+    commentsHint: "Les invités des autres liens vers la même vidéo voient aussi ces commentaires.",
     createdOnly: "Copiez le lien et envoyez-le à vos réviseurs.",
     address: "URL du lien de révision",
     copy: "Copier le lien",

@@ -10,7 +10,7 @@ vi.mock("../../ui/notify");
 beforeEach(() => void vi.resetAllMocks());
 
 const TARGET = { id: "coast", name: "Coast", level: "manager" } as const;
-const NOTHING: MovePreview = { videos: [], bins: [], links: [], locked_until: null };
+const NOTHING: MovePreview = { videos: [], bins: [], links: [], stringouts: [], locked_until: null };
 const video = (id: string, project = "library") => ({ id, filename: id, project });
 const MANY = Array.from({ length: 201 }, (_, number) => video(String(number)));
 const lastToast = () => vi.mocked(notify).mock.lastCall ?? [];

@@ -14,7 +14,7 @@ const AT_ONCE = 200;
 export type MyProject = Me["projects"][number];
 type MovedVideos = MovePreview["videos"];
 
-export interface MovePlan extends MovePreview {
+export interface MovePlan extends Required<MovePreview> {
   target: MyProject;
   /** One per request: the selected ids, and the videos that move with them. */
   batches: { ids: string[]; videos: MovedVideos }[];
@@ -29,20 +29,29 @@ export async function planMove(
   selected: readonly Pick<Video, "id" | "project">[],
   target: MyProject,
 ): Promise<MovePlan> {
-  const plan: MovePlan = { target, batches: [], videos: [], bins: [], links: [], locked_until: null };
+  const plan: MovePlan = {
+    target,
+    batches: [],
+    videos: [],
+    bins: [],
+    links: [],
+    stringouts: [],
+    locked_until: null,
+  };
   for (const ids of batchesOf(selected.filter(({ project }) => project !== target.id))) {
-    const { videos, bins, links, locked_until } = await previewMove(target.id, ids);
+    const { videos, bins, links, stringouts = [], locked_until } = await previewMove(target.id, ids);
     plan.batches.push({ ids, videos: addNew(plan.videos, videos) });
     addNew(plan.bins, bins);
     addNew(plan.links, links);
+    addNew(plan.stringouts, stringouts);
     if (locked_until && (!plan.locked_until || Date.parse(locked_until) > Date.parse(plan.locked_until)))
       plan.locked_until = locked_until;
   }
   return plan;
 }
 
-export const needsConfirmation = ({ bins, links, locked_until }: MovePreview): boolean =>
-  bins.length > 0 || links.length > 0 || locked_until !== null;
+export const needsConfirmation = ({ bins, links, stringouts = [], locked_until }: MovePreview): boolean =>
+  bins.length > 0 || links.length > 0 || stringouts.length > 0 || locked_until !== null;
 
 /** If a request fails, the videos that were moved before it can still be moved back. */
 export async function runMove(client: QueryClient, { target, batches }: MovePlan) {

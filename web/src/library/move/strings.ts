@@ -8,6 +8,7 @@ export const MOVE = texts("MOVE", {
   versions: "All versions of a video move together.",
   links: "These review links will no longer show the moved videos:",
   bins: "These bins will no longer contain the moved videos:",
+  stringouts: "These string-outs will have gaps until you move the videos back:",
   undoHint: "If you move the videos back, they return to their bins and review links.",
   locked: (day: string) =>
     `Locked originals stay locked after the move. They can’t be deleted permanently until ${day}.`,

@@ -1,4 +1,4 @@
-// Starts a move to another project, and asks first if it affects bins, review links or a deletion lock.
+// Starts a move to another project, and asks first if it affects bins, review links, string-outs or a deletion lock.
 
 import { useState, type ReactNode } from "react";
 import { useQueryClient } from "@tanstack/react-query";
@@ -35,6 +35,7 @@ export function useMove(): Move {
       <Affected label={MOVE.links} items={pending.links} />
       <Affected label={MOVE.bins} items={pending.bins} />
       {pending.links.length + pending.bins.length > 0 && <p className="hint">{MOVE.undoHint}</p>}
+      <Affected label={MOVE.stringouts} items={pending.stringouts} />
       {pending.locked_until && <p>{MOVE.locked(dayText(pending.locked_until))}</p>}
       <div className="dialog-actions">
         <button className="button" type="button" autoFocus onClick={close}>

@@ -29,7 +29,7 @@ export const KEY_TEXTS = texts("KEY_TEXTS", {
   comments: "Previous / next comment (also [ and ])",
   clips: "Previous / next subclip (with Shift: previous / next video)",
   link: "Copy link to this frame or the marked range",
-  export: "Export subclips and comments",
+  export: "Export subclips, comments or a still",
   stringout: "Add the marked range or the whole video to the current string-out (with Shift: choose one)",
   editing: "Editing",
   items: "Previous / next item (with Shift: extend the selection)",

@@ -1,7 +1,7 @@
 // The part of the top bar that belongs to a video: name, status, other videos, links, downloads and actions.
 
 import { lazy, Suspense, useState, type RefObject } from "react";
-import { deleteVideo } from "../../api/client";
+import { deleteVideos } from "../../library/trash/deleteVideos";
 import { useMe } from "../../access/api";
 import type { Video } from "../../api/types";
 import { useRenderVideo } from "../../render/queries";
@@ -9,12 +9,9 @@ import { VideoChip } from "../../ui/StateChip";
 import { PageBar } from "../../app/pageBar";
 import { navigate } from "../../lib/router";
 import { notify } from "../../ui/notify";
-import { deleteWithUndo } from "../../lib/undoableDelete";
 import type { Editor } from "./useEditor";
 import { useCommands } from "../../app/command-palette/commands";
 import { LazyShareDialog } from "../../review/links/LazyShareDialog";
-import { LIBRARY } from "../../library/strings";
-import { SHELL } from "../../app/strings";
 import { LINKS, RENDER_AGAIN, VIDEO } from "./strings";
 import { ActionMenu } from "../../ui/ActionMenu";
 import { PROXIES } from "../../editing/edit-proxies/strings";
@@ -152,14 +149,7 @@ function Actions({ video, mayEdit, onRename, onDialog, onUpload }: ActionsProps)
       },
     );
   const remove = () => {
-    deleteWithUndo({
-      ids: [video.id],
-      send: deleteVideo,
-      text: LIBRARY.deleted(1, video.filename),
-      undo: SHELL.undo,
-      failed: LIBRARY.deleteFailed(1, video.filename),
-      onUndo: () => navigate(`/videos/${video.id}`),
-    });
+    deleteVideos([video.id], video.filename, () => navigate(`/videos/${video.id}`));
     navigate("/");
   };
   const me = useMe().data;

@@ -2,6 +2,8 @@
 
 import "./inbox.css";
 import { useLayoutEffect } from "react";
+import { useMe } from "../../access/api";
+import { canUpload } from "../../access/projectRole";
 import { useChange } from "../../api/useChange";
 import { SHELL } from "../../app/strings";
 import { useNow } from "../../lib/hooks";
@@ -11,6 +13,7 @@ import { Icon } from "../../ui/Icon";
 import { PageHeader } from "../../ui/PageHeader";
 import { Failed, Notice } from "../../ui/states";
 import { markInbox, useInbox, useUnread, VIEWS, type InboxChange } from "./api";
+import { Deliveries } from "./Deliveries";
 import { InboxRow } from "./InboxRow";
 import { INBOX as I } from "./strings";
 
@@ -19,6 +22,7 @@ export default function InboxPage() {
   const view = VIEWS.find((known) => known === wanted) ?? "all";
   const query = useInbox(view);
   const newest = useUnread()?.items[0];
+  const me = useMe().data;
   const hidden = useDeletedIds();
   const nowMs = useNow(30_000);
   const { run } = useChange("inbox");
@@ -58,6 +62,7 @@ export default function InboxPage() {
           </>
         }
       />
+      {view === "all" && me && canUpload(me) && <Deliveries nowMs={nowMs} />}
       {items.length > 0 && (
         <ul className="settings-card">
           {items.map((item) => (

@@ -3,6 +3,7 @@
 import { ago, dayAndTime } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { SmallPoster } from "../../library/video-list/SmallPoster";
+import { timecodeAt } from "../../playback/timecode";
 import { placeUrl } from "../../playback/video-page/deepLink";
 import { Avatar } from "../../ui/Avatar";
 import { Icon } from "../../ui/Icon";
@@ -19,7 +20,8 @@ interface InboxRowProps {
 }
 
 export function InboxRow({ item, nowMs, onMark }: InboxRowProps) {
-  const { id, read, created_at } = item;
+  const { id, read, created_at, stringout } = item;
+  const timecode = stringout ? timecodeAt(stringout.frame, stringout.frame_rate, null) : item.timecode;
   const name = item.author || COMMENTS.anonymous;
   const toggleName = read ? I.markUnread : I.markRead;
   const onOpen = () => read || onMark({ read: [id] });
@@ -27,8 +29,8 @@ export function InboxRow({ item, nowMs, onMark }: InboxRowProps) {
     <li className="inbox-item" data-unread={!read || undefined}>
       <Link
         to={
-          item.stringout
-            ? `/stringouts/${item.stringout.id}?frame=${item.stringout.frame}&tab=comments`
+          stringout
+            ? `/stringouts/${stringout.id}?frame=${stringout.frame}&comment=${item.marker_id}`
             : placeUrl(item.video_id, { kind: "comment", id: item.marker_id })
         }
         onClick={onOpen}
@@ -42,7 +44,7 @@ export function InboxRow({ item, nowMs, onMark }: InboxRowProps) {
             {item.mentioned ? (
               <Badge tone="accent">{I.mentioned}</Badge>
             ) : (
-              <span>{id === item.marker_id ? I.commented : I.replied}</span>
+              <span>{item.reply ? I.replied : I.commented}</span>
             )}
             <time dateTime={created_at} title={dayAndTime(created_at)}>
               {ago(created_at, nowMs)}
@@ -51,7 +53,7 @@ export function InboxRow({ item, nowMs, onMark }: InboxRowProps) {
           </span>
           <span className="inbox-text">{item.text || I.drawing}</span>
           <span className="inbox-place numeric">
-            {[item.stringout?.name, item.timecode, item.filename].filter(Boolean).join(" · ")}
+            {[stringout?.name, timecode, item.filename].filter(Boolean).join(" · ")}
           </span>
         </span>
         <SmallPoster url={item.thumbnail_url} />

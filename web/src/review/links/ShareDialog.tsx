@@ -7,9 +7,9 @@ import { copyText } from "../../lib/copy";
 import { Link } from "../../lib/router";
 import { REVIEW_LINKS as S } from "./strings";
 import { FormDialog } from "../../ui/FormDialog";
-import { CreatedLink } from "./CreatedLink";
+import { CopyButton, CreatedLink } from "./CreatedLink";
 import { enteredShare, ShareFields } from "./ShareFields";
-import { createShare, useHasOptions } from "./api";
+import { createShare, useHasOptions, useShares } from "./api";
 
 interface ShareDialogProps {
   /** Name of what the link shows. */
@@ -52,7 +52,31 @@ export default function ShareDialog({ name, items, stringouts, onClose }: ShareD
       onSubmit={create}
       onClose={() => isCreated.current || onClose()}
     >
+      <ActiveLinks ids={[...idsOf(items), ...(stringouts ?? [])]} />
       <ShareFields title={name} items={items} share={null} hasOptions={hasOptions} />
     </FormDialog>
+  );
+}
+
+const idsOf = (items: readonly ShareItem[]): string[] =>
+  items.flatMap(({ video, newest_of, clip, bin }) => video ?? newest_of ?? clip ?? bin ?? []);
+
+/** The links that already show all of these items. */
+function ActiveLinks({ ids }: { ids: readonly string[] }) {
+  const links = (useShares().data?.items ?? []).filter(({ is_open, items, stringouts = [] }) => {
+    const shown = new Set([...idsOf(items), ...stringouts]);
+    return is_open && ids.every((id) => shown.has(id));
+  });
+  if (links.length === 0) return null;
+  return (
+    <section className="share-active" aria-label={S.existing}>
+      <Link to="/links">{S.existing}</Link>
+      {links.map(({ id, title, url }) => (
+        <p key={id}>
+          <span>{title}</span>
+          {url && <CopyButton title={title} url={url} />}
+        </p>
+      ))}
+    </section>
   );
 }

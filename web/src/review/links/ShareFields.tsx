@@ -53,7 +53,12 @@ export function ShareFields({ title, items, share, hasOptions }: ShareFieldsProp
         </Choices>
       )}
       <Choices label={S.allowed}>
-        <Choice name="comments" label={S.comments} defaultChecked={share?.comments ?? true} />
+        <Choice
+          name="comments"
+          label={S.comments}
+          hint={S.commentsHint}
+          defaultChecked={share?.comments ?? true}
+        />
         {items.length > 0 && (
           <Choice name="verdicts" label={S.approvals} defaultChecked={share?.verdicts ?? !hasSubclips} />
         )}

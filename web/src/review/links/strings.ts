@@ -34,6 +34,8 @@ export const REVIEW_LINKS = texts("REVIEW_LINKS", {
   message: "Welcome message",
   create: "Create link",
   createdCopied: "Link copied to the clipboard. Send it to your reviewers.",
+  existing: "Active links",
+  commentsHint: "Guests of other links to the same video see these comments too.",
   createdOnly: "Copy the link and send it to your reviewers.",
   loopback:
     "This link works only on this computer. To share it, open Reelmesh at an address that its recipients can reach, and copy the link there.",

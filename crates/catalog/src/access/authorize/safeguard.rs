@@ -14,6 +14,7 @@ use crate::access::api_token::{AccessCommand, Scope};
 use crate::access::caller::{Actor, AuthorId, Principal};
 use crate::access::users::{Permission, Permissions, UserCommand};
 use crate::command::Command;
+use crate::editing::stringout::StringoutCommand;
 use crate::outcome::Rejection;
 use crate::review::ReviewCommand;
 use crate::review::review_link::{ChangeShare, ShareCommand};
@@ -51,6 +52,16 @@ impl Catalog {
             Command::Review(command) => self.check_review(by, command),
             Command::Share(Only(ShareCommand::Change(change))) => {
                 self.check_share_change(&rights(), change)
+            }
+            Command::Stringout(Only(StringoutCommand::Edit(id, _))) => {
+                // Guests see every edit, so editing could publish any video of the project.
+                let shared = self
+                    .stringout(*id)
+                    .filter(|_| self.is_stringout_shared(*id));
+                self.require(&rights(), Permission::Share, shared.map(|it| it.project))
+                    .map_err(|_| {
+                        denied("only managers can edit a shared string-out in this project")
+                    })
             }
             Command::Access(AccessCommand::CreateToken(token)) => {
                 self.check_grant(&rights(), token.scope.as_ref(), None)

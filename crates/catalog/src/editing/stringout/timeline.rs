@@ -3,6 +3,8 @@
 //! Playback, rendering, exports and review links all read a [`Timeline`]. A gap has no source in
 //! it, so none of them can reveal one.
 
+use std::collections::BTreeSet;
+
 use bincode::{Decode, Encode};
 use protocol::id::{BlobHash, ClipId, ProjectId, StringoutId, VideoId};
 use protocol::media::probe::Probe;
@@ -130,6 +132,18 @@ impl Timeline {
 }
 
 impl Catalog {
+    /// The string-outs outside the trash that show frames of any of these videos.
+    pub fn stringouts_showing(
+        &self,
+        videos: &BTreeSet<VideoId>,
+    ) -> impl Iterator<Item = &Stringout> {
+        let project_of = |id: &VideoId| Some(*self.video(*id)?.project);
+        let projects: BTreeSet<_> = videos.iter().filter_map(project_of).collect();
+        self.stringouts()
+            .filter(move |it| projects.contains(&it.project) && it.trashed.is_none())
+            .filter(|it| (self.timeline_of(it).sources()).any(|it| videos.contains(&it.video)))
+    }
+
     /// Returns `None` if the string-out or subclip doesn't exist or is in the trash.
     pub fn timeline(&self, id: TimelineId) -> Option<Timeline> {
         let clip = match id {

@@ -3,6 +3,7 @@
 pub(crate) mod items;
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -16,7 +17,7 @@ use protocol::cluster::format_level::Only;
 use protocol::http::Page;
 use protocol::http::editing::stringout::{NewStringout, Stringout, StringoutChange};
 use protocol::http::problem::Problem;
-use protocol::id::{ProjectId, StringoutId};
+use protocol::id::{ProjectId, StringoutId, VideoId};
 use serde::Deserialize;
 
 use crate::access::permissions::Access;
@@ -35,6 +36,8 @@ pub(crate) const BODY_MAX_BYTES: usize = 2 << 20;
 pub(crate) struct ListQuery {
     /// Only the string-outs of this project.
     project: Option<ProjectId>,
+    /// Only the string-outs that show frames of this video.
+    video: Option<VideoId>,
     /// List the string-outs in the trash that you can restore.
     #[serde(default)]
     trashed: bool,
@@ -54,7 +57,12 @@ pub(crate) async fn list_stringouts(
         Permission::Watch
     };
     let (ids, wanted) = api.catalog.read(|catalog| {
-        let listed = catalog.stringouts().filter(|it| {
+        let videos = BTreeSet::from_iter(query.video);
+        let found: Vec<_> = match query.video {
+            Some(_) => catalog.stringouts_showing(&videos).collect(),
+            None => catalog.stringouts().collect(),
+        };
+        let listed = found.into_iter().filter(|it| {
             it.trashed.is_some() == query.trashed
                 && query.project.is_none_or(|project| project == it.project)
                 && catalog.permits(&access.0, act, it.project)

@@ -1,7 +1,16 @@
 //! Tests of string-outs and restricted subclips, for users and for guests.
 
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::review::ReviewCommand;
+use catalog::review::carry_comments::{CarriedComment, CarryComments};
+use protocol::cluster::format_level::Only;
+use protocol::http::Page;
 use protocol::http::editing::stringout::Stringout;
+use protocol::http::review::inbox::InboxItem;
 use protocol::http::review::review_link::ReviewNote;
+use protocol::id::MarkerId;
+use protocol::media::FrameRange;
 use serde_json::{Value, json};
 
 use super::guests::Browser;
@@ -128,4 +137,93 @@ async fn a_restriction_is_refused_instead_of_dropped_during_an_upgrade() {
         .json(Method::POST, "/api/v1/shares", &link.to_string())
         .await;
     assert_eq!(answer.status, StatusCode::CONFLICT);
+}
+
+#[tokio::test]
+async fn editing_a_shared_stringout_needs_permission_to_share() {
+    let (node, video) = Node::studio().await;
+    let new = json!({ "name": "Selects", "items": [{ "video": video, "out_frame": 10 }] });
+    let Stringout { id, project, .. } = post(&node, "/stringouts", new).await.json();
+    let (path, setting) = (
+        format!("/api/v1/projects/{project}"),
+        r#"{"editors_share": false}"#,
+    );
+    assert_eq!(
+        node.by("manager", "PATCH", &path, setting).await.status,
+        200
+    );
+    let path = format!("/api/v1/stringouts/{id}/items");
+    let more = json!({ "items": [{ "video": video }] }).to_string();
+    let add = |role| node.by(role, "POST", &path, &more);
+    assert!(!add("editor").await.json::<Stringout>().is_shared);
+
+    let link = json!({ "stringouts": [id] }).to_string();
+    assert_eq!(
+        node.by("manager", "POST", "/api/v1/shares", &link)
+            .await
+            .status,
+        201
+    );
+    assert_eq!(add("editor").await.status, 403);
+    let (item, longer) = (format!("{path}/1"), r#"{"out_frame": 20}"#);
+    assert_eq!(node.by("editor", "PATCH", &item, longer).await.status, 403);
+    let edited: Stringout = add("manager").await.json();
+    assert_eq!((edited.item_count, edited.is_shared), (3, true));
+}
+
+#[tokio::test]
+async fn the_inbox_opens_the_version_that_the_guest_sees() {
+    for kind in ["stringout", "newest_of", "video"] {
+        let node = Node::new().await;
+        let post = async |path: &str, body: Value| -> Value {
+            let path = format!("/api/v1{path}");
+            node.json(Method::POST, &path, &body.to_string())
+                .await
+                .json()
+        };
+        let (from, _) = node.ready().await;
+        let (to, _) = fixture::probed(&node.catalog, 2, "v2.mov", b"second").await;
+        node.play(to).await;
+        let new = json!({ "name": "Cut", "items": [{ "video": from, "follow_newest": true }] });
+        let stringout = post("/stringouts", new).await;
+        let link = match kind {
+            "stringout" => json!({ "stringouts": [stringout["id"]] }),
+            _ => json!({ "items": [{ kind: from }] }),
+        };
+        let link = serde_json::from_value(post("/shares", link).await).unwrap();
+        let guest = Browser::new(&node, &link);
+        let shown = guest.review().await.videos.remove(0);
+        let revision = shown.timeline.map(|it| it.revision);
+        let new = json!({ "in_frame": 3, "text": "Here", "name": "Guest", "revision": revision });
+        let path = format!("/videos/{}/notes", shown.id);
+        let comment: ReviewNote = guest.ask(Method::POST, &path, &new).await.json();
+        let reply = json!({ "text": "And here", "name": "Guest" });
+        let path = format!("/notes/{}/comments", comment.id);
+        guest.ask(Method::POST, &path, &reply).await;
+
+        post(&format!("/videos/{from}/versions"), json!({ "video": to })).await;
+        let notes = vec![CarriedComment {
+            from: comment.id,
+            marker: MarkerId::from_uuid(uuid::Uuid::from_u128(1)),
+            frames: Some(FrameRange { start: 5, end: 6 }),
+            is_sure: true,
+        }];
+        let carry = ReviewCommand::CarryComments(Only(CarryComments { from, to, notes }));
+        let carry = node.catalog.propose(Caller::Node, Command::Review(carry));
+        carry.await.unwrap();
+
+        let seen = guest.review().await.videos.remove(0).notes.remove(0);
+        assert_eq!(seen.id == comment.id, kind == "video");
+        let inbox: Page<InboxItem> = node.get("/api/v1/inbox").await.json();
+        assert_eq!(inbox.total, 2, "the copied reply isn't listed");
+        for item in inbox.items {
+            assert_eq!((item.marker_id, item.frame), (seen.id, seen.in_frame));
+            assert_eq!(item.reply, item.text == "And here");
+            assert_eq!(item.stringout.is_some(), kind == "stringout");
+        }
+        for (video, total) in [(from, 0), (to, 1)] {
+            let list = node.get(&format!("/api/v1/stringouts?video={video}")).await;
+            assert_eq!(list.json::<Page<Stringout>>().total, total);
+        }
+    }
 }
