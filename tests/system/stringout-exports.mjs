@@ -68,7 +68,7 @@ assert.equal(created.item_count, 100, JSON.stringify(created));
 cli("comments", "create", "secret.mov", "secret comment", "--at", "1");
 cli("comments", "create", "50.mov", "secret, because no item shows it", "--at", "89");
 cli("comments", "create", "50.mov", "darker", "--at", "30");
-const removal = await run(program, ["rm", "secret.mov", "--url", node.url]);
+const removal = await run(program, ["rm", "secret.mov", "--to", node.url]);
 assert.match(removal.stderr, /leaves a gap in the string-out "Selects"/);
 
 for (const rate of ["29.97", "25"]) {
