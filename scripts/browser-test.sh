@@ -6,6 +6,9 @@ cd "$(dirname "$0")/.."
 scripts/setup.sh run web test
 REELMESH=$(scripts/build.sh debug)
 export REELMESH
+# The headless shell has no browser UI, and needs less CPU time.
+CHROMIUM=${CHROMIUM:-$(command -v chromium-headless-shell || true)}
+export CHROMIUM
 cd web
 if [ $# -gt 0 ] && ! npx playwright test --list "$@" >/dev/null; then
   echo "No browser test matches \"$*\". The tests are:" >&2

@@ -12,7 +12,7 @@ packages_run=(
   gstreamer1.0-plugins-base gstreamer1.0-plugins-good gstreamer1.0-plugins-bad
   gstreamer1.0-plugins-ugly gstreamer1.0-libav fonts-dejavu-core curl
 )
-packages_test=(chromium e2fsprogs ffmpeg gstreamer1.0-tools iproute2 jq mount nginx openssl xz-utils)
+packages_test=(chromium chromium-headless-shell e2fsprogs ffmpeg gstreamer1.0-tools iproute2 jq mount nginx openssl xz-utils)
 packages_bench=(chromium ffmpeg nghttp2-client nginx openssl varnish wrk)
 # ffmpeg brings the library by which Firefox decodes H.264.
 packages_browsers=(chromium ffmpeg firefox-esr gstreamer1.0-tools)

@@ -6,5 +6,5 @@
 set -euo pipefail
 
 for _ in 1 2 3; do
-  node tests/system/early-playback.mjs "$REELMESH" --by command "$@"
+  node tests/system/long/playback/early-playback.mjs "$REELMESH" --by command "$@"
 done

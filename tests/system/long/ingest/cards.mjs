@@ -1,7 +1,7 @@
 // Tests that `reelmesh upload` identifies a card by its content, and reports the files that it skips.
 // Then tests spanned recordings, images, warnings and in-place media, on two nodes of which only one renders.
 //
-//   node tests/system/ingest.mjs PROGRAM [--released PROGRAM]
+//   node tests/system/long/ingest/cards.mjs PROGRAM [--released PROGRAM]
 //
 // With `--released`, a released version uploads the first card, and tries to displace its recording. Needs ffmpeg.
 //
@@ -10,16 +10,16 @@
 import { cp, mkdir, symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { fetchJson } from "../support/api.mjs";
-import { readArguments } from "../support/arguments.mjs";
-import { FarmCluster, TINY_VIDEOS } from "../support/farm/cluster.mjs";
-import { makeFilm } from "../support/files.mjs";
-import { checkCard } from "../support/ingest/card.mjs";
-import { addStorage, checkStorage } from "../support/ingest/in-place.mjs";
-import { TestNode } from "../support/node.mjs";
-import { run } from "../support/process.mjs";
+import { fetchJson } from "../../../support/api.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { FarmCluster, TINY_VIDEOS } from "../../../support/farm/cluster.mjs";
+import { makeFilm } from "../../../support/files.mjs";
+import { checkCard } from "../../../support/ingest/card.mjs";
+import { addStorage, checkStorage } from "../../../support/ingest/in-place.mjs";
+import { TestNode } from "../../../support/node.mjs";
+import { run } from "../../../support/process.mjs";
 
-const [{ released }, program] = readArguments("ingest.mjs PROGRAM [--released PROGRAM]", { released: "" });
+const [{ released }, program] = readArguments("cards.mjs PROGRAM [--released PROGRAM]", { released: "" });
 const settings = '[render]\nladder = [{ height = 360, video_kbps = 800 }]\n[limits]\ndisk_reserve = "64MiB"';
 const node = await TestNode.create(program, "cards-test", { settings });
 const folder = join(node.folder, "SD1");

@@ -1,21 +1,20 @@
 // Renders a film on three nodes of which one has it, and counts what the others fetch.
 //
-//   node tests/system/parts.mjs PROGRAM [--seconds 120] [--clip FILE] [--again yes]
+//   node tests/system/long/cluster/parts.mjs PROGRAM [--seconds 120] [--clip FILE] [--again yes]
 //
 // With `again`, the same pieces are then rendered again where the whole film lies: their files must have the same names,
 // which contain the hashes of their contents.
 //
 // @setup test
-// @args --seconds 24
 
 import assert from "node:assert/strict";
 import { readFileSync, readdirSync, statSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { fetchJson } from "../support/api.mjs";
-import { readArguments } from "../support/arguments.mjs";
-import { TestCluster } from "../support/node.mjs";
-import { run } from "../support/process.mjs";
-import { pause, until } from "../support/wait.mjs";
+import { fetchJson } from "../../../support/api.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { TestCluster } from "../../../support/node.mjs";
+import { run } from "../../../support/process.mjs";
+import { pause, until } from "../../../support/wait.mjs";
 
 const usage = "parts.mjs PROGRAM [--seconds N] [--clip FILE] [--again yes]";
 const [given, program] = readArguments(usage, { seconds: 120, clip: "", again: "yes" });

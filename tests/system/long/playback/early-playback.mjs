@@ -1,24 +1,23 @@
 // Watches a film while its upload is under way, in a browser, up to the end.
 //
-//   node tests/system/early-playback.mjs PROGRAM [--seconds 60] [--upload 25] [--by command,page,whole]
+//   node tests/system/long/playback/early-playback.mjs PROGRAM [--seconds 60] [--upload 25] [--by command,page,whole]
 //
 // The film is sent slowly enough to take as many seconds as `upload` says: by the command, and from a page. That of the
 // command lacks some frames, as those of phones do. `whole` is a video without random access, which plays while it renders.
 //
 // @setup test
-// @args --by page --seconds 30 --upload 40
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { statSync } from "node:fs";
 import { join } from "node:path";
-import { openBrowser } from "../../web/e2e/support/browser.mjs";
-import { complaintsOf, limitUpload, screenshot } from "../../web/e2e/support/page.mjs";
-import { fetchJson } from "../support/api.mjs";
-import { readArguments } from "../support/arguments.mjs";
-import { TestNode } from "../support/node.mjs";
-import { run, start } from "../support/process.mjs";
-import { pause, until } from "../support/wait.mjs";
+import { openBrowser } from "../../../../web/e2e/support/browser.mjs";
+import { complaintsOf, limitUpload, screenshot } from "../../../../web/e2e/support/page.mjs";
+import { fetchJson } from "../../../support/api.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { TestNode } from "../../../support/node.mjs";
+import { run, start } from "../../../support/process.mjs";
+import { pause, until } from "../../../support/wait.mjs";
 
 const usage = "early-playback.mjs PROGRAM [--seconds N] [--upload N] [--by command,page,whole]";
 const [given, program] = readArguments(usage, { seconds: 60, upload: 25, by: "command,page,whole" });

@@ -1,7 +1,7 @@
 // Breaks the origin for one of three nodes, each of which has its own mount namespace: the folder is missing, full or
 // hung. The other nodes must finish the videos, and the problem must be reported. Also fills the data disk of a node.
 //
-//   node tests/system/origin-faults.mjs PROGRAM [--only missing,full,hung,disk]
+//   node tests/system/long/cluster/origin-faults.mjs PROGRAM [--only missing,full,hung,disk]
 //
 // @root
 // @setup test fuse
@@ -9,11 +9,11 @@
 import assert from "node:assert/strict";
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { readArguments } from "../support/arguments.mjs";
-import { FarmCluster, isPiece } from "../support/farm/cluster.mjs";
-import { enterNamespaces, skip } from "../support/farm/namespaces.mjs";
-import { isRunning, run, start, temporaryFolder } from "../support/process.mjs";
-import { until } from "../support/wait.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { FarmCluster, isPiece } from "../../../support/farm/cluster.mjs";
+import { enterNamespaces, skip } from "../../../support/farm/namespaces.mjs";
+import { isRunning, run, start, temporaryFolder } from "../../../support/process.mjs";
+import { until } from "../../../support/wait.mjs";
 
 const [options, binary] = readArguments("origin-faults.mjs PROGRAM [--only NAME,NAME]", {
   only: "missing,full,hung,disk",
