@@ -25,6 +25,8 @@ disk_reserve = "64MiB"
 [render]
 segment = "2s"
 gop = "1s"
+# The mixed cluster runs a dozen low-priority renders at once, which a busy machine can starve.
+stall_timeout = "5min"
 ladder = [{ height = 180, video_kbps = 300 }, { height = 144, video_kbps = 200 }]
 `;
 

@@ -2,7 +2,6 @@
 //
 // @setup test
 
-import { setPriority } from "node:os";
 import { join } from "node:path";
 import { fetchJson } from "../support/api.mjs";
 import { TestNode } from "../support/node.mjs";
@@ -16,8 +15,6 @@ await node.start();
 node.command(["upload", "--wait", video]);
 const { items } = await fetchJson(`${node.url}/api/v1/videos`);
 const playlist = node.url + items[0].hls_url;
-// Render processes have a low priority, so these checks could starve those of a concurrent test.
-setPriority(19);
 await step(process.execPath, ["scripts/lint-hls.mjs", playlist]);
 await step(process.execPath, ["tests/support/hls-rules.check.mjs", playlist]);
 await node.remove();
