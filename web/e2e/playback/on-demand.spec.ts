@@ -1,6 +1,7 @@
 // Playback of segments that are rendered when they are requested. Each frame has its number painted into it.
 
 import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
 import { expect, poll, test } from "../support/fixtures.mjs";
 import { createLink, giveName, openLink } from "../support/guest.mjs";
 import { makeLoop } from "../support/media.mjs";
@@ -187,6 +188,12 @@ test.describe("a lazy video", () => {
     expect((await refused).status()).toBe(503);
     await expectExactFrame(page, 350);
     await pollVideo(page, "videoHeight").toBe(360);
+
+    await test.step("later seeks finish, also on a slow network", async () => {
+      await page.route(SEGMENT, (route) => setTimeout(300).then(() => route.fallback()));
+      await press(page, "9");
+      await expectExactFrame(page, 450);
+    });
     await expect(page.locator(".player-problem")).toBeHidden();
   });
 

@@ -64,10 +64,11 @@ function createPlayer(playlist = "full.m3u8") {
     onFailure: (failure) => Object.assign(shown, { failure }),
   });
   handlers.get(Events.LEVEL_LOADED)?.("", { details: { url: `/hls/v/g/720p/${playlist}` } });
+  const initSegment = { type: "main", level: 2, sn: "initSegment" };
   const load = (name: string, fragment: object = {}) => {
     const loader = new (hls.config.fLoader as NonNullable<HlsConfig["fLoader"]>)(hls.config);
     const callbacks = { onSuccess: vi.fn(), onError: vi.fn(), onTimeout: vi.fn(), onAbort: vi.fn() };
-    const frag = { type: "main", level: 2, sn: name === "init.mp4" ? "initSegment" : 7, ...fragment };
+    const frag = name === "init.mp4" ? initSegment : { ...initSegment, sn: 7, initSegment, ...fragment };
     const context = { url: `/hls/v/g/720p/${name}`, responseType: "arraybuffer", frag };
     const loadPolicy = { ...hls.config.fragLoadPolicy.default, errorRetry: null, timeoutRetry: null };
     loader.load(context as FragmentLoaderContext, { loadPolicy } as LoaderConfiguration, callbacks);
@@ -143,6 +144,31 @@ test("the init segment waits for a media segment, and is replaced silently after
   await last().respond(200);
   expect(init.onSuccess).toHaveBeenCalledOnce();
 });
+
+test("a switch to another rendition drops the deferred init segment", async () => {
+  const { load } = createPlayer();
+  load("init.mp4");
+  load("part-000007.m4s").loader.abort();
+  load("part-000007.m4s", { level: 1, initSegment: {} });
+  await last().respond(200);
+  expect(requests.filter(({ url }) => url.endsWith("init.mp4"))).toEqual([]);
+});
+
+test.each(["part-000007.m4s", "000001-355c74f3a08e04d0.m4s"])(
+  "a failed init segment doesn't disturb another rendition: %s",
+  async (name) => {
+    const { load, hls, shown } = createPlayer();
+    const { onAbort } = load("init.mp4");
+    load("part-000007.m4s");
+    await last().respond(200);
+    await refuse("segment_unavailable");
+    hls.currentLevel = 0;
+    load(name, { level: 0, initSegment: {} });
+    await wait(5000);
+    expect([hls.currentLevel, shown.failure, requests.length]).toEqual([0, null, 3]);
+    expect(onAbort).not.toHaveBeenCalled();
+  },
+);
 
 test("a wait is shown after half a second, but not for buffering ahead", async () => {
   const { load, element, shown } = createPlayer();

@@ -37,7 +37,7 @@ export function createSegmentLoader(
    * The init segment of each stream type, which is requested only once a media segment responds. A node takes it from any
    * rendered segment, and would render the start of the video for it if there is none.
    */
-  const deferredInits = new Map<string, () => void>();
+  const inits = new Map<string, SegmentLoader>();
 
   class SegmentLoader extends XhrLoader {
     private request: PendingSegment | null = null;
@@ -49,11 +49,15 @@ export function createSegmentLoader(
       config: LoaderConfiguration,
       callbacks: LoaderCallbacks<LoaderContext>,
     ) {
-      if (!ON_DEMAND_FILE.test(context.url)) return super.load(context, config, callbacks);
       const { frag: fragment } = context as FragmentLoaderContext;
+      // hls.js doesn't abort the init segment of a rendition that it leaves. Its failure would interrupt the new one.
+      const init = inits.get(fragment.type);
+      if (init?.callbacks && init.request?.fragment !== fragment.initSegment) init.abort();
+      if (!ON_DEMAND_FILE.test(context.url)) return super.load(context, config, callbacks);
       const request: PendingSegment = { fragment, failure: null };
       this.request = request;
       this.isDeferred = fragment.sn === "initSegment";
+      if (this.isDeferred) inits.set(fragment.type, this);
       const onError: typeof callbacks.onError = (error, ...rest) => {
         const problem = error.code === 503 ? problemOf(this.getNetworkDetails()?.response) : null;
         if (problem) return this.retryLater(request, problem);
@@ -83,12 +87,7 @@ export function createSegmentLoader(
     protected override loadInternal() {
       const { request } = this;
       if (!request) return super.loadInternal();
-      const { type, sn } = request.fragment;
-      if (this.isDeferred) {
-        this.isDeferred = false;
-        deferredInits.set(type, () => this.callbacks && this.loadInternal());
-        return;
-      }
+      if (this.isDeferred) return;
       super.loadInternal();
       pending.add(request);
       onChange();
@@ -96,15 +95,19 @@ export function createSegmentLoader(
       xhr?.addEventListener("readystatechange", () => {
         if (xhr.status !== 200) return;
         this.stopWaiting();
-        if (sn === "initSegment") return;
-        deferredInits.get(type)?.();
-        deferredInits.delete(type);
+        inits.get(request.fragment.type)?.resume();
       });
     }
 
     protected override abortInternal() {
       super.abortInternal();
       this.stopWaiting();
+    }
+
+    private resume() {
+      if (!this.isDeferred || !this.callbacks) return;
+      this.isDeferred = false;
+      this.loadInternal();
     }
 
     private retryLater(request: PendingSegment, { code, detail }: Problem) {
