@@ -196,6 +196,15 @@ test("trims, undoes, comments, downloads and restores", async ({ page, api, vide
     await expectReady(page);
   });
 
+  await test.step("redo removes the restored items again", async () => {
+    await button(page, "Redo").click();
+    await press(page, "Control+Shift+Z");
+    await expectText(page, "This string-out is empty");
+    await press(page, "Control+z", "Control+z");
+    await ranges.toEqual(["3-20", "0-9"]);
+    await expectReady(page);
+  });
+
   await test.step("comment, and open the source at that frame", async () => {
     await press(page, "Home", ..."..m");
     await enter(page, "Soft focus");
@@ -236,6 +245,28 @@ test("an imported timeline keeps its repeated events", async ({ page, api }) => 
   await button(page, "Create string-out").click();
   await expect(heading(page, "Reel 3")).toBeVisible();
   await pollRanges(api).toEqual(["50-55", "50-55", "90-95"]);
+});
+
+test.describe("in a project whose editors can't share", () => {
+  test.use({ seed: "team" });
+
+  test("an editor can render a shared string-out, but not change it", async ({
+    newPage,
+    node,
+    api,
+    videos,
+  }) => {
+    const items = [{ video: videos.main.id, out_frame: 5 }];
+    const { id, project } = await api.post("/stringouts", { name: "Selects", items });
+    await api.patch(`/projects/${project}`, { editors_share: false });
+    await api.post("/shares", { stringouts: [id] });
+    const editor = await newPage({ session: node.seed.sessions.ben });
+    await editor.goto(`/stringouts/${id}`);
+    await expectText(editor, "only managers can edit it");
+    await expect(button(editor, "Undo")).toBeHidden();
+    await chooseFromMenu(editor, "More actions", "Save as video");
+    await expectText(editor, "Added Selects.mp4 to the library.");
+  });
 });
 
 test.describe("on a phone", () => {

@@ -34,6 +34,7 @@ export const SHELL = texts("SHELL", {
   someone: "Someone",
   show: "Show",
   undo: "Undo",
+  redo: "Redo",
   search: "Search or run a command",
   searchKey: /mac/i.test(globalThis.navigator?.platform ?? "") ? "⌘K" : "Ctrl K",
   reconnecting: "Reconnecting",

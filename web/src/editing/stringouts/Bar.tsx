@@ -38,9 +38,11 @@ export function Bar({ workspace, heading }: BarProps) {
   const [isRenaming, setRenaming] = useState(false);
   const hasFootage = stringout.item_count > gap_count;
   const canShare = hasFootage && can.share;
-  const canSave = hasFootage && can.edit;
+  // An editor who can't change a shared string-out can still render it.
+  const isEditor = can.edit || workspace.isLocked;
+  const canSave = hasFootage && isEditor;
   // Only editors can start a render.
-  const canDownload = hasFootage && can.download && (can.edit || stringout.status === "ready");
+  const canDownload = hasFootage && can.download && (isEditor || stringout.status === "ready");
   // The dialogs use the saved string-out.
   const dialog = workspace.isSaving ? null : workspace.dialog;
   const close = () => setDialog(null);
@@ -59,8 +61,9 @@ export function Bar({ workspace, heading }: BarProps) {
   };
   const opener = (key: DialogName, label: string) => ({ key, name: label, run: () => setDialog(key) });
   const menu = [
-    { key: "rename", name: VIDEO.rename, run: () => setRenaming(true) },
-    opener("format", S.format),
+    ...(can.edit
+      ? [{ key: "rename", name: VIDEO.rename, run: () => setRenaming(true) }, opener("format", S.format)]
+      : []),
     ...(canSave ? [opener("saveAsVideo", S.saveAsVideo)] : []),
     { key: "trash", name: S.trash, run: () => void run(trash) },
   ];
@@ -69,7 +72,7 @@ export function Bar({ workspace, heading }: BarProps) {
       ...(canShare ? [opener("share", LINKS.guests)] : []),
       ...(hasFootage ? [opener("export", SUBCLIPS.export)] : []),
       ...(canDownload ? [opener("download", S.download)] : []),
-      ...(can.edit ? menu : []),
+      ...(isEditor ? menu : []),
     ].map(({ name, run }) => ({ name, run })),
   );
   const button = (key: DialogName, icon: IconName, label: string) => (
@@ -122,7 +125,7 @@ export function Bar({ workspace, heading }: BarProps) {
             <div className="menu">{button("share", "link", LINKS.share)}</div>
           </div>
         )}
-        {can.edit && <ActionMenu label={VIDEO.more} text="" icon="dots" down items={menu} />}
+        {isEditor && <ActionMenu label={VIDEO.more} text="" icon="dots" down items={menu} />}
       </PageBar>
       {dialog === "share" && <LazyShareDialog name={name} items={[]} stringouts={[id]} onClose={close} />}
       {dialog === "format" && <FormatDialog stringout={stringout} onClose={close} />}

@@ -80,7 +80,7 @@ function Article({ saved, heading }: { saved: Stringout; heading: RefObject<HTML
 }
 
 function Panel({ workspace }: { workspace: Workspace }) {
-  const { tab, setTab, undo } = workspace;
+  const { tab, setTab } = workspace;
   const tabs = [
     ["items", S.items, workspace.stringout.items.length],
     ["comments", TABS.comments, workspace.comments.length],
@@ -112,15 +112,21 @@ function Panel({ workspace }: { workspace: Workspace }) {
           ))}
         </div>
         {workspace.can.edit && tab === "items" && (
-          <button
-            className="button button-small button-quiet"
-            type="button"
-            aria-disabled={!undo}
-            onClick={() => undo?.()}
-          >
-            <Icon name="reply" />
-            {SHELL.undo}
-          </button>
+          <div>
+            {(["undo", "redo"] as const).map((step) => (
+              <button
+                key={step}
+                className="button button-small button-quiet"
+                type="button"
+                aria-label={SHELL[step]}
+                title={SHELL[step]}
+                aria-disabled={!workspace[step]}
+                onClick={() => workspace[step]?.()}
+              >
+                <Icon name={step === "undo" ? "reply" : "redo"} />
+              </button>
+            ))}
+          </div>
         )}
       </div>
       <div className="panel-body" id="panel" role="tabpanel" aria-labelledby={`tab-${tab}`}>

@@ -48,6 +48,7 @@ function editedItems(items: StringoutItem[], edit: Edit): StringoutItem[] {
 
 /** The edit that undoes `edit`. Removed gaps can't be restored, because they don't name their video. */
 export function inverseOf({ items }: Timeline, edit: Edit): Edit | null {
+  if (edit.kind === "restore") return { kind: "remove", ids: edit.ids };
   const edited = items.filter(({ id }) => edit.ids.includes(id));
   const before = items[items.findIndex(({ id }) => id === edit.ids.at(-1)) + 1]?.id ?? null;
   if (edit.kind === "move") return { ...edit, before };

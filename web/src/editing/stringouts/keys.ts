@@ -47,6 +47,7 @@ export const STRINGOUT_KEYS: typeof KEYS = [
       [["F2"], "renameItem"],
       [["Delete"], "removeItem"],
       [["Ctrl Z"], "undo"],
+      [["Ctrl Shift Z"], "redo"],
       [["M"], "commentFrame"],
       [["E"], "exportStringout"],
     ],

@@ -1,4 +1,4 @@
-// Shows edits at once, sends them in order, and keeps an undo history.
+// Shows edits at once, sends them in order, and keeps a history for undo and redo.
 
 import { useLayoutEffect, useMemo, useRef, useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
@@ -16,21 +16,25 @@ export interface Edits {
   edit: (edit: Edit, message?: string) => void;
   /** `null` if there is nothing to undo. */
   undo: (() => void) | null;
+  redo: (() => void) | null;
 }
+
+type Direction = "undo" | "redo";
 
 export function useEdits(saved: Stringout): Edits {
   const client = useQueryClient();
   const [pending, setPending] = useState<readonly Edit[]>([]);
   const stringout = useMemo(() => pending.reduce(applyEdit<Stringout>, saved), [saved, pending]);
   const queue = useRef(Promise.resolve());
-  const history = useRef<Edit[]>([]);
+  const history = useRef<Record<Direction, Edit[]>>({ undo: [], redo: [] }).current;
   const closeToast = useRef<() => void>(undefined);
 
-  const send = async (edit: Edit, inverse: Edit | null) => {
+  /** Once the edit is saved, its inverse goes onto `stack`. */
+  const send = async (edit: Edit, inverse: Edit | null, stack: Direction) => {
     try {
       const result = await sendEdit(saved.id, edit);
       cacheStringout(client, result);
-      if (inverse) history.current.push(inverse);
+      if (inverse) history[stack].push(inverse);
       if (edit.kind === "restore") {
         // IDs only increase, so the highest ones are new.
         const added = result.items
@@ -38,7 +42,8 @@ export function useEdits(saved: Stringout): Edits {
           .sort((a, b) => a - b)
           .slice(-edit.ids.length);
         const newIds = new Map(edit.ids.map((id, index) => [id, added[index] ?? id]));
-        history.current = history.current.map((each) => withNewIds(each, newIds));
+        for (const key of ["undo", "redo"] as const)
+          history[key] = history[key].map((each) => withNewIds(each, newIds));
       }
     } catch (error) {
       closeToast.current?.();
@@ -47,33 +52,41 @@ export function useEdits(saved: Stringout): Edits {
     }
     setPending((all) => all.filter((each) => each !== edit));
   };
-  const undo = () => {
+  const step = (direction: Direction) => {
     closeToast.current?.();
     queue.current = queue.current.then(async () => {
-      const inverse = history.current.pop();
-      if (!inverse) return;
-      setPending((all) => [inverse, ...all]);
-      await send(inverse, null);
+      const next = history[direction].pop();
+      if (!next) return;
+      setPending((all) => [next, ...all]);
+      const latest = client.getQueryData<Stringout>(["stringout", saved.id]) ?? saved;
+      await send(next, inverseOf(latest, next), direction === "undo" ? "redo" : "undo");
     });
   };
+  const undo = () => step("undo");
+  const redo = () => step("redo");
   const edit = (next: Edit, message?: string) => {
     const inverse = inverseOf(stringout, next);
     setPending((all) => [...all, next]);
-    queue.current = queue.current.then(() => send(next, inverse));
+    queue.current = queue.current.then(() => {
+      history.redo = [];
+      return send(next, inverse, "undo");
+    });
     closeToast.current?.();
     if (message)
       closeToast.current = notifyUntil(message, { action: inverse && { name: SHELL.undo, run: undo } });
   };
 
-  const canUndo = history.current.length + pending.length > 0;
+  const canUndo = history.undo.length + pending.length > 0;
   useLayoutEffect(() => {
     const onKeyDown = (event: KeyboardEvent) => {
       const target = event.target as HTMLElement;
-      if (!canUndo || event.key !== "z" || !(event.ctrlKey || event.metaKey) || event.shiftKey) return;
+      if (event.key.toLowerCase() !== "z" || !(event.ctrlKey || event.metaKey)) return;
+      if (!canUndo && history.redo.length === 0) return;
       if (target.closest("input:not([type=checkbox]), textarea, dialog")) return;
       // The shell would also run the action of the latest notification.
       event.stopPropagation();
       event.preventDefault();
+      if (event.shiftKey) return redo();
       // Next to the comments, the last change may be a deleted comment.
       if (!(document.querySelector(".comments") && runLatestAction())) undo();
     };
@@ -81,5 +94,11 @@ export function useEdits(saved: Stringout): Edits {
     return () => document.removeEventListener("keydown", onKeyDown);
   });
 
-  return { stringout, isSaving: pending.length > 0, edit, undo: canUndo ? undo : null };
+  return {
+    stringout,
+    isSaving: pending.length > 0,
+    edit,
+    undo: canUndo ? undo : null,
+    redo: history.redo.length > 0 ? redo : null,
+  };
 }

@@ -22,7 +22,7 @@ export type Edge = "in" | "out";
 
 /** The item under the playhead is always selected. Shift extends the selection to an anchor. */
 export function useWorkspace(saved: Stringout) {
-  const { stringout, edit, undo, isSaving } = useEdits(saved);
+  const { stringout, edit, undo, redo, isSaving } = useEdits(saved);
   const { items } = stringout;
   const allowed = usePermissions([stringout.project]);
   const can = { ...allowed, edit: stringout.is_shared ? allowed.share : allowed.edit };
@@ -88,6 +88,7 @@ export function useWorkspace(saved: Stringout) {
     engine,
     player,
     undo,
+    redo,
     isSaving,
     index,
     item,

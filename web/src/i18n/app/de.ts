@@ -59,6 +59,7 @@ export default {
     someone: "Jemand",
     show: "Anzeigen",
     undo: "Rückgängig",
+    redo: "Wiederholen",
     search: "Suchen oder Befehl ausführen",
     searchKey: /mac/i.test(globalThis.navigator?.platform ?? "") ? "⌘K" : "Strg K",
     reconnecting: "Verbindung wird wiederhergestellt",

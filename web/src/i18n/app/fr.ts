@@ -59,6 +59,7 @@ export default {
     someone: "Quelqu’un",
     show: "Afficher",
     undo: "Annuler",
+    redo: "Rétablir",
     search: "Rechercher ou exécuter une commande",
     searchKey: /mac/i.test(globalThis.navigator?.platform ?? "") ? "⌘K" : "Ctrl K",
     reconnecting: "Reconnexion",

@@ -274,6 +274,7 @@ export default {
     removeItem: "Element entfernen",
     renameItem: "Element umbenennen",
     undo: "Rückgängig",
+    redo: "Wiederholen",
     source: "Quellvideo bei diesem Frame öffnen",
     commentFrame: "Diesen Frame kommentieren",
     nextComment: "Vorheriger / nächster Kommentar",

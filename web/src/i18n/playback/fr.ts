@@ -276,6 +276,7 @@ export default {
     removeItem: "Retirer l’élément",
     renameItem: "Renommer l’élément",
     undo: "Annuler",
+    redo: "Rétablir",
     source: "Ouvrir la vidéo source à cette image",
     commentFrame: "Commenter cette image",
     nextComment: "Commentaire précédent / suivant",

@@ -38,6 +38,7 @@ export const KEY_TEXTS = texts("KEY_TEXTS", {
   removeItem: "Remove the item",
   renameItem: "Rename the item",
   undo: "Undo",
+  redo: "Redo",
   source: "Open the source video at this frame",
   commentFrame: "Comment on this frame",
   nextComment: "Previous / next comment",
