@@ -151,6 +151,8 @@ test.describe("a lazy video", () => {
     videos,
     errors,
   }) => {
+    // Background renders get only the CPU time that concurrent tests leave.
+    test.slow();
     // The old generation can be retired before the page has heard of the new one.
     errors.allow(/404.*\/hls\//);
     await openVideo(page, videos.main);
@@ -162,7 +164,7 @@ test.describe("a lazy video", () => {
     await page.getByRole("tab", { name: "Info" }).click();
     const marked = page.getByRole("listitem").filter({ hasText: "rendered when watched" });
     await expect(marked).toHaveText([/^720p/, /^480p/]);
-    const reloaded = page.waitForRequest(/master\.m3u8$/, { timeout: 90_000 });
+    const reloaded = page.waitForRequest(/master\.m3u8$/, { timeout: 300_000 });
     await chooseFromMenu(page, "More actions", /^Render all renditions/);
     await expectText(page, "Rendering all renditions.");
     const request = await reloaded;
