@@ -3,7 +3,7 @@ import { expectAccessible } from "../support/accessibility.mjs";
 import type { Client } from "../support/client.mjs";
 import { expect, PHONE, poll, test } from "../support/fixtures.mjs";
 import { giveName, openLink } from "../support/guest.mjs";
-import { playable } from "../support/page.mjs";
+import { playable, screenshot } from "../support/page.mjs";
 import {
   button,
   chooseFromMenu,
@@ -16,6 +16,7 @@ import {
   expectVideoCount,
   heading,
   openLibrary,
+  openVideo,
   press,
   selectionBar,
   selectVideos,
@@ -234,6 +235,40 @@ test("trims, undoes, comments, downloads and restores", async ({ page, api, vide
   });
 });
 
+test("undo returns to the earlier version, and waits for a deleted source", async ({
+  page,
+  api,
+  videos,
+  errors,
+}) => {
+  // Requests that need the deleted video.
+  errors.allow(/status of 404/);
+  const [first, second] = [videos.main.id, videos.second.id];
+  const { id } = await api.post("/stringouts", { name: "Selects", items: [{ video: first }] });
+  const sources = poll(async () =>
+    (await api.get(`/stringouts/${id}`)).items.map(({ source }) => source.video_id),
+  );
+  await page.goto(`/stringouts/${id}`);
+  await button(page, "Remove from string-out").click();
+  await sources.toEqual([]);
+  await api.delete(`/videos/${first}`);
+  await press(page, "Control+z");
+  await expect(button(page, "Skip step")).toBeVisible();
+  await screenshot(page, "stringout-undo-failed");
+  await api.post(`/videos/${first}/restore`);
+  await button(page, "Undo").click();
+  await sources.toEqual([first]);
+
+  await api.post(`/videos/${first}/versions`, { video: second });
+  await page.getByRole("checkbox", { name: "Follow newest version" }).click();
+  await sources.toEqual([second]);
+  await press(page, "Control+z");
+  await sources.toEqual([first]);
+  await press(page, "Control+Shift+Z");
+  await sources.toEqual([second]);
+  await expectReady(page);
+});
+
 test("an imported timeline keeps its repeated events", async ({ page, api }) => {
   const events = [50, 10, 50, 10, 90].map((start, index) => {
     const times = [start, start + 5, index * 5, index * 5 + 5].map(timecode).join(" ");
@@ -258,14 +293,23 @@ test.describe("in a project whose editors can't share", () => {
   }) => {
     const items = [{ video: videos.main.id, out_frame: 5 }];
     const { id, project } = await api.post("/stringouts", { name: "Selects", items });
-    await api.patch(`/projects/${project}`, { editors_share: false });
-    await api.post("/shares", { stringouts: [id] });
     const editor = await newPage({ session: node.seed.sessions.ben });
     await editor.goto(`/stringouts/${id}`);
+    await expect(button(editor, "Undo")).toBeVisible();
+    await api.patch(`/projects/${project}`, { editors_share: false });
+    await api.post("/shares", { stringouts: [id] });
     await expectText(editor, "only managers can edit it");
     await expect(button(editor, "Undo")).toBeHidden();
     await chooseFromMenu(editor, "More actions", "Save as video");
     await expectText(editor, "Added Selects.mp4 to the library.");
+    await chooseFromMenu(editor, "More actions", "Delete");
+    await expectText(editor, "Delete this shared string-out?");
+    await screenshot(editor, "stringout-delete-shared");
+
+    await openVideo(editor, videos.main);
+    await press(editor, "r");
+    await expect(editor.getByRole("dialog").getByRole("textbox", { name: "Name" })).toBeVisible();
+    await expect(editor.getByRole("dialog").getByRole("radio")).toHaveCount(0);
   });
 });
 

@@ -25,10 +25,14 @@ export function usePeople() {
   });
 }
 
+export function fetchProjects(signal?: AbortSignal): Promise<Page<Project>> {
+  return request("GET", "/projects", { signal });
+}
+
 export function useProjects(enabled = true) {
   return useQuery({
     queryKey: ["projects"],
-    queryFn: ({ signal }) => request<Page<Project>>("GET", "/projects", { signal }),
+    queryFn: ({ signal }) => fetchProjects(signal),
     enabled,
   });
 }

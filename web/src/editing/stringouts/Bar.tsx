@@ -11,6 +11,7 @@ import { navigate } from "../../lib/router";
 import { LINKS, VIDEO } from "../../playback/video-page/strings";
 import { LazyShareDialog } from "../../review/links/LazyShareDialog";
 import { ActionMenu } from "../../ui/ActionMenu";
+import { FormDialog } from "../../ui/FormDialog";
 import { Icon, type IconName } from "../../ui/Icon";
 import { NameField } from "../../ui/NameField";
 import { notify } from "../../ui/notify";
@@ -65,7 +66,7 @@ export function Bar({ workspace, heading }: BarProps) {
       ? [{ key: "rename", name: VIDEO.rename, run: () => setRenaming(true) }, opener("format", S.format)]
       : []),
     ...(canSave ? [opener("saveAsVideo", S.saveAsVideo)] : []),
-    { key: "trash", name: S.trash, run: () => void run(trash) },
+    { key: "trash", name: S.trash, run: () => (stringout.is_shared ? setDialog("trash") : void run(trash)) },
   ];
   useCommands(
     [
@@ -128,6 +129,17 @@ export function Bar({ workspace, heading }: BarProps) {
         {isEditor && <ActionMenu label={VIDEO.more} text="" icon="dots" down items={menu} />}
       </PageBar>
       {dialog === "share" && <LazyShareDialog name={name} items={[]} stringouts={[id]} onClose={close} />}
+      {dialog === "trash" && (
+        <FormDialog
+          title={S.trashShared}
+          action={S.trash}
+          refetch={["stringouts"]}
+          onSubmit={trash}
+          onClose={close}
+        >
+          <p>{S.trashSharedHint}</p>
+        </FormDialog>
+      )}
       {dialog === "format" && <FormatDialog stringout={stringout} onClose={close} />}
       {(dialog === "download" || dialog === "saveAsVideo") && (
         <RenderDialog key={dialog} stringout={stringout} purpose={dialog} onClose={close} />

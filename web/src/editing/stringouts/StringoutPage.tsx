@@ -67,6 +67,11 @@ function Article({ saved, heading }: { saved: Stringout; heading: RefObject<HTML
       ) : (
         <Notice icon="stringout" title={S.empty}>
           {workspace.can.edit && <p>{S.howToAdd}</p>}
+          {workspace.undo && (
+            <button className="button" type="button" onClick={workspace.undo}>
+              {SHELL.undo}
+            </button>
+          )}
           <Link className="button" to="/">
             {SHELL.toLibrary}
           </Link>

@@ -2,7 +2,9 @@
 
 import { createRoot } from "react-dom/client";
 import { QueryClientProvider, type QueryClient } from "@tanstack/react-query";
-import type { Stringout } from "../../api/types";
+import { fetchProjects } from "../../access/api";
+import { allowedIn } from "../../access/permissions";
+import type { Me, Stringout } from "../../api/types";
 import { SHELL } from "../../app/strings";
 import { onNavigate } from "../../lib/router";
 import { notify, notifyUntil } from "../../ui/notify";
@@ -57,7 +59,10 @@ async function add(client: QueryClient, footage: Footage, choose: boolean): Prom
     report(stringout, stringout.item_count, () => trashStringout(stringout.id));
   };
 
-  const stringouts = await list();
+  const all = await list();
+  const settings = all.some((each) => each.is_shared) ? (await fetchProjects()).items : [];
+  const { share } = allowedIn(projects, client.getQueryData<Me>(["me"]), settings);
+  const stringouts = all.filter((each) => share || !each.is_shared);
   const currentId = currentStringout(project);
   const current = stringouts.find(({ id }) => id === currentId);
   if (current && !choose) return onAdd(current.id);

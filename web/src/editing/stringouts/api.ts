@@ -1,7 +1,7 @@
 // Requests and queries for string-outs.
 
 import { useQuery, type QueryClient } from "@tanstack/react-query";
-import { ApiError, BASE, encode, request } from "../../api/client";
+import { ApiError, BASE, encode, newIdempotencyKey, request } from "../../api/client";
 import { usePolling } from "../../api/queries";
 import type { NewStringoutItem, Page, Stringout, StringoutChange, Video } from "../../api/types";
 import type { Edit } from "./edits";
@@ -27,10 +27,15 @@ export const purgeStringout = (id: string) => request<void>("DELETE", `/trash${p
 export const renderStringout = (id: string) => request<Stringout>("POST", `${pathOf(id)}/render`);
 export const saveAsVideo = (id: string) => request<Video>("POST", `${pathOf(id)}/video`);
 export const downloadUrl = (id: string) => `${BASE}${pathOf(id)}/download`;
-export const addItems = (id: string, items: NewStringoutItem[], before: number | null = null) =>
-  request<Stringout>("POST", `${pathOf(id)}/items`, { body: { items, before } });
+export const addItems = (
+  id: string,
+  items: NewStringoutItem[],
+  before: number | null = null,
+  idempotencyKey: string = newIdempotencyKey(),
+) => request<Stringout>("POST", `${pathOf(id)}/items`, { body: { items, before }, idempotencyKey });
 
-export function sendEdit(id: string, edit: Edit): Promise<Stringout> {
+/** With the same `idempotencyKey`, items are added only once. */
+export async function sendEdit(id: string, edit: Edit, idempotencyKey?: string): Promise<Stringout> {
   const path = `${pathOf(id)}/items`;
   switch (edit.kind) {
     case "change":
@@ -40,7 +45,10 @@ export function sendEdit(id: string, edit: Edit): Promise<Stringout> {
     case "remove":
       return request("POST", `${path}/remove`, { body: { items: edit.ids } });
     case "restore":
-      return addItems(id, edit.items, edit.before);
+      return addItems(id, edit.items, edit.before, idempotencyKey);
+    case "pin":
+      await addItems(id, edit.items, edit.ids[0], idempotencyKey);
+      return sendEdit(id, { kind: "remove", ids: edit.ids });
   }
 }
 

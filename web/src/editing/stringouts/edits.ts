@@ -12,6 +12,8 @@ export type Edit = { ids: number[] } & (
   | { kind: "remove" }
   /** Adds removed items again. They get new IDs. */
   | { kind: "restore"; items: NewStringoutItem[]; before: number | null }
+  /** Replaces an item that follows the newest version with the version that it had before. It gets a new ID. */
+  | { kind: "pin"; items: NewStringoutItem[] }
 );
 
 /** The expected result of an edit. It is idempotent, because a refetch may already contain the edit. */
@@ -42,6 +44,7 @@ function editedItems(items: StringoutItem[], edit: Edit): StringoutItem[] {
     case "remove":
       return others;
     case "restore":
+    case "pin":
       return items;
   }
 }
@@ -49,6 +52,7 @@ function editedItems(items: StringoutItem[], edit: Edit): StringoutItem[] {
 /** The edit that undoes `edit`. Removed gaps can't be restored, because they don't name their video. */
 export function inverseOf({ items }: Timeline, edit: Edit): Edit | null {
   if (edit.kind === "restore") return { kind: "remove", ids: edit.ids };
+  if (edit.kind === "pin") return { kind: "change", ids: edit.ids, change: { follow_newest: true } };
   const edited = items.filter(({ id }) => edit.ids.includes(id));
   const before = items[items.findIndex(({ id }) => id === edit.ids.at(-1)) + 1]?.id ?? null;
   if (edit.kind === "move") return { ...edit, before };
@@ -56,6 +60,7 @@ export function inverseOf({ items }: Timeline, edit: Edit): Edit | null {
   const [source] = sources;
   if (!source) return null;
   if (edit.kind === "change") {
+    if (edit.change.follow_newest) return { kind: "pin", ids: edit.ids, items: [newItemOf(source)] };
     const keys = Object.keys(edit.change) as (keyof ItemChange)[];
     return { ...edit, change: Object.fromEntries(keys.map((key) => [key, source[key]])) };
   }
@@ -72,6 +77,19 @@ function newItemOf(source: StringoutSource): NewStringoutItem {
     follow_newest,
     ...(!isWhole && { in_frame, out_frame }),
     ...(name !== source.filename && { name }),
+  };
+}
+
+/** Adapts an edit to the items that are left of `order`. Returns `null` if its own items are gone. */
+export function rebased(edit: Edit, order: readonly number[], { items }: Timeline): Edit | null {
+  const existing = new Set(items.map(({ id }) => id));
+  const ids = edit.kind === "restore" ? edit.ids : edit.ids.filter((id) => existing.has(id));
+  if (ids.length === 0) return null;
+  if (!("before" in edit) || edit.before === null) return { ...edit, ids };
+  return {
+    ...edit,
+    ids,
+    before: order.slice(order.indexOf(edit.before)).find((id) => existing.has(id)) ?? null,
   };
 }
 

@@ -1,4 +1,4 @@
-// Shows edits at once, sends them in order, and keeps a history for undo and redo.
+// Shows edits at once, sends them in order, and offers undo and redo.
 
 import { useLayoutEffect, useMemo, useRef, useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
@@ -6,7 +6,9 @@ import type { Stringout } from "../../api/types";
 import { SHELL } from "../../app/strings";
 import { notify, notifyUntil, runLatestAction } from "../../ui/notify";
 import { cacheStringout, sendEdit } from "./api";
-import { applyEdit, inverseOf, withNewIds, type Edit } from "./edits";
+import { applyEdit, inverseOf, type Edit } from "./edits";
+import { History, isRefusal, type Direction } from "./History";
+import { STRINGOUTS as S } from "./strings";
 
 export interface Edits {
   /** Includes the edits that aren't saved yet. */
@@ -19,76 +21,77 @@ export interface Edits {
   redo: (() => void) | null;
 }
 
-type Direction = "undo" | "redo";
-
 export function useEdits(saved: Stringout): Edits {
   const client = useQueryClient();
   const [pending, setPending] = useState<readonly Edit[]>([]);
   const stringout = useMemo(() => pending.reduce(applyEdit<Stringout>, saved), [saved, pending]);
   const queue = useRef(Promise.resolve());
-  const history = useRef<Record<Direction, Edit[]>>({ undo: [], redo: [] }).current;
   const closeToast = useRef<() => void>(undefined);
+  /** Whether the last notification offers to skip a step. */
+  const offersSkip = useRef(false);
+  const queryKey = ["stringout", saved.id];
+  const saving = useRef<Edit | null>(null);
+  const [history] = useState(
+    () =>
+      new History({
+        read: () => client.getQueryData<Stringout>(queryKey) ?? saved,
+        async save(edit, idempotencyKey) {
+          saving.current = edit;
+          setPending((all) => (all.includes(edit) ? all : [edit, ...all]));
+          const result = await sendEdit(saved.id, edit, idempotencyKey);
+          cacheStringout(client, result);
+          return result;
+        },
+      }),
+  );
 
-  /** Once the edit is saved, its inverse goes onto `stack`. */
-  const send = async (edit: Edit, inverse: Edit | null, stack: Direction) => {
-    try {
-      const result = await sendEdit(saved.id, edit);
-      cacheStringout(client, result);
-      if (inverse) history[stack].push(inverse);
-      if (edit.kind === "restore") {
-        // IDs only increase, so the highest ones are new.
-        const added = result.items
-          .map(({ id }) => id)
-          .sort((a, b) => a - b)
-          .slice(-edit.ids.length);
-        const newIds = new Map(edit.ids.map((id, index) => [id, added[index] ?? id]));
-        for (const key of ["undo", "redo"] as const)
-          history[key] = history[key].map((each) => withNewIds(each, newIds));
-      }
-    } catch (error) {
-      closeToast.current?.();
-      notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
-      void client.invalidateQueries({ queryKey: ["stringout", saved.id] });
-    }
-    setPending((all) => all.filter((each) => each !== edit));
-  };
-  const step = (direction: Direction) => {
+  const report = (error: Error, direction?: Direction): void => {
     closeToast.current?.();
-    queue.current = queue.current.then(async () => {
-      const next = history[direction].pop();
-      if (!next) return;
-      setPending((all) => [next, ...all]);
-      const latest = client.getQueryData<Stringout>(["stringout", saved.id]) ?? saved;
-      await send(next, inverseOf(latest, next), direction === "undo" ? "redo" : "undo");
+    void client.invalidateQueries({ queryKey });
+    if (!direction || !isRefusal(error)) return void notify(error.message, { tone: "bad" });
+    offersSkip.current = true;
+    closeToast.current = notifyUntil(error.status === 404 ? S.stepNeedsSource : error.message, {
+      tone: "bad",
+      action: { name: S.skipStep, run: () => enqueue(() => history.skip(direction)) },
     });
   };
-  const undo = () => step("undo");
-  const redo = () => step("redo");
-  const edit = (next: Edit, message?: string) => {
-    const inverse = inverseOf(stringout, next);
+  const enqueue = (task: () => unknown, direction?: Direction): void => {
+    closeToast.current?.();
+    offersSkip.current = false;
+    queue.current = queue.current
+      .then(task)
+      .catch((error: Error) => report(error, direction))
+      .then(() => {
+        const done = saving.current;
+        setPending((all) => all.filter((each) => each !== done));
+      });
+  };
+  const step = (direction: Direction): void =>
+    enqueue(async () => {
+      if (!(await history.step(direction))) notify(S.stepDropped);
+    }, direction);
+  const undo = (): void => step("undo");
+  const redo = (): void => step("redo");
+  const edit = (next: Edit, message?: string): void => {
     setPending((all) => [...all, next]);
-    queue.current = queue.current.then(() => {
-      history.redo = [];
-      return send(next, inverse, "undo");
-    });
-    closeToast.current?.();
-    if (message)
-      closeToast.current = notifyUntil(message, { action: inverse && { name: SHELL.undo, run: undo } });
+    enqueue(() => history.edit(next));
+    const action = inverseOf(stringout, next) && { name: SHELL.undo, run: undo };
+    if (message) closeToast.current = notifyUntil(message, { action });
   };
 
-  const canUndo = history.undo.length + pending.length > 0;
+  const canUndo = history.has("undo") || pending.length > 0;
   useLayoutEffect(() => {
     const onKeyDown = (event: KeyboardEvent) => {
       const target = event.target as HTMLElement;
       if (event.key.toLowerCase() !== "z" || !(event.ctrlKey || event.metaKey)) return;
-      if (!canUndo && history.redo.length === 0) return;
+      if (!canUndo && !history.has("redo")) return;
       if (target.closest("input:not([type=checkbox]), textarea, dialog")) return;
       // The shell would also run the action of the latest notification.
       event.stopPropagation();
       event.preventDefault();
       if (event.shiftKey) return redo();
       // Next to the comments, the last change may be a deleted comment.
-      if (!(document.querySelector(".comments") && runLatestAction())) undo();
+      if (offersSkip.current || !(document.querySelector(".comments") && runLatestAction())) undo();
     };
     document.addEventListener("keydown", onKeyDown);
     return () => document.removeEventListener("keydown", onKeyDown);
@@ -99,6 +102,6 @@ export function useEdits(saved: Stringout): Edits {
     isSaving: pending.length > 0,
     edit,
     undo: canUndo ? undo : null,
-    redo: history.redo.length > 0 ? redo : null,
+    redo: history.has("redo") ? redo : null,
   };
 }

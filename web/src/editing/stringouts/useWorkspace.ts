@@ -1,7 +1,7 @@
 // The state that the parts of the string-out page share, and the actions on the selected items.
 
-import { useLayoutEffect, useRef, useState } from "react";
-import { useQuery } from "@tanstack/react-query";
+import { useEffect, useLayoutEffect, useRef, useState } from "react";
+import { useQuery, useQueryClient } from "@tanstack/react-query";
 import { usePermissions } from "../../access/permissions";
 import type { Stringout } from "../../api/types";
 import { navigate } from "../../lib/router";
@@ -17,7 +17,7 @@ import { useComments } from "./useComments";
 import { useEdits } from "./useEdits";
 
 export type Workspace = ReturnType<typeof useWorkspace>;
-export type DialogName = "share" | "export" | "format" | "download" | "saveAsVideo";
+export type DialogName = "share" | "export" | "format" | "download" | "saveAsVideo" | "trash";
 export type Edge = "in" | "out";
 
 /** The item under the playhead is always selected. Shift extends the selection to an anchor. */
@@ -26,6 +26,11 @@ export function useWorkspace(saved: Stringout) {
   const { items } = stringout;
   const allowed = usePermissions([stringout.project]);
   const can = { ...allowed, edit: stringout.is_shared ? allowed.share : allowed.edit };
+  const client = useQueryClient();
+  // No event reports a change to a project's settings.
+  useEffect(() => {
+    if (stringout.is_shared) void client.invalidateQueries({ queryKey: ["projects"] });
+  }, [client, stringout.is_shared]);
   const [linkedComment] = useState(() => new URLSearchParams(location.search).get("comment"));
   const engine = useEngine(stringout);
   const currentId = useEngineValue(engine, ({ item }) => item?.id);

@@ -145,7 +145,14 @@ export default {
     gap: "Quelle nicht verfügbar",
     shared: "Geteilt",
     sharedHint: "Gäste des Review-Links sehen jede Änderung.",
-    sharedLocked: "Er ist mit Gästen geteilt, daher können ihn nur Manager bearbeiten.",
+    sharedLocked: "Dieser String-out ist mit Gästen geteilt, daher können ihn nur Manager bearbeiten.",
+    stepNeedsSource:
+      "Das Video des Elements wurde gelöscht oder verschoben. Stellen Sie es in einem anderen Tab wieder her oder überspringen Sie diesen Schritt.",
+    skipStep: "Schritt überspringen",
+    stepDropped:
+      "Dieser Schritt lässt sich nicht umkehren, weil sein Element eine Lücke war oder entfernt wurde.",
+    trashShared: "Diesen geteilten String-out löschen?",
+    trashSharedHint: "Gäste seiner Review-Links können ihn nicht ansehen, solange er im Papierkorb liegt.",
     leavesGaps: (names) => `Dadurch entstehen Lücken in diesen String-outs: ${names}`,
     gapHint: "Das Video wurde gelöscht oder verschoben oder enthält diese Frames nicht mehr.",
     notPlayable: "Dieses Video kann noch nicht abgespielt werden.",

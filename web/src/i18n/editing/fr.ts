@@ -148,7 +148,14 @@ export default {
     gap: "Source indisponible",
     shared: "Partagé",
     sharedHint: "Les invités de son lien de révision voient chaque modification.",
-    sharedLocked: "Il est partagé avec des invités, donc seuls les gestionnaires peuvent le modifier.",
+    sharedLocked:
+      "Ce bout-à-bout est partagé avec des invités, donc seuls les gestionnaires peuvent le modifier.",
+    stepNeedsSource:
+      "La vidéo de l’élément a été supprimée ou déplacée. Restaurez-la dans un autre onglet et réessayez, ou ignorez cette étape.",
+    skipStep: "Ignorer l’étape",
+    stepDropped: "Cette étape est irréversible, car son élément était un trou ou a été retiré.",
+    trashShared: "Supprimer ce bout-à-bout partagé ?",
+    trashSharedHint: "Les invités ne peuvent pas le regarder tant qu’il est dans la corbeille.",
     leavesGaps: (names) => `Cela laisse des trous dans ces bout-à-bout : ${names}`,
     gapHint: "La vidéo a été supprimée ou déplacée, ou ne contient plus ces images.",
     notPlayable: "Cette vidéo n’est pas encore prête à être lue.",

@@ -249,7 +249,9 @@ function StreamMenus({ playback: { stream, speed, changeSpeed } }: { playback: P
         <Menu
           icon="gear"
           label={PLAYER.quality}
-          value={stream.chosen === null ? PLAYER.auto : (levelName(stream.chosen) ?? PLAYER.auto)}
+          value={
+            stream.chosen === null ? PLAYER.auto : (activeName ?? levelName(stream.chosen) ?? PLAYER.auto)
+          }
           chosen={stream.chosen}
           options={[
             {
