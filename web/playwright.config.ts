@@ -37,13 +37,14 @@ export default defineConfig({
   retries: 0,
   fullyParallel: true,
   workers: isLong ? 1 : 2,
-  timeout: isLong ? 900_000 : 120_000,
-  expect: { timeout: 30_000 },
+  // Many steps wait for a background render, which gets only the CPU time that concurrent tests leave.
+  timeout: isLong ? 900_000 : 300_000,
+  expect: { timeout: 90_000 },
   reporter: "list",
   use: {
     launchOptions: launchOptions([`--disable-features=${DISABLED_FEATURES}`]),
     viewport: { width: 1440, height: 900 },
-    actionTimeout: 30_000,
+    actionTimeout: 90_000,
     screenshot: "only-on-failure",
     // DOM snapshots would make every test a quarter slower. `--trace on` records them.
     trace: { mode: "retain-on-failure", screenshots: false, snapshots: false },

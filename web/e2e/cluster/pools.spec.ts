@@ -6,9 +6,6 @@ import { makeVideo } from "../support/media.mjs";
 import { startPoolWorker } from "../support/pools.mjs";
 import { button, expectText } from "../support/ui.mjs";
 
-/** A new worker tests its encoders before it takes a job. */
-const SLOW = { timeout: 90_000 };
-
 test.use({ seed: "empty", viewport: { width: 390, height: 844 } });
 
 test("a pool worker renders a waiting video, and stops when its token is revoked", async ({
@@ -17,7 +14,6 @@ test("a pool worker renders a waiting video, and stops when its token is revoked
   node,
   api,
 }) => {
-  test.setTimeout(240_000);
   // A paused node starts no jobs, so the video has to wait for the pool.
   const env = { REELMESH_PAUSE_DIR: join(node.folder, "node-pause") };
   await run(node.program, ["pause"], { env });
@@ -43,7 +39,7 @@ test("a pool worker renders a waiting video, and stops when its token is revoked
 
   const worker = startPoolWorker(node, token, "blade");
   try {
-    await expect(pool.locator(".node-head")).toContainText("1 worker", SLOW);
+    await expect(pool.locator(".node-head")).toContainText("1 worker");
     await api.waitForVideo(id);
     await expect(other.getByText(reason)).toHaveCount(0);
     await expect(fact("Queued jobs")).toHaveText("0");
@@ -64,7 +60,7 @@ test("a pool worker renders a waiting video, and stops when its token is revoked
     await expectText(dialog, "1 running worker will be removed immediately.");
     await button(dialog, "Revoke").click();
     await expectText(pool, "Workers appear here while they are running.");
-    await expect.poll(() => isRunning(worker), SLOW).toBe(false);
+    await expect.poll(() => isRunning(worker)).toBe(false);
   } finally {
     await killNow(worker);
   }

@@ -60,7 +60,7 @@ async function recordPlayback(page: Page): Promise<Shown[]> {
   await press(page, "Space");
   const hasEnded = (last: number) =>
     globalThis.shown.at(-1).number === last && document.querySelector("button[aria-label=Play]") !== null;
-  await expect.poll(() => page.evaluate(hasEnded, ITEMS.at(-1)[1] - 1), { timeout: 60_000 }).toBe(true);
+  await expect.poll(() => page.evaluate(hasEnded, ITEMS.at(-1)[1] - 1)).toBe(true);
   return page.evaluate(() => globalThis.shown);
 }
 

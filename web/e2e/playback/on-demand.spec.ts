@@ -151,8 +151,6 @@ test.describe("a lazy video", () => {
     videos,
     errors,
   }) => {
-    // Background renders get only the CPU time that concurrent tests leave.
-    test.slow();
     // The old generation can be retired before the page has heard of the new one.
     errors.allow(/404.*\/hls\//);
     await openVideo(page, videos.main);
@@ -164,7 +162,7 @@ test.describe("a lazy video", () => {
     await page.getByRole("tab", { name: "Info" }).click();
     const marked = page.getByRole("listitem").filter({ hasText: "rendered when watched" });
     await expect(marked).toHaveText([/^720p/, /^480p/]);
-    const reloaded = page.waitForRequest(/master\.m3u8$/, { timeout: 300_000 });
+    const reloaded = page.waitForRequest(/master\.m3u8$/, { timeout: 240_000 });
     await chooseFromMenu(page, "More actions", /^Render all renditions/);
     await expectText(page, "Rendering all renditions.");
     const request = await reloaded;
@@ -190,6 +188,7 @@ test.describe("a lazy video", () => {
     expect((await refused).status()).toBe(503);
     await expectExactFrame(page, 350);
     await pollVideo(page, "videoHeight").toBe(360);
+    await expect(button(page, /^Quality/)).toHaveText("360p");
 
     await test.step("later seeks finish, also on a slow network", async () => {
       await page.route(SEGMENT, (route) => setTimeout(300).then(() => route.fallback()));

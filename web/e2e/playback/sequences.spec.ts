@@ -22,8 +22,6 @@ test.use({ seed: "empty" });
 
 const WITH_GAP = [1001, 1002, 1003, 1005, 1006];
 const MISSING = "Frame 1004 is missing. The previous frame is held.";
-/** The time that an update may take on a busy machine. */
-const RENDERED = { timeout: 60_000 };
 
 const counter = (page) => page.getByTestId("timecode");
 const missingMarks = (page) => page.locator(".held-marks [data-kind=missing]");
@@ -89,7 +87,7 @@ test("new frames appear for users and guests, who keep their place", async ({ pa
 
   // Frame 1000 moves every index.
   await uploadFrames(await newPage(), frames(1000, 1004, 1007));
-  await expect(page.locator(".player-frames span").first()).toHaveText("1000–1007", RENDERED);
+  await expect(page.locator(".player-frames span").first()).toHaveText("1000–1007");
   await poll(() => page.$eval("video", (video) => Math.floor(video.currentTime * 24)), "the index").toBe(3);
   await pollVideo(page, "readyState").toBeGreaterThanOrEqual(2);
   await expect(page.locator(".held-image")).toHaveCount(0);
@@ -100,7 +98,7 @@ test("new frames appear for users and guests, who keep their place", async ({ pa
   await expect(missingMarks(page)).toHaveCount(0);
 
   const position = guest.getByRole("slider", { name: "Position" });
-  await expect(position).toHaveAttribute("max", "7", RENDERED);
+  await expect(position).toHaveAttribute("max", "7");
   await expect(position).toHaveAttribute("aria-valuetext", "1004");
   await expect(guest.getByText(MISSING)).toHaveCount(0);
   await expectText(guest, "Your approval was withdrawn because the frames have changed.");
@@ -159,7 +157,7 @@ test("a review file can be updated when a field changes", { tag: "@long" }, asyn
   await expect(menuItem(page, /^DNxHR/)).toBeInViewport({ ratio: 1 });
   await expectAccessible(page);
   await menuItem(page, /^review/).click();
-  await expect(page.locator(".proxy[data-status=ready]")).toBeVisible(RENDERED);
+  await expect(page.locator(".proxy[data-status=ready]")).toBeVisible();
 
   await api.patch(`/videos/${id}/fields`, { artist: "Mia" });
   await button(page, "Update").click();
@@ -191,7 +189,7 @@ inEachLayout(() => {
     await expect(fields.locator("dd")).toHaveText(markup);
     await expect(fields.locator("img")).toHaveCount(0);
     await button(info, "Save").click();
-    await expect(info.getByText("ACEScct (set for this sequence)")).toBeVisible(RENDERED);
+    await expect(info.getByText("ACEScct (set for this sequence)")).toBeVisible();
     expect(await api.get(`/videos/${id}`)).toMatchObject({
       fields: { artist: markup },
       sequence: { settings: { colour_space: "acescct", frame_rate: null } },

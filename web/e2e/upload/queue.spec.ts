@@ -8,6 +8,8 @@ import { button, dropFiles, expectText, holdRequests, openLibrary } from "../sup
 test("asks before uploading a file that is already in the library", async ({ page, api, videos }) => {
   const original = await api.request(`/videos/${videos.main.id}/original`);
   const buffer = Buffer.from(await original.arrayBuffer());
+  // If hashing is slow, the upload starts meanwhile. It must not finish first.
+  const release = await holdRequests(page, /\/api\/v1\/uploads/, (request) => request.method() === "PATCH");
   await page.goto("/upload");
   await expectText(page, /Uploading to studio-1/);
   await page
@@ -15,7 +17,8 @@ test("asks before uploading a file that is already in the library", async ({ pag
     .setInputFiles({ name: "again.mov", mimeType: "video/quicktime", buffer });
   const row = page.locator(".upload-row", { hasText: "again.mov" });
   await expectText(row, "This file is already in the library as");
-  expect(await api.countVideos()).toBe(VIDEO_COUNT);
+  release();
+  await expect(row).toHaveAttribute("data-phase", "known");
   await button(row, /^Upload anyway/).press("Enter");
   await expect(row).toHaveAttribute("data-phase", "done");
   expect(await api.countVideos()).toBe(VIDEO_COUNT + 1);
