@@ -3,7 +3,7 @@
 // the script fails, it shows the end of their logs.
 
 import { execFileSync } from "node:child_process";
-import { closeSync, existsSync, fstatSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import { closeSync, cpSync, existsSync, fstatSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { fetchJson, isOk } from "./api.mjs";
 import {
@@ -22,6 +22,26 @@ import { pause, until } from "./wait.mjs";
 // A shell may have these for another node.
 for (const name of ["CONFIG", "DATA_DIR", "NODE", "JOIN_TOKEN"]) delete process.env[`REELMESH_${name}`];
 
+/** Benchmarks and long tests measure times, so their nodes get no shortcuts. */
+const measuresTimes = /\/(bench\/(scripts|support)|tests\/system\/long)\//.test(process.argv[1]);
+// Renders at the product's idle priority would starve behind other tests.
+if (!measuresTimes) process.env.REELMESH_TEST_NORMAL_PRIORITY ??= "1";
+
+const REGISTRY = join(import.meta.dirname, "../../target/gstreamer.registry");
+/** As the node sets it: GStreamer scans some plug-ins again if these variables differ. */
+const workerEnvironment = { GST_REGISTRY: REGISTRY, HOME: "/nonexistent", PATH: "/usr/local/bin:/usr/bin:/bin" };
+let isRegistryCurrent = false;
+
+/** Gives a new node a GStreamer plug-in registry, which saves it a scan of more than a second. */
+const copyRegistry = (node) => {
+  const copy = join(node.data, "gstreamer.registry");
+  if (existsSync(copy)) return;
+  if (!isRegistryCurrent) execFileSync(node.program, ["__worker", "--prepare"], { env: workerEnvironment });
+  isRegistryCurrent = true;
+  mkdirSync(node.data, { recursive: true, mode: 0o700 });
+  cpSync(REGISTRY, copy);
+};
+
 /** A node that can be stopped, killed and started again with the same data. */
 export class TestNode {
   child = null;
@@ -35,6 +55,8 @@ export class TestNode {
   env = {};
   /** Command that runs the program, such as `ip netns exec NAME`. */
   through = [];
+  /** Whether it scans GStreamer's plug-ins at its first start, as a new installation does. */
+  scansPlugins = measuresTimes;
 
   /** Prepares a single node. `settings` is TOML that precedes the `[[node]]` section; the rest are fields of this class. */
   static async create(program, name, { settings = "", ...fields } = {}) {
@@ -98,6 +120,7 @@ export class TestNode {
 
   /** Starts the node without waiting. */
   launch(env = {}) {
+    if (!this.scansPlugins) copyRegistry(this);
     // A file takes the output also while this script is blocked.
     const log = openSync(this.#logFile, "a");
     this.#logStart = fstatSync(log).size;

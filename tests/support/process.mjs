@@ -122,8 +122,9 @@ export const step = async (command, args, env = {}) => {
 const given = new Set();
 
 // Scripts that run at the same time have ports of their own: one that is free may belong to a node that will start again.
+// There is room for the slots 0 to 9.
 const SLOT = process.env.TEST_SLOT;
-const [FIRST_PORT, PORTS] = SLOT ? [20_000 + 5_000 * Number(SLOT), 5_000] : [20_000, 10_000];
+const [FIRST_PORT, PORTS] = SLOT ? [20_000 + 1_250 * Number(SLOT), 1_250] : [20_000, 10_000];
 
 /** Below the kernel's range of ephemeral ports, so that a restarted node finds its ports free again. */
 export const freePort = async () => {
