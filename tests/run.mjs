@@ -6,6 +6,7 @@
 // Exit status 0 means passed, 3 means skipped (print "SKIPPED: reason" first), and anything else means failed.
 // Tests run in the repository root, with the path of the binary in $REELMESH. A .mjs file also gets that path as its
 // first argument. Set REELMESH yourself to test an existing binary instead of building one.
+// The logs go to target/test-logs/FOLDER, and a JUnit report to target/test-logs/FOLDER.xml.
 //
 // A test declares what it needs in comment lines, all of them optional:
 //
@@ -13,6 +14,7 @@
 //   @build release       a profile for scripts/build.sh, or `none`; the default is `debug`
 //   @args --rounds 2     further arguments, expanded by bash
 //   @minutes 90          the time limit, instead of --minutes
+//   @seconds 60          roughly how long it takes; the longest tests start first
 //   @root                skip the test unless it runs as root
 
 import { spawn, spawnSync } from "node:child_process";
@@ -25,7 +27,9 @@ import { readArguments } from "./support/arguments.mjs";
 const SKIPPED = 3;
 /** Time for a test to remove its nodes and mounts after SIGTERM. */
 const GRACE_MS = 20_000;
-const DIRECTIVES = ["setup", "build", "args", "minutes", "root"];
+/** The number of port ranges in support/process.mjs. */
+const SLOTS = 10;
+const DIRECTIVES = ["setup", "build", "args", "minutes", "seconds", "root"];
 
 const defaults = { recursive: false, jobs: 1, minutes: 15, only: "", args: "", logs: "target/test-logs" };
 const [options, folder] = readArguments("run.mjs FOLDER [OPTIONS]", defaults);
@@ -150,9 +154,10 @@ async function runQueue(queue, slot, showOutput) {
     console.log(`== ${test.name}: started`);
     const start = Date.now();
     test.result = await execute(test, slot, showOutput);
+    test.elapsedSeconds = (Date.now() - start) / 1000;
     writeFileSync(join(logs, `${test.name}.log`), test.result.output);
     if (!showOutput && hasFailed(test)) console.log(`== ${test.name}: output\n${test.result.output}`);
-    console.log(`== ${test.name}: ${test.result.outcome} (${Math.round((Date.now() - start) / 1000)} s)`);
+    console.log(`== ${test.name}: ${test.result.outcome} (${Math.round(test.elapsedSeconds)} s)`);
   }
 }
 
@@ -165,6 +170,19 @@ function printSummary(tests) {
   }
 }
 
+const escapeXml = (text) => text.replace(/[<&"]/g, (character) => `&#${character.charCodeAt(0)};`);
+
+function junitReport(tests) {
+  const cases = tests.map(({ name, elapsedSeconds = 0, result = { outcome: "not run" } }) => {
+    const message = escapeXml([result.outcome, result.detail].filter(Boolean).join(": "));
+    const tag = hasFailed({ result }) ? "failure" : "skipped";
+    const content = result.outcome === "passed" ? "" : `<${tag} message="${message}"/>`;
+    return `  <testcase name="${escapeXml(name)}" time="${elapsedSeconds}">${content}</testcase>\n`;
+  });
+  return `<testsuite name="${escapeXml(folder)}" tests="${tests.length}">\n${cases.join("")}</testsuite>\n`;
+}
+
+if (options.jobs > SLOTS) usageError(`--jobs is at most ${SLOTS}, because each job needs its own range of ports.`);
 const tests = findTests();
 const logs = join(options.logs, basename(resolve(folder)));
 mkdirSync(logs, { recursive: true });
@@ -177,9 +195,10 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
     running.forEach(terminate);
   });
 }
-const queue = tests.filter((test) => !test.result);
+const queue = tests.filter((test) => !test.result).sort((a, b) => (b.seconds ?? 0) - (a.seconds ?? 0));
 const jobs = Math.min(options.jobs, queue.length);
 await Promise.all(Array.from({ length: jobs }, (_, slot) => runQueue(queue, slot, jobs === 1)));
+writeFileSync(`${logs}.xml`, junitReport(tests));
 printSummary(tests);
 // Wait until the output is written; process.exit would truncate a pipe.
 process.stdout.write("", () => process.exit(tests.some(hasFailed) ? 1 : 0));

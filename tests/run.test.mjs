@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { test } from "node:test";
 import { temporaryFolder } from "./support/process.mjs";
 import { until } from "./support/wait.mjs";
@@ -17,7 +17,7 @@ function run(scripts, ...args) {
   }
   const command = [join(import.meta.dirname, "run.mjs"), folder, "--logs", join(folder, "logs"), ...args];
   const { status, stdout, stderr } = spawnSync(process.execPath, command, { encoding: "utf8", timeout: 60_000 });
-  return { status, output: stdout + stderr };
+  return { status, output: stdout + stderr, report: join(folder, "logs", `${basename(folder)}.xml`) };
 }
 
 test("new files are found by listing the folder", () => {
@@ -53,7 +53,7 @@ test("processes that a test leaves behind are killed", async () => {
   const { output } = run({ "leak.sh": "sleep 600 & echo pid=$!" });
   const stat = `/proc/${output.match(/pid=(\d+)/)[1]}/stat`;
   // A zombie has exited, but a container's init may never reap it.
-  await until("the process has exited", () => !existsSync(stat) || readFileSync(stat, "utf8").includes(") Z "), 5);
+  await until("the process has exited", () => !existsSync(stat) || readFileSync(stat, "utf8").includes(") Z "));
 });
 
 test("--only selects tests, and an unknown name lists the valid ones", () => {
@@ -62,4 +62,19 @@ test("--only selects tests, and an unknown name lists the valid ones", () => {
   const { status, output } = run(scripts, "--only", "c");
   assert.equal(status, 2);
   assert.match(output, /Valid names:\n {2}a .*\n {2}b /);
+});
+
+test("the longest tests start first", () => {
+  const { output } = run({ "a.sh": "true", "b.sh": "# @seconds 9", "c.sh": "# @seconds 10" });
+  assert.deepEqual(output.match(/\w(?=: started)/g), ["c", "b", "a"]);
+});
+
+test("the JUnit report has each test's time and outcome", () => {
+  const { report } = run({ "a.sh": "true", "b.sh": "false", "c.sh": "echo 'SKIPPED: needs <GPU>'; exit 3" });
+  const cases = readFileSync(report, "utf8").matchAll(/<testcase name="(\w)" time="[\d.]+">(.*)<\/testcase>/g);
+  assert.deepEqual(Object.fromEntries([...cases].map(([, name, content]) => [name, content])), {
+    a: "",
+    b: '<failure message="failed: exit status 1"/>',
+    c: '<skipped message="skipped: needs &#60;GPU>"/>',
+  });
 });
