@@ -1,4 +1,4 @@
-// Runs the cluster of tests/system/long/cluster/sites.mjs for manual testing. Needs root, and `scripts/setup.sh test moto`.
+// Runs the cluster of tests/system/sites.mjs for manual testing. Needs root, and `scripts/setup.sh test moto`.
 //
 //   node tests/support/sites/manual.mjs start PROGRAM [SETTINGS]   runs until Ctrl-C, which removes everything
 //   node tests/support/sites/manual.mjs cut

@@ -1,7 +1,7 @@
 // Cuts the link between two sites. The minority site must keep accepting, rendering and playing uploads, also across
 // a crash. When the link returns, every file must enter the catalogue once and reach the sites its project requires.
 //
-//   node tests/system/long/cluster/sites.mjs PROGRAM
+//   node tests/system/sites.mjs PROGRAM
 //
 // @root
 // @setup test moto
@@ -11,17 +11,17 @@ import { once } from "node:events";
 import { copyFileSync, existsSync, readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
-import { uploadRequest } from "../../../support/api.mjs";
-import { readArguments } from "../../../support/arguments.mjs";
-import { isPiece } from "../../../support/farm/cluster.mjs";
-import { assertExactFrames, makeNumberedVideo } from "../../../support/farm/frames.mjs";
-import { enterNamespaces } from "../../../support/farm/namespaces.mjs";
-import { blobPath, sha256, writeInFolder } from "../../../support/files.mjs";
-import { cookieOf } from "../../../support/people.mjs";
-import { failsWith, isRunning, jsonLines, start } from "../../../support/process.mjs";
-import { BUCKET_URL, PASSWORD, SiteCluster } from "../../../support/sites/cluster.mjs";
-import { cutLink, restoreLink } from "../../../support/sites/network.mjs";
-import { until, untilPasses } from "../../../support/wait.mjs";
+import { uploadRequest } from "../support/api.mjs";
+import { readArguments } from "../support/arguments.mjs";
+import { isPiece } from "../support/farm/cluster.mjs";
+import { assertExactFrames, makeNumberedVideo } from "../support/farm/frames.mjs";
+import { enterNamespaces } from "../support/farm/namespaces.mjs";
+import { blobPath, sha256, writeInFolder } from "../support/files.mjs";
+import { cookieOf } from "../support/people.mjs";
+import { failsWith, isRunning, jsonLines, start } from "../support/process.mjs";
+import { BUCKET_URL, PASSWORD, SiteCluster } from "../support/sites/cluster.mjs";
+import { cutLink, restoreLink } from "../support/sites/network.mjs";
+import { until, untilPasses } from "../support/wait.mjs";
 
 const [, binary] = readArguments("sites.mjs PROGRAM");
 const program = await enterNamespaces(binary, { keepsTmp: true });

@@ -2,7 +2,7 @@
 // level. All the time it is edited, uploaded to, watched and followed. Nothing acknowledged may be lost, and the
 // catalogues of all nodes must stay equal.
 //
-//     node tests/system/long/cluster/upgrade.mjs PROGRAM OLDER CLIP [--rounds 1] [--seed 1]
+//     node tests/system/upgrade.mjs PROGRAM OLDER CLIP [--rounds 1] [--seed 1]
 //
 // Each round has new folders. The seed determines which nodes are killed, and when.
 //
@@ -11,8 +11,8 @@
 // @args "${OLDER:-target/older/reelmesh}" "${CLIP:-target/clip.mp4}"
 
 import { resolve } from "node:path";
-import { readArguments } from "../../../support/arguments.mjs";
-import { Round } from "../../../support/upgrade/round.mjs";
+import { readArguments } from "../support/arguments.mjs";
+import { Round } from "../support/upgrade/round.mjs";
 
 const usage = "upgrade.mjs PROGRAM OLDER CLIP [--rounds N] [--seed N]";
 const [{ rounds, seed }, ...paths] = readArguments(usage, { rounds: 1, seed: 1 });
