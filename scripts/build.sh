@@ -10,8 +10,11 @@ if [ -n "${REELMESH:-}" ]; then
   exit
 fi
 case ${1:-} in
-  # With the tests, cargo selects the same dependency features as `make test`, so nothing is compiled twice.
-  debug) cargo build --locked --workspace --no-default-features --features reelmesh/server --bins --tests ;;
+  # There are no such examples, but the flag makes cargo select the dependency features of `make test`.
+  debug)
+    cargo build --locked --package reelmesh --package workspace-features --bins --examples \
+      --no-default-features --features reelmesh/server
+    ;;
   release) cargo build --release --locked --package reelmesh ;;
   bench) cargo build --release --locked --package reelmesh --package bench --bins --examples ;;
   *) echo "usage: scripts/build.sh debug|release|bench" >&2 && exit 2 ;;

@@ -1,11 +1,9 @@
-//! Fixtures shared by the tests of all crates.
+//! Fixtures shared by the tests of all crates that depend on `catalog`.
 //!
-//! This crate depends on `protocol` and `catalog`, so their unit tests see a second copy of their
-//! own types here. The unit tests of `catalog` can use only fixtures with `protocol` types, and
-//! those of `protocol` can use none. Integration tests have no such limit.
+//! The unit tests of `catalog` see a second copy of their own types here, so they can use only
+//! fixtures with `protocol` types. Integration tests have no such limit.
 
-pub mod cache;
 pub mod cluster;
-pub mod golden;
-pub mod probe;
 pub mod world;
+
+pub use testkit_base::{golden, probe};

@@ -30,6 +30,7 @@ pub use error::Error;
 pub use server::acceptor::Acceptor;
 pub use server::{Server, Tls, router};
 pub use state::{Api, Live, Transient};
+pub use ui::WebUi;
 
 #[cfg(test)]
 mod fuzz;

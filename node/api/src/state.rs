@@ -32,6 +32,7 @@ use crate::cluster::origin_sweep::SweepSettings;
 use crate::playback::offline::Location;
 use crate::playback::{grants, mp4, on_demand, timeline};
 use crate::review::guest;
+use crate::ui::WebUi;
 
 /// Limits concurrent playlist builds from manifests, each of which may read megabytes.
 const MANIFEST_READERS_MAX: usize = 4;
@@ -182,6 +183,7 @@ pub struct Api {
     pub passwords: Passwords,
     /// How playback grants are signed.
     pub delivery: grants::Options,
+    pub web_ui: WebUi,
     pub transient: Transient,
 }
 
@@ -290,6 +292,7 @@ impl Api {
             },
             passwords: Passwords::default(),
             delivery: grants::Options::default(),
+            web_ui: WebUi::for_tests(),
             transient: Transient::default(),
         }
     }

@@ -4,20 +4,17 @@
 //! an old script must not get HTML instead. Only the web UI's own routes return `index.html`. The
 //! library and video pages embed their initial data, so the first paint needs no API request.
 
-use std::borrow::Cow;
-use std::sync::LazyLock;
+use std::sync::Arc;
 
 use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, Uri, header};
 use axum::response::{Html, IntoResponse, Response};
-use bytes::Bytes;
 use catalog::Catalog;
 use catalog::access::users::{Permission, Permissions};
 use catalog::library::query::JobQuery;
 use protocol::http::library::video::{Thumbnail, Video};
 use protocol::id::{BlobHash, VideoId};
-use rust_embed::{EmbeddedFile, RustEmbed};
 use serde::{Deserialize, Serialize};
 
 use super::error::Error;
@@ -33,9 +30,6 @@ use crate::render::job;
 use crate::review::comment;
 use crate::server::extract::text;
 use crate::server::{immutable, range};
-
-// Declares `Assets`, the files of the web UI. See `build.rs`.
-include!(concat!(env!("OUT_DIR"), "/assets.rs"));
 
 const PAGE: &str = "index.html";
 
@@ -70,11 +64,38 @@ struct Preloads {
     poster_sizes: String,
 }
 
-static PRELOADS: LazyLock<Preloads> = LazyLock::new(|| {
-    Assets::get(ROUTES)
-        .and_then(|file| serde_json::from_slice(&file.data).ok())
-        .unwrap_or_default()
-});
+/// The files of the web UI's build.
+#[derive(Debug, Clone)]
+pub struct WebUi {
+    files: &'static [(&'static str, &'static [u8])],
+    preloads: Arc<Preloads>,
+}
+
+impl WebUi {
+    /// `files` has the path and contents of each file, sorted by path.
+    pub fn new(files: &'static [(&'static str, &'static [u8])]) -> Self {
+        let preloads = Arc::default();
+        let mut ui = Self { files, preloads };
+        if let Some(Ok(preloads)) = ui.get(ROUTES).map(serde_json::from_slice) {
+            ui.preloads = Arc::new(preloads);
+        }
+        ui
+    }
+
+    /// Pages with only their placeholders.
+    #[cfg(any(test, feature = "testing"))]
+    pub(crate) fn for_tests() -> Self {
+        const HTML: &[u8] = b"<html><head><!--head--></head><body><!--data--></body></html>";
+        const PRELOADS: &[u8] =
+            br#"{"video":["assets/VideoPage-1.js"],"card_sizes":"20vw","poster_sizes":"100vw"}"#;
+        Self::new(&[(PAGE, HTML), ("review.html", HTML), (ROUTES, PRELOADS)])
+    }
+
+    fn get(&self, name: &str) -> Option<&'static [u8]> {
+        let index = self.files.binary_search_by_key(&name, |file| file.0).ok()?;
+        Some(self.files[index].1)
+    }
+}
 
 /// The web UI's routes, apart from those with an id.
 const PAGES: [&str; 19] = [
@@ -115,10 +136,11 @@ pub(super) async fn fallback(State(api): State<Api>, request: Request) -> Respon
     if !matches!(*request.method(), Method::GET | Method::HEAD) {
         return Error::route_not_found(path).into_response();
     }
+    let file = |name| file(&api.web_ui, name, request.headers());
     match target(path, text(request.headers(), &header::ACCEPT)) {
-        Target::File(name) => file(name, request.headers()),
-        Target::Page => with_initial_data(&api, &request).or_else(|| file(PAGE, request.headers())),
-        Target::Missing => file(PAGE, request.headers()).map(|mut response| {
+        Target::File(name) => file(name),
+        Target::Page => with_initial_data(&api, &request).or_else(|| file(PAGE)),
+        Target::Missing => file(PAGE).map(|mut response| {
             *response.status_mut() = StatusCode::NOT_FOUND;
             response
         }),
@@ -174,19 +196,20 @@ fn with_initial_data(api: &Api, request: &Request) -> Option<Response> {
     data["at"] = at.into();
     data["me"] = serde_json::json!(session::describe(api, &access));
     data["connection"] = serde_json::json!(connection);
-    let page = with(PAGE, &head, &data)?;
+    let page = with(&api.web_ui, PAGE, &head, &data)?;
     Some(generated_response(page, request.headers()))
 }
 
 /// The `<head>` elements and the data of the library or a video page.
 fn contents(api: &Api, access: &Access, uri: &Uri) -> Option<(String, serde_json::Value)> {
     let (path, query) = (uri.path(), uri.query());
+    let preloads = &api.web_ui.preloads;
     if path == "/" {
         if query.is_some_and(|query| !query.is_empty()) {
             return None;
         }
         let page = video::newest(api, access, VIDEOS);
-        let preload = |video: &Video| html::preload_image(&video.thumbnails, &PRELOADS.card_sizes);
+        let preload = |video: &Video| html::preload_image(&video.thumbnails, &preloads.card_sizes);
         let head: String = page.items.iter().take(POSTERS).map(preload).collect();
         Some((head, serde_json::json!({ "videos": page })))
     } else {
@@ -195,15 +218,14 @@ fn contents(api: &Api, access: &Access, uri: &Uri) -> Option<(String, serde_json
         let video = video::shown(api, id)
             .ok()
             .filter(|_| api.catalog.read(may))?;
-        let head = preload_poster(&video.thumbnails) + &preload_files(&PRELOADS.video);
+        let head = preload_poster(api, &video.thumbnails) + &preload_files(&preloads.video);
         Some((head, with_video(api, id, &video)))
     }
 }
 
 /// The page `name` with its placeholders filled.
-fn with(name: &str, head: &str, data: &serde_json::Value) -> Option<String> {
-    let page = Assets::get(name)?;
-    let page = std::str::from_utf8(&page.data).ok()?;
+fn with(ui: &WebUi, name: &str, head: &str, data: &serde_json::Value) -> Option<String> {
+    let page = std::str::from_utf8(ui.get(name)?).ok()?;
     let (before, rest) = page.split_once(HEAD)?;
     let (between, after) = rest.split_once(DATA)?;
     let data = html::data(data);
@@ -212,12 +234,13 @@ fn with(name: &str, head: &str, data: &serde_json::Value) -> Option<String> {
 
 /// Responds with the page `name`, with its placeholders filled.
 pub(super) fn filled(
+    api: &Api,
     name: &str,
     head: &str,
     data: &serde_json::Value,
     headers: &HeaderMap,
 ) -> Response {
-    let page = with(name, head, data).expect("the embedded page has its placeholders");
+    let page = with(&api.web_ui, name, head, data).expect("the embedded page has its placeholders");
     generated_response(page, headers)
 }
 
@@ -243,8 +266,8 @@ fn short(list: impl Serialize) -> Option<serde_json::Value> {
 }
 
 /// A link that preloads the poster of a player.
-pub(super) fn preload_poster(thumbnails: &[Thumbnail]) -> String {
-    html::preload_image(thumbnails, &PRELOADS.poster_sizes)
+pub(super) fn preload_poster(api: &Api, thumbnails: &[Thumbnail]) -> String {
+    html::preload_image(thumbnails, &api.web_ui.preloads.poster_sizes)
 }
 
 /// Links that preload files which the main script would request only later.
@@ -283,20 +306,18 @@ fn generated_response(page: String, headers: &HeaderMap) -> Response {
 }
 
 /// The file `name` in the best encoding that is embedded and accepted by the client.
-fn file(name: &str, headers: &HeaderMap) -> Option<Response> {
+fn file(ui: &WebUi, name: &str, headers: &HeaderMap) -> Option<Response> {
     // Compressed variants are only served through content negotiation.
     let ending = name.rsplit('.').next();
     if matches!(ending, Some("br" | "gz")) {
         return None;
     }
-    let plain = Assets::get(name)?;
+    let plain = ui.get(name)?;
     let accepted = text(headers, &header::ACCEPT_ENCODING).unwrap_or_default();
     let (encoding, found) = [("br", ".br"), ("gzip", ".gz")]
         .into_iter()
         .filter(|(encoding, _)| accepts(accepted, encoding))
-        .find_map(|(encoding, ending)| {
-            Some((Some(encoding), Assets::get(&format!("{name}{ending}"))?))
-        })
+        .find_map(|(encoding, ending)| Some((Some(encoding), ui.get(&format!("{name}{ending}"))?)))
         .unwrap_or((None, plain));
     Some(answer(name, encoding, found, headers))
 }
@@ -304,20 +325,16 @@ fn file(name: &str, headers: &HeaderMap) -> Option<Response> {
 fn answer(
     name: &str,
     encoding: Option<&'static str>,
-    found: EmbeddedFile,
+    found: &'static [u8],
     headers: &HeaderMap,
 ) -> Response {
     // Each encoding is a separate file with its own hash.
-    let digits = BlobHash::from_bytes(found.metadata.sha256_hash()).short();
+    let digits = BlobHash::of(found).short();
     let etag = format!("\"{digits}\"");
     let mut response = if range::none_match(text(headers, &header::IF_NONE_MATCH), &etag) {
         StatusCode::NOT_MODIFIED.into_response()
     } else {
-        let bytes = match found.data {
-            Cow::Borrowed(bytes) => Bytes::from_static(bytes),
-            Cow::Owned(bytes) => Bytes::from(bytes),
-        };
-        let mut response = Body::from(bytes).into_response();
+        let mut response = Body::from(found).into_response();
         response.headers_mut().insert(
             header::CONTENT_TYPE,
             HeaderValue::from_static(content_type(name)),
@@ -384,8 +401,9 @@ mod tests {
 
     #[test]
     fn every_route_of_the_interface_returns_the_page() {
-        let routes = include_str!("../../../web/src/app/routes.tsx").lines();
-        let paths = routes.filter(|line| line.contains(": lazyPage("));
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../web/src/app/routes.tsx");
+        let routes = std::fs::read_to_string(path).expect("the routes can be read");
+        let paths = routes.lines().filter(|line| line.contains(": lazyPage("));
         let paths: Vec<&str> = paths.filter_map(|line| line.split('"').nth(1)).collect();
         assert!(paths.contains(&"/rules"), "{paths:?}");
         for path in paths {

@@ -21,6 +21,7 @@ mod settings;
 mod slots;
 mod start;
 mod watches;
+mod web_ui;
 
 use std::net::SocketAddr;
 use std::path::PathBuf;

@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 
 /// A format level: a set of record layouts and rules.
 ///
-/// The newest level can be extended until it is first released.
+/// A format level never changes once it is released.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Level))]
@@ -31,9 +31,12 @@ impl FormatLevel {
     pub const FIRST: Self = Self(1);
     /// The format that commit `f5b1a520` reads and writes.
     pub const SECOND: Self = Self(2);
-    /// Not released yet, so it can still be extended.
+    /// The format that commit `aa2fe677` reads and writes.
     pub const THIRD: Self = Self(3);
-    /// The newest format level that this binary supports.
+    /// The newest released format level. New records and rules belong to the next one.
+    pub const RELEASED: Self = Self::THIRD;
+    /// The newest format level that this binary supports. The first new record or rule after a
+    /// release raises it, so that a cluster never gives up its way back for an empty level.
     pub const NEWEST: Self = Self::THIRD;
 
     pub const fn new(number: u8) -> Self {

@@ -16,14 +16,15 @@ use protocol::id::{BlobHash, CardId, JobId, NodeId, UploadId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::{self, ChunkHash, ChunkMap, FileKey, Proof, Refused};
 use protocol::upload::{card, spool};
-use testkit::golden::Golden;
+use testkit_base::golden::Golden;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/messages/golden");
 
 /// Hashes of the golden files of released format levels, starting with level 1.
-const RELEASED: [&str; 2] = [
+const RELEASED: [&str; 3] = [
     "a97d13f527530d5cd16aba7fe86a6d01c85c2526048dac059653b4acce04ceb4",
     "3b25bfbe345d9655253959ef787d4e3c2275a6a64a0e7e9ee0974b82127ef2e9",
+    "68f9b75fa55ed199575a15e6d80af5c22afc4a8feddb704cb079023eebd8c155",
 ];
 
 fn at(millis: i64) -> Timestamp {

@@ -5372,7 +5372,7 @@ export interface components {
      * Format: int32
      * @description A format level: a set of record layouts and rules.
      *
-     *     The newest level can be extended until it is first released.
+     *     A format level never changes once it is released.
      */
     Level: number;
     /** @description The range of format levels that a binary supports. The default is the range of commit `464a10b`. */

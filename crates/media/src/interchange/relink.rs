@@ -310,7 +310,7 @@ fn pictures(proxy: &Proxy) -> Rule {
 mod tests {
     use protocol::id::BlobHash;
     use protocol::media::manifest::Object;
-    use testkit::probe::{ProbeBuilder, stereo_track};
+    use testkit_base::probe::{ProbeBuilder, stereo_track};
 
     use super::*;
 

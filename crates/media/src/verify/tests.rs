@@ -13,7 +13,7 @@ use protocol::media::manifest::{
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution, probe_check};
 use protocol::worker::{AudioOutput, AudioTask, Cells, LadderTask, StillsTask, Task, Urgency};
-use testkit::probe::{ProbeBuilder, stereo_track};
+use testkit_base::probe::{ProbeBuilder, stereo_track};
 
 use super::{Error, read_manifest, sheets, unit};
 

@@ -11,7 +11,7 @@ use protocol::media::{FrameRange, Rendition, Resolution, VideoCodec};
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
 use protocol::worker::{ClipTask, Encoder, LadderTask, StillsTask, Task, Urgency};
-use testkit::probe::ProbeBuilder;
+use testkit_base::probe::ProbeBuilder;
 
 use super::plan::{fixed_interval, scaling_steps, stages, unused_because};
 use crate::encode::encoder::RateControl;

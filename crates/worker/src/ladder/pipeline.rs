@@ -436,7 +436,7 @@ pub(crate) mod tests {
     use super::*;
     use protocol::cluster::format_level::Since;
     use protocol::media::{FrameRange, Resolution};
-    use testkit::probe::ProbeBuilder;
+    use testkit_base::probe::ProbeBuilder;
 
     pub(crate) fn probe() -> Probe {
         ProbeBuilder::new(1920, 1080, 1800)

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use gst::prelude::*;
 use gst_video::prelude::*;
-use testkit::cache::lock_folder;
+use testkit_base::cache::lock_folder;
 
 /// One file of the set.
 #[derive(Debug, Clone)]

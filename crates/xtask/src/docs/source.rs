@@ -13,7 +13,7 @@ pub(super) struct Source<'a> {
 impl<'a> Source<'a> {
     /// The sources of the product, without tests, benchmarks and tools.
     pub(super) fn without_tests(tree: &'a Tree) -> Vec<Self> {
-        let excluded = ["/tests/", "tests.rs", "/fuzz.rs", "/testkit/", "/xtask/"];
+        let excluded = ["/tests/", "tests.rs", "/fuzz.rs", "/testkit", "/xtask/"];
         let files = tree.files.iter().filter(|(path, _)| {
             path.contains("/src/")
                 && !path.starts_with("bench/")

@@ -146,7 +146,7 @@ pub(crate) async fn page(
         format!("<meta property=\"og:title\" content=\"{title}\">")
     });
     let data = json!({ "upload": upload });
-    let mut response = ui::filled("review.html", &head, &data, &headers);
+    let mut response = ui::filled(&api, "review.html", &head, &data, &headers);
     if link.is_none() && response.status() == StatusCode::OK {
         *response.status_mut() = StatusCode::NOT_FOUND;
     }

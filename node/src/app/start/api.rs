@@ -148,6 +148,7 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
     let pages = Pages::new(config.nodes.iter().filter_map(url)).certified_as(certified);
     let (contact, connection) = (catalog.clone(), catalog.clone());
     Ok(Api {
+        web_ui: node_api::WebUi::new(crate::app::web_ui::FILES),
         catalog: core.view.clone(),
         edge: core.edge.clone(),
         blobs: core.originals.store().clone(),

@@ -111,7 +111,7 @@ mod tests {
 
     /// The display size of frames that lose `edges` pixels at each side.
     fn shown(coded: Size, edges: Size, pasp: Option<Size>, display: Option<Size>) -> String {
-        let mut video = testkit::probe::ProbeBuilder::new(coded.0, coded.1, 1)
+        let mut video = testkit_base::probe::ProbeBuilder::new(coded.0, coded.1, 1)
             .build()
             .video;
         let crop = Crop {

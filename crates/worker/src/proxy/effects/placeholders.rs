@@ -111,7 +111,7 @@ mod tests {
     use protocol::preset::template::FROM_PROBE;
     use protocol::sequence::colour::{Transform, View};
     use protocol::sequence::{Format, Header, SequenceProbe};
-    use testkit::probe::ProbeBuilder;
+    use testkit_base::probe::ProbeBuilder;
 
     use super::*;
 

@@ -1,7 +1,7 @@
 //! Compares the element with `avdec_prores`, on frames from libavcodec's encoders.
 
 use gst_video::VideoFormat;
-use testkit::probe::ProbeBuilder;
+use testkit_base::probe::ProbeBuilder;
 
 use super::*;
 

@@ -1,6 +1,6 @@
 //! Tests the rewritten streams with x265 and the real decoder.
 
-use testkit::probe::ProbeBuilder;
+use testkit_base::probe::ProbeBuilder;
 
 use super::*;
 use crate::pipeline::{Pipeline, Running};

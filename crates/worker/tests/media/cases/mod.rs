@@ -12,7 +12,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use gst::prelude::*;
-use testkit::cache::lock_folder;
+use testkit_base::cache::lock_folder;
 
 pub(crate) use self::table::cases;
 

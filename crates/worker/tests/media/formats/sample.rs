@@ -4,7 +4,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use testkit::cache::lock_folder;
+use testkit_base::cache::lock_folder;
 
 /// A test video.
 #[derive(Debug, Clone)]

@@ -27,7 +27,7 @@ pub(super) async fn page(
                 "link": guest.path, "review": review, "passphrase": false,
                 "connected": !api.catalog.is_disconnected(),
             });
-            (StatusCode::OK, head(&review), data)
+            (StatusCode::OK, head(&api, &review), data)
         }
         Err(error) if error.status() == StatusCode::UNAUTHORIZED => {
             let data = json!({ "review": null, "passphrase": true });
@@ -41,7 +41,7 @@ pub(super) async fn page(
             return guest.map(drop).into_response();
         }
     };
-    let mut response = ui::filled(PAGE, &head, &data, &headers);
+    let mut response = ui::filled(&api, PAGE, &head, &data, &headers);
     if response.status() == StatusCode::OK {
         *response.status_mut() = status;
     }
@@ -57,11 +57,11 @@ pub(super) async fn page(
 
 /// Builds the `<head>` tags: the title for link previews, and preloads such as the first video's
 /// poster.
-fn head(review: &Review) -> String {
+fn head(api: &Api, review: &Review) -> String {
     let title = escaped(&review.title);
     let mut head = format!("<meta property=\"og:title\" content=\"{title}\">");
     if let Some(video) = review.videos.first() {
-        head.push_str(&ui::preload_poster(&video.thumbnails));
+        head.push_str(&ui::preload_poster(api, &video.thumbnails));
     }
     head
 }

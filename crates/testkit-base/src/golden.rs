@@ -66,27 +66,31 @@ impl Golden {
                     "{name} is written differently at level {level}"
                 );
             } else if before.as_ref() != Some(&bytes) {
-                assert_eq!(
-                    level,
-                    FormatLevel::NEWEST.number(),
-                    "{name} is new, and must need the newest level: use `Since` or `Only`"
+                assert!(
+                    level > FormatLevel::RELEASED.number(),
+                    "{name} is new at the released format level {level}: use `Since` or `Only`"
                 );
                 writeln!(self.missing, "{name} {bytes}").expect("a string takes all");
             }
             before = Some(bytes);
         }
+        assert!(
+            before.is_some(),
+            "{name} needs a higher `FormatLevel::NEWEST`"
+        );
     }
 
     /// Fails if a sample is in none of the files, or if the file of a released level has changed.
     /// `released` has the hashes of those files, starting with level 1.
     #[track_caller]
     pub fn finish(self, released: &[&str]) {
-        assert!(
-            released.len() + 1 >= usize::from(FormatLevel::NEWEST.number()),
-            "every level below the newest is released: add the hash of its file"
+        assert_eq!(
+            released.len(),
+            usize::from(FormatLevel::RELEASED.number()),
+            "every released format level needs the hash of its file"
         );
         let newest = path(self.folder, FormatLevel::NEWEST.number());
-        if std::env::var_os("REELMESH_BLESS").is_some() {
+        if std::env::var_os("REELMESH_BLESS").is_some() && !self.missing.is_empty() {
             let text = std::fs::read_to_string(&newest).unwrap_or_default();
             std::fs::write(&newest, text + &self.missing).expect("the repository can be written");
         } else {

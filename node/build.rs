@@ -1,6 +1,7 @@
-//! Builds the web UI if it is out of date, so that every way of building the server embeds it.
+//! Gives the binary its Git commit, and the server its web UI, which is built if it is out of date.
 
 use std::error::Error;
+use std::fmt::Write as _;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -27,15 +28,43 @@ const LAST_OUTPUT: &str = "dist/routes.json.br";
 
 #[expect(clippy::print_stderr, reason = "cargo shows it when the build fails")]
 fn main() -> ExitCode {
-    if let Err(error) = embed() {
+    if let Some(commit) = commit() {
+        println!("cargo::rustc-env=REELMESH_COMMIT={commit}");
+    }
+    if cfg!(feature = "server")
+        && let Err(error) = embed()
+    {
         eprintln!("\nerror: {error}");
         return ExitCode::FAILURE;
     }
     ExitCode::SUCCESS
 }
 
+/// The short hash of the checked-out commit. Builds without a repository can set `REELMESH_COMMIT`.
+fn commit() -> Option<String> {
+    println!("cargo::rerun-if-env-changed=REELMESH_COMMIT");
+    if let Ok(commit) = std::env::var("REELMESH_COMMIT") {
+        return Some(commit);
+    }
+    let git = |arguments: &[&str]| {
+        // Without `--git-dir`, an unpacked archive would take the commit of a repository around it.
+        let mut git = Command::new("git");
+        let output = git.arg("--git-dir=../.git").args(arguments).output().ok()?;
+        let text = String::from_utf8(output.stdout).ok()?;
+        output.status.success().then(|| text.trim().to_owned())
+    };
+    for name in ["HEAD", "logs/HEAD"] {
+        let path = git(&["rev-parse", "--git-path", name])?;
+        // A missing file would count as changed in every build.
+        if Path::new(&path).exists() {
+            println!("cargo::rerun-if-changed={path}");
+        }
+    }
+    git(&["rev-parse", "--short=8", "HEAD"])
+}
+
 fn embed() -> Result<(), Box<dyn Error>> {
-    let web = PathBuf::from(std::env::var("CARGO_MANIFEST_DIR")?).join("../../web");
+    let web = PathBuf::from(std::env::var("CARGO_MANIFEST_DIR")?).join("../web");
     let out = PathBuf::from(std::env::var("OUT_DIR")?);
     // Builds with different profiles can run at the same time, and share `web/dist`.
     let lock = File::open(web.join("package.json"))?;
@@ -60,12 +89,15 @@ fn embed() -> Result<(), Box<dyn Error>> {
     if assets.exists() {
         fs::remove_dir_all(&assets)?;
     }
-    copy(&web.join("dist"), &assets)?;
-    let folder = assets
-        .to_str()
-        .ok_or("the build folder's path is not UTF-8")?;
-    let code = format!("#[derive(Debug, RustEmbed)] #[folder = {folder:?}] struct Assets;");
-    Ok(fs::write(out.join("assets.rs"), code)?)
+    let mut names = Vec::new();
+    copy(&web.join("dist"), &assets, "", &mut names)?;
+    names.sort();
+    let mut code = String::new();
+    for name in names {
+        let path = format!("assets/{name}");
+        writeln!(code, "({name:?}, include_bytes!({path:?})),")?;
+    }
+    Ok(fs::write(out.join("web_ui.rs"), format!("&[{code}]"))?)
 }
 
 /// When a file, or anything in a folder, last changed. `None` if it doesn't exist.
@@ -96,14 +128,19 @@ fn npm(web: &Path, arguments: &[&str]) -> Result<(), String> {
     }
 }
 
-fn copy(from: &Path, to: &Path) -> io::Result<()> {
-    if !from.is_dir() {
-        return fs::copy(from, to).map(drop);
-    }
+/// Copies a folder, and adds the paths of its files to `names`, each after `prefix`.
+fn copy(from: &Path, to: &Path, prefix: &str, names: &mut Vec<String>) -> io::Result<()> {
     fs::create_dir(to)?;
     for entry in from.read_dir()? {
-        let entry = entry?;
-        copy(&entry.path(), &to.join(entry.file_name()))?;
+        let file_name = entry?.file_name();
+        let (from, to) = (from.join(&file_name), to.join(&file_name));
+        let name = format!("{prefix}{}", file_name.display());
+        if from.is_dir() {
+            copy(&from, &to, &format!("{name}/"), names)?;
+        } else {
+            fs::copy(from, to)?;
+            names.push(name);
+        }
     }
     Ok(())
 }

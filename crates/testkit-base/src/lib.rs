@@ -1,0 +1,5 @@
+//! Test fixtures that need no catalogue, so that a catalogue edit doesn't recompile their users.
+
+pub mod cache;
+pub mod golden;
+pub mod probe;
