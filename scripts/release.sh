@@ -33,6 +33,11 @@ sed -i "0,/^    \"version\": .*/s//    \"version\": \"$version\"/" web/openapi.j
 cargo update --quiet --workspace
 (cd web && npm run --silent types)
 (cd web && npm run --silent build)
+# The binary names its commit, so the commit is made before the build. It joins the branch afterwards.
+export GIT_AUTHOR_DATE="@$SOURCE_DATE_EPOCH +0000" GIT_COMMITTER_DATE="@$SOURCE_DATE_EPOCH +0000"
+tree=$(export GIT_INDEX_FILE=$work/index && git read-tree HEAD && git add -- "${versioned[@]}" && git write-tree)
+commit=$(git commit-tree -p HEAD -m "Release $version" "$tree")
+export REELMESH_COMMIT=${commit:0:8}
 cargo_home=${CARGO_HOME:-$HOME/.cargo}
 # Optimised as a whole, and with identical functions once, the program is a sixth smaller. It takes twice as long to build.
 CARGO_PROFILE_RELEASE_STRIP=false CARGO_PROFILE_RELEASE_DEBUG=line-tables-only \
@@ -71,7 +76,7 @@ if [ -n "$dry_run" ]; then
   echo "Dry run: nothing was committed or tagged."
   exit 0
 fi
-export GIT_AUTHOR_DATE="@$SOURCE_DATE_EPOCH +0000" GIT_COMMITTER_DATE="@$SOURCE_DATE_EPOCH +0000"
-git commit --quiet --message "Release $version" -- "${versioned[@]}"
+git checkout --quiet -- "${versioned[@]}"
+git merge --quiet --ff-only "$commit"
 git tag --annotate --message "Reelmesh $version" "v$version"
 echo "To publish: git push origin HEAD v$version, and upload the files."

@@ -19,5 +19,5 @@ use node_cli::ClientOnly as Command;
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 fn main() -> ExitCode {
-    node_cli::main::<Command>()
+    node_cli::main::<Command>(option_env!("REELMESH_COMMIT"))
 }

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 
 use clap::Command;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
+use protocol::cluster::format_level::FormatLevel;
 
 use crate::{Error, Kind, Shared};
 
@@ -82,10 +83,12 @@ pub(crate) fn print(program: Command, path: &[String], is_json: bool) -> ExitCod
     }
 }
 
-pub(crate) fn print_version(shared: &Shared) -> ExitCode {
-    let version = env!("CARGO_PKG_VERSION");
-    let value = serde_json::json!({ "version": version });
-    crate::access::users::print(shared, &value, || format!("reelmesh {version}"));
+pub(crate) fn print_version(shared: &Shared, commit: Option<&str>) -> ExitCode {
+    let (version, level) = (env!("CARGO_PKG_VERSION"), FormatLevel::NEWEST);
+    let value = serde_json::json!({ "version": version, "commit": commit, "format_level": level });
+    let commit = commit.unwrap_or("unknown");
+    let text = || format!("reelmesh {version} (commit {commit}, format level {level})");
+    crate::access::users::print(shared, &value, text);
     ExitCode::SUCCESS
 }
 

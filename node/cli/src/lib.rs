@@ -58,7 +58,7 @@ enum AnyCommand<N: Subcommand> {
         #[arg(value_name = "COMMAND")]
         path: Vec<String>,
     },
-    /// Print the version.
+    /// Print the version, the commit and the format level.
     #[command(after_help = examples!("version"))]
     Version,
     /// Print a shell completion script.
@@ -141,8 +141,9 @@ impl Shared {
     }
 }
 
-/// Parses the command line, runs the command and returns its exit code.
-pub fn main<N: NodeCommands>() -> ExitCode {
+/// Parses the command line, runs the command and returns its exit code. `commit` is the Git commit
+/// that the binary was built from.
+pub fn main<N: NodeCommands>(commit: Option<&str>) -> ExitCode {
     end_quietly_without_reader();
     let arguments: Vec<OsString> = std::env::args_os().collect();
     let Cli { shared, command } = match parse::<N>(&arguments) {
@@ -155,7 +156,7 @@ pub fn main<N: NodeCommands>() -> ExitCode {
         AnyCommand::Client(command) => command.run(&shared),
         AnyCommand::Node(command) => command.run(&shared),
         AnyCommand::Help { path } => Ok(help::print(definition::<N>(), &path, shared.json)),
-        AnyCommand::Version => Ok(help::print_version(&shared)),
+        AnyCommand::Version => Ok(help::print_version(&shared, commit)),
         AnyCommand::Completions { shell } => {
             Ok(man_pages::print_completions(shell, definition::<N>()))
         }

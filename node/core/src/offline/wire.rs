@@ -64,6 +64,7 @@ mod tests {
     const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/offline/golden");
     /// The hash of an empty file: levels 1 and 2 have none of these messages.
     const EMPTY: &str = "af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262";
+    const LEVEL_3: &str = "eb13eda6e3da4cf99a41eeac662598d8b5ddc242f1d9087b5a2d325aa94c903d";
 
     fn requests() -> Vec<Request> {
         let update = Update {
@@ -107,7 +108,7 @@ mod tests {
         let mut golden = Golden::read(FOLDER);
         golden.check("offline_requests", &Only::<3, _>(requests()));
         golden.check("offline_responses", &Only::<3, _>(responses()));
-        golden.finish(&[EMPTY, EMPTY]);
+        golden.finish(&[EMPTY, EMPTY, LEVEL_3]);
     }
 
     #[test]
