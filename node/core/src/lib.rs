@@ -15,3 +15,4 @@ pub mod playlists;
 pub mod renditions;
 pub mod sequence;
 pub mod telemetry;
+pub mod test_overrides;

@@ -22,7 +22,8 @@ pub struct Limits {
     pub file_bytes: u64,
     pub open_files: u64,
     /// Added to the niceness, so that workers never starve the node itself. At
-    /// the maximum of 19, the worker also gets the idle scheduling policy.
+    /// the maximum of 19, the worker also gets the idle scheduling policy. A negative value counts
+    /// as zero.
     pub nice: i32,
 }
 
@@ -78,7 +79,7 @@ pub(super) fn apply(limits: &Limits) -> Result<(), Error> {
     if nice >= NICEST {
         CpuPolicy::Idle.apply();
     }
-    system("the process priority", rustix::process::nice(nice)).map(drop)
+    system("the process priority", rustix::process::nice(nice.max(0))).map(drop)
 }
 
 fn set(what: &'static str, resource: Resource, current: u64, maximum: u64) -> Result<(), Error> {

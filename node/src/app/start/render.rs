@@ -109,10 +109,14 @@ pub(crate) fn options(
     rest: watch::Receiver<Option<PauseReason>>,
 ) -> node_render::Options {
     let slots = node.slots.count(share.cores).max(1);
-    let limits = node_render::sandbox::Limits {
+    let mut limits = node_render::sandbox::Limits {
         address_space_bytes: config.render.worker_memory.as_bytes(),
         ..node_render::sandbox::Limits::default()
     };
+    if node_core::test_overrides::renders_at_normal_priority() {
+        // Outweighs the niceness that any task adds.
+        limits.nice = -20;
+    }
     node_render::Options {
         data_dir: data_dir.to_owned(),
         process: node_render::process::Options {

@@ -1,0 +1,22 @@
+//! Environment variables with which system and browser tests make a real node wait less.
+//!
+//! They are not settings: they have no compatibility promise, and only `CONTRIBUTING.md` lists them.
+
+use std::env;
+use std::sync::LazyLock;
+
+use protocol::time::Span;
+
+/// Replaces the time after which a silent node counts as offline.
+pub(crate) fn offline_after() -> Option<Span> {
+    static VALUE: LazyLock<Option<Span>> = LazyLock::new(|| {
+        let text = env::var("REELMESH_TEST_OFFLINE_AFTER_MS").ok()?;
+        text.parse().ok().map(Span::from_millis)
+    });
+    *VALUE
+}
+
+/// Whether workers keep the node's CPU priority, so that a busy browser can't starve a render.
+pub fn renders_at_normal_priority() -> bool {
+    env::var_os("REELMESH_TEST_NORMAL_PRIORITY").is_some_and(|value| value == "1")
+}
