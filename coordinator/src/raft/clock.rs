@@ -75,7 +75,7 @@ impl Clocks {
         let uptime = self.uptime();
         let mut state = self.state();
         let newest = newest - uptime;
-        let time = self.majority_time(&state, voters);
+        let time = self.majority_time(&state, voters, self.own(uptime));
         let time = time.map_or(newest, |time| time.max(newest));
         let latest = state.latest.map_or(time, |latest| latest.max(time));
         state.latest = Some(latest);
@@ -85,23 +85,24 @@ impl Clocks {
     /// Returns the wall-clock time of a majority of the voters, or of this machine until their
     /// clocks are known.
     pub(super) fn time_of_day(&self, voters: &BTreeSet<NodeId>) -> Timestamp {
+        let uptime = self.uptime();
         let mut state = self.state();
-        if let Some(agreed) = self.majority_time(&state, voters) {
+        if let Some(agreed) = self.majority_time(&state, voters, self.own(uptime)) {
             state.agreed = Some(agreed);
         }
-        state.agreed.map_or_else(&*self.own, |t| t + self.uptime())
+        state.agreed.map_or_else(&*self.own, |t| t + uptime)
     }
 
     /// Returns the skew of this machine's clock against the voters, if it exceeds the tolerance.
     pub(super) fn off(&self, voters: &BTreeSet<NodeId>) -> Option<ClockSkew> {
         let state = self.state();
-        let own = self.own();
+        let own = self.own(self.uptime());
         let off = |other: Timestamp, is_outvoted| ClockSkew {
             by: apart(own, other),
             is_ahead: own > other,
             is_outvoted,
         };
-        if let Some(time) = self.majority_time(&state, voters) {
+        if let Some(time) = self.majority_time(&state, voters, own) {
             return Some(off(time, true)).filter(|off| off.by > TOLERANCE);
         }
         let others = voters.iter().filter_map(|voter| state.heard.get(voter));
@@ -112,20 +113,25 @@ impl Clocks {
     /// Whether a majority of the voters agrees with this machine's clock.
     pub(super) fn is_confirmed(&self, voters: &BTreeSet<NodeId>) -> bool {
         let state = self.state();
-        let time = self.majority_time(&state, voters);
-        time.is_some_and(|time| apart(time, self.own()) <= TOLERANCE)
+        let own = self.own(self.uptime());
+        let time = self.majority_time(&state, voters, own);
+        time.is_some_and(|time| apart(time, own) <= TOLERANCE)
     }
 
     /// Whether the clock of another node agrees with a majority of the voters; `None` if that is
     /// unknown.
     pub(super) fn is_right(&self, voters: &BTreeSet<NodeId>, node: NodeId) -> Option<bool> {
         let state = self.state();
-        let time = self.majority_time(&state, voters)?;
+        let time = self.majority_time(&state, voters, self.own(self.uptime()))?;
         Some(apart(time, *state.heard.get(&node)?) <= TOLERANCE)
     }
 
-    fn majority_time(&self, state: &State, voters: &BTreeSet<NodeId>) -> Option<Timestamp> {
-        let own = self.own();
+    fn majority_time(
+        &self,
+        state: &State,
+        voters: &BTreeSet<NodeId>,
+        own: Timestamp,
+    ) -> Option<Timestamp> {
         let readings = voters.iter().filter_map(|voter| {
             if *voter == self.me {
                 return Some(own);
@@ -135,8 +141,10 @@ impl Clocks {
         majority(own, readings.collect(), voters.len())
     }
 
-    fn own(&self) -> Timestamp {
-        (self.own)() - self.uptime()
+    /// This machine's clock minus `uptime`. A caller that adds the uptime back must use the same
+    /// reading, or the result is off by the time in between.
+    fn own(&self, uptime: Span) -> Timestamp {
+        (self.own)() - uptime
     }
 
     fn uptime(&self) -> Span {
