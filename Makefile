@@ -2,7 +2,7 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help run cluster test browser-test system-test long-test bench screenshots package release fix setup clean
+.PHONY: help run cluster test lint browser-test system-test long-test bench screenshots package release fix setup clean
 
 TARGET_DIR := $(or $(CARGO_TARGET_DIR),target)
 BUILD_QUICK := cargo build --profile quick --locked -p reelmesh --no-default-features --features server
@@ -25,8 +25,11 @@ cluster: ## Build and start three nodes in two sites on this machine
 	$(BUILD_QUICK)
 	@scripts/cluster.sh $(TARGET_DIR)/quick/reelmesh
 
-test: ## Run the lints and the Rust and web UI tests (ONLY=lint, web, rust or a crate)
+test: ## Run the Rust and web UI tests (ONLY=web, rust or a crate)
 	@scripts/test.sh $(ONLY)
+
+lint: ## Check formatting, lints, types and licences (ONLY=scripts, web or rust)
+	@scripts/lint.sh $(ONLY)
 
 browser-test: ## Test the web UI in a browser against real nodes (web/e2e)
 	@scripts/browser-test.sh $(ONLY) $(ARGS)
@@ -60,7 +63,7 @@ fix: ## Format all code
 	cd web && npm run --silent format
 	scripts/lint.sh --fix
 
-setup: ## Install what `make run` and `make test` need
+setup: ## Install what `make run`, `make test` and `make lint` need
 	@scripts/setup.sh run web test gpu python nextest linters
 
 clean: ## Remove build output and installed tools (keeps ./data)

@@ -1,10 +1,12 @@
 #!/usr/bin/env bash
-# Checks the formatting of the scripts outside web/ and lints them, with Biome, ShellCheck and Ruff.
-# With --fix, formats them instead. New files are included by default.
+# Checks formatting, lints, types and licences, fastest first, or only one group. With --fix, formats the scripts.
+#
+#     scripts/lint.sh [scripts|web|rust|--fix]
 set -euo pipefail
 cd "$(dirname "$0")/.."
-PATH=$PWD/target/tools/bin:$PWD/target/python/bin:$PWD/web/node_modules/.bin:$PATH
+source scripts/steps.sh
 
+# The scripts outside web/. New files are included by default.
 files() {
   find .ci bench docs monitoring packaging scripts tests -type f \( "$@" \) |
     grep --invert-match --line-regexp --fixed-strings --file .config/lint-exceptions.txt
@@ -13,12 +15,55 @@ mapfile -t javascript < <(files -name '*.mjs' -o -name '*.js')
 mapfile -t shell < <(files -name '*.sh' -o -path .ci/run)
 mapfile -t python < <(files -name '*.py')
 
-if [ "${1:-}" = --fix ]; then
-  biome check --config-path .config/biome.json --write "${javascript[@]}"
-  ruff format --config .config/ruff.toml "${python[@]}"
-  exit
-fi
-biome check --config-path .config/biome.json --error-on-warnings "${javascript[@]}"
-shellcheck "${shell[@]}"
-ruff format --config .config/ruff.toml --check "${python[@]}"
-ruff check --config .config/ruff.toml "${python[@]}"
+check_scripts() {
+  biome check --config-path .config/biome.json --error-on-warnings "${javascript[@]}" &&
+    shellcheck --external-sources "${shell[@]}" &&
+    ruff format --config .config/ruff.toml --check "${python[@]}" &&
+    ruff check --config .config/ruff.toml "${python[@]}"
+}
+
+check_web() {
+  for script in format:check types:check typecheck lint build size; do
+    npm --prefix web run --silent "$script" || return
+  done
+}
+
+# Lists the dependencies of the selected packages, with their features.
+dependencies() { cargo tree --locked --prefix none --format '{p} {f}' "$@" | sed 's/ (\*)//' | sort -u; }
+
+check_features() {
+  if dependencies --package reelmesh --no-default-features --edges normal,build |
+    grep -E '^(gstreamer|openraft|sled|landlock|seccompiler)[ -]' >&2; then
+    echo "The client-only build must not depend on these crates. Put them behind the server feature." >&2
+    return 1
+  fi
+  if comm -23 <(dependencies --workspace "${server[@]}") <(dependencies --package workspace-features) |
+    grep -vE '^(bench|reelmesh|xtask) |^$' >&2; then
+    echo "Add these dependencies or features to crates/workspace-features/Cargo.toml." >&2
+    return 1
+  fi
+}
+
+lint_scripts() { step "Script lints" check_scripts; }
+lint_web() { step "Web lints, types and bundle size" check_web; }
+lint_rust() {
+  step "Rust formatting" cargo fmt --all --check
+  step "Licences" cargo deny --locked check licenses bans sources
+  step "Dependency features" check_features
+  step "Clippy" cargo clippy --locked --workspace --all-targets "${server[@]}" -- -D warnings
+  # Tests enable extra features and dependencies, which can hide that a real build lacks one.
+  step "Server build without test features" cargo check --locked --package reelmesh "${server[@]}"
+  step "Client-only build" cargo check --locked --package reelmesh --no-default-features
+}
+
+case ${1:-} in
+  --fix)
+    biome check --config-path .config/biome.json --write "${javascript[@]}"
+    ruff format --config .config/ruff.toml "${python[@]}"
+    ;;
+  "" | scripts | web | rust)
+    step "Set-up for the lints" scripts/setup.sh run web python linters
+    for group in ${1:-scripts web rust}; do "lint_$group"; done
+    ;;
+  *) echo "There is no lint group \"$1\". Valid names: scripts web rust" >&2 && exit 2 ;;
+esac

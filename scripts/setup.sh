@@ -12,7 +12,8 @@ packages_run=(
   gstreamer1.0-plugins-base gstreamer1.0-plugins-good gstreamer1.0-plugins-bad
   gstreamer1.0-plugins-ugly gstreamer1.0-libav fonts-dejavu-core curl
 )
-packages_test=(chromium chromium-headless-shell e2fsprogs ffmpeg gstreamer1.0-tools iproute2 jq mount nginx openssl xz-utils)
+packages_media=(e2fsprogs ffmpeg gstreamer1.0-tools iproute2 mount xz-utils)
+packages_test=("${packages_media[@]}" chromium chromium-headless-shell jq nginx openssl)
 packages_bench=(chromium ffmpeg nghttp2-client nginx openssl varnish wrk)
 # ffmpeg brings the library by which Firefox decodes H.264.
 packages_browsers=(chromium ffmpeg firefox-esr gstreamer1.0-tools)
@@ -33,6 +34,7 @@ wanted=()
 for purpose in "$@"; do
   case "$purpose" in
     run) wanted+=("${packages_run[@]}") ;;
+    media) wanted+=("${packages_media[@]}") ;;
     test) wanted+=("${packages_test[@]}") ;;
     bench) wanted+=("${packages_bench[@]}") ;;
     browsers) wanted+=("${packages_browsers[@]}") ;;
