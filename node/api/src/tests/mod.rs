@@ -1,4 +1,7 @@
 //! Tests the API through its router, with an in-memory catalogue and a folder as origin.
+//!
+//! Pause time only after a test's last use of the origin. Tokio doesn't wait for the folder's own
+//! threads, so their timeouts would expire at once.
 
 mod access;
 mod cards;

@@ -186,7 +186,8 @@ async fn the_connection_is_reported_even_after_access_has_ended() {
     let during = connection("viewer").await;
     assert!(!during.connected && during.accepts_uploads);
     assert_eq!(during.unreachable_sites[0].name, "berlin");
-    assert_eq!(during.access_until, Some(Timestamp::from_millis(3_600_000)));
+    let since = studio.node.catalog.disconnected_since().unwrap();
+    assert_eq!(during.access_until, Some(since + Span::from_secs(3600)));
     assert_eq!(during.waiting_to_sync, 1);
     assert_eq!(connection("outsider").await.waiting_to_sync, 0);
     for page in ["/", "/jobs"] {
@@ -214,9 +215,10 @@ async fn the_connection_is_reported_even_after_access_has_ended() {
     assert_eq!(ping.json::<Value>(), expected);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_stream_gets_each_change_of_the_connection_once() {
     let studio = Studio::new(Duration::ZERO).await;
+    tokio::time::pause();
     let token = access::users::secret("viewer");
     let request = Request::get("/api/v1/events?about=library")
         .header(header::HOST, "localhost")

@@ -377,7 +377,7 @@ mod tests {
         );
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn entries_are_deleted_when_their_time_is_over() {
         let (catalog, origin) = (history(9).await, Origin::in_memory());
         tidy(&catalog, &origin, None, (4, 4)).await.unwrap();

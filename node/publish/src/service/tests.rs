@@ -67,12 +67,11 @@ impl Setup {
         let node = Box::new(testkit::cluster::voter(other));
         let announce = Command::AnnounceNode { node };
         self.catalog.propose(Caller::Node, announce).await.unwrap();
-        let mut own = StatusReport::empty(fixture::ME, now());
+        // Reports age by the wall clock. These stay current however slowly the test runs.
+        let at = now() + protocol::time::Span::from_secs(3600);
+        let mut own = StatusReport::empty(fixture::ME, at);
         own.publish_problem.0 = Some("the origin is not responding".to_owned());
-        let reports = [
-            (fixture::ME, own),
-            (other, StatusReport::empty(other, now())),
-        ];
+        let reports = [(fixture::ME, own), (other, StatusReport::empty(other, at))];
         self.statuses.send_replace(Arc::new(reports.into()));
     }
 }

@@ -206,6 +206,7 @@ async fn an_identity_is_linked_only_to_the_signed_in_user() {
 #[tokio::test]
 async fn a_cli_token_ends_with_its_sso_session() {
     let node = company(None).await;
+    tokio::time::pause();
     let identity = Identity {
         issuer: "https://login.example".to_owned(),
         subject: "ida".to_owned(),
@@ -244,7 +245,7 @@ async fn a_cli_token_ends_with_its_sso_session() {
     };
     let signed_in = credential().unwrap();
     assert!(signed_in.is_by_directory);
-    assert!(signed_in.valid_until <= valid_until + Span::from_secs(1));
+    assert!(signed_in.valid_until <= valid_until);
     node.people(UserCommand::SsoSignOut { identity }).await;
     assert_eq!(credential(), None);
     // A token authorised from a password session lasts longer.

@@ -578,6 +578,7 @@ async fn comments_belong_to_their_author() {
 #[tokio::test]
 async fn events_are_filtered_by_current_permissions() {
     let (node, video) = Node::studio().await;
+    tokio::time::pause();
     let shutdown = CancellationToken::new();
     tokio::spawn(crate::events::run(node.api.clone(), shutdown.clone()));
     let follow = async |role: &str| {
