@@ -100,15 +100,15 @@ fn main() -> ExitCode {
         ("preflight", || Box::pin(preflight())),
     ];
     let mut arguments = Arguments::from_args();
-    // The cases have short time limits, so `cargo test` runs them one at a time.
+    // The cases start many processes, so `cargo test` runs them one at a time.
     arguments.test_threads = arguments.test_threads.or(Some(1));
     libtest_mimic::run(&arguments, tests.into_iter().map(trial).collect()).exit_code()
 }
 
 fn trial((name, test): Case) -> Trial {
     Trial::test(name, move || {
-        let runtime = tokio::runtime::Builder::new_multi_thread()
-            .worker_threads(1)
+        // Only this kind of runtime can skip time.
+        let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()?;
         runtime.block_on(test());
@@ -123,9 +123,10 @@ struct Fixture {
     launcher: Arc<Launcher>,
 }
 
-const SHORT: TimeLimits = TimeLimits {
-    wall: Duration::from_secs(20),
-    stall: Duration::from_secs(20),
+/// Time limits that a worker does not reach, however busy the machine is.
+const LONG: TimeLimits = TimeLimits {
+    wall: Duration::from_hours(24),
+    stall: Duration::from_hours(24),
 };
 
 fn place(limits: Limits) -> Fixture {
@@ -148,7 +149,11 @@ fn options(dir: &Path, limits: Limits) -> Options {
         program: std::env::current_exe().expect("this program"),
         registry: dir.join("registry.bin"),
         enforcement: Enforcement::Required,
-        limits,
+        // Cancel the niceness of background tasks, which would starve on a busy machine.
+        limits: Limits {
+            nice: -10,
+            ..limits
+        },
     }
 }
 
@@ -165,22 +170,56 @@ fn request(dir: &Path, what: &str) -> Request {
 }
 
 impl Fixture {
-    async fn run(&self, what: &str, clocks: TimeLimits) -> End {
+    async fn run(&self, what: &str) -> End {
         let stop = CancellationToken::new();
         let request = request(self.dir.path(), what);
-        self.launcher.run(&request, clocks, |_| {}, &stop).await
+        self.launcher.run(&request, LONG, |_| {}, &stop).await
     }
 
-    async fn failure(&self, what: &str, clocks: TimeLimits) -> Failure {
-        match self.run(what, clocks).await {
-            End::Failed(failure) => failure,
-            other => panic!("{what}: {other:?}"),
-        }
+    async fn failure(&self, what: &str) -> Failure {
+        expect_failure(what, self.run(what).await)
+    }
+
+    /// Like [`Self::failure`], but time passes 200 times as fast once the worker reports progress.
+    async fn failure_in_fast_time(&self, what: &str, clocks: TimeLimits) -> Failure {
+        let (started, ended) = (CancellationToken::new(), CancellationToken::new());
+        let request = request(self.dir.path(), what);
+        let run = Box::pin(async {
+            let _ends = ended.clone().drop_guard();
+            let on_progress = |_: Progress| started.cancel();
+            self.launcher
+                .run(&request, clocks, on_progress, &ended)
+                .await
+        });
+        let accelerate = async {
+            while !ended.is_cancelled() {
+                tokio::time::sleep(Duration::from_millis(10)).await;
+                if started.is_cancelled() {
+                    skip(Duration::from_secs(2)).await;
+                }
+            }
+        };
+        let (end, ()) = tokio::join!(run, accelerate);
+        expect_failure(what, end)
     }
 
     fn output(&self, name: &str) -> PathBuf {
         self.dir.path().join("output").join(name)
     }
+}
+
+fn expect_failure(what: &str, end: End) -> Failure {
+    match end {
+        End::Failed(failure) => failure,
+        other => panic!("{what}: {other:?}"),
+    }
+}
+
+/// Moves tokio's clock forward. It can't stay paused, because workers need real time.
+async fn skip(time: Duration) {
+    tokio::time::pause();
+    tokio::time::advance(time).await;
+    tokio::time::resume();
 }
 
 async fn a_worker_reports() {
@@ -189,14 +228,11 @@ async fn a_worker_reports() {
     let stop = CancellationToken::new();
     let request = request(place.dir.path(), "reports");
     let on_progress = |progress: Progress| seen.push(progress.done);
-    let end = place
-        .launcher
-        .run(&request, SHORT, on_progress, &stop)
-        .await;
+    let end = place.launcher.run(&request, LONG, on_progress, &stop).await;
     assert_eq!(end, End::Done(Output::Manifest));
     assert_eq!(seen, [1, 3], "what does not grow is not passed on");
 
-    let failure = place.failure("fails", SHORT).await;
+    let failure = place.failure("fails").await;
     assert_eq!(failure.class, FailureClass::Input);
     assert_eq!(failure.code, "not_a_video");
 }
@@ -224,7 +260,7 @@ async fn parts_are_brought() {
     ] {
         let request = request(place.dir.path(), what);
         let parts = Some(Supplier::Parts(&FakeParts));
-        let run = (place.launcher).run_with(&request, parts, SHORT, |_| {}, |_| {}, &stop);
+        let run = (place.launcher).run_with(&request, parts, LONG, |_| {}, |_| {}, &stop);
         assert_eq!(run.await, end, "{what}");
     }
 }
@@ -268,14 +304,14 @@ async fn frames_are_supplied() {
     ] {
         let request = request(place.dir.path(), what);
         let frames = Some(Supplier::Frames(&FakeFrames));
-        let run = (place.launcher).run_with(&request, frames, SHORT, |_| {}, |_| {}, &stop);
+        let run = (place.launcher).run_with(&request, frames, LONG, |_| {}, |_| {}, &stop);
         assert_eq!(run.await, end, "{what}");
     }
 }
 
 async fn confined() {
     let place = place(Limits::default());
-    let end = place.run("tries everything", SHORT).await;
+    let end = place.run("tries everything").await;
     assert_eq!(end, End::Done(Output::Manifest));
     let secret = place.dir.path().join("node/secret");
     assert_eq!(std::fs::read(secret).expect("still there"), b"secret");
@@ -285,7 +321,7 @@ async fn confined() {
 /// sandbox.
 async fn the_attempts_are_real() {
     let place = place(Limits::default());
-    let failure = place.failure("tries everything, free", SHORT).await;
+    let failure = place.failure("tries everything, free").await;
     for violation in [
         "can read /etc/passwd",
         "can read the node's data",
@@ -308,16 +344,16 @@ async fn the_attempts_are_real() {
 async fn spares_are_confined() {
     let place = place(Limits::default());
     place.launcher.stand_by().await.expect("started");
-    let end = place.run("tries everything", SHORT).await;
+    let end = place.run("tries everything").await;
     assert_eq!(end, End::Done(Output::Manifest));
     for _ in 0..4 {
-        let failure = place.failure("exit 3", SHORT).await;
+        let failure = place.failure("exit 3").await;
         assert!(
             failure.detail.contains("a spare's last words"),
             "{failure:?}"
         );
     }
-    let failure = place.failure("exit 3", SHORT).await;
+    let failure = place.failure("exit 3").await;
     assert!(!failure.detail.contains("spare"), "{failure:?}");
 }
 
@@ -369,7 +405,7 @@ async fn gpu_workers_are_confined() {
             problems: Vec::new(),
         });
         let stop = CancellationToken::new();
-        let End::Failed(failure) = place.launcher.run(&request, SHORT, |_| {}, &stop).await else {
+        let End::Failed(failure) = place.launcher.run(&request, LONG, |_| {}, &stop).await else {
             panic!("the worker returns its list as a failure");
         };
         assert_eq!(
@@ -434,17 +470,22 @@ async fn crashes() {
         ("abort", "(SIGABRT)"),
         ("exit 3", "exit status 3"),
         ("exit 0", "stopped early"),
-        ("closes its pipe", "closed its pipe"),
     ] {
-        let failure = place.failure(what, SHORT).await;
+        let failure = place.failure(what).await;
         assert_eq!(failure.class, FailureClass::Crashed, "{what}");
         assert_eq!(failure.code, "worker_crashed", "{what}");
         assert!(failure.message.contains(part), "{}", failure.message);
     }
-    let failure = place.failure("exit 3", SHORT).await;
+    // The node gives this worker some seconds to exit.
+    let failure = place.failure_in_fast_time("closes its pipe", LONG).await;
+    assert_eq!(failure.class, FailureClass::Crashed);
+    assert_eq!(failure.code, "worker_crashed");
+    assert!(failure.message.contains("closed its pipe"), "{failure:?}");
+
+    let failure = place.failure("exit 3").await;
     assert!(failure.detail.ends_with("last words"), "{}", failure.detail);
 
-    let failure = place.failure("exit 78", SHORT).await;
+    let failure = place.failure("exit 78").await;
     assert_eq!(failure.class, FailureClass::Resource);
     assert_eq!(failure.code, "sandbox_unavailable");
 }
@@ -452,7 +493,7 @@ async fn crashes() {
 async fn garbage() {
     let place = place(Limits::default());
     for what in ["garbage", "endless frame", "half a frame", "flood"] {
-        let failure = place.failure(what, SHORT).await;
+        let failure = place.failure(what).await;
         assert_eq!(failure.code, "worker_crashed", "{what}");
     }
 }
@@ -460,18 +501,18 @@ async fn garbage() {
 async fn clocks() {
     let place = place(Limits::default());
     let stall = TimeLimits {
-        stall: Duration::from_millis(300),
-        ..SHORT
+        stall: Duration::from_mins(1),
+        ..LONG
     };
-    let failure = place.failure("stands still", stall).await;
+    let failure = place.failure_in_fast_time("stands still", stall).await;
     assert_eq!(failure.code, "worker_stalled");
     assert_gone(&place.output("pid")).await;
 
     let wall = TimeLimits {
-        wall: Duration::from_millis(300),
-        ..SHORT
+        wall: Duration::from_mins(1),
+        ..LONG
     };
-    let failure = place.failure("never ends", wall).await;
+    let failure = place.failure_in_fast_time("never ends", wall).await;
     assert_eq!(failure.code, "worker_timed_out");
     assert_gone(&place.output("pid")).await;
 }
@@ -479,15 +520,15 @@ async fn clocks() {
 async fn descendants_die_too() {
     let place = place(Limits::default());
     let wall = TimeLimits {
-        wall: Duration::from_millis(500),
-        ..SHORT
+        wall: Duration::from_mins(1),
+        ..LONG
     };
-    let failure = place.failure("has a child", wall).await;
+    let failure = place.failure_in_fast_time("has a child", wall).await;
     assert_eq!(failure.code, "worker_timed_out");
     assert_gone(&place.output("grandchild")).await;
 
     // The child must also end if the worker exits normally.
-    let end = place.run("leaves a child", SHORT).await;
+    let end = place.run("leaves a child").await;
     assert_eq!(end, End::Done(Output::Manifest));
     assert_gone(&place.output("grandchild")).await;
 }
@@ -499,7 +540,7 @@ async fn stopped_and_dropped() {
     let run = |stop: CancellationToken| {
         let launcher = Arc::clone(&place.launcher);
         let request = request.clone();
-        tokio::spawn(async move { launcher.run(&request, SHORT, |_| {}, &stop).await })
+        tokio::spawn(async move { launcher.run(&request, LONG, |_| {}, &stop).await })
     };
 
     let running = run(stop.clone());
@@ -534,11 +575,11 @@ async fn limits() {
         file_bytes: 1 << 20,
         ..Limits::default()
     });
-    let failure = place.failure("spins", SHORT).await;
+    let failure = place.failure("spins").await;
     assert_eq!(failure.code, "worker_timed_out", "{failure:?}");
-    let failure = place.failure("writes 2 MiB", SHORT).await;
+    let failure = place.failure("writes 2 MiB").await;
     assert!(failure.message.contains("(SIGXFSZ)"), "{failure:?}");
-    let failure = place.failure("allocates 2 GiB", SHORT).await;
+    let failure = place.failure("allocates 2 GiB").await;
     assert!(failure.message.contains("(SIGABRT)"), "{failure:?}");
 }
 
@@ -554,6 +595,7 @@ struct Site {
 }
 
 const NODE: NodeId = NodeId(1);
+const LEASE: Span = Span::from_secs(60);
 
 fn wall_clock() -> Timestamp {
     let since = std::time::SystemTime::UNIX_EPOCH
@@ -580,7 +622,7 @@ impl Site {
         let at = wall_clock();
         let (upload, video) = (UploadId::derived(at, 1, 0), VideoId::derived(at, 2, 0));
         let settings = Settings {
-            lease: Span::from_secs(2),
+            lease: LEASE,
             ..Settings::default()
         };
         for command in [
@@ -614,7 +656,7 @@ impl Site {
             slots: 1,
             threads: 1,
             disk_reserve_bytes: 0,
-            stall: Duration::from_secs(20),
+            stall: LONG.stall,
             rest: resting,
             yields,
             hardware: true,
@@ -662,8 +704,7 @@ impl Site {
         until("the job waits", || find().is_some_and(|(_, waits)| waits)).await;
         let (job, _) = find().expect("just seen");
         loop {
-            let command =
-                Command::AssignJob(AssignJob::new(job, NODE, wall_clock() + Span::from_secs(2)));
+            let command = Command::AssignJob(AssignJob::new(job, NODE, wall_clock() + LEASE));
             match self.catalogue.propose(Caller::Node, command).await {
                 Ok(_) => return job,
                 // The job is not due yet.
@@ -708,7 +749,7 @@ async fn until(what: &str, holds: impl Fn() -> bool) {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
-    let held = tokio::time::timeout(Duration::from_secs(20), wait).await;
+    let held = tokio::time::timeout(Duration::from_mins(1), wait).await;
     assert!(held.is_ok(), "{what}: never");
 }
 
@@ -772,6 +813,7 @@ async fn jobs_are_let_go() {
             .is_some_and(|progress| progress.done > 3)
     };
     progress.wait_for(moves).await.expect("still runs");
+    skip(Duration::from(LEASE) / 3).await;
     until("the lease is renewed", || {
         lease_until(&site.job(piece)) > first
     })
@@ -904,13 +946,7 @@ async fn preflight() {
 }
 
 async fn appears(path: &Path) {
-    let wait = async {
-        while !path.exists() {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    let found = tokio::time::timeout(Duration::from_secs(20), wait).await;
-    assert!(found.is_ok(), "{} never appears", path.display());
+    until(&format!("{} appears", path.display()), || path.exists()).await;
 }
 
 /// Waits until the process with the id in `path` is gone, and removes the file.
@@ -922,15 +958,10 @@ async fn assert_gone(path: &Path) {
 }
 
 async fn process_ends(id: &str) {
-    let stat = PathBuf::from(format!("/proc/{id}/stat"));
-    let wait = async {
-        // A zombie counts as gone; the process that inherited it will reap it.
-        while std::fs::read_to_string(&stat).is_ok_and(|stat| !stat.contains(") Z ")) {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    let gone = tokio::time::timeout(Duration::from_secs(5), wait).await;
-    assert!(gone.is_ok(), "process {id} still runs");
+    let stat = format!("/proc/{id}/stat");
+    // A zombie counts as gone; the process that inherited it will reap it.
+    let runs = || std::fs::read_to_string(&stat).is_ok_and(|stat| !stat.contains(") Z "));
+    until(&format!("process {id} ends"), || !runs()).await;
 }
 
 /// Runs a node whose worker never ends, until the node is killed.
@@ -943,7 +974,7 @@ fn node_with_a_worker(dir: &Path) -> ExitCode {
     let launcher = launcher(dir, Limits::default());
     let request = request(dir, "never ends");
     let stop = CancellationToken::new();
-    runtime.block_on(launcher.run(&request, SHORT, |_| {}, &stop));
+    runtime.block_on(launcher.run(&request, LONG, |_| {}, &stop));
     ExitCode::FAILURE
 }
 
@@ -1045,6 +1076,7 @@ fn worker(flag: Option<&str>) -> ExitCode {
             )));
         }
         "closes its pipe" => {
+            say(&Event::Progress(Progress { done: 1, total: 9 }));
             let _ = rustix::stdio::dup2_stdout(std::fs::File::open("/dev/null").expect("allowed"));
             sleep();
         }
