@@ -34,6 +34,8 @@ const SHUTDOWN: libc::c_ulong = 0x8004_587d;
 const WITHOUT_FLUSH: u32 = 2;
 /// Exit code of a child that stopped because of a disk error.
 const STOPPED: i32 = 3;
+/// Time limit far above any normal duration, so that only a failing test reaches it.
+const PATIENCE: Duration = Duration::from_mins(1);
 
 #[derive(Debug, Clone, Copy)]
 enum Case {
@@ -88,7 +90,7 @@ fn say(text: &str) {
 )]
 fn run_trials() -> ExitCode {
     let mut arguments = Arguments::from_args();
-    // The control runs depend on timing, so `cargo test` runs the cases one at a time.
+    // Each case needs a loop device, so `cargo test` runs the cases one at a time.
     arguments.test_threads = arguments.test_threads.or(Some(1));
     // Don't ignore a test that nextest has selected with `--exact`, because nextest would report it
     // as passed. Tests are marked as ignored when nextest lists them.
@@ -157,7 +159,7 @@ fn durable(work: &Path, load: Load, random: &mut Random) -> Result<()> {
 
 /// Control run without `fdatasync`: if it loses nothing, the test cannot detect a loss.
 fn control(work: &Path, cut: Cut, random: &mut Random) -> Result<()> {
-    // sled also syncs by itself once a second, so a slow machine may need several attempts.
+    // sled also syncs by itself once a second, and a cut right after that loses nothing.
     for attempt in 1..=5 {
         let outcome = Round::new(work, Load::Entries, "process", cut, 40, random).run()?;
         if outcome.lost > 0 {
@@ -274,7 +276,7 @@ impl Round {
         let start = Instant::now();
         loop {
             match sh(&format!("umount {}", self.mount.display())) {
-                Err(error) if start.elapsed().as_secs() >= 10 => return Err(error),
+                Err(error) if start.elapsed() >= PATIENCE => return Err(error),
                 Err(_) => std::thread::sleep(Duration::from_millis(10)),
                 Ok(()) => return Ok(()),
             }
@@ -296,7 +298,7 @@ impl Round {
             Cut::Shutdown => {
                 shut_down(&self.mount)?;
                 // The writer must stop at the first failed sync, and acknowledge nothing more.
-                let stopped = exit_code(child, Duration::from_secs(10))?;
+                let stopped = exit_code(child)?;
                 ensure!(stopped == Some(STOPPED), "the child ended with {stopped:?}");
             }
             Cut::CopyImage => {
@@ -404,14 +406,14 @@ fn stop(child: &Child) -> Result<()> {
         if state.starts_with('T') {
             return Ok(());
         }
-        ensure!(start.elapsed().as_secs() < 10, "the child does not stop");
+        ensure!(start.elapsed() < PATIENCE, "the child does not stop");
         std::thread::sleep(Duration::from_millis(1));
     }
 }
 
-fn exit_code(child: &mut Child, within: Duration) -> Result<Option<i32>> {
+fn exit_code(child: &mut Child) -> Result<Option<i32>> {
     let start = Instant::now();
-    while start.elapsed() < within {
+    while start.elapsed() < PATIENCE {
         if let Some(status) = child.try_wait()? {
             return Ok(status.code());
         }

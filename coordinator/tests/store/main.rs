@@ -201,7 +201,8 @@ fn files(dir: &Path, suffix: &str) -> Vec<PathBuf> {
         .map(|entry| entry.expect("readable").path())
         .filter(|path| path.extension().is_some_and(|found| found == suffix))
         .collect();
-    paths.sort_by_key(|path| std::fs::metadata(path).and_then(|m| m.modified()).ok());
+    // Names end in the log index, without leading zeros. File times are too coarse to sort by.
+    paths.sort_by_key(|path| (path.as_os_str().len(), path.clone()));
     paths
 }
 

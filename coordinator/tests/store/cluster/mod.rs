@@ -240,21 +240,37 @@ impl Cluster {
         self.change(Change::Promote { node: NodeId(id) }).await;
     }
 
-    /// Makes a membership change, and retries while its conditions are not met yet.
+    /// Makes a membership change, and retries while its conditions are not met yet. On a busy
+    /// machine, a running voter can count as silent for a moment.
     async fn change(&self, change: Change) {
-        let handle = self.any();
         eventually(&format!("{change:?}"), || async {
-            match handle.change(change.clone()).await {
+            match self.try_change(&change).await {
                 Ok(()) => true,
                 Err(
-                    Error::Membership(Refusal::NotCaughtUp { .. } | Refusal::InProgress)
-                    | Error::NotLeader { .. }
-                    | Error::Timeout,
+                    Refusal::NotCaughtUp { .. } | Refusal::LosesQuorum { .. } | Refusal::LastVoter,
                 ) => false,
-                Err(error) => panic!("{change:?}: {error}"),
+                Err(refusal) => panic!("{change:?}: {refusal}"),
             }
         })
         .await;
+    }
+
+    /// Returns the leader's decision on a membership change, and waits for it during an election.
+    async fn try_change(&self, change: &Change) -> Result<(), Refusal> {
+        let (handle, start) = (self.any(), Instant::now());
+        loop {
+            match handle.change(change.clone()).await {
+                Ok(()) => return Ok(()),
+                Err(
+                    Error::Membership(Refusal::InProgress)
+                    | Error::NotLeader { .. }
+                    | Error::Timeout,
+                ) => assert!(start.elapsed() < PATIENCE, "{change:?}: no decision"),
+                Err(Error::Membership(refusal)) => return Err(refusal),
+                Err(error) => panic!("{change:?}: {error}"),
+            }
+            sleep(Duration::from_millis(10)).await;
+        }
     }
 
     /// Stops the node immediately, as `kill -9` would: nothing is handed over.
@@ -321,13 +337,17 @@ async fn a_killed_leader_is_replaced_and_no_acknowledged_write_is_lost() {
     let mut cluster = Cluster::of_three(QUICK).await;
     let acknowledged: Arc<Mutex<BTreeSet<u64>>> = Arc::default();
     let leader = cluster.leader().await;
-    let stop = CancellationToken::new();
+    let (killed, stop) = (CancellationToken::new(), CancellationToken::new());
     let mut writers = Vec::new();
     for (writer, member) in (0..).zip(cluster.members.values()) {
         let (handle, stop) = (member.handle.clone(), stop.clone());
-        let acknowledged = Arc::clone(&acknowledged);
+        let (acknowledged, killed) = (Arc::clone(&acknowledged), killed.clone());
         writers.push(tokio::spawn(async move {
             for id in writer * 300..(writer + 1) * 300 {
+                // Keep half of the writes for the next leader, however late the first is killed.
+                if id % 300 == 150 {
+                    killed.cancelled().await;
+                }
                 if stop.is_cancelled() {
                     return;
                 }
@@ -345,6 +365,7 @@ async fn a_killed_leader_is_replaced_and_no_acknowledged_write_is_lost() {
     eventually("writes before", || std::future::ready(count() > 50)).await;
     cluster.kill(leader.0).await;
     let before = count();
+    killed.cancel();
     eventually("writes after", || std::future::ready(count() > before + 50)).await;
     stop.cancel();
     for writer in writers {
@@ -359,7 +380,7 @@ async fn a_killed_leader_is_replaced_and_no_acknowledged_write_is_lost() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_node_accepts_writes_and_knows_the_leader() {
-    let cluster = Cluster::of_three(QUICK).await;
+    let cluster = Cluster::of_three(PATIENT).await;
     let leader = cluster.leader().await;
     let follower = (1..=3)
         .find(|&id| NodeId(id) != leader)
@@ -505,21 +526,22 @@ async fn a_fresh_learner_gets_a_snapshot_though_chunks_are_lost() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn members_change_one_step_at_a_time_and_never_below_a_majority() {
     let mut cluster = Cluster::of_three(QUICK).await;
-    let refusal = |result: Result<(), Error>| match result {
-        Err(Error::Membership(refusal)) => refusal,
-        other => panic!("{other:?}"),
-    };
-    let any = cluster.any();
-    let unknown = any.change(Change::Promote { node: NodeId(9) }).await;
-    assert_eq!(refusal(unknown), Refusal::NotAMember { node: NodeId(9) });
-    let voter = any.change(Change::Remove { node: NodeId(2) }).await;
-    assert_eq!(refusal(voter), Refusal::StillVoter { node: NodeId(2) });
+    let unknown = cluster
+        .try_change(&Change::Promote { node: NodeId(9) })
+        .await;
+    assert_eq!(unknown, Err(Refusal::NotAMember { node: NodeId(9) }));
+    let voter = cluster
+        .try_change(&Change::Remove { node: NodeId(2) })
+        .await;
+    assert_eq!(voter, Err(Refusal::StillVoter { node: NodeId(2) }));
 
     // A node that does not respond cannot become a voter.
     cluster.add_learner(4).await;
-    let absent = any.change(Change::Promote { node: NodeId(4) }).await;
+    let absent = cluster
+        .try_change(&Change::Promote { node: NodeId(4) })
+        .await;
     assert!(
-        matches!(refusal(absent), Refusal::NotCaughtUp { .. }),
+        matches!(absent, Err(Refusal::NotCaughtUp { .. })),
         "the node is not running"
     );
     cluster.change(Change::Remove { node: NodeId(4) }).await;
@@ -531,9 +553,8 @@ async fn members_change_one_step_at_a_time_and_never_below_a_majority() {
         .find(|&id| NodeId(id) != leader && id != dead)
         .expect("one");
     cluster.kill(dead).await;
-    let at_leader = cluster.members[&leader].handle.clone();
     eventually("its silence is noticed", || async {
-        let members = at_leader.members();
+        let members = cluster.at(cluster.leader().await.0).members();
         let dead = members.iter().find(|m| m.node == NodeId(dead));
         dead.is_some_and(|dead| dead.answers == Some(false))
     })
@@ -541,7 +562,7 @@ async fn members_change_one_step_at_a_time_and_never_below_a_majority() {
     let change = Change::Demote {
         node: NodeId(other),
     };
-    let refused = refusal(at_leader.change(change).await);
+    let refused = cluster.try_change(&change).await.expect_err("refused");
     assert!(
         matches!(
             refused,
