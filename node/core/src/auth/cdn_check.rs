@@ -266,10 +266,10 @@ mod tests {
         assert_eq!(said("", Scheme::HmacSha256, 29).await, None);
         let warned = said("", Scheme::NginxMd5, 29).await.unwrap();
         assert!(warned.contains("your nginx proxy"), "{warned}");
-        // Nothing listens on this port any more.
-        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let away = format!("http://{}", listener.local_addr().unwrap());
-        drop(listener);
+        // Bind without listening, which reserves the port and refuses connections.
+        let held = tokio::net::TcpSocket::new_v4().unwrap();
+        held.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+        let away = format!("http://{}", held.local_addr().unwrap());
         assert_eq!(said(&away, Scheme::HmacSha256, 1).await, None);
         let warned = said(&away, Scheme::HmacSha256, 29).await.unwrap();
         assert!(warned.contains("cannot check whether"), "{warned}");

@@ -336,8 +336,11 @@ mod tests {
             let wrong = passwords.verify("Ana", address, "wrong".to_owned(), None);
             wrong.await
         };
+        let began = Instant::now();
         assert_eq!(attempt("10.0.0.1").await, Ok(false));
-        assert!(matches!(attempt("10.0.0.1").await, Err(Error::Wait(_))));
+        // The backoff lasts only a second, so it is checked at a fixed time.
+        let next = passwords.check_wait(hashed("ana", "10.0.0.1"), began);
+        assert_eq!(next, Err(Error::Wait(2)));
         assert_eq!(attempt("10.0.0.2").await, Ok(false));
         assert_eq!(attempt("10.0.0.2").await, Ok(false));
         assert_eq!(passwords.wrong()[0].count, 2);

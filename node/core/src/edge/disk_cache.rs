@@ -23,7 +23,7 @@ use super::Disk;
 const WRITES_MAX: usize = 8;
 
 /// Estimated disk space per file beyond its contents: directory entry and partly used last block.
-const OVERHEAD_BYTES: u64 = 4096;
+pub(super) const OVERHEAD_BYTES: u64 = 4096;
 
 /// Size of one index shard; each shard has its own lock. A shard must hold many large objects.
 const SHARD_BYTES: u64 = 1 << 30;

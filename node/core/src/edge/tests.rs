@@ -26,9 +26,9 @@ async fn origin_with(objects: &[(&str, Vec<u8>)]) -> Origin {
     origin
 }
 
-/// Waits for a background task.
+/// Waits for a background task, for at least a minute.
 async fn until(what: impl Fn() -> bool) {
-    for _ in 0..500 {
+    for _ in 0..6000 {
         if what() {
             return;
         }
@@ -106,9 +106,10 @@ async fn cached_objects_are_served_during_an_outage() {
     }
     // Only a few of them fit in memory; the others are on disk.
     let edge = Edge::open(origin.clone(), options(Some(&cache), 100_000)).unwrap();
+    let entry_bytes = 10_000 + disk_cache::OVERHEAD_BYTES;
     for (done, key) in (1..).zip(&objects) {
         edge.get(key).await.unwrap();
-        until(|| edge.inner.disk_tier.as_ref().unwrap().used_bytes() >= done * 10_000).await;
+        until(|| edge.used_bytes().1 >= done * entry_bytes).await;
     }
     std::fs::remove_dir_all(data.path().join("origin")).unwrap();
     std::fs::write(data.path().join("origin"), "no folder any more").unwrap();
@@ -120,7 +121,7 @@ async fn cached_objects_are_served_during_an_outage() {
     // A new process finds the files again.
     drop(edge);
     let edge = Edge::open(origin, options(Some(&cache), 100_000)).unwrap();
-    until(|| edge.used_bytes().1 >= 200_000).await;
+    until(|| edge.used_bytes().1 >= 20 * entry_bytes).await;
     for key in &objects {
         assert_eq!(edge.get(key).await.unwrap().len(), 10_000);
     }

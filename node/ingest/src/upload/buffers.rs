@@ -4,10 +4,11 @@
 //! starve fast ones.
 
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use bytes::BytesMut;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::Instant;
 
 /// Bytes buffered before they are hashed and written: packets are small, while BLAKE3 and the disk
 /// are faster with large blocks.
@@ -113,7 +114,7 @@ impl Drop for Buffer {
 mod tests {
     use super::*;
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn take_waits_until_a_buffer_is_returned() {
         let buffers = Arc::new(Buffers::default());
         let mut taken = Vec::new();

@@ -89,7 +89,10 @@ impl World {
     fn write(&self, name: &str, content: &str) {
         let path = self.path(name);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-        std::fs::write(path, content).unwrap();
+        std::fs::write(&path, content).unwrap();
+        // The file system's clock is so coarse that two versions could get the same time.
+        let file = std::fs::File::open(path).unwrap();
+        file.set_modified(std::time::SystemTime::now()).unwrap();
     }
 
     /// Simulates a restore or a remount: gives the file a new inode and, optionally, a new
