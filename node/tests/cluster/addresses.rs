@@ -1,11 +1,10 @@
 //! Test of a cluster whose voters all get new addresses at the same time.
 
 use std::fs;
-use std::net::UdpSocket;
 
 use protocol::http::cluster::node::Node;
 
-use super::{Cluster, NAMES, done, eventually};
+use super::{Cluster, NAMES, done, eventually, reserve_address};
 
 #[test]
 fn voters_elect_a_leader_after_all_their_ports_have_changed() {
@@ -26,9 +25,7 @@ fn voters_elect_a_leader_after_all_their_ports_have_changed() {
         });
     }
 
-    // Choose the new ports while the old ones are in use, so that they all differ.
-    let sockets = NAMES.map(|_| UdpSocket::bind("127.0.0.1:0").expect("a port"));
-    let moved = (sockets.each_ref()).map(|socket| socket.local_addr().expect("bound").to_string());
+    let moved = NAMES.map(|_| reserve_address().to_string());
     let mut text = fs::read_to_string(&file).expect("there");
     for (node, address) in cluster.nodes(0).iter().zip(&moved) {
         let old = format!("quic = \"{}\"", node.address);
@@ -38,7 +35,6 @@ fn voters_elect_a_leader_after_all_their_ports_have_changed() {
     for machine in &mut cluster.machines {
         machine.kill();
     }
-    drop(sockets);
     fs::write(&file, text).expect("written");
     for at in 0..NAMES.len() {
         cluster.start(at, None);

@@ -1,12 +1,11 @@
 //! Test of the ways to get data out of a node: `download --all`, `extract` and scheduled backups.
 
 use std::fs;
-use std::net::UdpSocket;
 use std::path::Path;
 
 use serde_json::Value;
 
-use super::{Cluster, done, eventually, reelmesh, refused};
+use super::{Cluster, done, eventually, reelmesh, refused, reserve_address};
 
 /// The files of a card, with a video that can't be decoded.
 const CARD: [(&str, &str); 4] = [
@@ -18,16 +17,14 @@ const CARD: [(&str, &str); 4] = [
 
 pub(super) fn single_node() -> Cluster {
     let mut cluster = Cluster::new();
-    let socket = UdpSocket::bind("127.0.0.1:0").expect("a port");
     let text = format!(
         "[limits]\ndisk_reserve = \"16MiB\"\n[render]\nsandbox = \"best-effort\"\n\
          [backup]\nevery = \"10s\"\n\
          [[node]]\nname = \"a\"\nhttp = \"{}\"\nquic = \"{}\"\ndata_dir = \"{}\"\n",
         cluster.machines[0].url.trim_start_matches("http://"),
-        socket.local_addr().expect("bound"),
+        reserve_address(),
         cluster.path("a").display()
     );
-    drop(socket);
     fs::write(cluster.file(), text).expect("written");
     cluster.start(0, None);
     eventually("the node is ready", || cluster.fetch(0, "/readyz"));

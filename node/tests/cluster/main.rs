@@ -9,7 +9,9 @@ mod sequences;
 use std::fmt::Write as _;
 use std::fs;
 use std::io::{BufRead, BufReader};
-use std::net::{TcpListener, UdpSocket};
+use std::net::{SocketAddr, TcpListener, UdpSocket};
+use std::os::linux::net::SocketAddrExt as _;
+use std::os::unix::net::{self as unix, UnixListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::time::{Duration, Instant};
@@ -92,6 +94,23 @@ fn eventually<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
     }
 }
 
+/// Reserves a loopback port, for TCP and UDP, until this process exits.
+///
+/// The port is below the kernel's ephemeral range, so it stays free while its node is stopped. An
+/// abstract socket with its number keeps other test processes from choosing it.
+fn reserve_address() -> SocketAddr {
+    let reserve = |port: u16| {
+        let name = unix::SocketAddr::from_abstract_name(format!("reelmesh-test-port-{port}"));
+        let reservation = UnixListener::bind_addr(&name.ok()?).ok()?;
+        let address = SocketAddr::from(([127, 0, 0, 1], port));
+        TcpListener::bind(address).ok()?;
+        UdpSocket::bind(address).ok()?;
+        std::mem::forget(reservation);
+        Some(address)
+    };
+    (15_000..20_000).find_map(reserve).expect("a free port")
+}
+
 impl Cluster {
     fn new() -> Self {
         let dir = tempfile::tempdir().expect("a folder");
@@ -101,14 +120,8 @@ impl Cluster {
             dir.path().join("origin").display()
         );
         let mut machines = Vec::new();
-        // Keep all sockets open until all ports are known, so that the ports differ.
-        let mut held = Vec::new();
         for name in NAMES {
-            let tcp = TcpListener::bind("127.0.0.1:0").expect("a port");
-            let udp = UdpSocket::bind("127.0.0.1:0").expect("a port");
-            let http = tcp.local_addr().expect("bound");
-            let quic = udp.local_addr().expect("bound");
-            held.push((tcp, udp));
+            let (http, quic) = (reserve_address(), reserve_address());
             let site = if name == "c" { "lyon" } else { "berlin" };
             let data_dir = dir.path().join(name);
             writeln!(
@@ -209,6 +222,26 @@ impl Cluster {
             .map_or_else(Vec::new, |page: Page<Node>| page.items)
     }
 
+    /// Waits until each node is ready and knows that all nodes are up and can render.
+    fn wait_until_up(&self) {
+        for at in 0..NAMES.len() {
+            eventually("the node is ready", || self.fetch(at, "/readyz"));
+            eventually("all can render", || {
+                let nodes = self.nodes(at);
+                let able = |node: &Node| !node.encoders.is_empty() && node.state == "up";
+                (nodes.len() == NAMES.len() && nodes.iter().all(able)).then_some(())
+            });
+        }
+    }
+
+    /// Waits until node `at` knows a leader, and returns the leader's index.
+    fn leader(&self, at: usize) -> usize {
+        eventually("a leader", || {
+            let leader = self.nodes(at).into_iter().find(|node| node.leader)?;
+            NAMES.iter().position(|name| leader.name == *name)
+        })
+    }
+
     fn token(&self, at: usize) -> String {
         let url = &self.machines[at].url;
         done(&["token", "create", "--to", url]).trim().to_owned()
@@ -248,21 +281,13 @@ fn a_video_uploaded_to_a_follower_becomes_ready_though_the_leader_is_killed() {
     cluster.start(2, Some(&token));
     let applied = done(&["apply", &file, "--to", &first]);
     assert!(applied.contains("as configured"), "{applied}");
-    eventually("all can render", || {
-        let nodes = cluster.nodes(2);
-        let able = |node: &Node| !node.encoders.is_empty() && node.state == "up";
-        (nodes.len() == 3 && nodes.iter().all(able)).then_some(())
-    });
+    cluster.wait_until_up();
 
     a_restarted_follower_applies_a_changed_setting(&mut cluster);
     an_upload_continues_on_another_node(&mut cluster);
     a_tus_upload_continues_on_the_requested_node(&cluster);
 
-    let leader = eventually("a leader", || {
-        let nodes = cluster.nodes(0);
-        let leader = nodes.iter().find(|node| node.leader)?;
-        NAMES.iter().position(|name| leader.name == *name)
-    });
+    let leader = cluster.leader(0);
     let followers: Vec<usize> = (0..3).filter(|&at| at != leader).collect();
     let reel = cluster.path("reel.mp4");
     let reel_text = reel.display().to_string();
@@ -289,21 +314,14 @@ fn a_video_uploaded_to_a_follower_becomes_ready_though_the_leader_is_killed() {
         assert_eq!(BlobHash::of(&original), source);
         check_playlists(&cluster, at, &video.hls_url.expect("it plays"));
     }
-    let nodes = cluster.nodes(followers[0]);
-    let led = nodes.iter().find(|node| node.leader).expect("one leads");
-    assert_ne!(led.name, NAMES[leader]);
+    assert_ne!(cluster.leader(followers[0]), leader);
     recovery::goes_on_alone(&mut cluster, followers[0], followers[1], id);
 }
 
 /// Changes a setting in the configuration file, restarts a follower, and checks that the setting
 /// reaches the cluster.
 fn a_restarted_follower_applies_a_changed_setting(cluster: &mut Cluster) {
-    let follower = eventually("a leader", || {
-        let nodes = cluster.nodes(0);
-        nodes.iter().find(|node| node.leader)?;
-        let follows = |name: &&str| nodes.iter().any(|node| node.name == **name && !node.leader);
-        NAMES.iter().position(follows)
-    });
+    let follower = usize::from(cluster.leader(0) == 0);
     let text = fs::read_to_string(cluster.file()).expect("there");
     let text = text.replace("[render]\n", "[render]\nmax_attempts = 4\n");
     fs::write(cluster.file(), text).expect("written");
@@ -315,6 +333,7 @@ fn a_restarted_follower_applies_a_changed_setting(cluster: &mut Cluster) {
         log.contains("render.max_attempts is now 4; it was 3.")
             .then_some(())
     });
+    cluster.wait_until_up();
     let to = cluster.machines[0].url.clone();
     let applied = done(&["apply", &cluster.file(), "--to", &to]);
     assert!(!applied.contains("max_attempts"), "{applied}");
@@ -391,6 +410,7 @@ fn an_upload_continues_on_another_node(cluster: &mut Cluster) {
     assert_eq!(known["was_sent"], false, "{known}");
     assert_ne!(known["video"], uploaded["video"]);
     cluster.start(killed, None);
+    cluster.wait_until_up();
 }
 
 /// A browser that loses its node continues on another one, which fetches the data from the first.

@@ -558,7 +558,7 @@ mod tests {
     use std::sync::{Arc, Mutex};
 
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-    use tokio::net::{TcpListener, TcpStream};
+    use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
     use super::*;
 
@@ -595,11 +595,10 @@ mod tests {
             Self { url, requests }
         }
 
-        /// A server that has stopped listening.
-        async fn gone() -> Self {
-            let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        /// The address of a socket on which no server runs.
+        fn at(address: std::net::SocketAddr) -> Self {
             Self {
-                url: format!("http://{}", listener.local_addr().unwrap()),
+                url: format!("http://{address}"),
                 requests: Arc::default(),
             }
         }
@@ -632,7 +631,11 @@ mod tests {
             usual: String::new(),
             api_token: None,
         };
-        Client::new(&shared).unwrap()
+        Client {
+            // A busy machine must not make a node count as frozen.
+            health_check_max: Duration::from_mins(1),
+            ..Client::new(&shared).unwrap()
+        }
     }
 
     fn key(request: &str) -> Option<String> {
@@ -649,7 +652,10 @@ mod tests {
     #[tokio::test]
     async fn a_request_goes_to_the_next_node_that_can_serve_it() {
         let (busy, fine) = (Node::new(BUSY).await, Node::new(FINE).await);
-        let gone = Node::gone().await;
+        // This socket refuses connections, and keeps other tests from taking its port.
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+        let gone = Node::at(socket.local_addr().unwrap());
         let client = client(&[&gone, &busy, &fine]);
         post(&client, "/tokens").await.unwrap();
         post(&client, "/tokens").await.unwrap();
@@ -675,10 +681,7 @@ mod tests {
     async fn a_frozen_node_is_skipped_and_gets_no_change_that_cannot_be_repeated() {
         // The kernel accepts connections to this socket, but nothing reads them.
         let socket = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-        let frozen = Node {
-            url: format!("http://{}", socket.local_addr().unwrap()),
-            requests: Arc::default(),
-        };
+        let frozen = Node::at(socket.local_addr().unwrap());
         let fine = Node::new(FINE).await;
         let fresh = || Client {
             health_check_max: Duration::from_millis(20),
