@@ -1,5 +1,6 @@
 // Opens data of released versions and compares the API's responses with those of the release: a data folder
-// with unfinished uploads, and a backup of the catalogue.
+// with unfinished uploads, a backup of the catalogue, and a cluster with offline uploads. The releases are checked at
+// the same time.
 //
 //     node tests/system/released.mjs target/debug/reelmesh [FOLDER]
 //
@@ -9,10 +10,10 @@
 // @setup test
 
 import assert from "node:assert/strict";
-import { cp, mkdir, readdir } from "node:fs/promises";
+import { readdir } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { run } from "../support/process.mjs";
-import { nodeOver, unpack } from "../support/released/fixture.mjs";
+import { nodeOver, restoredNode, unpack, withoutCatalogue } from "../support/released/fixture.mjs";
 import { Reader, holds } from "../support/released/reader.mjs";
 import { finishUploads } from "../support/released/uploads.mjs";
 import { checkWithUsers } from "../support/released/users.mjs";
@@ -23,14 +24,12 @@ const releases = "tests/released";
 async function check(release) {
   const name = basename(release);
   const { work, json } = await unpack(release);
-  const [notes, snapshot, restored] = [
-    await json("notes.json"),
-    await json("snapshot.json"),
-    await json("restored.json"),
-  ];
+  const notes = await json("notes.json");
   if (notes.passwords) return checkWithUsers(program, release, work, json);
 
-  const node = await nodeOver(program, release, work, join(work, "data"));
+  const [snapshot, restored] = [await json("snapshot.json"), await json("restored.json")];
+  const lost = await withoutCatalogue(work);
+  const node = await nodeOver(program, release, work);
   await node.start();
   await holds("the data folder", snapshot, (then) => new Reader(node.url).everything(then));
   console.log(`released: ${name}: the data folder says what it said`);
@@ -61,12 +60,7 @@ async function check(release) {
   console.log(`released: ${name}: the first administrator has everything of before in the project Library`);
   await node.remove();
 
-  const empty = join(work, "empty");
-  await mkdir(empty);
-  for (const part of ["blobs", "origin"]) await cp(join(work, "data", part), join(empty, part), { recursive: true });
-  const second = await nodeOver(program, release, work, empty);
-  await run(second.program, ["restore", join(work, "catalogue.backup"), "--config", second.config]);
-  await second.start();
+  const second = await restoredNode(program, release, lost);
   delete restored.quic;
   await holds("the backup", restored, (then) => new Reader(second.url).everything(then));
   console.log(`released: ${name}: the backup is restored whole`);
@@ -74,4 +68,4 @@ async function check(release) {
 }
 
 const folders = given ? [given] : (await readdir(releases)).map((name) => join(releases, name));
-for (const folder of folders) await check(folder);
+await Promise.all(folders.map(check));

@@ -1,28 +1,60 @@
-// Unpacks the data of a release, and prepares a node for it.
+// Unpacks the data of a release, and prepares nodes for it and for its backup.
 
 import assert from "node:assert/strict";
-import { cp, readFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { mkdir, readFile, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { blake3 } from "../../../web/node_modules/@noble/hashes/blake3.js";
 import { TestNode } from "../node.mjs";
 import { run, temporaryFolder } from "../process.mjs";
 
 export const bearer = (token) => ({ authorization: `Bearer ${token}` });
 
+/** A node names its records of a watch folder by the hash of the folder's path, which is now `folder`. */
+async function renameRecords(records, folder) {
+  if (!existsSync(records)) return;
+  const hash = Buffer.from(blake3(Buffer.from(folder))).toString("hex");
+  for (const name of await readdir(records)) {
+    await rename(join(records, name), join(records, name.replace(/^[0-9a-f]{64}/, hash)));
+  }
+}
+
 /** Unpacks `data.tar.xz` of `release`. Returns the folder, and a function that reads a JSON file in it. */
 export async function unpack(release) {
   const work = temporaryFolder("release");
   await run("tar", ["-xJf", join(release, "data.tar.xz"), "-C", work]);
+  await renameRecords(join(work, "data/watch"), join(work, "watched"));
   return { work, json: async (name) => JSON.parse(await readFile(join(work, name), "utf8")) };
 }
 
-/** Prepares a node on free ports, with the configuration of `release` and a copy of `data`. */
-export async function nodeOver(program, release, work, data) {
+/** Prepares a node on free ports, with the configuration of `release`. The node takes over the folder `work`/data. */
+export async function nodeOver(program, release, work) {
   const config = (await readFile(join(release, "data.toml"), "utf8")).replaceAll("/HERE", work);
   const [settings, section] = config.split("[[node]]\n");
   const name = /^name = "(.*)"$/m.exec(section)[1];
   const rest = section.replace(/^(name|http|quic) = .*$/gm, "");
   const node = await TestNode.create(program, name, { settings, section: rest });
-  await cp(data, node.data, { recursive: true });
+  await rename(join(work, "data"), node.data);
+  return node;
+}
+
+/** Returns a new folder like `work` whose catalogue is lost: it has only the media and the delivered files. */
+export async function withoutCatalogue(work) {
+  const copy = temporaryFolder("restored");
+  const parts = ["data/blobs", "data/origin", "storage", "delivered", "catalogue.backup"];
+  const present = parts.filter((part) => existsSync(join(work, part)));
+  // Node's `cp` rounds modification times, and in-place frames would then count as changed.
+  await run("cp", ["--archive", "--parents", ...present, copy], { cwd: work });
+  await mkdir(join(copy, "watched"));
+  await rm(join(copy, "delivered/.reelmesh/cluster"), { force: true });
+  return copy;
+}
+
+/** Restores the backup in a folder from `withoutCatalogue`, and returns the running node. */
+export async function restoredNode(program, release, work) {
+  const node = await nodeOver(program, release, work);
+  await run(node.program, ["restore", join(work, "catalogue.backup"), "--config", node.config]);
+  await node.start();
   return node;
 }
 

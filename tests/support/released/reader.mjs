@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { sha256 } from "../files.mjs";
-import { pause } from "../wait.mjs";
+import { untilPasses } from "../wait.mjs";
 
 /** Texts for users, and values that depend on the time or the machine. */
 const MAY_DIFFER = new Set(["made_by", "how", "at_work", "load", "sole_originals", "free_bytes", "last_at"]);
@@ -21,6 +21,7 @@ const NEW_WORDING = new Map([
 const ITEM_PATHS = {
   card: (id) => `cards/${id}`,
   project: (id) => `projects/${id}`,
+  "sequence-settings": (id) => `projects/${id}/sequence-settings`,
   share: (id) => `shares/${id}`,
   webhook: (id) => `webhooks/${id}/deliveries`,
 };
@@ -55,6 +56,15 @@ function rows(text) {
   return values.map((line) => Object.fromEntries(names.map((name, at) => [name, line[at]])));
 }
 
+/** Hashes the file `name` in a small, uncompressed ZIP archive (APPNOTE.TXT, 4.3.7 and 4.3.12). */
+function hashInZip(zip, name) {
+  if (!zip.includes(name)) return "not in the archive";
+  const entry = zip.lastIndexOf(name) - 46;
+  const [size, header] = [zip.readUInt32LE(entry + 24), zip.readUInt32LE(entry + 42)];
+  const data = header + 30 + zip.readUInt16LE(header + 26) + zip.readUInt16LE(header + 28);
+  return sha256(zip.subarray(data, data + size));
+}
+
 /** Reads everything from a node that the snapshot of a release has, in the same structure. */
 export class Reader {
   /** The prefix with the playback grant, by video. */
@@ -81,8 +91,8 @@ export class Reader {
     if (!Buffer.isBuffer(bytes)) return bytes;
     const text = bytes.toString();
     for (const [, grant, video] of text.matchAll(/(\/hls\/s\/[^/]+\/)([0-9a-f-]{36})/g)) this.#grants.set(video, grant);
-    // Snapshots have review links without the address of the node.
-    return JSON.parse(text.replaceAll(`${this.url}/r/`, "/r/"));
+    // Snapshots have review links and upload links without the address of the node.
+    return JSON.parse(text.replaceAll(`${this.url}/r/`, "/r/").replaceAll(`${this.url}/upload/`, "/upload/"));
   }
 
   async hash(path) {
@@ -94,24 +104,24 @@ export class Reader {
   async playlist(path, then) {
     const text = (await this.bytes(path)).toString();
     const files = {};
-    for (const name of Object.keys(then.files)) {
-      const found = text.includes(name) ? await this.hash(new URL(name, new URL(path, this.url))) : "not in the list";
-      files[name] = found;
+    for (const [name, was] of Object.entries(then.files)) {
+      if (!text.includes(name)) files[name] = "not in the list";
+      // A request would start a render, and so change the video.
+      else if (was === "on demand") files[name] = was;
+      else files[name] = await this.hash(new URL(name, new URL(path, this.url)));
     }
     return { ended: text.includes("#EXT-X-ENDLIST") || !text.includes("#EXTINF"), files };
   }
 
-  async playlists(then) {
-    const found = {};
-    for (const [path, list] of Object.entries(then)) found[path] = await this.playlist(path, list);
-    return found;
+  playlists(then) {
+    return mapEntries(then, (path, list) => this.playlist(path, list));
   }
 
   /** Reels made up from long file names were not unique before, so they are not compared. */
-  async exports(id, then) {
+  async exports(path, then) {
     const found = {};
     for (const format of Object.keys(then)) {
-      const text = await this.bytes(`/api/v1/videos/${id}/export?format=${format}`);
+      const text = await this.bytes(`${path}/export?format=${format}`);
       if (!Buffer.isBuffer(text)) found[format] = text.code;
       else if (format === "csv") {
         found.csv = rows(text.toString()).map((row, at) => ({ ...row, reel: then.csv[at]?.reel }));
@@ -148,9 +158,12 @@ export class Reader {
     for (const part of parts) {
       if (part in then) found[part] = await this.json(`${at}/${part}`);
     }
-    if (then.original) found.original = await this.hash(`${at}/original`);
+    if (then.original instanceof Object) {
+      const zip = await this.bytes(`${at}/original`);
+      found.original = await mapEntries(then.original, (name) => (zip.refused ? zip : hashInZip(zip, name)));
+    } else if (then.original) found.original = await this.hash(`${at}/original`);
     if (String(then.original).startsWith("status ")) found.original = `status ${found.original.refused}`;
-    if (then.exports) found.exports = await this.exports(id, then.exports);
+    if (then.exports) found.exports = await this.exports(at, then.exports);
     if (then.hls) found.hls = await this.playlists(then.hls);
     if (then.mhl) {
       const text = (await this.bytes(`${at}/original.mhl?hash=md5`)).toString();
@@ -190,6 +203,31 @@ export class Reader {
     return found;
   }
 
+  async #sequence(id, then) {
+    const at = `/api/v1/videos/${id}`;
+    const frames = (await this.json(`${at}/frames?limit=200`)).items;
+    // In-place frames get their hashes later.
+    for (const [index, frame] of frames.entries()) if (then.frames[index]?.blake3 === null) frame.blake3 = null;
+    const numberOf = (name) => frames.find(({ filename }) => filename === name)?.number;
+    const files = await mapEntries(then.files, (name) => this.hash(`${at}/frames/${numberOf(name)}`));
+    return { frames, files, status: await this.json(`${at}/sequence/status`) };
+  }
+
+  async #stringout(id, { csv, edl, file }) {
+    const at = `/api/v1/stringouts/${id}`;
+    const exports = await this.exports(at, { csv, edl });
+    return { ...exports, stringout: await this.json(at), file: file && (await this.hash(`${at}/download`)) };
+  }
+
+  /** Reads the review link at `path` as a guest. */
+  async review(path, then) {
+    return {
+      review: await this.json(`${path}/review`),
+      files: await mapEntries(then.files, (file) => this.hash(file)),
+      hls: await mapEntries(then.hls, (_, playlists) => this.playlists(playlists)),
+    };
+  }
+
   async #names(query) {
     return (await this.json(`/api/v1/videos?limit=200&${query}`)).items.map(({ filename }) => filename);
   }
@@ -200,14 +238,17 @@ export class Reader {
       if (part === "video") found.video = await mapEntries(was, (id, one) => this.video(id, one));
       else if (part === "lut") found.lut = await mapEntries(was, (hash) => this.hash(`/api/v1/luts/${hash}`));
       else if (part === "found") found.found = await mapEntries(was, (query) => this.#names(query));
+      else if (part === "logo") found.logo = await this.hash("/api/v1/branding/logo");
+      else if (part === "sequence") found.sequence = await mapEntries(was, (id, one) => this.#sequence(id, one));
+      else if (part === "stringout") found.stringout = await mapEntries(was, (id, one) => this.#stringout(id, one));
       else if (part === "newest") {
         found.newest = (await this.json("/api/v1/videos?limit=200&versions=newest")).items.map(({ id }) => id);
-      } else if (part === "presets") {
+      } else if (part.startsWith("presets")) {
         // Later versions add built-in presets.
-        const list = await this.json("/api/v1/presets");
+        const list = await this.json(`/api/v1/${part}`);
         const names = (was.items ?? was).map(({ name }) => name);
         const items = list.items.filter(({ name, built_in }) => !built_in || names.includes(name));
-        found.presets = Array.isArray(was) ? items : { ...list, items, total: items.length };
+        found[part] = Array.isArray(was) ? items : { ...list, items, total: items.length };
       } else if (part in ITEM_PATHS) {
         found[part] = await mapEntries(was, (id) => this.json(`/api/v1/${ITEM_PATHS[part](id)}`));
       } else {
@@ -220,20 +261,17 @@ export class Reader {
   }
 }
 
-/** Replaces each value of `object` by the result of `read`. */
+/** Replaces each value of `object` by the result of `read`. All are read at the same time. */
 export async function mapEntries(object, read) {
-  const found = {};
-  for (const [key, value] of Object.entries(object)) found[key] = await read(key, value);
-  return found;
+  const entries = Object.entries(object).map(async ([key, value]) => [key, await read(key, value)]);
+  return Object.fromEntries(await Promise.all(entries));
 }
 
 /** Waits until the result of `read` matches `then`; fails with all differences. */
-export async function holds(what, then, read) {
-  let left;
-  for (let attempt = 0, end = Date.now() + 10_000; attempt < 2 || Date.now() < end; attempt += 1) {
-    left = [...differences(then, await read(then))];
-    if (left.length === 0) return;
-    await pause(500);
-  }
-  assert.fail(`${what}:\n${left.slice(0, 40).join("\n")}\n${left.length} differences`);
+export function holds(what, then, read) {
+  const isUnchanged = async () => {
+    const left = [...differences(then, await read(then))];
+    assert.ok(left.length === 0, `${what}:\n${left.slice(0, 40).join("\n")}\n${left.length} differences`);
+  };
+  return untilPasses(isUnchanged, 60, 500);
 }

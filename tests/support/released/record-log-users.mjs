@@ -1,5 +1,6 @@
 // Records the Raft log of a release whose data folder has users and projects. The log of that folder is extended with
-// requests whose rules are likely to change: moves, locks, sealed projects, the trash, cards and comments.
+// requests whose rules are likely to change: moves, locks, sealed projects, the trash, cards and comments. For a
+// release with format level 3, the requests in record-level3.mjs come first.
 //
 //     node tests/support/released/record-log-users.mjs PROGRAM FOLDER
 //
@@ -12,13 +13,16 @@ import { readArguments } from "../arguments.mjs";
 import { run } from "../process.mjs";
 import { until } from "../wait.mjs";
 import { bearer, nodeOver, send, signIn, unpack } from "./fixture.mjs";
+import { requestLevel3 } from "./record-level3.mjs";
 import { indexOfBackup } from "../upgrade/catalogues.mjs";
 import { lastEntry } from "../upgrade/journal.mjs";
 
 const [, program, folder] = readArguments("record-log-users.mjs PROGRAM FOLDER");
 const { work, json } = await unpack(folder);
-const [notes, { admin }, hidden] = [await json("notes.json"), await json("snapshot.json"), await json("hidden.json")];
-const node = await nodeOver(program, folder, work, join(work, "data"));
+const [notes, hidden] = [await json("notes.json"), await json("hidden.json")];
+const { admin, level3 } = await json("snapshot.json");
+const snapshots = await readdir(join(work, "data", "snap"));
+const node = await nodeOver(program, folder, work);
 await node.start();
 
 /** Returns a function that sends requests with `headers`. Refusals are printed, since the log should have some too. */
@@ -36,6 +40,8 @@ const project = (name) => admin.projects.items.find((each) => each.name === name
 const person = (name) => admin.people.items.find((each) => each.name === `${name}@studio.example`).id;
 const [library, coast, sealed] = [project("Library"), project("Coast"), hidden.video.sealed.video.project];
 const [older, newer] = [video("cut_v1.mov"), video("cut_v2.mov")];
+
+if (level3) await requestLevel3({ node, work, notes, level3, ana, max, eve, guest, video, project });
 
 // Comments of guests and API tokens, and large drawings.
 const note = await guest("POST", `${notes.link.path}/videos/${newer}/notes`, {
@@ -90,7 +96,7 @@ const backup = join(node.folder, "backup");
 await until("no job is running", async () => (await ana("GET", "jobs?state=running")).items.length === 0, 120);
 node.command(["backup", backup]);
 await node.kill();
-assert.deepEqual(await readdir(join(node.data, "snap")), await readdir(join(work, "data", "snap")), "no new snapshot");
+assert.deepEqual(await readdir(join(node.data, "snap")), snapshots, "no new snapshot");
 const index = await lastEntry(journal);
 assert.equal(indexOfBackup(await readFile(backup)), index, "the backup is at the log's last entry");
 

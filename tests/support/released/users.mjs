@@ -2,11 +2,13 @@
 // restored from its backup.
 
 import assert from "node:assert/strict";
-import { cp, mkdir, readFile, readdir, rm } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { sha256 } from "../files.mjs";
 import { run } from "../process.mjs";
-import { bearer, nodeOver, send, signIn } from "./fixture.mjs";
+import { until } from "../wait.mjs";
+import { bearer, nodeOver, restoredNode, send, signIn, withoutCatalogue } from "./fixture.mjs";
+import { checkLevel3, checkPending, readLevel3, undoExpectedChanges } from "./level3.mjs";
 import { Reader, holds, mapEntries } from "./reader.mjs";
 import { finishUploads } from "./uploads.mjs";
 
@@ -38,7 +40,7 @@ async function auditLog([admin, manager], then) {
 }
 
 /** Reads what the administrator, the viewer and the guest see, and the delivered files. */
-async function everything(node, notes, work, [admin, viewer, manager], then) {
+async function everything(node, notes, work, [admin, viewer, manager, editor], then) {
   const found = {
     admin: await admin.everything(then.admin),
     viewer: await viewer.everything(then.viewer),
@@ -49,35 +51,52 @@ async function everything(node, notes, work, [admin, viewer, manager], then) {
   const rules = found.admin.rules.items.filter(({ id }) => then.admin.rules.items.some((rule) => rule.id === id));
   Object.assign(found.admin.rules, { items: rules, total: rules.length });
   if (then.guest) {
-    const guest = new Reader(node.url, { cookie: notes.link.guest_cookie });
-    found.guest = {
-      review: await guest.json(`${notes.link.path}/review`),
-      files: await mapEntries(then.guest.files, (path) => guest.hash(path)),
-      hls: await mapEntries(then.guest.hls, (_, playlists) => guest.playlists(playlists)),
-    };
+    found.guest = await new Reader(node.url, { cookie: notes.link.guest_cookie }).review(notes.link.path, then.guest);
+  }
+  if (then.level3) {
+    found.level3 = await readLevel3(admin, editor, notes, then.level3);
+    undoExpectedChanges(found.admin, then, notes);
+    // String-outs are rendered again after a restore. `restored.json` has no such jobs, and the new bytes can differ.
+    const isStringout = ({ kind }) => kind === "stringout";
+    if (!then.admin.jobs.some(isStringout)) {
+      found.admin.jobs = found.admin.jobs.filter((job) => !isStringout(job));
+      for (const [id, one] of Object.entries(found.level3.stringout)) {
+        if (typeof one.file === "string") one.file = then.level3.stringout[id].file;
+      }
+    }
   }
   return found;
 }
 
+/** Checks the credentials, and compares the node with `snapshot`. Returns the request headers of each user. */
 async function compare(what, node, notes, work, snapshot) {
-  const readers = [];
-  for (const user of ["ana", "vic", "max"]) readers.push(new Reader(node.url, await signIn(node, notes, user)));
-  const { admin, viewer, history, delivered, guest } = snapshot;
+  const sessions = await checkCredentials(node, notes);
+  const readers = ["ana", "vic", "max", "eve"].map((user) => new Reader(node.url, sessions[user]));
+  const { admin, viewer, history, delivered, guest, level3 } = snapshot;
   withoutRawProbes(admin.video);
-  await holds(what, { admin, viewer, history, delivered, guest }, (then) =>
+  // This is much cheaper to poll than the whole snapshot.
+  const isDone = ({ state }) => state !== "waiting" && state !== "running";
+  await until("all jobs are done", async () => (await readers[0].json("/api/v1/jobs")).items.every(isDone), 120, 200);
+  await holds(what, { admin, viewer, history, delivered, guest, level3 }, (then) =>
     everything(node, notes, work, readers, then),
   );
+  return sessions;
 }
 
-/** Valid passwords and API tokens are accepted, and the others are not. */
+/** Valid passwords and API tokens are accepted, and the others are not. Returns the request headers of each user. */
 async function checkCredentials(node, notes) {
-  for (const name of Object.keys(notes.passwords)) await signIn(node, notes, name.split("@")[0]);
+  const sessions = {};
+  for (const name of Object.keys(notes.passwords)) {
+    const [user] = name.split("@");
+    sessions[user] = await signIn(node, notes, user);
+  }
   for (const [name, password] of Object.entries(notes.shut_out)) {
     assert.equal((await send(node, {}, "POST", "session", { name, password })).status, 401, name);
   }
   for (const [name, token] of Object.entries(notes.tokens)) {
     assert.equal((await send(node, bearer(token), "GET", "videos")).status, name === "revoked" ? 401 : 200, name);
   }
+  return sessions;
 }
 
 /** Review links work unless they were revoked, and so do credentials that have not expired. */
@@ -93,10 +112,9 @@ async function checkLinksAndSessions(node, notes) {
 }
 
 /** Brings back the videos in the trash, in the closed project and in the sealed project. */
-async function checkHidden(node, notes, hidden) {
+async function checkHidden(node, { ana, max }, hidden) {
   const { deleted, closed, sealed } = hidden.video;
   withoutRawProbes(hidden.video);
-  const [ana, max] = [await signIn(node, notes, "ana"), await signIn(node, notes, "max")];
   await send(node, ana, "POST", `videos/${deleted.video.id}/restore`);
   await send(node, ana, "PATCH", `projects/${closed.video.project}`, { is_closed: false });
   await send(node, max, "PATCH", `projects/${sealed.video.project}`, { is_sealed: false });
@@ -107,30 +125,28 @@ async function checkHidden(node, notes, hidden) {
   }));
 }
 
-export async function checkWithUsers(program, release, work, json) {
-  const say = (text) => console.log(`released: ${basename(release)}: ${text}`);
+async function checkDataFolder(node, work, json, say) {
   const [notes, snapshot] = [await json("notes.json"), await json("snapshot.json")];
-  // The node below delivers more files, which the backup does not know.
-  const fresh = join(work, "fresh");
-  await cp(join(work, "delivered"), fresh, { recursive: true });
-
-  const node = await nodeOver(program, release, work, join(work, "data"));
-  await node.start();
   const check = async (when) => {
-    await compare(`the data folder ${when}`, node, notes, work, snapshot);
-    await checkCredentials(node, notes);
+    const sessions = await compare(`the data folder ${when}`, node, notes, work, snapshot);
     say(`the responses, files and credentials are unchanged ${when}`);
+    return sessions;
   };
-  await check("at its own format level");
-  assert.equal(JSON.parse(node.command(["cluster", "raise", "--json"])).next, null);
-  await check("at the newest format level");
+  await node.start();
+  const { ana } = await check("at its own format level");
+  // The data of the latest release is at the newest format level until another one is added.
+  if ((await new Reader(node.url, ana).json("/api/v1/cluster/level")).next !== null) {
+    const { stdout } = await run(node.program, ["cluster", "raise", "--json", "--to", node.url]);
+    assert.equal(JSON.parse(stdout).next, null);
+    await check("at the newest format level");
+  }
   await node.stop();
   await node.start();
-  await check("after a restart");
+  const sessions = await check("after a restart");
   // Last, because opening a review link adds a visit to it.
   await checkLinksAndSessions(node, notes);
 
-  await checkHidden(node, notes, await json("hidden.json"));
+  await checkHidden(node, sessions, await json("hidden.json"));
   say("videos come back from the trash and from closed and sealed projects");
   const name = "ana@studio.example";
   const signedIn = await send(node, {}, "POST", "session", {
@@ -140,20 +156,26 @@ export async function checkWithUsers(program, release, work, json) {
   });
   await finishUploads(node, notes, join(work, "files"), (await signedIn.json()).token);
   say("unfinished uploads over tus and QUIC resume");
+  if (snapshot.level3) {
+    await checkLevel3(node, notes, sessions.ana);
+    say("upload links, pool tokens, the trash and rendering on demand work");
+  }
   await node.remove();
+}
 
-  const empty = join(work, "empty");
-  await mkdir(empty);
-  for (const part of ["blobs", "origin"]) await cp(join(work, "data", part), join(empty, part), { recursive: true });
-  for (const file of await readdir(join(work, "watched"))) await rm(join(work, "watched", file), { recursive: true });
-  await rm(join(work, "delivered"), { recursive: true });
-  await cp(fresh, join(work, "delivered"), { recursive: true });
-  await rm(join(work, "delivered", ".reelmesh", "cluster"));
-  const second = await nodeOver(program, release, work, empty);
-  await run(second.program, ["restore", join(work, "catalogue.backup"), "--config", second.config]);
-  await second.start();
-  await compare("the backup", second, notes, work, await json("restored.json"));
-  await checkCredentials(second, notes);
+async function checkBackup(node, work, json, say) {
+  await compare("the backup", node, await json("notes.json"), work, await json("restored.json"));
   say("the backup is restored completely");
-  await second.remove();
+  await node.remove();
+}
+
+export async function checkWithUsers(program, release, work, json) {
+  const say = (text) => console.log(`released: ${basename(release)}: ${text}`);
+  const { pending } = await json("notes.json");
+  const lost = await withoutCatalogue(work);
+  await Promise.all([
+    nodeOver(program, release, work).then((node) => checkDataFolder(node, work, json, say)),
+    restoredNode(program, release, lost).then((node) => checkBackup(node, lost, json, say)),
+    pending && checkPending(program, work, pending).then(() => say("offline uploads sync")),
+  ]);
 }
