@@ -22,24 +22,27 @@ import { pause, until } from "./wait.mjs";
 // A shell may have these for another node.
 for (const name of ["CONFIG", "DATA_DIR", "NODE", "JOIN_TOKEN"]) delete process.env[`REELMESH_${name}`];
 
-/** Benchmarks and long tests measure times, so their nodes get no shortcuts. */
-const measuresTimes = /\/(bench\/(scripts|support)|tests\/system\/long)\//.test(process.argv[1]);
 // Renders at the product's idle priority would starve behind other tests.
-if (!measuresTimes) process.env.REELMESH_TEST_NORMAL_PRIORITY ??= "1";
+const runsAlone = /\/(bench\/(scripts|support)|tests\/system\/long)\//.test(process.argv[1]);
+process.env.REELMESH_TEST_NORMAL_PRIORITY ??= runsAlone ? "0" : "1";
+/** Benchmarks and long tests have the machine to themselves and measure times, so their nodes get no shortcuts. */
+export const measuresTimes = process.env.REELMESH_TEST_NORMAL_PRIORITY === "0";
 
 const REGISTRY = join(import.meta.dirname, "../../target/gstreamer.registry");
 /** As the node sets it: GStreamer scans some plug-ins again if these variables differ. */
 const workerEnvironment = { GST_REGISTRY: REGISTRY, HOME: "/nonexistent", PATH: "/usr/local/bin:/usr/bin:/bin" };
 let isRegistryCurrent = false;
 
-/** Gives a new node a GStreamer plug-in registry, which saves it a scan of more than a second. */
-const copyRegistry = (node) => {
-  const copy = join(node.data, "gstreamer.registry");
-  if (existsSync(copy)) return;
-  if (!isRegistryCurrent) execFileSync(node.program, ["__worker", "--prepare"], { env: workerEnvironment });
+/** The path of a GStreamer plug-in registry. A copy of it saves a new node a scan of more than a second. */
+export const pluginRegistry = (program) => {
+  if (!isRegistryCurrent) execFileSync(program, ["__worker", "--prepare"], { env: workerEnvironment });
   isRegistryCurrent = true;
+  return REGISTRY;
+};
+
+const copyRegistry = (node) => {
   mkdirSync(node.data, { recursive: true, mode: 0o700 });
-  cpSync(REGISTRY, copy);
+  cpSync(pluginRegistry(node.program), join(node.data, "gstreamer.registry"), { force: false });
 };
 
 /** A node that can be stopped, killed and started again with the same data. */
@@ -106,10 +109,12 @@ export class TestNode {
    * when the node was killed may hold the ports for a moment.
    */
   async start(env) {
+    const foundsCluster = !existsSync(this.data) && !env?.REELMESH_JOIN_TOKEN;
     for (let attempt = 1; ; attempt += 1) {
       this.launch(env);
       try {
-        return await this.ready();
+        await this.ready();
+        return foundsCluster ? await this.formatLevel() : undefined;
       } catch (error) {
         const isTaken = !isRunning(this.child) && this.log.includes("Address already in use");
         if (!isTaken || attempt === 10) throw error;
@@ -139,6 +144,11 @@ export class TestNode {
       if (await isOk(`${this.url}/readyz`)) return;
     }
     throw new Error(`${this.name} is not ready after a minute`);
+  }
+
+  /** Waits until a new cluster has the newest format level. An earlier upload would keep it at the first one. */
+  async formatLevel() {
+    await until("the format level is raised", async () => !(await fetchJson(`${this.url}/api/v1/cluster/level`)).next);
   }
 
   /** Waits until the node has tested its encoders, which it does once, at its first start. */
@@ -205,6 +215,7 @@ export class TestCluster {
     const [first, ...others] = this.nodes;
     await this.run("cluster", "init", "--config", this.config, "--node", first.name);
     await first.start();
+    await first.formatLevel();
     for (const node of others) {
       const role = node.role ? ["--role", node.role] : [];
       await node.start({ REELMESH_JOIN_TOKEN: await this.run("token", "create", ...role, "--to", first.url) });

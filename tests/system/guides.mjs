@@ -34,6 +34,7 @@ const ROOT = join(import.meta.dirname, "../..");
 const GUIDES = join(ROOT, "docs/guides");
 /** With a PID namespace, the nodes of a guide can't outlive it. */
 const NAMESPACES = ["--mount", "--net", "--pid", "--mount-proc", "--kill-child"];
+const PARALLEL_GUIDES = 3;
 
 /** Values that differ between runs or between machines. */
 const VARIABLE = [
@@ -95,7 +96,7 @@ async function follow(guide) {
         if (!endedAsExpected()) return null;
         return shown === undefined ? [] : match(shown, result.output);
       };
-      const values = await eventually(attempt, mode === "retry" ? 60 : -1, 300);
+      const values = await eventually(attempt, mode === "retry" ? 60 : -1, 1000);
       console.log(`${name}$ ${command}\n${result.output}`.trimEnd());
       assert(endedAsExpected(), `${guide}.md: the last command exited with ${result.code}`);
       if (!values) {
@@ -154,4 +155,8 @@ const followAlone = async (guide) => {
   console.log(`== ${guide}: ${code === undefined ? "passed" : "FAILED"}\n${stdout}${stderr}`);
   if (code !== undefined) process.exitCode = 1;
 };
-await Promise.all(guides.map(followAlone));
+// All at once, a dozen nodes would compete for the CPU.
+const lanes = Array.from({ length: PARALLEL_GUIDES }, async () => {
+  while (guides.length > 0) await followAlone(guides.pop());
+});
+await Promise.all(lanes);

@@ -2,7 +2,7 @@
 # Sets up the namespaces that machine.mjs has created. Everything that it writes goes to a private tmpfs.
 #
 #   boot.sh network
-#   boot.sh machine NAME ADDRESS PROGRAM
+#   boot.sh machine NAME ADDRESS PROGRAM REGISTRY
 set -euo pipefail
 cd "$(dirname "$0")"
 if [ -z "${REELMESH_GUIDES_INSIDE:-}" ]; then
@@ -17,7 +17,7 @@ if [ "$1" = network ]; then
   ip link set switch up
   exit
 fi
-name=$2 address=$3 program=$4
+name=$2 address=$3 program=$4 registry=$5
 
 ip link set lo up
 ip link add eth0 type veth peer name "$name" netns 1
@@ -34,6 +34,7 @@ done
 for shim in shims/*.sh; do install -D "$shim" "/usr/local/bin/$(basename "$shim" .sh)"; done
 install -D -m 644 -t /etc/reelmesh ../../../packaging/cluster.toml
 install -D -m 644 -t /etc/systemd/system ../../../packaging/reelmesh.service
+install -D -m 644 "$registry" /usr/local/share/gstreamer.registry
 touch /usr/bin/reelmesh
 mount --bind "$program" /usr/bin/reelmesh
 

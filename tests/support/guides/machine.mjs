@@ -4,10 +4,12 @@ import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
+import { pluginRegistry } from "../node.mjs";
 import { atExit, run } from "../process.mjs";
 
 const PASSWORD = "correct horse battery";
 const PROLOGUE = 'unset COMMANDS; cd; source .variables; set -aeo pipefail; exec <<<"$PASSWORD"';
+const ENVIRONMENT = ["TERM=dumb", "NO_COLOR=1", "TZ=UTC", "REELMESH_TEST_NORMAL_PRIORITY=1"];
 const COMMAND_TIMEOUT_MS = 120_000;
 /** Switches to an ordinary user, who keeps only the capabilities that the `sudo` shim needs. */
 const AS_USER = [
@@ -23,8 +25,8 @@ export class Machine {
   static async boot(name, program) {
     const script = join(import.meta.dirname, "boot.sh");
     const address = `10.0.0.${/\d+$/.exec(name) ?? 100}`;
-    const args = ["--mount", "--net", "--uts", "bash", script, "machine", name, address, program];
-    const init = spawn("unshare", args, { stdio: ["ignore", "pipe", "inherit"] });
+    const boot = ["bash", script, "machine", name, address, program, pluginRegistry(program)];
+    const init = spawn("unshare", ["--mount", "--net", "--uts", ...boot], { stdio: ["ignore", "pipe", "inherit"] });
     const [message] = await Promise.race([once(init.stdout, "data"), once(init, "exit")]);
     if (!String(message).startsWith("booted")) throw new Error(`${name} did not boot`);
 
@@ -41,7 +43,7 @@ export class Machine {
    */
   async run(commands, isComplete) {
     const script = `${PROLOGUE}\n${commands}\nexport -p >~/.variables`;
-    const env = [`COMMANDS=${script}`, `PASSWORD=${PASSWORD}`, "TERM=dumb", "NO_COLOR=1", "TZ=UTC"];
+    const env = [`COMMANDS=${script}`, `PASSWORD=${PASSWORD}`, ...ENVIRONMENT];
     const terminal = ["script", "--quiet", "--return", "--command", 'eval "$COMMANDS"', "/dev/null"];
     const child = spawn("nsenter", [...this.enter, ...AS_USER, "env", ...env, ...terminal], {
       timeout: COMMAND_TIMEOUT_MS,
