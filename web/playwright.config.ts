@@ -1,5 +1,6 @@
 // Browser tests against real nodes. REELMESH names the binary, and LONG=1 runs the tests tagged @long instead.
 // The default set must fit CI's time limit (see CONTRIBUTING.md), so less central tests are tagged too.
+// A failed test leaves a screenshot and its nodes' logs. `--trace on` also records a trace.
 
 import { defineConfig } from "@playwright/test";
 import { launchOptions } from "./e2e/support/browser.mjs";
@@ -29,6 +30,9 @@ const DISABLED_FEATURES = [
   "PreconnectToSearch",
 ];
 
+/** Pages live for seconds, so optimising their code and collecting their garbage early would not pay off. */
+const V8_FLAGS = "--max-optimized-bytecode-size=0 --no-maglev --single-threaded-gc --min-semi-space-size=32";
+
 export default defineConfig({
   testDir: "e2e",
   testMatch: "**/*.spec.ts",
@@ -37,16 +41,15 @@ export default defineConfig({
   retries: 0,
   fullyParallel: true,
   workers: isLong ? 1 : 2,
-  // Many steps wait for a background render, which gets only the CPU time that concurrent tests leave.
-  timeout: isLong ? 900_000 : 300_000,
-  expect: { timeout: 90_000 },
-  reporter: "list",
+  timeout: isLong ? 900_000 : 120_000,
+  expect: { timeout: 30_000 },
+  reporter: [["list"], ["junit", { outputFile: "../target/test-logs/browser.xml" }]],
   use: {
-    launchOptions: launchOptions([`--disable-features=${DISABLED_FEATURES}`]),
+    launchOptions: launchOptions([`--disable-features=${DISABLED_FEATURES}`, `--js-flags=${V8_FLAGS}`]),
     viewport: { width: 1440, height: 900 },
-    actionTimeout: 90_000,
+    // Without a GPU, each frame of an animation is painted in software.
+    contextOptions: { reducedMotion: "reduce" },
+    actionTimeout: 30_000,
     screenshot: "only-on-failure",
-    // DOM snapshots would make every test a quarter slower. `--trace on` records them.
-    trace: { mode: "retain-on-failure", screenshots: false, snapshots: false },
   },
 });

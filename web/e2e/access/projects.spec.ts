@@ -7,11 +7,12 @@ import {
   chooseFromMenu,
   expectText,
   menuItem,
+  navigate,
   openLibrary,
   openProject,
-  openVideo,
   press,
   selectVideos,
+  showVideo,
 } from "../support/ui.mjs";
 
 test.use({ seed: "team" });
@@ -49,10 +50,12 @@ test(
   },
 );
 
-test("asks before a move that affects a bin, a review link and a string-out", async ({
+test("asks before a move that affects a bin, a review link and a string-out, and shows a deletion", async ({
   page,
+  node,
   api,
   videos,
+  errors,
 }) => {
   const { id, project: source } = videos.main;
   const currentProject = poll(async () => (await api.get(`/videos/${id}`)).project);
@@ -79,6 +82,16 @@ test("asks before a move that affects a bin, a review link and a string-out", as
   await currentProject.not.toBe(source);
   await button(page, "Undo").click();
   await currentProject.toBe(source);
+
+  await test.step("the open video shows who deleted it, and is restored", async () => {
+    errors.allow(/404/);
+    await showVideo(page, videos.main);
+    await new Client(node.url, node.seed.sessions.ben).delete(`/videos/${id}`);
+    await expect(page.getByRole("heading", { level: 1, name: /was deleted$/ })).toBeVisible();
+    await expectText(page, "Ben Ito moved it to the trash");
+    await button(page, "Restore").click();
+    await expect(page.locator(".timeline")).toBeVisible();
+  });
 });
 
 test("warns an administrator who would lose access to a sealed project", async ({ page }) => {
@@ -128,16 +141,6 @@ test("changes and removes a member with the keyboard", { tag: "@long" }, async (
   await members.toMatchObject(manager);
 });
 
-test("shows who deleted the open video and restores it", async ({ page, node, videos, errors }) => {
-  errors.allow(/404/);
-  await openVideo(page, videos.main);
-  await new Client(node.url, node.seed.sessions.ben).delete(`/videos/${videos.main.id}`);
-  await expect(page.getByRole("heading", { level: 1, name: /was deleted$/ })).toBeVisible();
-  await expectText(page, "Ben Ito moved it to the trash");
-  await button(page, "Restore").click();
-  await expect(page.locator(".timeline")).toBeVisible();
-});
-
 test("uploads into the open project, or into the chosen one", async ({ page, api }) => {
   const upload = async (name) => {
     await page
@@ -149,7 +152,7 @@ test("uploads into the open project, or into the chosen one", async ({ page, api
   const [coast, library] = [await project(api, "Coast"), await project(api, "Library")];
   await page.goto("/upload");
   await expect(page.getByLabel("Upload to project")).toHaveValue(library.id);
-  await page.goto(`/?project=${coast.id}`);
+  await navigate(page, `/?project=${coast.id}`);
   await page.getByRole("link", { name: "Upload", exact: true }).click();
   await expect(page.getByLabel("Upload to project")).toHaveValue(coast.id);
   expect(await upload("first.mp4")).toBe(coast.id);

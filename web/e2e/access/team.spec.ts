@@ -9,12 +9,13 @@ import {
   chooseFromMenu,
   expectText,
   heading,
+  navigate,
   nextPaint,
   openLibrary,
   openProject,
-  openVideo,
   pollVideo,
   selectVideos,
+  showVideo,
 } from "../support/ui.mjs";
 
 const card = (page, name) => page.locator("a.card", { hasText: name });
@@ -26,21 +27,19 @@ test("the first administrator invites an editor, who works in one project until 
   videos,
 }) => {
   const clip = (name) => makeVideo(`${node.folder}/${name}`, { seconds: 1 });
-  const acceptInvitation = async (page, link) => {
-    await page.goto("/");
-    await expect(page).toHaveURL(/\/sign-in$/);
-    await choosePassword(page, link.trim(), PASSWORD);
-  };
 
-  await acceptInvitation(ana, node.command(["people", "add", "ana@studio.example", "--admin"]));
+  const firstInvitation = node.command(["people", "add", "ana@studio.example", "--admin"]);
+  await ana.goto("/");
+  await expect(ana).toHaveURL(/\/sign-in$/);
+  await choosePassword(ana, firstInvitation, PASSWORD);
   await test.step("a private video plays", async () => {
-    await openVideo(ana, videos.main);
+    await showVideo(ana, videos.main);
     await ana.$eval("video", (video) => video.play());
     await pollVideo(ana, "currentTime").toBeGreaterThan(0.2);
   });
 
   const dialog = ana.getByRole("dialog");
-  await ana.goto("/projects");
+  await navigate(ana, "/projects");
   await button(ana, "New project").click();
   await dialog.getByLabel("Name").fill("Coast");
   await button(dialog, "Create project").click();
@@ -56,8 +55,8 @@ test("the first administrator invites an editor, who works in one project until 
   const invitation = await dialog.locator("pre").textContent();
 
   const ben = await newPage();
-  await acceptInvitation(ben, invitation);
-  await ben.goto("/upload");
+  await choosePassword(ben, invitation.trim(), PASSWORD);
+  await navigate(ben, "/upload");
   await ben.getByTestId("file-picker").setInputFiles(await clip("coast.mov"));
   // Loading another URL would interrupt the upload.
   await ben.getByRole("link", { name: "Library" }).first().click();
@@ -81,11 +80,11 @@ test("the first administrator invites an editor, who works in one project until 
   await test.step("restoring from the trash is recorded in the audit log", async () => {
     const { value: session } = (await ben.context().cookies()).find(({ name }) => name === "reelmesh_token");
     await new Client(node.url, session).delete(`/videos/${videos.main.id}`);
-    await ben.goto("/trash");
+    await navigate(ben, "/trash");
     await expectText(ben, "by Ben Ito");
     await button(ben, `Restore: ${videos.main.filename}`).click();
     await expectText(ben, "The trash is empty");
-    await ana.goto("/history");
+    await navigate(ana, "/history");
     await expectText(ana, `Ben Ito restored ${videos.main.filename} from the trash`);
   });
 
@@ -153,7 +152,7 @@ test.describe("with users", () => {
     await expect(coast).toBeVisible();
   });
 
-  // A forbidden request is logged as a console error, which fails the test.
+  // A forbidden request is logged as a console error, which fails the test. Each page is loaded by its URL.
   for (const role of ["viewer", "reviewer", "editor", "manager"])
     test(
       `no page makes a forbidden request for the role "${role}"`,

@@ -9,6 +9,7 @@ import {
   expectText,
   heading,
   menuItem,
+  navigate,
   openAccountMenu,
   press,
 } from "../support/ui.mjs";
@@ -18,6 +19,8 @@ test.use({ seed: "team" });
 /** Makes the UI believe that single sign-on is configured. A system test covers it with a real identity provider. */
 const enableSso = (page, edit = (me) => me) =>
   editResponses(page, "**/api/v1/me", (me) => edit({ ...me, has_directory: true }));
+
+const NO_LEADER = { code: "no_leader", detail: "The cluster has no leader." };
 
 const FAILING_WEBHOOK = {
   id: "01930d5d-0000-7000-8000-0000000000d1",
@@ -47,7 +50,11 @@ const FAILED_DELIVERY = {
   error: null,
 };
 
-test("creates a group, gives it a role, and removes it with undo", async ({ page, api }) => {
+test("creates a group, gives it a role, removes it with undo, and invites a user", async ({
+  page,
+  api,
+  errors,
+}) => {
   await enableSso(page);
   await page.goto("/people");
   const dialog = page.getByRole("dialog");
@@ -83,33 +90,37 @@ test("creates a group, gives it a role, and removes it with undo", async ({ page
   await expect(row("Grading")).toHaveCount(0);
   await press(page, "Control+z");
   await expect(row("Grading")).toBeVisible();
+
+  await test.step("the invitation link is shown if adding the user to the project fails", async () => {
+    errors.allow(/503/);
+    await page.route("**/members/*", (route) => route.fulfill({ status: 503, json: NO_LEADER }), {
+      times: 1,
+    });
+    await button(page, "Invite user").click();
+    await dialog.getByLabel("Email or username").fill("lou");
+    await dialog.getByLabel("Project", { exact: true }).selectOption("Coast");
+    await expectAccessible(page, "invite dialog");
+    await button(dialog, "Invite").click();
+    await expectText(dialog, `lou was invited, but adding them to Coast failed. ${NO_LEADER.detail}`);
+    await expectText(dialog, "/invitation?code=");
+    await button(dialog, "Try again").click();
+    await expectText(dialog, "lou was added to Coast with the role Viewer.");
+    await expectText(page.getByRole("row", { name: /^lou/ }), "Coast");
+  });
 });
 
-test("shows the invitation link if adding the user to the project fails", async ({ page, errors }) => {
-  errors.allow(/503/);
-  const json = { code: "no_leader", detail: "The cluster has no leader." };
-  await page.route("**/members/*", (route) => route.fulfill({ status: 503, json }), { times: 1 });
-  await page.goto("/people");
-  const dialog = page.getByRole("dialog");
-  await button(page, "Invite user").click();
-  await dialog.getByLabel("Email or username").fill("lou");
-  await dialog.getByLabel("Project", { exact: true }).selectOption("Coast");
-  await expectAccessible(page, "invite dialog");
-  await button(dialog, "Invite").click();
-  await expectText(dialog, `lou was invited, but adding them to Coast failed. ${json.detail}`);
-  await expectText(dialog, "/invitation?code=");
-  await button(dialog, "Try again").click();
-  await expectText(dialog, "lou was added to Coast with the role Viewer.");
-  await expectText(page.getByRole("row", { name: /^lou/ }), "Coast");
-});
-
-test("the account menu saves the theme, and stays on the page if signing out fails", async ({
+test("the account pages save the theme, report a failed sign-out, and link single sign-on", async ({
   page,
   errors,
 }) => {
   errors.allow(/503/);
-  const json = { code: "no_leader", detail: "The cluster has no leader." };
-  await page.route("**/api/v1/session", (route) => route.fulfill({ status: 503, json }));
+  await page.route("**/api/v1/session", (route) => route.fulfill({ status: 503, json: NO_LEADER }));
+  let isConnected = false;
+  await enableSso(page, (me) => ({ ...me, person: { ...me.person, is_by_directory: isConnected } }));
+  await page.route("**/api/v1/sign-in/oidc*", (route) => {
+    isConnected = true;
+    return route.fulfill({ status: 303, headers: { location: "/account" } });
+  });
   await page.goto("/");
   await openAccountMenu(page);
   await expect(menuItem(page, "Settings")).toBeFocused();
@@ -122,24 +133,16 @@ test("the account menu saves the theme, and stays on the page if signing out fai
 
   await openAccountMenu(page);
   await menuItem(page, "Sign out").click();
-  await expectText(page, json.detail);
+  await expectText(page, NO_LEADER.detail);
   await expect(page).toHaveURL("/account");
-});
 
-test("offers to connect an account to single sign-on", async ({ page }) => {
-  let isConnected = false;
-  await enableSso(page, (me) => ({ ...me, person: { ...me.person, is_by_directory: isConnected } }));
-  await page.route("**/api/v1/sign-in/oidc*", (route) => {
-    isConnected = true;
-    return route.fulfill({ status: 303, headers: { location: "/account" } });
-  });
-  await page.goto("/account");
+  await press(page, "Escape");
   await button(page, "Link your SSO account").click();
   await expectText(page, "Your SSO account is linked.");
 });
 
 inEachLayout(() => {
-  test("the team's pages are accessible", async ({ page, api, videos }) => {
+  test("the team's pages and the sign-in page are accessible", async ({ page, context, api, videos }) => {
     await api.post("/groups", { name: "Grading" });
     await api.post("/rules", { name: "Selects", preset: "dnxhr-lb", filter: { tags: "Select" } });
     await api.post("/api-tokens", { name: "edit bay" });
@@ -149,6 +152,7 @@ inEachLayout(() => {
     const list = (item) => (route) => route.fulfill({ json: { items: [item], total: 1, next_cursor: null } });
     await page.route("**/api/v1/webhooks", list(FAILING_WEBHOOK));
     await page.route("**/api/v1/webhooks/*/deliveries", list(FAILED_DELIVERY));
+    await page.goto("/account");
     for (const [path, text] of [
       ["/account", "ana@studio.example"],
       ["/people", "Grading"],
@@ -160,7 +164,7 @@ inEachLayout(() => {
       ["/rules", "Selects"],
       ["/webhooks", "hooks.example"],
     ]) {
-      await page.goto(path);
+      await navigate(page, path);
       await expectText(page.getByRole("main"), text);
       for (const summary of await page.locator(".settings-page summary").all()) await summary.click();
       await expectAccessible(page);
@@ -168,12 +172,12 @@ inEachLayout(() => {
     await chooseFromMenu(page, "Actions for hooks.example", "Recent deliveries");
     await expectText(page.getByRole("dialog"), FAILED_DELIVERY.subject);
     await expectAccessible(page, "deliveries");
-    await page.goto("/rules");
+    await navigate(page, "/rules");
     await button(page, "Add rule").click();
     await expectAccessible(page, "new rule");
-  });
 
-  test("the sign-in page is accessible", async ({ page, context }) => {
+    // The open page would report its lost session as an error.
+    await page.goto("about:blank");
     await context.clearCookies();
     await page.goto("/");
     await expect(page).toHaveURL(/\/sign-in$/);

@@ -1,7 +1,7 @@
 import { makeFilm } from "../../../tests/support/files.mjs";
 import { Client } from "../support/client.mjs";
 import { expect, poll, clusterTest as test } from "../support/fixtures.mjs";
-import { limitDownload, playable } from "../support/page.mjs";
+import { playable } from "../support/page.mjs";
 import {
   button,
   chooseFromMenu,
@@ -13,18 +13,25 @@ import {
   press,
 } from "../support/ui.mjs";
 
-const SECONDS = 40;
+/** Holds back a node's segments after the first, until the returned function is called. `page.route` would disable the cache. */
+async function holdLaterSegments(page, node) {
+  const session = await page.context().newCDPSession(page);
+  session.once("Fetch.requestPaused", ({ requestId }) =>
+    session.send("Fetch.continueRequest", { requestId }),
+  );
+  await session.send("Fetch.enable", { patterns: [{ urlPattern: `${node.url}/*.m4s` }] });
+  return () => session.send("Fetch.disable");
+}
 
 test("the web UI fails over to another node during playback, and returns", async ({
   page,
   cluster,
   errors,
 }) => {
-  test.slow();
   const [home, other] = cluster.nodes;
   errors.allow(/net::ERR_|503/);
   const api = new Client(other.url);
-  const file = await makeFilm(`${cluster.folder}/reel.mp4`, `testsrc2=s=480x270:r=25:d=${SECONDS}`, 50);
+  const file = await makeFilm(`${cluster.folder}/reel.mp4`, "testsrc2=s=160x90:r=25:d=14", 50);
   const { id } = await api.waitForVideo(await api.upload(file));
 
   // On a busy machine, the node at the other site can seem nearer, and would serve the video from the start.
@@ -36,7 +43,7 @@ test("the web UI fails over to another node during playback, and returns", async
     if (response.ok() && !response.url().startsWith(home.url) && !response.url().endsWith("/ping"))
       servedElsewhere.push(`${response.request().method()} ${response.url()}`);
   });
-  const navigate = (name) => page.getByRole("link", { name, exact: true }).click();
+  const follow = (name) => page.getByRole("link", { name, exact: true }).click();
 
   // The UI loads all its scripts in the background, so that every page still opens once its node is gone.
   const { all: files } = await (await fetch(`${home.url}/routes.json`)).json();
@@ -47,20 +54,16 @@ test("the web UI fails over to another node during playback, and returns", async
     last,
   );
 
-  // The limit keeps the player from buffering the whole video.
-  const limit = await limitDownload(page);
-  await limit(100_000);
+  const release = await holdLaterSegments(page, home);
   await page.locator("a.card").click();
   await playable(page);
   await button(page, "Play").first().click();
   await pollVideo(page, "currentTime").toBeGreaterThan(1);
-  expect(await page.$eval("video", ({ buffered }) => buffered.end(buffered.length - 1))).toBeLessThan(
-    SECONDS - 5,
-  );
+  expect(await page.$eval("video", ({ buffered }) => buffered.end(buffered.length - 1))).toBeLessThan(7);
   expect(servedElsewhere).toEqual([]);
 
   await home.kill();
-  await limit(-1);
+  await release();
   await expectText(page, "Switched to north-2");
   await page.$eval("video", (video) => {
     video.playbackRate = 8;
@@ -79,11 +82,11 @@ test("the web UI fails over to another node during playback, and returns", async
   });
 
   await test.step("other pages open", async () => {
-    await navigate("Library");
+    await follow("Library");
     await expectText(page.locator("a.card"), "Renamed there.mp4");
     await poll(() => page.locator("img.poster").evaluate((image) => image.naturalWidth)).toBeGreaterThan(0);
     for (const name of ["Jobs", "Nodes"]) {
-      await navigate(name);
+      await follow(name);
       await expect(heading(page, name)).toBeVisible();
     }
     await expectText(page.getByRole("region", { name: "Alerts" }), "north-1 is offline");
@@ -93,7 +96,7 @@ test("the web UI fails over to another node during playback, and returns", async
   await expect(page.getByText("Switched to north-2")).toHaveCount(0);
   await expect(page.getByText("north-1 is offline")).toHaveCount(0);
   servedElsewhere.length = 0;
-  await navigate("Library");
+  await follow("Library");
   await expect(page.locator("a.card")).toBeVisible();
   expect(servedElsewhere).toEqual([]);
 });

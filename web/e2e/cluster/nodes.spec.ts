@@ -42,19 +42,7 @@ test("drains a node with undo, and creates a join token", async ({ page, api }) 
   await expectText(page, /rmj-\w/);
 });
 
-test("reports a lost majority and refuses to remove the only copy of originals", async ({ page }) => {
-  await fakeCluster(page, { nodes: [{ leader: false }, { state: "away" }, { state: "away" }] });
-  await page.goto("/nodes");
-  await expectText(alerts(page), "studio-2 is offline");
-  await expectText(alerts(page), "Only 1 of 3 voters is online, but a quorum requires 2.");
-
-  await button(page, "Remove studio-1").click();
-  const dialog = page.getByRole("dialog", { name: /Remove studio-1/ });
-  await expectText(dialog, /\d+ originals are stored only on this node/);
-  await expect(button(dialog, "Remove permanently")).toBeDisabled();
-});
-
-test("shows the progress of a rolling upgrade", async ({ page }) => {
+test("shows the progress of a rolling upgrade, and a lost majority", async ({ page }) => {
   const state = { nodes: [{}, {}, {}] };
   const progress = alerts(page).locator(".alert-progress");
   const show = async (nodes, level) => {
@@ -79,6 +67,17 @@ test("shows the progress of a rolling upgrade", async ({ page }) => {
 
   await show([UPGRADED, UPGRADED, UPGRADED], { level: 99 });
   await expect(progress).toHaveCount(0);
+
+  await test.step("without a majority, the only copy of originals can't be removed", async () => {
+    await show([{ leader: false }, { state: "away" }, { state: "away" }]);
+    await expectText(alerts(page), "studio-2 is offline");
+    await expectText(alerts(page), "Only 1 of 3 voters is online, but a quorum requires 2.");
+
+    await button(page, "Remove studio-1").click();
+    const dialog = page.getByRole("dialog", { name: /Remove studio-1/ });
+    await expectText(dialog, /\d+ originals are stored only on this node/);
+    await expect(button(dialog, "Remove permanently")).toBeDisabled();
+  });
 });
 
 inEachLayout(() => {

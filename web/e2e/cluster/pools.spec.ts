@@ -4,7 +4,7 @@ import { expectAccessible } from "../support/accessibility.mjs";
 import { expect, test } from "../support/fixtures.mjs";
 import { makeVideo } from "../support/media.mjs";
 import { startPoolWorker } from "../support/pools.mjs";
-import { button, expectText } from "../support/ui.mjs";
+import { button, expectText, navigate } from "../support/ui.mjs";
 
 test.use({ seed: "empty", viewport: { width: 390, height: 844 } });
 
@@ -27,13 +27,14 @@ test("a pool worker renders a waiting video, and stops when its token is revoked
   await expectText(pool, "No workers");
 
   await expectText(page.locator(".node").first(), "Paused");
-  const id = await api.upload(await makeVideo(join(node.folder, "Night shoot.mov"), { seconds: 2 }));
+  const id = await api.upload(await makeVideo(join(node.folder, "Night shoot.mov"), { seconds: 1 }));
   await expect(fact("Queued jobs")).toHaveText("1");
   await expect(fact("Workers wanted")).toHaveText("1");
   const reason = "Waiting for a worker to join pool night.";
   const other = await newPage();
+  await other.goto("/jobs");
   for (const path of ["/jobs", "/", `/videos/${id}`]) {
-    await other.goto(path);
+    await navigate(other, path);
     await expectText(other, reason);
   }
 

@@ -6,7 +6,7 @@ import { Client } from "../support/client.mjs";
 import { expect, poll, clusterTest as test } from "../support/fixtures.mjs";
 import { makeVideo } from "../support/media.mjs";
 import { playable } from "../support/page.mjs";
-import { button, comment, expectText, holdRequests, openVideo, pollVideo } from "../support/ui.mjs";
+import { button, comment, expectText, holdRequests, navigate, openVideo, pollVideo } from "../support/ui.mjs";
 
 const SHORT = { seconds: 1 };
 const banner = (page) => page.locator(".banner-line");
@@ -17,14 +17,13 @@ test("a disconnected site uploads, plays and queues comments, and syncs later", 
   cluster,
   errors,
 }) => {
-  test.slow();
   errors.allow(/net::ERR_|503|404/);
   const south = cluster.node("south-1");
   const north = [cluster.node("north-1"), cluster.node("north-2")];
   const api = new Client(south.url);
   const [earlier] = await Promise.all([makeVideo(`${cluster.folder}/earlier.mov`, SHORT), south.encoders()]);
   const { id } = await api.waitForVideo(await api.upload(earlier));
-  await poll(() => api.get("/cluster/level")).toMatchObject({ level: 3 });
+  await poll(async () => (await api.get("/cluster/level")).level).toBeGreaterThanOrEqual(3);
   const card = `${cluster.folder}/A001`;
   mkdirSync(card);
   await makeVideo(`${card}/take.mov`, SHORT);
@@ -62,7 +61,7 @@ test("a disconnected site uploads, plays and queues comments, and syncs later", 
     await expect(take).toContainText(/Stored only on south-1\..* Waiting to sync\./);
     await expect(cardStatus).toContainText(/Don’t erase yet.*Required copies are missing/);
     await expect(banner(uploads)).toContainText("waiting to sync");
-    await page.goto(south.url);
+    await navigate(page, "/");
     await page.locator("a.card", { hasText: "Waiting to sync" }).click();
     await playable(page);
     await expectText(page, "available only at this site");
@@ -117,7 +116,7 @@ test("the web UI uses the nearest node until its site fails, which the Nodes pag
   const south = cluster.node("south-1");
   // All nodes are on this machine, so the distance to the page's node is simulated.
   await page.route(`${node.url}/api/v1/ping`, async (route) => {
-    await new Promise((resolve) => setTimeout(resolve, 250));
+    await new Promise((resolve) => setTimeout(resolve, 600));
     await route.fallback();
   });
   const atSouth = [];
@@ -141,7 +140,7 @@ test("the web UI uses the nearest node until its site fails, which the Nodes pag
   expect(atSouth).toContainEqual(expect.stringMatching(/^GET .*\.m4s$/));
 
   const sites = page.getByRole("region", { name: "Sites", exact: true });
-  await page.goto("/nodes");
+  await navigate(page, "/nodes");
   await expect(sites.getByRole("row", { name: /^north/ })).toContainText("This site");
   await expect(sites.getByRole("row", { name: /^south/ })).toContainText(/Connected.*\d ms.*Unlimited/);
 

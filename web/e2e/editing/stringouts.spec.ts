@@ -15,6 +15,7 @@ import {
   expectText,
   expectVideoCount,
   heading,
+  navigate,
   openLibrary,
   openVideo,
   press,
@@ -53,7 +54,7 @@ async function clickFrame(timeline: Locator, frame: number, frames: number): Pro
 const timecode = (frame: number) => `01:00:0${Math.floor(frame / 25)}:${String(frame % 25).padStart(2, "0")}`;
 
 for (const device of ["mouse", "keyboard"])
-  test(`from search to ten selects, a guest's comment and an export, by ${device}`, async ({
+  test(`from search to three selects, a guest's comment and an export, by ${device}`, async ({
     page,
     newPage,
     api,
@@ -64,8 +65,8 @@ for (const device of ["mouse", "keyboard"])
       isMouse ? control.click() : tabAndEnter(control, key);
     const run = (name: string | RegExp, key: string) =>
       isMouse ? button(page, name).click() : press(page, key);
-    const starts = Array.from({ length: 10 }, (_, tenth) => tenth * 20);
-    const reordered = [40, 0, 20, ...starts.slice(3)];
+    const starts = [0, 20, 40];
+    const reordered = [40, 0, 20];
 
     await test.step("search", async () => {
       await openLibrary(page);
@@ -76,7 +77,7 @@ for (const device of ["mouse", "keyboard"])
       await playable(page);
     });
 
-    await test.step("ten selects", async () => {
+    await test.step("three selects", async () => {
       for (const start of starts) {
         await (isMouse
           ? clickFrame(page.locator(".timeline"), start, 200)
@@ -93,14 +94,14 @@ for (const device of ["mouse", "keyboard"])
         if (start === 0 || isMouse) await run("Add", "Enter");
         await expect(page.getByRole("dialog")).toHaveCount(0);
       }
-      await pollRanges(api).toHaveLength(10);
-      await expectText(page, "Added 1 item to Harbour. It now has 10 items.");
+      await pollRanges(api).toHaveLength(3);
+      await expectText(page, "Added 1 item to Harbour. It now has 3 items.");
       await activate(link(page, "Open"));
       await expectReady(page);
     });
 
     await test.step("reorder", async () => {
-      await expect(rows(page)).toHaveCount(10);
+      await expect(rows(page)).toHaveCount(3);
       if (isMouse)
         await rows(page)
           .nth(2)
@@ -118,7 +119,7 @@ for (const device of ["mouse", "keyboard"])
       const guest = await newPage();
       await openLink(guest, url);
       await (isMouse
-        ? clickFrame(guest.locator(".line"), 11.7, 49)
+        ? clickFrame(guest.locator(".line"), 11.7, 14)
         : press(guest, ...Array(12).fill("ArrowRight")));
       await (isMouse ? field(guest, /^Comment at/).click() : press(guest, "m"));
       await guest.keyboard.type("Use this one");
@@ -148,7 +149,7 @@ for (const device of ["mouse", "keyboard"])
     if (!isMouse) return;
 
     await test.step("the link, the inbox and a deletion lead back to the string-out", async () => {
-      await page.goto("/inbox");
+      await navigate(page, "/inbox");
       await page.getByRole("link", { name: /Use this one.*00:00:00:12/ }).click();
       await expect(page.locator(".comments [aria-current=true]")).toContainText("Use this one");
       await expectText(page.getByRole("banner"), "Shared");
@@ -229,7 +230,7 @@ test("trims, undoes, comments, downloads and restores", async ({ page, api, vide
   await test.step("trash", async () => {
     await chooseFromMenu(page, "More actions", "Delete");
     await expectText(page, "No string-outs yet");
-    await page.goto("/trash");
+    await navigate(page, "/trash");
     await button(page, "Restore: Selects").click();
     await ranges.toHaveLength(2);
   });

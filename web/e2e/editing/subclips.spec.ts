@@ -81,6 +81,12 @@ test("creates, renames, renders, deletes and exports subclips with the keyboard"
   expect(name).toMatch(/^A003_C012.*\.edl$/);
   expect(text.match(/^\d{3} /gm)).toHaveLength(4);
   expect(text).toContain("Harbour at dawn");
+
+  await test.step("renaming the video keeps its extension", async () => {
+    await chooseFromMenu(page, "More actions", "Rename");
+    await enter(page, "A003 final");
+    await poll(() => api.get(`/videos/${videos.main.id}`)).toMatchObject({ filename: "A003 final.mov" });
+  });
 });
 
 test("plays, loops and trims a subclip", { tag: "@long" }, async ({ page, api, videos }) => {
@@ -154,11 +160,4 @@ test("reorders subclips and zooms the timeline", { tag: "@long" }, async ({ page
   await poll(clipWidth).toBeGreaterThan(before * 2);
   await press(page, "-", "-", "-");
   await poll(clipWidth).toBe(before);
-});
-
-test("renaming a video keeps its extension", async ({ page, api, videos }) => {
-  await openVideo(page, videos.main);
-  await chooseFromMenu(page, "More actions", "Rename");
-  await enter(page, "A003 final");
-  await poll(() => api.get(`/videos/${videos.main.id}`)).toMatchObject({ filename: "A003 final.mov" });
 });

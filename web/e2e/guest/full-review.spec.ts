@@ -1,6 +1,6 @@
 import { expect, PHONE, poll, test } from "../support/fixtures.mjs";
 import { giveName } from "../support/guest.mjs";
-import { button, comment, expectText, pollVideo } from "../support/ui.mjs";
+import { button, comment, expectText, navigate, pollVideo } from "../support/ui.mjs";
 
 test.use({ seed: "team" });
 
@@ -23,7 +23,6 @@ test("guests and the team review two versions through one link", async ({
   videos,
   errors,
 }) => {
-  test.slow();
   errors.allow(/40[14].*\/r\//);
   const { second: older, main: newer } = videos;
   await api.patch(`/videos/${older.id}`, { filename: "cut_v3.mov" });
@@ -112,7 +111,7 @@ test("guests and the team review two versions through one link", async ({
   await test.step("a manager moves whole threads to the trash", async () => {
     for (const { id } of await comments()) await api.delete(`/markers/${id}`);
     await expect(jon.getByText(TEXT)).toHaveCount(0);
-    await ana.goto("/trash");
+    await navigate(ana, "/trash");
     await expectText(ana, "2 replies");
     await button(ana, `Restore: “${TEXT}”`).click();
     await expectText(jon, "darker in the next cut");
@@ -140,7 +139,7 @@ test("guests and the team review two versions through one link", async ({
     await button(mia, "Approve").click();
     await poll(() => listed("review=approved")).toEqual(["cut_v4.mov"]);
     expect(await listed("waits_for=Spot")).toEqual([]);
-    for (const page of [ana, ben]) await page.goto(`/videos/${newer.id}`);
+    for (const page of [ana, ben]) await navigate(page, `/videos/${newer.id}`);
     await button(ben, "Approve").click();
     await expectText(ana, "Ben Ito approved");
   });

@@ -11,7 +11,7 @@ import {
 } from "../support/colours.mjs";
 import { expect, PHONE, poll, test } from "../support/fixtures.mjs";
 import { createLink, loadPlayer, openLink } from "../support/guest.mjs";
-import { button, expectText, pollVideo, press } from "../support/ui.mjs";
+import { button, expectText, nextPaint, pollVideo, press } from "../support/ui.mjs";
 
 const title = (page, name) => page.getByRole("heading", { name });
 
@@ -122,44 +122,48 @@ const smallTargets = (controls) =>
     })
     .map((control) => control.getAttribute("aria-label") ?? control.textContent);
 
-for (const [width, textSize, colorScheme] of [
+const LAYOUTS = [
   [390, "100%", "light"],
   [320, "200%", "dark"],
   [1280, "100%", "dark"],
-])
-  test(`the guest UI is accessible at ${width} px with text at ${textSize}`, async ({
-    page,
-    api,
-    videos,
-    errors,
-  }) => {
-    errors.allow(/40[14]/);
-    await api.post(`/videos/${videos.main.id}/markers`, {
-      in_frame: 9,
-      text: "Regraded",
-      author: "Mia",
-      shared: true,
-    });
-    const revoked = await createLink(api, [videos.main]);
-    await api.patch(`/shares/${revoked.id}`, { ended: true });
-    await page.setViewportSize({ width, height: 844 });
-    await page.emulateMedia({ colorScheme });
-    for (const [state, link, selector] of [
-      [
-        "one video",
-        await createLink(api, [videos.main], { welcome: "Welcome", download: ["original"] }),
-        ".note",
-      ],
-      ["several videos", await createLink(api, [videos.main, videos.silent, videos.failed]), ".films"],
-      ["password", await createLink(api, [videos.main], { passphrase: "open sesame" }), "input"],
-      ["revoked", revoked, "h1"],
-    ]) {
-      await page.goto(link.url);
+];
+
+test("the guest UI is accessible at three widths, also with large text", async ({
+  page,
+  api,
+  videos,
+  errors,
+}) => {
+  errors.allow(/40[14]/);
+  await api.post(`/videos/${videos.main.id}/markers`, {
+    in_frame: 9,
+    text: "Regraded",
+    author: "Mia",
+    shared: true,
+  });
+  const revoked = await createLink(api, [videos.main]);
+  await api.patch(`/shares/${revoked.id}`, { ended: true });
+  for (const [state, link, selector] of [
+    [
+      "one video",
+      await createLink(api, [videos.main], { welcome: "Welcome", download: ["original"] }),
+      ".note",
+    ],
+    ["several videos", await createLink(api, [videos.main, videos.silent, videos.failed]), ".films"],
+    ["password", await createLink(api, [videos.main], { passphrase: "open sesame" }), "input"],
+    ["revoked", revoked, "h1"],
+  ]) {
+    await page.goto(link.url);
+    for (const [width, textSize, colorScheme] of LAYOUTS) {
+      await page.setViewportSize({ width, height: 844 });
+      await page.emulateMedia({ colorScheme });
       await expect(page.locator(selector).first()).toBeVisible();
       await page.evaluate((size) => document.documentElement.style.setProperty("font-size", size), textSize);
+      await nextPaint(page);
       // This rule reports controls that happen to be scrolled under the sticky comment field. The next check is stricter.
-      await expectAccessible(page, state, { "target-size": { enabled: false } });
+      await expectAccessible(page, `${state} at ${width} px`, { "target-size": { enabled: false } });
       const small = await page.$$eval("button, a, select, input:not([type=range]), textarea", smallTargets);
-      expect.soft(small, `${state}: touch targets that are too small`).toEqual([]);
+      expect.soft(small, `${state} at ${width} px: touch targets that are too small`).toEqual([]);
     }
-  });
+  }
+});

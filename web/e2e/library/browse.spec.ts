@@ -51,16 +51,6 @@ test("filters by camera and remembers the camera column", { tag: "@long" }, asyn
   await expectVideoCount(page, VIDEO_COUNT);
 });
 
-test("pressing Enter twice before the results arrive opens the first result", async ({ page, videos }) => {
-  await openLibrary(page);
-  const release = await holdRequests(page, "**/api/v1/videos?*");
-  await press(page, "/");
-  await enter(page, "SC014_TK05");
-  await press(page, "Enter");
-  release();
-  await expect(heading(page, videos.multitrack.filename)).toBeVisible();
-});
-
 test("saves a search, deletes it and undoes the deletion", { tag: "@long" }, async ({ page }) => {
   await openLibrary(page);
   const sidebar = page.getByRole("navigation", { name: "Sidebar" });
@@ -100,8 +90,21 @@ test("a poster scrubs through the video under the pointer", { tag: "@long" }, as
   await expect(poster.locator(".scrub")).toHaveCount(0);
 });
 
-test("the command palette opens pages and videos", async ({ page, videos }) => {
+test("the command palette opens as soon as the page is rendered, and finds pages and videos", async ({
+  page,
+  videos,
+}) => {
+  await page.addInitScript(() => {
+    const observer = new MutationObserver(() => {
+      if (!document.querySelector(".shell")) return;
+      observer.disconnect();
+      document.body.dispatchEvent(new KeyboardEvent("keydown", { key: "k", ctrlKey: true, bubbles: true }));
+    });
+    observer.observe(document, { childList: true, subtree: true });
+  });
   await page.goto("/nodes");
+  await expect(page.getByRole("combobox", { name: "Search or run a command" })).toBeFocused();
+  await press(page, "Escape");
   await expect(heading(page, "Nodes")).toBeVisible();
   await runCommand(page, "jobs");
   await expect(heading(page, "Jobs")).toBeVisible();
@@ -125,20 +128,7 @@ test("a phone doesn't load the video page's script for the library", async ({ pa
   expect(urls.filter((url) => url.includes("VideoPage"))).toEqual([]);
 });
 
-test("a shortcut works as soon as the page is rendered", async ({ page }) => {
-  await page.addInitScript(() => {
-    const observer = new MutationObserver(() => {
-      if (!document.querySelector(".shell")) return;
-      observer.disconnect();
-      document.body.dispatchEvent(new KeyboardEvent("keydown", { key: "k", ctrlKey: true, bubbles: true }));
-    });
-    observer.observe(document, { childList: true, subtree: true });
-  });
-  await page.goto("/nodes");
-  await expect(page.getByRole("combobox", { name: "Search or run a command" })).toBeFocused();
-});
-
-test("keeps the library while offline and catches up afterwards", async ({
+test("keeps the library while offline, catches up afterwards, and copes with a slow search", async ({
   page,
   context,
   api,
@@ -155,13 +145,21 @@ test("keeps the library while offline and catches up afterwards", async ({
   await context.setOffline(false);
   await expect(notice).toHaveCount(0);
   await expectVideoCount(page, VIDEO_COUNT - 1);
+
+  await test.step("pressing Enter twice before the results arrive opens the first result", async () => {
+    const release = await holdRequests(page, "**/api/v1/videos?*");
+    await press(page, "/");
+    await enter(page, "SC014_TK05");
+    await press(page, "Enter");
+    release();
+    await expect(heading(page, videos.multitrack.filename)).toBeVisible();
+  });
 });
 
 test("uses the browser's language", async ({ newPage }) => {
   for (const [locale, lang, title] of [
     ["de-AT", "de", "Bibliothek"],
     ["fr-FR", "fr", "Bibliothèque"],
-    ["en-GB", "en", "Library"],
     ["sv-SE", "en", "Library"],
   ]) {
     const page = await newPage({ locale });

@@ -6,6 +6,7 @@ import {
   enter,
   expectFrame,
   expectVideoCount,
+  navigate,
   openLibrary,
   press,
   selectVideos,
@@ -84,7 +85,7 @@ test("collects subclips and search results in a string-out, and empties the tras
 
   await api.delete(path);
   await api.delete(`/videos/${videos.log.id}`);
-  await page.goto("/trash");
+  await navigate(page, "/trash");
   await expect(page.locator(".trash-row")).toHaveCount(2);
   await poll(() => page.$eval(".trash-row img[src*=trash]", (image) => image.naturalWidth)).toBeGreaterThan(
     0,

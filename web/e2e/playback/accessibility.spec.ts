@@ -1,10 +1,10 @@
 import { inEachLayout, expectAccessibleWith } from "../support/accessibility.mjs";
 import { test } from "../support/fixtures.mjs";
 import { NODE_NAME } from "../support/seeds.mjs";
-import { breakRelinkReport, button, openVideo, press } from "../support/ui.mjs";
+import { breakRelinkReport, button, navigate, openVideo, press } from "../support/ui.mjs";
 
 inEachLayout(() => {
-  test("the video page is accessible", async ({ page, api, videos }) => {
+  test("the video page is accessible", async ({ page, api, videos, errors }) => {
     const { id } = videos.multitrack;
     await api.post(`/videos/${id}/clips`, { name: "One", in_frame: 3, out_frame: 40 });
     await api.post(`/videos/${id}/markers`, { in_frame: 3, text: "Too dark", author: "Editor" });
@@ -30,19 +30,19 @@ inEachLayout(() => {
     await breakRelinkReport(page);
     await button(page, /^Relink check/).click();
     await expectAccessibleWith(page, "dialog .report");
-  });
 
-  test("videos that can't be played are accessible", async ({ page, api, videos, errors }) => {
-    errors.allow(/404|503.*\/hls\//);
-    await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
-    await api.post(`/videos/${videos.main.id}/render`, { missing: false });
-    for (const [id, selector] of [
-      [videos.main.id, '.page-bar .chip:has-text("Queued")'],
-      [videos.failed.id, ".stage-note"],
-      ["00000000-0000-7000-8000-000000000000", ".notice"],
-    ]) {
-      await page.goto(`/videos/${id}`);
-      await expectAccessibleWith(page, selector);
-    }
+    await test.step("videos that can't be played", async () => {
+      errors.allow(/404|503.*\/hls\//);
+      await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
+      await api.post(`/videos/${videos.main.id}/render`, { missing: false });
+      for (const [id, selector] of [
+        [videos.main.id, '.page-bar .chip:has-text("Queued")'],
+        [videos.failed.id, ".stage-note"],
+        ["00000000-0000-7000-8000-000000000000", ".notice"],
+      ]) {
+        await navigate(page, `/videos/${id}`);
+        await expectAccessibleWith(page, selector);
+      }
+    });
   });
 });

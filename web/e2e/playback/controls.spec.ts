@@ -13,7 +13,7 @@ import {
   tabTo,
 } from "../support/ui.mjs";
 
-test("J, K and L shuttle the video", async ({ page, videos }) => {
+test("J, K and L shuttle the video, and shortcuts can be limited", async ({ page, videos }) => {
   await openVideo(page, videos.main);
   const speed = poll(() => page.$eval("video", (video) => (video.paused ? 0 : video.playbackRate)));
   for (const [key, expected] of [
@@ -44,22 +44,21 @@ test("J, K and L shuttle the video", async ({ page, videos }) => {
   await volume.hover();
   await page.mouse.wheel(0, 120);
   await expect(volume).toHaveValue(String(before - 5));
-});
 
-// WCAG 2.1.4
-test("single-key shortcuts can be limited to the focused player", async ({ page, videos }) => {
-  await openVideo(page, videos.main);
-  const dialog = page.getByRole("dialog", { name: "Keyboard shortcuts" });
-  await press(page, "?");
-  await dialog.getByRole("checkbox").uncheck();
-  await press(page, "Escape");
-  await expect(dialog).toHaveCount(0);
+  await test.step("single-key shortcuts can be limited to the focused player (WCAG 2.1.4)", async () => {
+    await press(page, "Home");
+    const dialog = page.getByRole("dialog", { name: "Keyboard shortcuts" });
+    await press(page, "?");
+    await dialog.getByRole("checkbox").uncheck();
+    await press(page, "Escape");
+    await expect(dialog).toHaveCount(0);
 
-  await page.getByRole("link", { name: "Library", exact: true }).focus();
-  await press(page, "o");
-  await page.getByRole("slider", { name: "Position" }).press("i");
-  await expect(page.getByTestId("mark-in")).toHaveText("01:00:00:00");
-  await expect(page.getByTestId("mark-out")).toHaveText("–");
+    await page.getByRole("link", { name: "Library", exact: true }).focus();
+    await press(page, "o");
+    await page.getByRole("slider", { name: "Position" }).press("i");
+    await expect(page.getByTestId("mark-in")).toHaveText("01:00:00:00");
+    await expect(page.getByTestId("mark-out")).toHaveText("–");
+  });
 });
 
 test(

@@ -8,7 +8,7 @@ import { button, openVideo } from "../support/ui.mjs";
 
 const FRAMES = 200;
 
-test.use({ seed: "empty", viewport: { width: 1100, height: 700 } });
+test.use({ seed: "ladder", viewport: { width: 1100, height: 700 } });
 
 async function uploadNumbered(node, api, ...options) {
   const file = join(node.folder, "numbered.mp4");
@@ -25,7 +25,7 @@ for (const [rate, framesPerSecond] of [
     `steps and seeks to exact frames at ${rate} fps`,
     { tag: rate === "25/1" ? "@long" : [] },
     async ({ page, node, api }) => {
-      await openVideo(page, await uploadNumbered(node, api, rate, FRAMES));
+      await openVideo(page, await uploadNumbered(node, api, rate, FRAMES, { times: 0.5 }));
       const step = async (key, frame) => {
         await page.keyboard.press(key);
         const read = async () => ({
@@ -51,7 +51,7 @@ test("shows the right frames while switching between a copied and an encoded ren
   node,
   api,
 }) => {
-  const video = await uploadNumbered(node, api, "25/1", FRAMES, { times: 2, keys: 45 });
+  const video = await uploadNumbered(node, api, "25/1", FRAMES, { keys: 45 });
   const [copied, encoded] = video.renditions;
   expect([copied.copy, encoded.copy], video.encoded_because ?? undefined).toEqual([true, false]);
   await openVideo(page, video);

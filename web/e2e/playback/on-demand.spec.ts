@@ -55,14 +55,11 @@ test.describe("a video that is still rendering", () => {
 
   async function uploadHour(node, api) {
     const loop = join(node.folder, "loop.mp4");
-    await makeNumbered(loop, "25/1", LOOP, { times: 2, bframes: 0, keys: 250 });
+    await makeNumbered(loop, "25/1", LOOP, { bframes: 0, keys: 250 });
     const id = await api.upload(await makeLoop(join(node.folder, "hour.mp4"), loop, FRAMES / 25));
     await poll(() => api.get(`/videos/${id}`)).toMatchObject({ seekable: true, duration_frames: FRAMES });
     return { id };
   }
-
-  const expectRendering = async (api, { id }) =>
-    expect(await api.get(`/videos/${id}`)).toMatchObject({ status: "rendering" });
 
   test("shows any frame, and takes a comment there", async ({ page, node, api }) => {
     const video = await uploadHour(node, api);
@@ -103,36 +100,37 @@ test.describe("a video that is still rendering", () => {
       await expectExactFrame(page, 80_999, 80_999 % LOOP);
       expect(segments[0]).toBe(1619);
     });
-    await expectRendering(api, video);
-  });
 
-  test("a guest seeks and comments, also in a subclip", async ({ page, node, api }) => {
-    const video = await uploadHour(node, api);
-    const expectPosition = async (frame, timecode) => {
-      await poll(() => painted(page), `frame ${frame}`).toBe(frame % LOOP);
-      await expect(page.getByRole("slider", { name: "Position" })).toHaveAttribute(
-        "aria-valuetext",
-        timecode,
-      );
-    };
+    await test.step("a guest seeks and comments, also in a subclip", async () => {
+      const expectPosition = async (frame, timecode) => {
+        await poll(() => painted(page), `frame ${frame}`).toBe(frame % LOOP);
+        await expect(page.getByRole("slider", { name: "Position" })).toHaveAttribute(
+          "aria-valuetext",
+          timecode,
+        );
+      };
 
-    await openLink(page, (await createLink(api, [video])).url);
-    await press(page, "8");
-    await expectPosition(72_000, "00:48:00:00");
-    await press(page, "m");
-    await enter(page, "Too dark");
-    await giveName(page, "Ann");
-    await poll(() => api.list(`/videos/${video.id}/markers`)).toMatchObject([{ in_frame: 72_000 }]);
+      await openLink(page, (await createLink(api, [video])).url);
+      await press(page, "8");
+      await expectPosition(72_000, "00:48:00:00");
+      await press(page, "m");
+      await enter(page, "Too dark");
+      await giveName(page, "Ann");
+      await poll(() => api.list(`/videos/${video.id}/markers`)).toMatchObject([
+        { in_frame: 72_000 },
+        { in_frame: 80_999 },
+      ]);
 
-    const clip = await api.post(`/videos/${video.id}/clips`, {
-      name: "Late",
-      in_frame: 60_070,
-      out_frame: 60_170,
+      const clip = await api.post(`/videos/${video.id}/clips`, {
+        name: "Late",
+        in_frame: 60_070,
+        out_frame: 60_170,
+      });
+      await openLink(page, (await createLink(api, [], { items: [{ clip: clip.id }] })).url);
+      await press(page, "Shift+5");
+      await expectPosition(60_120, "00:40:04:20");
     });
-    await openLink(page, (await createLink(api, [], { items: [{ clip: clip.id }] })).url);
-    await press(page, "Shift+5");
-    await expectPosition(60_120, "00:40:04:20");
-    await expectRendering(api, video);
+    expect(await api.get(`/videos/${video.id}`)).toMatchObject({ status: "rendering" });
   });
 });
 
@@ -142,7 +140,7 @@ test.describe("a lazy video", () => {
   // A node that has just started lists the larger renditions once it has tested its encoder.
   test.beforeEach(async ({ node, videos }) => {
     const playlist = async () => (await fetch(new URL(videos.main.hls_url, node.url))).text();
-    await poll(playlist).toContain("720p");
+    await poll(playlist).toContain("360p");
   });
 
   test("plays its top rendition, and keeps the frame when all renditions are rendered", async ({
@@ -154,15 +152,15 @@ test.describe("a lazy video", () => {
     // The old generation can be retired before the page has heard of the new one.
     errors.allow(/404.*\/hls\//);
     await openVideo(page, videos.main);
-    await chooseQuality(page, "720p");
+    await chooseQuality(page, "360p");
     await press(page, "7", "ArrowRight");
     await expectExactFrame(page, 351);
-    await pollVideo(page, "videoHeight").toBe(720);
+    await pollVideo(page, "videoHeight").toBe(360);
 
     await page.getByRole("tab", { name: "Info" }).click();
     const marked = page.getByRole("listitem").filter({ hasText: "rendered when watched" });
-    await expect(marked).toHaveText([/^720p/, /^480p/]);
-    const reloaded = page.waitForRequest(/master\.m3u8$/, { timeout: 240_000 });
+    await expect(marked).toHaveText([/^360p/, /^270p/]);
+    const reloaded = page.waitForRequest(/master\.m3u8$/);
     await chooseFromMenu(page, "More actions", /^Render all renditions/);
     await expectText(page, "Rendering all renditions.");
     const request = await reloaded;
@@ -182,13 +180,13 @@ test.describe("a lazy video", () => {
     await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
     release();
     await opened;
-    const refused = page.waitForResponse((response) => /720p\/part/.test(response.url()) && !response.ok());
-    await chooseQuality(page, "720p");
+    const refused = page.waitForResponse((response) => /360p\/part/.test(response.url()) && !response.ok());
+    await chooseQuality(page, "360p");
     await press(page, "7");
     expect((await refused).status()).toBe(503);
     await expectExactFrame(page, 350);
-    await pollVideo(page, "videoHeight").toBe(360);
-    await expect(button(page, /^Quality/)).toHaveText("360p");
+    await pollVideo(page, "videoHeight").toBe(180);
+    await expect(button(page, /^Quality/)).toHaveText("180p");
 
     await test.step("later seeks finish, also on a slow network", async () => {
       await page.route(SEGMENT, (route) => setTimeout(300).then(() => route.fallback()));

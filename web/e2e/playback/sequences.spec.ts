@@ -11,11 +11,12 @@ import {
   enter,
   expectText,
   menuItem,
-  openVideo,
+  navigate,
   pollVideo,
   press,
   selectionBar,
   selectVideos,
+  showVideo,
 } from "../support/ui.mjs";
 
 test.use({ seed: "empty" });
@@ -41,15 +42,15 @@ async function goTo(page, text) {
 }
 
 test("frames become one video that shows their numbers and gaps", async ({ page, api, node }) => {
-  const { id } = await uploadShot({ page, api, node });
+  const { id, frames } = await uploadShot({ page, api, node });
   await expect(page.locator(".upload-row")).toHaveCount(1);
   await expectText(page, "Frames 1001–1006 (5 files)");
-  await page.goto("/");
+  await navigate(page, "/");
   await expectText(page.locator("a.card", { hasText: PATTERN }), "1001–1006 · 1 missing");
   await selectVideos(page, 0);
   await expect(button(selectionBar(page), "Download")).toBeVisible();
 
-  await openVideo(page, { id });
+  await showVideo(page, { id });
   await expect(counter(page)).toHaveText("1001");
   await expect(missingMarks(page)).toHaveAttribute("d", "M3 0H4V1H3Z");
   await goTo(page, "1004");
@@ -67,11 +68,34 @@ test("frames become one video that shows their numbers and gaps", async ({ page,
   await button(page, "Download").click();
   const { name } = await download(page, () => page.getByRole("link", { name: /ZIP of 5 frames/ }).click());
   expect(name).toBe("sh010.zip");
+
+  await test.step("the upload asks before it replaces frames", async () => {
+    const hashes = async () => (await api.list(`/videos/${id}/frames`)).map(({ blake3 }) => blake3);
+    const before = await hashes();
+    const [first, second, other] = frames(1001, 1002, 1011);
+    const file = (path, content) => ({
+      name: basename(path),
+      mimeType: "image/png",
+      buffer: readFileSync(content),
+    });
+    await navigate(page, "/upload");
+    await page.getByTestId("file-picker").setInputFiles([file(first, first), file(second, other)]);
+    await expectText(page, "Frames with these numbers already exist in");
+    expect(await hashes()).toEqual(before);
+    await button(page, /^Replace frames/).click();
+    await poll(async () => (await hashes()).map((hash, at) => hash === before[at])).toEqual([
+      true,
+      false,
+      true,
+      true,
+      true,
+    ]);
+  });
 });
 
 test("new frames appear for users and guests, who keep their place", async ({ page, newPage, api, node }) => {
   const { id, frames } = await uploadShot({ page, api, node });
-  await openVideo(page, { id });
+  await showVideo(page, { id });
   await goTo(page, "1003");
   await press(page, "i");
   await commentField(page).fill("Half a thou");
@@ -108,49 +132,27 @@ test("new frames appear for users and guests, who keep their place", async ({ pa
   await expect(counter(page)).toHaveText("1005");
 });
 
-test("asks before it replaces frames", async ({ page, api, node }) => {
-  const { id, frames } = await uploadShot({ page, api, node });
-  const hashes = async () => (await api.list(`/videos/${id}/frames`)).map(({ blake3 }) => blake3);
-  const before = await hashes();
-  const [first, second, other] = frames(1001, 1002, 1011);
-  const file = (path, content) => ({
-    name: basename(path),
-    mimeType: "image/png",
-    buffer: readFileSync(content),
-  });
-  await page.goto("/upload");
-  await page.getByTestId("file-picker").setInputFiles([file(first, first), file(second, other)]);
-  await expectText(page, "Frames with these numbers already exist in");
-  expect(await hashes()).toEqual(before);
-  await button(page, /^Replace frames/).click();
-  await poll(async () => (await hashes()).map((hash, at) => hash === before[at])).toEqual([
-    true,
-    false,
-    true,
-    true,
-    true,
-  ]);
-});
-
-test("frames can be uploaded as separate images", async ({ page, api, node }) => {
+test("frames can be uploaded as separate images, and a sequence without frames says so", async ({
+  page,
+  api,
+  node,
+}) => {
   const frames = await makeFrames(node.folder);
   await page.goto("/upload");
   await page.getByRole("checkbox", { name: /^Upload numbered images separately/ }).check();
   await page.getByTestId("file-picker").setInputFiles(frames(1001, 1002));
   await expect(page.locator(".upload-row[data-phase=done]")).toHaveCount(2);
   expect((await api.list("/videos")).map(({ sequence }) => sequence)).toEqual([null, null]);
-});
 
-test("a sequence without frames says so", async ({ page, api }) => {
   const { video } = await api.post("/sequences", { pattern: PATTERN, folder: "" });
-  await page.goto(`/videos/${video}`);
+  await navigate(page, `/videos/${video}`);
   await expectText(page, "This sequence has no frames yet.");
   await expect(button(page, "Download")).toHaveCount(0);
 });
 
 test("a review file can be updated when a field changes", { tag: "@long" }, async ({ page, api, node }) => {
   const { id } = await uploadShot({ page, api, node });
-  await openVideo(page, { id });
+  await showVideo(page, { id });
   await button(page, "Download").click();
   await button(page, "Create proxy").click();
   await expect(menuItem(page, /^review/)).toBeInViewport({ ratio: 1 });
@@ -172,7 +174,7 @@ test("a review file can be updated when a field changes", { tag: "@long" }, asyn
 inEachLayout(() => {
   test("an editor changes the colour space and the fields", async ({ page, api, node }) => {
     const { id } = await uploadShot({ page, api, node });
-    await openVideo(page, { id });
+    await showVideo(page, { id });
     await page.getByRole("tab", { name: "Info" }).click();
     const info = page.getByRole("region", { name: "Image sequence" });
     await expectText(info, "24 fps (assumed)");

@@ -8,8 +8,10 @@ import {
   editResponses,
   expectText,
   menuItem,
+  navigate,
   openLibrary,
   openVideo,
+  press,
   selectionBar,
   selectVideos,
 } from "../support/ui.mjs";
@@ -103,8 +105,9 @@ inEachLayout(() => {
       .first()
       .press("Enter");
     await expectAccessibleWith(page, "[role=menu]");
+    await press(page, "Escape");
 
-    await page.goto("/jobs");
+    await navigate(page, "/jobs");
     await expectAccessibleWith(page, ".work-row");
     await button(page, /^Show parts.*New/)
       .first()

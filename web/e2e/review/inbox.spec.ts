@@ -1,11 +1,16 @@
 import { expectAccessible } from "../support/accessibility.mjs";
 import { Client } from "../support/client.mjs";
 import { expect, test } from "../support/fixtures.mjs";
-import { button, expectFrame } from "../support/ui.mjs";
+import { button, expectFrame, expectText, showVideo } from "../support/ui.mjs";
 
 test.use({ seed: "team" });
 
-test("the inbox counts new comments, and opens them at their frame", async ({ page, node, api, videos }) => {
+test("the inbox opens new comments at their frame, and mentions notify users", async ({
+  page,
+  node,
+  api,
+  videos,
+}) => {
   await page.goto("/");
   const ben = new Client(node.url, node.seed.sessions.ben);
   const path = `/videos/${videos.main.id}/markers`;
@@ -26,4 +31,29 @@ test("the inbox counts new comments, and opens them at their frame", async ({ pa
   await expect(page.locator(".unread-count")).toHaveCount(0);
   expect(await api.list("/inbox?unread=true")).toEqual([]);
   expect(await ben.list("/inbox?unread=true")).toHaveLength(1);
+
+  await test.step("mention users, and be mentioned", async () => {
+    await showVideo(page, videos.silent);
+    const field = page.getByLabel(/^Comment at/);
+    const suggestions = page.getByRole("listbox", { name: "Users to mention" });
+    await field.pressSequentially("Check this, @");
+    await expect(suggestions.getByRole("option").nth(1)).toBeVisible();
+    await expectAccessible(page);
+    for (const key of ["ArrowDown", "ArrowUp", "Enter"]) await field.press(key);
+    await expect(field).toHaveValue("Check this, @Ben Ito ");
+    await field.pressSequentially("and @kim");
+    await suggestions.getByRole("option", { name: "kim@studio.example" }).click();
+    await expect(field).toHaveValue("Check this, @Ben Ito and @kim@studio.example ");
+    await field.pressSequentially("@zoe");
+    await expect(suggestions).toHaveCount(0);
+    await field.press("Enter");
+    await expect(page.locator(".thread-text strong")).toHaveText(["@Ben Ito", "@kim@studio.example"]);
+
+    await ben.post(`/videos/${videos.second.id}/markers`, { text: "@Ana Sá: too bright", in_frame: 3 });
+    const notifications = page.getByRole("region", { name: "Notifications" });
+    await expectText(notifications, `Ben Ito mentioned you on ${videos.second.filename}.`);
+    await notifications.getByRole("link", { name: "Show" }).click();
+    await expect(page).toHaveURL(new RegExp(`/videos/${videos.second.id}`));
+    await expectText(page.locator(".thread[aria-current=true]"), "too bright");
+  });
 });

@@ -12,6 +12,7 @@ import {
   press,
   selectionBar,
   selectVideos,
+  showVideo,
 } from "../support/ui.mjs";
 
 test.use(CLIPBOARD);
@@ -126,7 +127,8 @@ test.describe("with users", () => {
     await button(page, "Actions for Masters").click();
     await expect(menuItem(page, /./)).toHaveText([/^Delete/]);
 
-    await openVideo(page, videos.main);
+    await press(page, "Escape");
+    await showVideo(page, videos.main);
     await button(page, "Download").click();
     await expect(button(page, "Create proxy")).toBeVisible();
     await expect(page.getByRole("link", { name: /^(Original|Checksum)/ })).toHaveCount(0);

@@ -10,6 +10,7 @@ import {
   enter,
   expectFrame,
   expectText,
+  navigate,
   openLibrary,
   openVideo,
   press,
@@ -115,11 +116,11 @@ test("approves, requests changes and asks for approval", async ({ page, api, vid
   await approvals.toMatchObject([{ name: "Ana", decision: "needs_changes" }]);
   await expectAccessible(page);
 
-  await openLibrary(page, "?q=A003");
+  await navigate(page, "/?q=A003");
   await expectText(page.locator("a.card").first(), "Changes requested");
   await expectAccessible(page);
 
-  await page.goto(path);
+  await navigate(page, path);
   await section.getByRole("button", { name: "Request changes", pressed: true }).press("Enter");
   await approvals.toEqual([]);
   await button(section, /^Request approval/).press("Enter");
@@ -128,9 +129,9 @@ test("approves, requests changes and asks for approval", async ({ page, api, vid
   await expect(stopWaiting).toBeVisible();
   await expectAccessible(page);
 
-  await openLibrary(page, "?review=waiting");
+  await navigate(page, "/?review=waiting");
   await expect(page.locator("a.card")).toHaveText([/Awaiting Ruth/]);
-  await page.goto(path);
+  await navigate(page, path);
   await stopWaiting.press("Enter");
   await expect(stopWaiting).toHaveCount(0);
 });

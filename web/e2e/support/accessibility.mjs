@@ -37,11 +37,7 @@ export function inEachLayout(declare) {
     [360, "dark", "@long"],
   ])
     test.describe(`${width} px, ${colorScheme}`, { tag }, () => {
-      test.use({
-        viewport: { width, height: 800 },
-        colorScheme,
-        contextOptions: { reducedMotion: "reduce" },
-      });
+      test.use({ viewport: { width, height: 800 }, colorScheme });
       declare();
     });
 }

@@ -5,17 +5,24 @@ import { join } from "node:path";
 import { test as base, expect } from "@playwright/test";
 import { TestCluster } from "../../../tests/support/node.mjs";
 import { BINARY, Client } from "./client.mjs";
-import { startSeeded } from "./seeds.mjs";
+import { SETTINGS, startSeeded } from "./seeds.mjs";
 
 export { expect };
 
 export const PHONE = { viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true };
 export const CLIPBOARD = { permissions: ["clipboard-read", "clipboard-write"] };
 
-/** Like `expect.poll`, without its backoff. */
-export const poll = (read, message) => expect.poll(read, { message, intervals: [50] });
+/** Like `expect.poll`, with a shorter backoff. */
+export const poll = (read, message) => expect.poll(read, { message, intervals: [50, 100, 200] });
 
 const sessionCookie = (node, value) => ({ name: "reelmesh_token", value, url: node.url });
+
+/** Without a GPU, blurring the page behind a dialog is the most expensive part of each frame. Runs in the page. */
+function disableBlur() {
+  const sheet = new CSSStyleSheet();
+  sheet.replaceSync("*, ::backdrop { backdrop-filter: none !important }");
+  document.adoptedStyleSheets.push(sheet);
+}
 
 async function attachLogs(nodes, testInfo) {
   if (testInfo.status === testInfo.expectedStatus) return;
@@ -73,6 +80,7 @@ export const test = base.extend({
 
   context: async ({ context, node, errors }, use) => {
     errors.watch(context);
+    await context.addInitScript(disableBlur);
     if (node.seed?.sessions) await context.addCookies([sessionCookie(node, node.seed.sessions.ana)]);
     await use(context);
   },
@@ -81,9 +89,10 @@ export const test = base.extend({
   newPage: async ({ browser, node, errors }, use) => {
     const contexts = [];
     await use(async ({ session, ...options } = {}) => {
-      const context = await browser.newContext({ baseURL: node.url, ...options });
+      const context = await browser.newContext({ baseURL: node.url, reducedMotion: "reduce", ...options });
       contexts.push(context);
       errors.watch(context);
+      await context.addInitScript(disableBlur);
       if (session) await context.addCookies([sessionCookie(node, session)]);
       return context.newPage();
     });
@@ -96,7 +105,7 @@ export const clusterTest = test.extend({
   cluster: [
     // biome-ignore lint/correctness/noEmptyPattern: Playwright reads a fixture's dependencies from this pattern.
     async ({}, use, testInfo) => {
-      const cluster = await TestCluster.start(BINARY, ["north-1", "north-2", "south-1"]);
+      const cluster = await TestCluster.start(BINARY, ["north-1", "north-2", "south-1"], SETTINGS);
       await use(cluster);
       await attachLogs(cluster.nodes, testInfo);
       await cluster.remove();

@@ -21,29 +21,22 @@ export function complaintsOf(page) {
 export async function axeViolations(page, options = {}) {
   const file = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
   if (!(await page.evaluate(() => "axe" in globalThis))) await page.evaluate(readFileSync(file, "utf8"));
-  const { violations } = await page.evaluate((options) => globalThis.axe.run(document, options), options);
-  return violations.flatMap(({ id, nodes }) =>
-    nodes.map(({ target, failureSummary }) => `${id} at ${target.join(" ")}: ${failureSummary}`),
-  );
+  // The whole report would be expensive to transfer.
+  return page.evaluate(async (options) => {
+    const { violations } = await globalThis.axe.run(document, options);
+    return violations.flatMap(({ id, nodes }) =>
+      nodes.map(({ target, failureSummary }) => `${id} at ${target.join(" ")}: ${failureSummary}`),
+    );
+  }, options);
 }
 
 /** Returns a function that sets how many bytes a second the page may send; -1 for no limit. */
 export async function limitUpload(page) {
-  const limit = await limiter(page);
-  return (uploadThroughput) => limit({ uploadThroughput });
-}
-
-/** Returns a function that sets how many bytes a second the page may receive; -1 for no limit. */
-export async function limitDownload(page) {
-  const limit = await limiter(page);
-  return (downloadThroughput) => limit({ downloadThroughput });
-}
-
-async function limiter(page) {
   const session = await page.context().newCDPSession(page);
   await session.send("Network.enable");
-  const free = { offline: false, latency: 0, downloadThroughput: -1, uploadThroughput: -1 };
-  return (limits) => session.send("Network.emulateNetworkConditions", { ...free, ...limits });
+  const free = { offline: false, latency: 0, downloadThroughput: -1 };
+  return (uploadThroughput) =>
+    session.send("Network.emulateNetworkConditions", { ...free, uploadThroughput });
 }
 
 /** Waits until the player has a picture. It loads on the first movement of the mouse. */

@@ -5,6 +5,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync }
 import { join } from "node:path";
 import { TestNode } from "../../../tests/support/node.mjs";
 import { choosePassword } from "../../../tests/support/people.mjs";
+import { atExit } from "../../../tests/support/process.mjs";
 import { until } from "../../../tests/support/wait.mjs";
 import { BINARY, Client } from "./client.mjs";
 import { makeRecording, makeSpeech, makeVideo } from "./media.mjs";
@@ -16,7 +17,14 @@ export const PASSWORD = "correct horse battery";
 export const VIDEO_COUNT = 24;
 
 /** Every start would test the hardware encoders. */
-const SETTINGS = '[render]\nhardware = "never"';
+export const SETTINGS = '[render]\nhardware = "never"';
+
+/** Gives a 360p video three renditions, for a quarter of the work that the default ladder needs for that. */
+const SMALL_LADDER = `ladder = [
+  { height = 360, video_kbps = 2800 },
+  { height = 270, video_kbps = 1500 },
+  { height = 180, video_kbps = 800 },
+]`;
 
 const FX6 = { "com.apple.quicktime.make": "Sony", "com.apple.quicktime.model": "FX6" };
 
@@ -38,15 +46,22 @@ const SEEDS = {
   /** No videos. The node has already tested its encoders. */
   empty: { build: (node) => node.encoders() },
 
-  /** No videos. The node encodes all renditions in one slot, so a long video stays in rendering for the whole test. */
-  slow: { render: 'keep_top = "never"', section: "slots = 1", build: (node) => node.encoders() },
+  /** No videos. A 360p video is copied for its top rendition, and encoded for two more. */
+  ladder: { render: SMALL_LADDER, build: (node) => node.encoders() },
 
-  /** One lazy video in 720p, whose frames show their numbers. */
+  /** No videos. The node encodes all renditions in one slot, so a long video stays in rendering for the whole test. */
+  slow: {
+    render: `${SMALL_LADDER}\nkeep_top = "never"`,
+    section: "slots = 1",
+    build: (node) => node.encoders(),
+  },
+
+  /** One lazy video in 360p, whose frames show their numbers. */
   lazy: {
-    render: 'lazy = "always"\nkeep_top = "never"',
+    render: `${SMALL_LADDER}\nlazy = "always"\nkeep_top = "never"`,
     async build(node, api) {
       const file = join(node.folder, "numbered.mp4");
-      await makeNumbered(file, "25/1", 500, { times: 2, seconds: 20 });
+      await makeNumbered(file, "25/1", 500, { seconds: 20 });
       return { videos: { main: await api.waitForVideo(await api.upload(file)) } };
     },
   },
@@ -126,9 +141,12 @@ export async function startSeeded(name, cache) {
   const lock = `${folder}.lock`;
   // If another worker is building the seed, wait for it. `mkdirSync` returns a path only if it created the folder.
   await until(`the seed "${name}" is unlocked`, () => mkdirSync(lock, { recursive: true }), 300);
+  // Playwright ends a worker whose test has timed out. Its lock would block all later tests.
+  const forget = atExit(() => rmdirSync(lock));
   try {
     if (!existsSync(join(folder, "seed.json"))) await buildSeed(name, cache);
   } finally {
+    forget();
     rmdirSync(lock);
   }
   const node = await createNode(name);

@@ -65,6 +65,16 @@ export async function runCommand(page, text) {
   await enter(page, text);
 }
 
+/** Goes to a path inside the loaded UI, as a link does. That costs a fraction of `page.goto`, which loads the UI again. */
+export async function navigate(page, path) {
+  await page.evaluate((path) => {
+    history.pushState({}, "", path);
+    scrollTo(0, 0);
+    dispatchEvent(new PopStateEvent("popstate"));
+  }, path);
+  await nextPaint(page);
+}
+
 export async function openLibrary(page, query = "") {
   await page.goto(`/${query}`);
   await expect(page.locator(".cell[data-index] a").first()).toBeVisible();
@@ -73,6 +83,12 @@ export async function openLibrary(page, query = "") {
 /** Opens a video and waits until the player can show frames. */
 export async function openVideo(page, { id }) {
   await page.goto(`/videos/${id}`);
+  await playable(page);
+}
+
+/** Like `openVideo`, without loading the UI again. */
+export async function showVideo(page, { id }) {
+  await navigate(page, `/videos/${id}`);
   await playable(page);
 }
 

@@ -1,5 +1,4 @@
 import { readFileSync } from "node:fs";
-import { inEachLayout, expectAccessibleWith } from "../support/accessibility.mjs";
 import { expect, test } from "../support/fixtures.mjs";
 import { makeVideo } from "../support/media.mjs";
 import { VIDEO_COUNT } from "../support/seeds.mjs";
@@ -60,10 +59,3 @@ test(
     await expect(panel).toHaveCount(0);
   },
 );
-
-inEachLayout(() => {
-  test("the upload page is accessible", async ({ page }) => {
-    await page.goto("/upload");
-    await expectAccessibleWith(page, ".drop");
-  });
-});

@@ -14,7 +14,6 @@ import {
 test.use({ seed: "empty" });
 
 test("a spanned AVCHD recording becomes one video", async ({ page, context, node, api, errors }) => {
-  test.slow();
   // The upload first asks whether the card is already known.
   errors.allow(/404.*\/api\/v1\/cards\//);
   const card = await makeSpannedCard(`${node.folder}/CARD_A`);

@@ -3,15 +3,14 @@ import { makeVideo } from "../support/media.mjs";
 import { shownFrame } from "../support/page.mjs";
 import { button, expectFrame, expectText, heading, pollVideo, press } from "../support/ui.mjs";
 
-test.use({ seed: "empty" });
+test.use({ seed: "slow" });
 
 const SECONDS = 12;
 
 test("uploads a file and plays it, during and after rendering", async ({ page, context, node, api }) => {
-  test.slow();
   const file = await makeVideo(`${node.folder}/reel.mp4`, {
     seconds: SECONDS,
-    size: "1280x720",
+    size: "640x360",
     tracks: ["Mix"],
   });
   const play = () => page.$eval("video", (video) => void video.play());
@@ -28,9 +27,7 @@ test("uploads a file and plays it, during and after rendering", async ({ page, c
 
   const video =
     await test.step("playback starts during rendering, and continues when the video is ready", async () => {
-      await page.waitForFunction(() => document.querySelector("video")?.readyState >= 2, null, {
-        timeout: 180_000,
-      });
+      await page.waitForFunction(() => document.querySelector("video")?.readyState >= 2);
       await button(page, "Play").first().click();
       await pollVideo(page, "currentTime").toBeGreaterThan(0.3);
       const ready = await api.waitForVideo(id);
