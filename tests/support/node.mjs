@@ -220,6 +220,8 @@ export class TestCluster {
       const role = node.role ? ["--role", node.role] : [];
       await node.start({ REELMESH_JOIN_TOKEN: await this.run("token", "create", ...role, "--to", first.url) });
     }
+    // On a busy machine, a new voter can cause an election.
+    await first.ready();
     await this.apply();
   }
 

@@ -1,29 +1,35 @@
 // Cuts the link between two sites. The minority site must keep accepting, rendering and playing uploads, also across
 // a crash. When the link returns, every file must enter the catalogue once and reach the sites its project requires.
 //
-//   node tests/system/sites.mjs PROGRAM
+//   node tests/system/sites.mjs PROGRAM [--short]
+//
+// The origin is an S3 server in berlin. With --short, it is a folder that both sites can always reach, there is one
+// rendition, the card has one video, and only one of several videos is decoded.
 //
 // @root
-// @setup test moto
+// @setup test
+// @args --short
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { copyFileSync, existsSync, readdirSync, readFileSync } from "node:fs";
+import { copyFileSync, existsSync, readdirSync, readFileSync, renameSync } from "node:fs";
 import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
 import { uploadRequest } from "../support/api.mjs";
 import { readArguments } from "../support/arguments.mjs";
-import { isPiece } from "../support/farm/cluster.mjs";
+import { isPiece, ONE_RENDITION, TINY_VIDEOS } from "../support/farm/cluster.mjs";
 import { assertExactFrames, makeNumberedVideo } from "../support/farm/frames.mjs";
 import { enterNamespaces } from "../support/farm/namespaces.mjs";
 import { blobPath, sha256, writeInFolder } from "../support/files.mjs";
 import { cookieOf } from "../support/people.mjs";
 import { failsWith, isRunning, jsonLines, start } from "../support/process.mjs";
-import { BUCKET_URL, PASSWORD, SiteCluster } from "../support/sites/cluster.mjs";
+import { BUCKET_URL, PASSWORD, SITE_SETTINGS, SiteCluster } from "../support/sites/cluster.mjs";
 import { cutLink, restoreLink } from "../support/sites/network.mjs";
 import { until, untilPasses } from "../support/wait.mjs";
 
-const [, binary] = readArguments("sites.mjs PROGRAM");
+const [{ short: isShort }, binary] = readArguments("sites.mjs PROGRAM [--short]", { short: false });
+const hasBucket = !isShort;
+const sample = (items) => (isShort ? items.slice(0, 1) : items);
 const program = await enterNamespaces(binary, { keepsTmp: true });
 
 const PROJECT = "Feature";
@@ -34,7 +40,8 @@ const CURL_TIMED_OUT = 28;
 const began = Date.now();
 const say = (text) => console.log(`${Math.round((Date.now() - began) / 1000)} s: ${text}`);
 
-const cluster = await SiteCluster.start(program, { project: PROJECT });
+const settings = `${isShort ? ONE_RENDITION : TINY_VIDEOS}\n${SITE_SETTINGS}`;
+const cluster = await SiteCluster.start(program, { settings, project: PROJECT, hasBucket });
 const [berlin1, berlin2, lyon1, lyon2] = cluster.nodes;
 const ana = cluster.client(berlin1);
 
@@ -58,8 +65,10 @@ const fromBerlin = await videoSource("berlin.mp4");
 const byTus = await videoSource("tus.mp4");
 const watched = await videoSource("watched.mp4");
 const revoked = await videoSource("revoked.mp4");
-const clips = [await videoSource("A001/CLIP/C0001.MP4"), await videoSource("A001/CLIP/C0002.MP4")];
-const sidecars = ["CLIP/C0001M01.XML", "CLIP/C0002M01.XML", "MEDIAPRO.XML"].map((path) =>
+const clipNames = sample(["CLIP/C0001", "CLIP/C0002"]);
+const clips = [];
+for (const name of clipNames) clips.push(await videoSource(`A001/${name}.MP4`));
+const sidecars = [...clipNames.map((name) => `${name}M01.XML`), "MEDIAPRO.XML"].map((path) =>
   textSource(`A001/${path}`, `<file path="${path}"/>`),
 );
 const emptyFile = textSource("A001/CUEUP.XML", "");
@@ -73,6 +82,13 @@ const videoOf = (client, source) => client.api(`videos/${source.id}`);
 const holdersOf = (video) => video.copies.map(({ node }) => node).sort();
 const isStoredInBerlin = ({ blake3 }) => [berlin1, berlin2].some((node) => existsSync(blobPath(node, blake3)));
 const eventOf = (events, name) => events.find(({ event }) => event === name);
+const inOriginFolder = (...names) => join(cluster.folder, "origin/hls", ...names);
+
+async function isPublished({ id, generation }) {
+  if (!hasBucket) return existsSync(inOriginFolder(id, generation, "master.m3u8"));
+  const listing = await fetch(`${BUCKET_URL}?list-type=2&prefix=hls/${id}/${generation}/`);
+  return (await listing.text()).includes("/master.m3u8<");
+}
 
 /** Uploads a file or a card with the CLI, records the IDs of `sources`, and returns the events. */
 async function upload(client, path, sources, ...options) {
@@ -183,11 +199,11 @@ const hasRenditions = (node) => existsSync(join(node.data, "renditions/hls", old
 await until("lyon has the renditions", () => [lyon1, lyon2].some(hasRenditions), 60);
 for (const node of [lyon1, lyon2]) await waitUntilReady(cluster.client(node), older);
 const fetchBucket = () => cluster.runAt("lyon", "curl", "--silent", "--noproxy", "*", "--max-time", "3", BUCKET_URL);
-await fetchBucket();
+if (hasBucket) await fetchBucket();
 
 say("The link is cut. lyon says so, and refuses edits.");
 cutLink();
-await failsWith(CURL_TIMED_OUT, fetchBucket());
+if (hasBucket) await failsWith(CURL_TIMED_OUT, fetchBucket());
 for (const node of cluster.nodes) {
   const isConnected = node.site === "berlin";
   await untilPasses(async () => {
@@ -214,7 +230,9 @@ const [lea, leaAtLearner, leaInBerlin] = [lyon1, lyon2, berlin1].map((node) =>
   cluster.client(node, cookieOf(signedIn)),
 );
 await untilPasses(() => leaAtLearner.api("me"));
+if (!hasBucket) renameSync(inOriginFolder(older.id), inOriginFolder("hidden"));
 for (const client of [lea, leaAtLearner]) await assertPlays(client, older);
+if (!hasBucket) renameSync(inOriginFolder("hidden"), inOriginFolder(older.id));
 
 say("In berlin, an upload gets its second copy at once, and a user in lyon loses their role.");
 await ana.cli("projects", "member", PROJECT, "luc", "none");
@@ -262,10 +280,8 @@ async function assertWaitingAt(client) {
   await untilPasses(() => assertListed(client, [older], pending));
   const { safe_to_erase, safety_detail } = await untilPasses(() => assertCard(client, card.card));
   assert.equal(safe_to_erase, false, safety_detail);
-  for (const source of pending) {
-    await assertPlays(client, source);
-    assert.equal((await videoOf(client, source)).generation, source.generation);
-  }
+  for (const source of pending) assert.equal((await waitUntilReady(client, source)).generation, source.generation);
+  for (const source of sample(pending)) await assertPlays(client, source);
 }
 
 say("Both nodes in lyon store, list and play them.");
@@ -325,16 +341,15 @@ for (const source of [...synced, ...sidecars]) await assertOneCopyPerSite(source
 assert.deepEqual((await ana.api(`videos/${older.id}/markers`)).items, [], "the refused comment was not saved");
 
 say("berlin plays the renders from lyon, and nothing is rendered again.");
+for (const source of sample(accepted)) await assertPlays(leaInBerlin, source);
 for (const source of accepted) {
-  await assertPlays(leaInBerlin, source);
-  const video = await videoOf(ana, source);
+  const video = await waitUntilReady(ana, source);
   assert.deepEqual([video.generation, video.project], [source.generation, project.id]);
   const jobs = await cluster.jobs(source.id);
   assert.ok(jobs.some(isPiece), `${source.name} has pieces`);
   // The one attempt is the offline render.
   for (const { kind, state, attempts } of jobs) assert.deepEqual([kind, state, attempts], [kind, "done", 1]);
-  const listing = `${BUCKET_URL}?list-type=2&prefix=hls/${source.id}/${source.generation}/`;
-  await untilPasses(async () => assert.match(await (await fetch(listing)).text(), /\/master\.m3u8</));
+  await until(`${source.name} is in the origin`, () => isPublished(source));
 }
 assert.equal(await renderAttempts(), attemptsBefore);
 await assertPlays(lea, fromBerlin);

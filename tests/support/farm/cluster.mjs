@@ -18,6 +18,7 @@ segment = "2s"
 gop = "1s"
 keep_top = "never"
 hardware = "never"`;
+export const ONE_RENDITION = TINY_VIDEOS.replace(/^ladder = .*/m, "ladder = [{ height = 108, video_kbps = 150 }]");
 
 export const isPiece = (job) => job.kind.startsWith("piece");
 
@@ -40,7 +41,6 @@ export class FarmCluster extends TestCluster {
     /** The node that gets the requests of the test. */
     this.entry = this.nodes[0];
     await super.form();
-    await until("the format level is raised", async () => (await this.api("cluster/level")).next === null, 60);
   }
 
   /** Creates an administrator, which projects need, and uses that account from now on. */

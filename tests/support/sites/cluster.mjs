@@ -1,13 +1,13 @@
-// A cluster at two sites: the voters berlin-1 and berlin-2, the voter lyon-1 and the learner lyon-2. Its origin is an
-// S3 server (moto) in berlin, so lyon also loses the origin when the link is cut. See network.mjs for the network, and
-// manual.mjs to use the cluster by hand.
+// A cluster at two sites: the voters berlin-1 and berlin-2, the voter lyon-1 and the learner lyon-2. By default, its
+// origin is an S3 server (moto) in berlin, so lyon also loses the origin when the link is cut. See network.mjs for the
+// network, and manual.mjs to use the cluster by hand.
 
 import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isOk } from "../api.mjs";
-import { FarmCluster, TINY_VIDEOS } from "../farm/cluster.mjs";
+import { FarmCluster } from "../farm/cluster.mjs";
 import { TestCluster } from "../node.mjs";
 import { choosePassword } from "../people.mjs";
 import { run, start } from "../process.mjs";
@@ -48,9 +48,9 @@ function runThrough([command, ...words], ...rest) {
 export class SiteCluster extends FarmCluster {
   /**
    * Creates the network and starts the cluster, with the administrator `ana`. `settings` is TOML. lyon-1 uploads the
-   * files in `watchedFolder` to `project`, which is created here.
+   * files in `watchedFolder` to `project`, which is created here. Without `hasBucket`, the origin is a shared folder.
    */
-  static async start(program, { settings = `${TINY_VIDEOS}\n${SITE_SETTINGS}`, project = "Feature" } = {}) {
+  static async start(program, { settings, project = "Feature", hasBucket = true }) {
     createNetwork(3);
     const cluster = await TestCluster.create.call(SiteCluster, program, ["berlin-1", "berlin-2", "lyon-1", "lyon-2"]);
     for (const node of cluster.nodes) {
@@ -62,9 +62,10 @@ export class SiteCluster extends FarmCluster {
     cluster.watchedFolder = join(cluster.folder, "watched");
     mkdirSync(cluster.watchedFolder);
     const watch = `node = "lyon-1"\npath = "${cluster.watchedFolder}"\nproject = "${project}"`;
-    cluster.settings = `${settings}\n${ORIGIN}\n[[watch]]\n${watch}\nstable = "1s"\nrescan = "1s"`;
+    const origin = hasBucket ? ORIGIN : `[origin]\nurl = "file://${cluster.folder}/origin"\nshared = true`;
+    cluster.settings = `${settings}\n${origin}\n[[watch]]\n${watch}\nstable = "1s"\nrescan = "1s"`;
 
-    await startOrigin();
+    if (hasBucket) await startOrigin();
     await cluster.form();
     await untilPasses(async () => {
       const members = (await cluster.api("nodes")).items.map(({ name, member }) => `${name} ${member}`);
