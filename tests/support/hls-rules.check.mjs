@@ -44,18 +44,18 @@ const first = (pattern, edit) => nth(0, pattern, edit);
 
 const MASTER = /master\.m3u8$/;
 const BREAKS = {
-  "adds up to": text(/720p\/media\.m3u8$/, (list) => list.replace(/#EXTINF:(\d)/, "#EXTINF:1$1")),
-  "the target is": text(/720p\/media\.m3u8$/, (list) => list.replace(/TARGETDURATION:\d+/, "TARGETDURATION:1")),
-  "do not begin where": text(/720p\/media\.m3u8$/, (list) => list.replace(/#EXTINF.*\n.*\n(#EXT-X-ENDLIST)/, "$1")),
+  "adds up to": text(/480p\/media\.m3u8$/, (list) => list.replace(/#EXTINF:(\d)/, "#EXTINF:1$1")),
+  "the target is": text(/480p\/media\.m3u8$/, (list) => list.replace(/TARGETDURATION:\d+/, "TARGETDURATION:1")),
+  "do not begin where": text(/480p\/media\.m3u8$/, (list) => list.replace(/#EXTINF.*\n.*\n(#EXT-X-ENDLIST)/, "$1")),
   "ENDLIST is missing": text(/media\.m3u8$/, (list) => list.replace("#EXT-X-ENDLIST\n", "")),
   "several kinds": text(/audio\/media\.m3u8$/, (list) => list.replace("EVENT", "VOD")),
   "several target durations": text(/audio\/media\.m3u8$/, (list) => list.replace(/TARGETDURATION:\d+/, "TARGETDURATION:9")),
   "only some variants": text(MASTER, (list) => list.replace(",CLOSED-CAPTIONS=NONE", "")),
   "does not say that there are no closed captions": text(MASTER, (list) => list.replaceAll(",CLOSED-CAPTIONS=NONE", "")),
   "closed captions of a group": text(MASTER, (list) => list.replaceAll("CLOSED-CAPTIONS=NONE", 'CLOSED-CAPTIONS="x"')),
-  "CODECS avc1": text(MASTER, (list) => list.replace(/avc1\.64001f,/, "avc1.64001e,")),
+  "CODECS avc1": text(MASTER, (list) => list.replace(/avc1\.6400..,/, "avc1.64000a,")),
   "AVERAGE-BANDWIDTH": text(MASTER, (list) => list.replace(/AVERAGE-BANDWIDTH=(\d)/, "AVERAGE-BANDWIDTH=1$1")),
-  "RESOLUTION": text(MASTER, (list) => list.replace("1280x720", "1280x718")),
+  "RESOLUTION": text(MASTER, (list) => list.replace("640x360", "640x358")),
   "FRAME-RATE": text(MASTER, (list) => list.replace(/FRAME-RATE=[\d.]+/, "FRAME-RATE=12.000")),
   "VIDEO-RANGE": text(MASTER, (list) => list.replaceAll(",VIDEO-RANGE=SDR", "")),
   "there is no group": text(MASTER, (list) => list.replace('AUDIO="audio"', 'AUDIO="other"')),
@@ -65,21 +65,21 @@ const BREAKS = {
   ),
   "unknown tags": text(/360p\/media\.m3u8$/, (list) => `${list}#EXT-X-NONSENSE\n`),
   "INDEPENDENT-SEGMENTS is missing": text(MASTER, (list) => list.replace("#EXT-X-INDEPENDENT-SEGMENTS\n", "")),
-  "does not end with its picture": text(/720p\/iframes\.m3u8$/, (list) =>
+  "does not end with its picture": text(/480p\/iframes\.m3u8$/, (list) =>
     list.replace(/BYTERANGE:(\d+)@/, (_, size) => `BYTERANGE:${Number(size) - 1}@`),
   ),
-  "listed at": text(/720p\/iframes\.m3u8$/, (list) => list.replace(/#EXTINF:2\./, "#EXTINF:1.")),
-  "a gap": nth(1, /720p\/.*m4s$/, (bytes) => {
+  "listed at": text(/480p\/iframes\.m3u8$/, (list) => list.replace(/#EXTINF:2\./, "#EXTINF:1.")),
+  "a gap": nth(1, /480p\/.*m4s$/, (bytes) => {
     const time = box(bytes, "tfdt") + 8;
     bytes.writeBigUInt64BE(bytes.readBigUInt64BE(time) + 1n, time);
     return { bytes };
   }),
-  "does not decode alone": first(/720p\/.*m4s$/, (bytes) => {
+  "does not decode alone": first(/480p\/.*m4s$/, (bytes) => {
     const run = box(bytes, "trun");
     bytes.writeUInt32BE(0x01010000, run + 4 + 4 + 4 + 4 + 8);
     return { bytes };
   }),
-  "without an IDR": first(/720p\/.*m4s$/, (bytes) => {
+  "without an IDR": first(/480p\/.*m4s$/, (bytes) => {
     let at = box(bytes, "mdat") + 4;
     while ((bytes[at + 4] & 0x1f) !== 5) at += 4 + bytes.readUInt32BE(at);
     bytes[at + 4] = (bytes[at + 4] & 0xe0) | 1;

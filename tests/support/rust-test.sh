@@ -4,4 +4,6 @@
 set -euo pipefail
 
 PATH=$PWD/target/tools/bin:$PATH
+# In the development profile, this package lets the test reuse the build of `make test`.
+[[ " $* " == *" --release "* ]] || set -- --package workspace-features "$@"
 exec cargo nextest run --locked --profile long --no-capture --no-tests fail "$@"

@@ -21,7 +21,7 @@ export const until = async (what, check, seconds = 30, everyMs = 50) => {
 };
 
 /** Polls until `assertions` passes, and returns its result. After `seconds`, fails with its last assertion error. */
-export const untilPasses = async (assertions, seconds = 30, everyMs = 100) => {
+export const untilPasses = async (assertions, seconds = 30, everyMs = 250) => {
   for (const end = Date.now() + seconds * 1000; ; await pause(everyMs)) {
     try {
       return await assertions();

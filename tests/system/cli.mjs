@@ -3,6 +3,7 @@
 //     node tests/system/cli.mjs target/debug/reelmesh
 //
 // @setup test
+// @seconds 40
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

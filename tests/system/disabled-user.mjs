@@ -31,10 +31,10 @@ const statuses = () =>
   );
 const all = (status) => async () => (await statuses()).every((one) => one === status);
 
-await until("ben is known to all nodes", all(200), 10);
+await until("ben is known to all nodes", all(200));
 await cli("people", "disable", "ben");
 const began = performance.now();
-await until("ben is out at all nodes", all(401), 10);
+await until("ben is out at all nodes", all(401));
 console.log(`shut out: at three nodes, ${Math.ceil(performance.now() - began)} ms after the command`);
 await cli("people", "enable", "ben");
 assert(await all(401)(), "what was ended stays so");

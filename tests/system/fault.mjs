@@ -10,6 +10,7 @@
 // blocks packets as determined by the seed. Needs root.
 //
 // @setup test
+// @seconds 30
 // @args --rounds 2 --only kill,powerCut
 
 import { spawn, spawnSync } from "node:child_process";

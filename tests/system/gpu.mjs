@@ -6,6 +6,7 @@
 // `--report yes` also runs `doctor --gpu`, which is slow because it renders 1080p samples.
 //
 // @setup test gpu
+// @seconds 100
 
 import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
@@ -25,13 +26,11 @@ disk_reserve = "64MiB"
 [render]
 segment = "2s"
 gop = "1s"
-# The mixed cluster runs a dozen low-priority renders at once, which a busy machine can starve.
-stall_timeout = "5min"
 ladder = [{ height = 180, video_kbps = 300 }, { height = 144, video_kbps = 200 }]
 `;
 
 const driver = (kind, changes = {}) => createDriver(kind, { ...(decodes ? {} : { decoder: 0, nvrtc: 0 }), ...changes });
-const nodeOn = (name, through) => TestNode.create(program, name, { settings, through });
+const nodeOn = (name, through) => TestNode.create(program, name, { settings, through, scansPlugins: true });
 const ffmpeg = async (...words) => (await run("ffmpeg", ["-v", "error", "-xerror", ...words])).stdout;
 const download = async (url) => Buffer.from(await (await fetch(url)).arrayBuffer());
 
@@ -145,7 +144,7 @@ await onNewNode(await driver("va"), async (node) => {
 
 const cluster = await TestCluster.create(program, ["gpu", "cpu1", "cpu2"], settings);
 const [first] = cluster.nodes;
-first.through = nvidia.through;
+Object.assign(first, { through: nvidia.through, scansPlugins: true });
 await cluster.form();
 for (const node of cluster.nodes) await node.encoders();
 for (const observer of cluster.nodes) await gpuInState(first, "available", observer);

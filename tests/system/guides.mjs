@@ -18,6 +18,7 @@
 //
 // @root
 // @setup test
+// @seconds 100
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

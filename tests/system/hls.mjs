@@ -9,10 +9,11 @@ import { run, step } from "../support/process.mjs";
 
 const node = await TestNode.create(process.argv[2], "hls");
 const video = join(node.folder, "reel.mp4");
-const inputs = "-f lavfi -i testsrc2=s=1280x720:r=24000/1001 -f lavfi -i sine=r=48000";
-await run("ffmpeg", [...`-v error ${inputs} -t 20 -c:v mpeg2video -q:v 4 -ac 2`.split(" "), video]);
+// Three segments in two renditions of the default ladder.
+const inputs = "-f lavfi -i testsrc2=s=854x480:r=24000/1001 -f lavfi -i sine=r=48000";
+await run("ffmpeg", [...`-v error ${inputs} -t 13 -c:v mpeg2video -q:v 4 -ac 2`.split(" "), video]);
 await node.start();
-node.command(["upload", "--wait", video]);
+await run(node.program, ["upload", "--wait", video, "--to", node.url]);
 const { items } = await fetchJson(`${node.url}/api/v1/videos`);
 const playlist = node.url + items[0].hls_url;
 await step(process.execPath, ["scripts/lint-hls.mjs", playlist]);

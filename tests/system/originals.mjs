@@ -4,6 +4,7 @@
 //   node tests/system/originals.mjs PROGRAM
 //
 // @setup test
+// @seconds 90
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
@@ -12,7 +13,7 @@ import { appendFileSync, copyFileSync, existsSync, readdirSync, readFileSync, rm
 import { createServer, request as httpRequest } from "node:http";
 import { basename, join } from "node:path";
 import { readArguments } from "../support/arguments.mjs";
-import { FarmCluster, TINY_VIDEOS } from "../support/farm/cluster.mjs";
+import { FarmCluster, ONE_RENDITION } from "../support/farm/cluster.mjs";
 import { assertExactFrames, makeNumberedVideo } from "../support/farm/frames.mjs";
 import { blobPath, freeBox, sha256, writeInFolder } from "../support/files.mjs";
 import { failsWith, jsonLines, run, start, stop, temporaryFolder } from "../support/process.mjs";
@@ -130,7 +131,7 @@ async function interruptedDownload(cluster, ids) {
 }
 
 async function recoverWithPendingUpload() {
-  const cluster = await FarmCluster.create(program, ["north-1", "south-1", "south-2"]);
+  const cluster = await FarmCluster.create(program, ["north-1", "south-1", "south-2"], ONE_RENDITION);
   await cluster.form();
   const [survivor, ...others] = cluster.nodes;
   await survivor.encoders();
@@ -181,14 +182,20 @@ async function lostNode(cluster) {
       [state === "safe"],
     );
   };
-  await untilPasses(() => assertState("safe"));
+  const reaches = async (state) => {
+    // Unlike the CLI, a request is cheap enough for polling.
+    const hasState = async () => (await cluster.api(`videos/${ids[INTERVIEW]}`)).original.state === state;
+    await until(`the interview is ${state}`, hasState, 60, 250);
+    await untilPasses(() => assertState(state));
+  };
+  await reaches("safe");
   assert.equal((await cluster.api(`nodes/${learner.name}`)).sole_originals, all.length);
   const remove = (...options) => run(program, ["nodes", "rm", learner.name, ...options, "--server", voter.url]);
   assert.match((await failsWith(REFUSED, remove("--lost"))).stderr, /still responding/);
 
   await learner.kill();
   rmSync(learner.data, { recursive: true, maxRetries: 10 });
-  await untilPasses(() => assertState("unreachable"));
+  await reaches("unreachable");
   await until("the node is offline", async () => (await cluster.api(`nodes/${learner.name}`)).state !== "up");
   assert.match((await failsWith(REFUSED, remove())).stderr, /--lost/);
 
@@ -197,7 +204,7 @@ async function lostNode(cluster) {
     remove("--lost", "--json").catch((error) => {
       if (!/has just started/.test(error.stderr)) throw error;
     });
-  const [{ lost }] = jsonLines((await until("the node is removed", removeLost, 60, 500)).stdout);
+  const [{ lost }] = jsonLines((await until("the node is removed", removeLost, 60, 1000)).stdout);
   assert.deepEqual(
     lost.map(({ id, filename }) => [id, filename]).sort(),
     STORED.map((path) => [ids[path], basename(path)]).sort(),
@@ -206,7 +213,7 @@ async function lostNode(cluster) {
     (await cluster.api("nodes")).items.map(({ name }) => name),
     [voter.name],
   );
-  await untilPasses(() => assertState("lost"));
+  await reaches("lost");
   await assertLibrary(cluster, ids);
   const download = await failsWith(FAILED, cluster.cli("download", "--all", "--json", "-o", join(work, "lost")));
   assert.deepEqual(
@@ -219,7 +226,7 @@ async function lostNode(cluster) {
   // The videos keep their IDs. A lost sidecar file is replaced on its card.
   const repaired = await uploadSources(cluster);
   assert.deepEqual([repaired[INTERVIEW], repaired[CLIP]], [ids[INTERVIEW], ids[CLIP]]);
-  await untilPasses(() => assertState("safe"));
+  await reaches("safe");
   await assertLibrary(cluster, ids);
   for (const path of STORED) await assertOriginal(cluster, repaired[path], path);
   const [card] = (await cluster.api("cards")).items;
@@ -281,9 +288,9 @@ async function lostCatalogue(cluster, ids) {
 }
 
 // Both clusters start now, so that their timers run during the first scenarios.
-const single = await FarmCluster.create(program, ["solo"], `${TINY_VIDEOS}\n[backup]\nevery = "10s"\nkeep = 2`);
+const single = await FarmCluster.create(program, ["solo"], `${ONE_RENDITION}\n[backup]\nevery = "10s"\nkeep = 2`);
 await single.form();
-const pair = await FarmCluster.create(program, ["voter", "learner"], `${TINY_VIDEOS}\n[cluster]\ncopies = 1`);
+const pair = await FarmCluster.create(program, ["voter", "learner"], `${ONE_RENDITION}\n[cluster]\ncopies = 1`);
 // A render on the voter would give it a copy of the original.
 pair.node("voter").section = "slots = 0";
 pair.node("learner").role = "learner";

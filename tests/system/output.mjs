@@ -35,7 +35,8 @@ const cli = (line, status = 0, input = "") => {
   assert.equal(result.status, status, `reelmesh ${line}: status ${result.status}: ${result.stderr}`);
   return { bytes: result.stdout, stdout: `${result.stdout}`, stderr: `${result.stderr}` };
 };
-const api = (path) => fetchJson(`${node.url}/api/v1/${path}`);
+// While `cli` blocks, `fetch` would miss that the node closes an idle connection.
+const api = (path) => fetchJson(`${node.url}/api/v1/${path}`, { headers: { connection: "close" } });
 
 let failures = 0;
 const test = async (title, body) => {

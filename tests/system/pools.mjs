@@ -5,6 +5,7 @@
 //
 // @root
 // @setup test
+// @seconds 70
 
 import assert from "node:assert/strict";
 import { chmodSync, readdirSync } from "node:fs";

@@ -7,6 +7,7 @@
 // `quick`: a single node, which is not killed. keepalived needs root, and runs in network namespaces.
 //
 // @setup test
+// @seconds 40
 // @args --quick yes --only nginx-default-host,nginx-subpath
 
 import assert from "node:assert/strict";
@@ -19,7 +20,8 @@ import { openBrowser } from "../../web/e2e/support/browser.mjs";
 import { complaintsOf, limitUpload, screenshot } from "../../web/e2e/support/page.mjs";
 import { fetchJson } from "../support/api.mjs";
 import { readArguments } from "../support/arguments.mjs";
-import { makeReel, randomFile } from "../support/files.mjs";
+import { makeNumberedVideo } from "../support/farm/frames.mjs";
+import { randomFile } from "../support/files.mjs";
 import { TestCluster, TestNode } from "../support/node.mjs";
 import { atExit, freePort, killNow, run, start, step, temporaryFolder } from "../support/process.mjs";
 import { createCertificate, startNginx } from "../support/proxy.mjs";
@@ -201,23 +203,17 @@ async function inTheBrowser(name, browser, port) {
   // Another tab receives the events.
   const events = await context.newPage();
   await events.goto(`${base}/docs`);
-  await events.evaluate(() => {
-    globalThis.seen = [];
-    new EventSource("api/v1/events").addEventListener("video", ({ data }) =>
-      seen.push(JSON.parse(data).status),
-    );
+  await events.evaluate(async () => {
+    globalThis.seen = new Set();
+    const source = new EventSource("api/v1/events");
+    for (const name of ["video", "marker"]) source.addEventListener(name, () => seen.add(name));
+    await new Promise((resolve) => source.addEventListener("open", resolve));
   });
 
   await page.getByRole("link", { name: "Upload" }).first().click();
   await page.getByTestId("file-picker").setInputFiles(reel);
   await page.locator(".upload-row[data-phase=done][data-video]").waitFor({ timeout: 60_000 });
   const id = await page.locator(".upload-row").first().getAttribute("data-video");
-  await until(
-    "events of the upload arrive",
-    // A quick upload is over before its first event is written.
-    () => events.evaluate(() => seen.length > 0),
-    3,
-  );
   await screenshot(page, `${name}-uploaded`);
 
   await page.getByTestId("open-video").first().click();
@@ -227,6 +223,8 @@ async function inTheBrowser(name, browser, port) {
   await page.evaluate(() => document.querySelector("video").pause());
 
   await marker(page);
+  // The comment's event is the last one, so a proxy that buffers would hold it back.
+  await until("the events of the upload and the comment arrive", () => events.evaluate(() => seen.size === 2));
   await screenshot(page, `${name}-changed`);
 
   assert.ok(page.url().startsWith(`${base}/videos/${id}`), page.url());
@@ -423,7 +421,7 @@ async function moving() {
   };
   for (const [index, [how, strike]] of Object.entries(away).entries()) {
     // Another film each time: the page does not send one that the library has.
-    await makeReel(program, reel, 6 + index);
+    await makeNumberedVideo(reel, 2 + index, 6);
     const work = await atWork(browser, base);
     const began = Date.now();
     await strike(work.node);
@@ -446,7 +444,7 @@ const names = only.split(",");
 const proxies = names.filter((name) => PROXIES[name]);
 if (proxies.length > 0) {
   createCertificate(work, `DNS:${NAME}`);
-  await makeReel(program, reel, 6);
+  await makeNumberedVideo(reel, 1, 6);
   // The public name resolves to this machine, and no other name resolves at all.
   const browser = await openBrowser(["--host-resolver-rules=MAP * 127.0.0.1"]);
   for (const name of proxies) {

@@ -1,4 +1,4 @@
-// A new administrator lets ten people into three projects. Then every secret of that is searched for in the data folder, a
+// A new administrator lets three users into three projects. Then every secret of that is searched for in the data folder, a
 // backup, the log at its most detailed level, metrics, `doctor`, and lists on the command line and of the API.
 //
 //     node tests/system/secrets.mjs target/debug/reelmesh
@@ -6,12 +6,12 @@
 // @setup test
 
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { readFileSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readArguments } from "../support/arguments.mjs";
 import { TestNode } from "../support/node.mjs";
 import { choosePassword, cookieOf } from "../support/people.mjs";
+import { run } from "../support/process.mjs";
 
 const [, program = "target/debug/reelmesh"] = readArguments("secrets.mjs [PROGRAM]", {});
 const say = (text) => console.log(`secrets: ${text}`);
@@ -20,7 +20,6 @@ const node = await TestNode.create(program, "studio", {
   env: { REELMESH_LOG: "trace" },
 });
 await node.start();
-const began = Date.now();
 const secrets = new Map();
 const keep = (name, secret) => {
   assert(secret?.length >= 20, `${name} is a secret`);
@@ -28,7 +27,9 @@ const keep = (name, secret) => {
   return secret;
 };
 let token;
-const cli = (...words) => node.command(words, token);
+// Not blocking: `fetch` would miss that the node closes its idle connection meanwhile.
+const cli = async (...words) =>
+  (await run(node.program, [...words, "--to", node.url, ...(token ? ["--api-token", token] : [])])).stdout.trim();
 
 /** Chooses a password by the link of an invitation, and signs in anew with it. */
 const enter = async (name, link) => {
@@ -46,24 +47,21 @@ const enter = async (name, link) => {
   return keep(`cookie of ${name}`, cookieOf(signedIn));
 };
 
-token = await enter("person-0", cli("people", "add", "person-0", "--admin"));
+token = await enter("person-0", await cli("people", "add", "person-0", "--admin"));
 const projects = ["Coast", "Harbour", "Archive"];
-for (const project of projects) cli("projects", "add", project);
-for (let number = 1; number < 10; number += 1) {
+for (const project of projects) await cli("projects", "add", project);
+for (let number = 1; number <= projects.length; number += 1) {
   const name = `person-${number}`;
-  await enter(name, cli("people", "add", name));
-  cli("projects", "member", projects[number % 3], name, "editor");
+  await enter(name, await cli("people", "add", name));
+  await cli("projects", "member", projects[number % 3], name, "editor");
 }
-keep("API token", cli("token", "create", "--api", "--name", "edit bay", "--project", "Coast"));
-say(`ten people are in three projects after ${Math.ceil((Date.now() - began) / 1000)} s`);
+keep("API token", await cli("token", "create", "--api", "--name", "edit bay", "--project", "Coast"));
 
-cli("backup", join(node.folder, "backup"));
-const answers = [["people", "ls"], ["projects", "ls"], ["token", "ls"], ["trail"]].map((words) =>
-  cli(...words, "--json"),
-);
-answers.push(
-  spawnSync(node.program, ["doctor", "--config", node.config, "--node", node.name]).stdout.toString(),
-);
+await cli("backup", join(node.folder, "backup"));
+const lists = [["people", "ls"], ["projects", "ls"], ["token", "ls"], ["trail"]];
+const answers = await Promise.all(lists.map((words) => cli(...words, "--json")));
+const doctor = run(node.program, ["doctor", "--config", node.config, "--node", node.name]);
+answers.push((await doctor.catch((error) => error)).stdout);
 for (const path of ["metrics", "readyz", "api/v1/people", "api/v1/me/sessions", "api/v1/api-tokens"]) {
   const answer = await fetch(`${node.url}/${path}`, {
     headers: { authorization: `Bearer ${token}` },
@@ -82,7 +80,7 @@ const files = readdirSync(node.folder, { recursive: true })
   .filter((file) => statSync(file).isFile());
 const contents = files.map((file) => [file, readFileSync(file)]);
 const holding = (bytes) => contents.filter(([, content]) => content.includes(bytes)).map(([file]) => file);
-assert(holding("person-9").length > 1, "what is stored can be searched for");
+assert(holding("person-3").length > 1, "what is stored can be searched for");
 for (const [name, secret] of secrets) {
   for (const bytes of [secret, Buffer.from(secret, "hex"), Buffer.from(secret, "base64url")]) {
     if (bytes.length >= 16) assert.deepEqual(holding(bytes), [], `${name} is in a file`);

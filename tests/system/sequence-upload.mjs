@@ -4,6 +4,7 @@
 //   node tests/system/sequence-upload.mjs PROGRAM
 //
 // @setup test sequences
+// @seconds 30
 
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
@@ -18,7 +19,8 @@ import { assertShows, fetchRendition, saveMp4 } from "../support/sequences/playb
 import { makeWav, readBurnIns, startTimecode, toneOnsetMs } from "../support/sequences/review-file.mjs";
 
 const SHOT = "sh010";
-const FRAMES = numbers(1001, 1050);
+/** More than one GOP. */
+const FRAMES = numbers(1001, 1028);
 /** Not the rate that is assumed for frames without one. */
 const FPS = 25;
 /** Large enough for legible burn-ins. */

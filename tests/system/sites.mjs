@@ -8,6 +8,7 @@
 //
 // @root
 // @setup test
+// @seconds 90
 // @args --short
 
 import assert from "node:assert/strict";

@@ -41,7 +41,7 @@ for (const [index, [name, rate, timecode]] of SOURCES.entries()) {
   const options = `-v error -f lavfi -i testsrc2=s=${64 + 16 * index}x48:r=${rate},trim=end_frame=90 ${audio}-timecode`;
   await run("ffmpeg", [...options.split(" "), timecode, "-preset", "ultrafast", file(name)]);
 }
-node.command(["upload", ...SOURCES.map(([name]) => file(name))]);
+await run(program, ["upload", ...SOURCES.map(([name]) => file(name)), "--to", node.url]);
 let videos = [];
 await until(
   "all videos are analysed",
@@ -51,6 +51,7 @@ await until(
     return videos.every((video) => video?.duration_frames);
   },
   120,
+  250,
 );
 
 const items = Array.from({ length: 100 }, (_, index) => {

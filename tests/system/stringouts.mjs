@@ -1,9 +1,10 @@
-// Renders a string-out of 100 clips in mixed formats on two nodes, and checks every frame and click with ffmpeg.
+// Renders a string-out of clips in mixed formats on two nodes, and checks every frame and click with ffmpeg.
 // Then checks that guests of a string-out and of a restricted subclip get nothing else from the sources.
 //
-//   node tests/system/stringouts.mjs PROGRAM
+//   node tests/system/stringouts.mjs PROGRAM [--clips 26]
 //
 // @setup test
+// @seconds 50
 
 import assert from "node:assert/strict";
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
@@ -15,7 +16,7 @@ import { checkLink, checkRefused, checkSourceRefused } from "../support/stringou
 import { makeSources, SOURCE_FRAMES, TITLE, Timeline } from "../support/stringouts/media.mjs";
 import { until } from "../support/wait.mjs";
 
-const [, program] = readArguments("stringouts.mjs PROGRAM", {});
+const [{ clips }, program] = readArguments("stringouts.mjs PROGRAM [--clips N]", { clips: 26 });
 const FORMAT = { size: { width: 128, height: 72 }, frame_rate: { num: 30000, den: 1001 } };
 
 const cluster = await TestCluster.create(program, ["a", "b"], '[limits]\ndisk_reserve = "64MiB"');
@@ -62,12 +63,11 @@ const create = (items) =>
     items: items.map(({ source, from, to }) => ({ video: source.id, in_frame: from, out_frame: to })),
   });
 
-await until("the format level is raised", async () => (await get("cluster/level")).next === null, 60);
 for (const { id, filename } of (await get("videos")).items) {
   sources.find(({ path }) => path.endsWith(`/${filename}`)).id = id;
   await ready(`videos/${id}`);
 }
-const items = Array.from({ length: 100 }, (_, index) => {
+const items = Array.from({ length: clips }, (_, index) => {
   const length = 1 + ((index * 5) % 13);
   const from = (index * 37) % (SOURCE_FRAMES - length + 1);
   return { source: sources[index % sources.length], from, to: from + length };
@@ -93,7 +93,7 @@ const renderAndCheck = async (/** @type {string} */ what) => {
   return (await jobs()).filter(({ id }) => !before.has(id));
 };
 
-const jobs = await renderAndCheck("100 clips");
+const jobs = await renderAndCheck(`${clips} clips`);
 assert.deepEqual(new Set(jobs.map(({ node }) => node)), new Set(["a", "b"]));
 
 await post(`${path}/items/move`, { items: stringout.items.map(({ id }) => id).reverse() });

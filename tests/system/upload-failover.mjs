@@ -9,6 +9,7 @@
 // source.
 //
 // @setup test
+// @seconds 30
 // @args --by page --copies 2 --mib 32
 
 import assert from "node:assert/strict";

@@ -70,18 +70,16 @@ export class FaultCluster extends TestCluster {
 
   /** JSON of a response; undefined if there is none. */
   json(node, path, withinMs) {
-    return this.ask(node, path, {}, withinMs).then(
-      (answer) => answer.json(),
-      () => undefined,
-    );
+    return this.ask(node, path, {}, withinMs)
+      .then((answer) => answer.json())
+      .catch(() => undefined);
   }
 
   /** Response of the node's `/readyz`; undefined if there is none. */
   readiness(node) {
-    return this.ask(node, "/readyz", {}, 2000).then(
-      async (answer) => ({ ok: answer.ok, ...(await answer.json()) }),
-      () => undefined,
-    );
+    return this.ask(node, "/readyz", {}, 2000)
+      .then(async (answer) => ({ ok: answer.ok, ...(await answer.json()) }))
+      .catch(() => undefined);
   }
 
   /** The leader, as any node that answers names it. */

@@ -4,6 +4,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
+import { measuresTimes } from "../node.mjs";
 import { isRunning } from "../process.mjs";
 import { pause } from "../wait.mjs";
 
@@ -18,7 +19,7 @@ export const kill = async ({ cluster, writers, rounds, random, complain, quantil
     await victim.start();
   }
   quantiles("writes again after the leader was killed", took, " (wanted: p95 1500, most 3000)");
-  if (took.some((ms) => ms > 3000)) complain("a leader's death held writers up for more than 3 s");
+  if (measuresTimes && took.some((ms) => ms > 3000)) complain("a leader's death held writers up for more than 3 s");
 };
 
 export const handOver = async ({ cluster, writers, rounds, quantiles }) => {

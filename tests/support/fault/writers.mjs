@@ -3,6 +3,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { uploadRequest } from "../api.mjs";
+import { measuresTimes } from "../node.mjs";
 import { eventually, pause } from "../wait.mjs";
 
 /** Whether `node` has uploads that it accepted without a majority. It stores them before it acknowledges them. */
@@ -41,7 +42,7 @@ export class Writers {
   async #write(node) {
     while (this.#isWriting) {
       await this.once(node).catch(() => pause(10));
-      await pause(5);
+      await pause(measuresTimes ? 5 : 50);
     }
   }
 

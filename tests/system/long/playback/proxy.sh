@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests the web UI behind nginx, Caddy, HAProxy and keepalived, including the loss of a node.
 #
-# @setup proxy
+# @setup test proxy
 # @build release
 set -euo pipefail
 

@@ -9,4 +9,4 @@ tools=$PWD/target/tools
 export REELMESH_TEST_S3S=$tools/bin/s3s-fs
 export REELMESH_TEST_AZURITE=$tools/azurite/node_modules/azurite/dist/src/blob/main.js
 export REELMESH_TEST_MOTO=$tools/moto/bin/moto_server
-tests/support/rust-test.sh --package node-publish --lib --run-ignored only servers::
+tests/support/rust-test.sh --package node-publish --tests --run-ignored only servers::
