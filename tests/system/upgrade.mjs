@@ -2,20 +2,21 @@
 // level. All the time it is edited, uploaded to, watched and followed. Nothing acknowledged may be lost, and the
 // catalogues of all nodes must stay equal.
 //
-//     node tests/system/upgrade.mjs PROGRAM OLDER CLIP [--rounds 1] [--seed 1]
+//     node tests/system/upgrade.mjs PROGRAM OLDER CLIP [--short] [--rounds 1] [--seed 1]
 //
-// Each round has new folders. The seed determines which nodes are killed, and when.
+// Each round has new folders. The seed determines which nodes are killed, and when. With --short, there is less
+// traffic, only one node goes back and forth again, and no backup is restored.
 //
-// @setup clip older
-// @build release
-// @args "${OLDER:-target/older/reelmesh}" "${CLIP:-target/clip.mp4}"
+// @setup clip older-debug
+// @seconds 70
+// @args "${OLDER:-target/older/debug}" "${CLIP:-target/clip.mp4}" --short
 
 import { resolve } from "node:path";
 import { readArguments } from "../support/arguments.mjs";
 import { Round } from "../support/upgrade/round.mjs";
 
-const usage = "upgrade.mjs PROGRAM OLDER CLIP [--rounds N] [--seed N]";
-const [{ rounds, seed }, ...paths] = readArguments(usage, { rounds: 1, seed: 1 });
+const usage = "upgrade.mjs PROGRAM OLDER CLIP [--short] [--rounds N] [--seed N]";
+const [{ short, rounds, seed }, ...paths] = readArguments(usage, { short: false, rounds: 1, seed: 1 });
 const [program, older, clip] = paths.map((path) => resolve(path));
 
 const began = Date.now();
@@ -30,7 +31,7 @@ const results = [];
 for (let round = 0; round < rounds; round += 1) {
   if (rounds > 1) say(`round ${round + 1} of ${rounds}, seed ${seed + round}`);
   // What the older command line gets does not depend on the seed.
-  const programs = { program, older, asksByOlder: round === 0 };
+  const programs = { program, older, asksByOlder: round === 0, isShort: short };
   results.push(await new Round(programs, clip, seed + round, { say, complain }).run());
 }
 
@@ -50,6 +51,6 @@ longest time until a write was taken, over the restarts (goal: 2000 ms): ${slowe
   with ${sum("kills")} kills: ${slowest("refusedWithKills")}
 longest gap of the player: ${most("gapMs")} ms over the restarts, ${most("gapWithKillsMs")} ms with kills; ${sum("segments")} segments
 events: ${sum("events")}
-versions: ${[...new Set(versions)].join(", ")}; levels: ${levels ? levels.join(" to ") : "the program has none"}`);
+versions: ${[...new Set(versions)].join(", ")}; levels: ${levels ? levels.join(" to ") : "unchanged"}`);
 for (const [what, count] of results.flatMap(({ odd }) => odd)) console.log(`${count} times: ${what}`);
 process.exit(failures === 0 ? 0 : 1);

@@ -61,20 +61,28 @@ export const differences = (a, b) => {
   return `${left.length} records differ:\n    ${show(left)}\n  instead of\n    ${show(right)}`;
 };
 
+/** The backup of a node; null while the node can't reach a majority, as during a slow election. */
+const backUp = async (program, node) => {
+  const file = join(node.folder, `${node.name}.backup`);
+  try {
+    await run(program, ["backup", file, "--to", node.url]);
+  } catch (error) {
+    if (error.stderr?.includes("No connection to the rest of the cluster")) return null;
+    throw error;
+  }
+  return readFile(file);
+};
+
 /**
  * Backs up all nodes until three backups are of one log index, and compares them. Call it while nobody writes. Returns
  * the index and the hash.
  */
 export const agree = async (cluster, program) => {
   let [differing, last] = [0, ""];
-  for (const end = Date.now() + 60_000; Date.now() < end; await pause(100)) {
-    const backups = await Promise.all(
-      cluster.nodes.map(async (node) => {
-        const file = join(cluster.folder, `${node.name}.backup`);
-        await run(program, ["backup", file, "--to", node.url]);
-        return readFile(file);
-      }),
-    );
+  for (const end = Date.now() + 60_000; Date.now() < end; await pause(250)) {
+    const backups = await Promise.all(cluster.nodes.map((node) => backUp(program, node)));
+    last = "a node has no majority";
+    if (backups.includes(null)) continue;
     const indexes = backups.map(indexOfBackup);
     last = `log indexes ${indexes}`;
     if (new Set(indexes).size > 1) continue;

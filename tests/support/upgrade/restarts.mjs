@@ -1,5 +1,6 @@
 // Replaces the program of running nodes, with kills at random moments if a test asks for them.
 
+import { fetchJson } from "../api.mjs";
 import { pause } from "../wait.mjs";
 
 /** Milliseconds after a start in which another kill comes. */
@@ -17,9 +18,8 @@ export class Restarts {
   async leader() {
     for (;;) {
       for (const node of this.cluster.nodes) {
-        const answer = await fetch(`${node.url}/api/v1/nodes`, { signal: AbortSignal.timeout(2000) }).catch(() => null);
-        const nodes = answer?.ok ? (await answer.json()).items : [];
-        const leader = nodes.find((item) => item.leader && item.state === "up");
+        const list = await fetchJson(`${node.url}/api/v1/nodes`, { signal: AbortSignal.timeout(5000) }).catch(() => null);
+        const leader = list?.items?.find((item) => item.leader && item.state === "up");
         if (leader) return this.cluster.node(leader.name);
       }
       await pause(50);

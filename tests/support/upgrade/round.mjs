@@ -12,7 +12,7 @@ import { agree } from "./catalogues.mjs";
 import { levelAt, mustNotStart, mustWaitFor, raiseAndKill } from "./level.mjs";
 import { Restarts } from "./restarts.mjs";
 import { Events, Player, Uploads } from "./traffic.mjs";
-import { KINDS, Writers } from "./writers.mjs";
+import { Writers } from "./writers.mjs";
 
 const SETTINGS = `[limits]
 disk_reserve = "64MiB"
@@ -30,8 +30,8 @@ const lines = (text) =>
 
 export class Round {
   /**
-   * `programs` are `program` and `older`, and whether the older command line is tried (`asksByOlder`). `say` is called
-   * with each step, `complain` with each failure.
+   * `programs` are `program` and `older`, and whether the older command line is tried (`asksByOlder`) and the round is
+   * short (`isShort`). `say` is called with each step, `complain` with each failure.
    */
   constructor(programs, clip, seed, { say, complain }) {
     Object.assign(this, programs, { clip, say, complain, chance: seeded(seed) });
@@ -41,40 +41,39 @@ export class Round {
   async run() {
     this.cluster = await TestCluster.start(this.older, NAMES, SETTINGS);
     this.restarts = new Restarts(this.cluster, this.chance);
-    const [watched, ...edited] = await this.#library();
+    const [watched, edited] = await this.#library();
     this.say("three nodes of the older program have a library");
 
-    this.writers = new Writers(
-      this.cluster,
-      edited.map(({ id }) => id),
-      this.complain,
-    );
-    this.uploads = new Uploads(this.cluster, [this.older, this.program], this.clip);
-    this.player = new Player(this.cluster, watched.hls_url, this.complain);
-    this.events = new Events(this.cluster, [edited[0].id]);
+    const pauseMs = this.isShort ? 250 : 20;
+    this.writers = new Writers(this.cluster, edited.id, pauseMs, this.complain);
+    this.uploads = new Uploads(this.cluster, [this.older, this.program], this.clip, this.isShort);
+    this.player = new Player(this.cluster, watched.hls_url, 2 * pauseMs, this.complain);
+    this.events = new Events(this.cluster, [edited.id]);
     const traffic = [this.writers, this.uploads, this.player, this.events];
     for (const part of traffic) part.begin();
     await pause(1000);
-    await this.#backUp();
+    if (!this.isShort) await this.#backUp();
 
     const since = performance.now();
-    await this.#replaceAll(this.program, "forth");
-    if (this.asksByOlder) await this.#olderCommands();
-    await this.#replaceAll(this.older, "back");
+    await this.#replace(await this.restarts.order(), this.program, "forth");
+    if (this.asksByOlder) await this.writers.quiet(() => this.#olderCommands());
+    await this.#replace((await this.restarts.order()).slice(this.isShort ? -1 : 0), this.older, "back");
     const refused = this.writers.slowest(since);
     const gapMs = this.player.longest;
     const level = await this.#forthWithKills();
     const levels = level === undefined ? undefined : await this.#raise();
-    if (levels && this.asksByOlder) await this.#olderCommands();
-    await this.#restore(this.program, this.older);
-    await this.#restore(this.older, this.program);
-    this.say("each program restores the older one's backup, and sends the other a snapshot");
+    if (levels && this.asksByOlder) await this.writers.quiet(() => this.#olderCommands());
+    if (!this.isShort) {
+      await this.#restore(this.program, this.older);
+      await this.#restore(this.older, this.program);
+      this.say("each program restores the older one's backup, and sends the other a snapshot");
+    }
 
     for (const part of traffic) if (part !== this.events) await part.end();
-    const { filename } = await this.#get(this.cluster.nodes[0], `videos/${edited[0].id}`);
-    const isTold = () => this.events.names.get(edited[0].id) === filename;
+    const { filename } = await this.#get(this.cluster.nodes[0], `videos/${edited.id}`);
+    const isTold = () => this.events.names.get(edited.id) === filename;
     // Many changes are sent up to two seconds later.
-    await until("the events have the last name", isTold, 10).catch((error) => this.complain(error.message));
+    await until("the events have the last name", isTold).catch((error) => this.complain(error.message));
     await this.events.end();
     await this.#checkAll("at the end");
     await this.#checkUploads();
@@ -106,12 +105,10 @@ export class Round {
     return answer.json();
   }
 
-  /** Uploads a video to watch and one for each writer, and waits until they are ready. */
+  /** Uploads a video to watch and one to edit, and waits until they are ready. */
   async #library() {
     const bytes = await readFile(this.clip);
-    const files = ["watched", ...KINDS.map((_, at) => `edited-${at}`)].map((name) =>
-      join(this.cluster.folder, `${name}.mp4`),
-    );
+    const files = ["watched", "edited"].map((name) => join(this.cluster.folder, `${name}.mp4`));
     for (const file of files) await writeFile(file, Buffer.concat([bytes, freeBox(Buffer.from(file))]));
     const [{ url }] = this.cluster.nodes;
     const { stdout } = await run(this.older, ["upload", "--json", "--wait", "--to", url, ...files]);
@@ -125,25 +122,24 @@ export class Round {
     return `nothing is lost, and the catalogues are equal at entry ${index} (${hash.slice(0, 8)})`;
   }
 
-  /** Replaces the program of all nodes, the leader's last, and checks everything after each. */
-  async #replaceAll(program, way) {
-    for (const [at, node] of (await this.restarts.order()).entries()) {
+  /** Replaces the program of `nodes`, and checks everything after each. */
+  async #replace(nodes, program, way) {
+    for (const node of nodes) {
       await this.restarts.replace(node, program);
-      const found = await this.#checkAll(`${way}, ${at + 1} of 3`);
-      this.say(
-        `${way}, ${at + 1} of 3: ${node.name} is replaced, ${(await this.restarts.leader()).name} leads: ${found}`,
-      );
+      const found = await this.#checkAll(`${way}, ${node.name}`);
+      this.say(`${way}: ${node.name} is replaced, ${(await this.restarts.leader()).name} leads: ${found}`);
     }
   }
 
-  /** Returns the level, if the program has levels. */
+  /** Returns the format level, if the newer program can raise it. */
   async #forthWithKills() {
     let level;
-    for (const [at, node] of (await this.restarts.order()).entries()) {
-      if (at === 2) level = await this.#askTooEarly(node);
+    const nodes = (await this.restarts.order()).filter((node) => node.program === this.older);
+    for (const node of nodes) {
+      if (node === nodes.at(-1)) level = await this.#askTooEarly(node);
       const victim = await this.restarts.replaceAndKill(node, this.program);
-      const found = await this.#checkAll(`forth again, ${at + 1} of 3`);
-      this.say(`forth again, ${at + 1} of 3: ${node.name} is replaced, ${victim.name} was killed: ${found}`);
+      const found = await this.#checkAll(`forth again, ${node.name}`);
+      this.say(`forth again: ${node.name} is replaced, ${victim.name} was killed: ${found}`);
     }
     return level;
   }
@@ -153,7 +149,7 @@ export class Round {
     const newer = this.cluster.nodes.find((node) => node !== older);
     const said = await levelAt(newer);
     if (!said?.next) {
-      this.say(`SKIPPED: the program has no ${said ? "next level" : "levels"}, so none is raised`);
+      this.say("both programs have the same format level, so none is raised");
       return undefined;
     }
     this.say(`level ${said.level} stays because of ${older.name}: ${await mustWaitFor(newer, older)}`);
@@ -176,7 +172,7 @@ export class Round {
     const { folder, config, nodes } = this.cluster;
     const { level } = await levelAt(nodes[0]);
     const help = (await run(this.older, ["--help"])).stdout;
-    for (const { url, name: node } of nodes) {
+    for (const { url, name: node } of nodes.slice(0, this.isShort ? 1 : 3)) {
       // Unique names and contents, because deleted videos stay in the trash.
       const label = `${node} level ${level}`;
       const name = `older commands ${label}.mp4`;
@@ -225,7 +221,7 @@ export class Round {
       ];
       if (help.includes("  trash ")) for (const words of later) await command(...words);
     }
-    this.say(`the older CLI works with each node at format level ${level}`);
+    this.say(`the older CLI works at format level ${level}`);
   }
 
   /** Notes what is acknowledged, and backs it up with the older program. */

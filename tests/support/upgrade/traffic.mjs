@@ -10,7 +10,8 @@ import { freeBox, sha256 } from "../files.mjs";
 import { atExit, isRunning } from "../process.mjs";
 import { pause } from "../wait.mjs";
 
-const UPLOAD_BYTES = 32 << 20;
+const UPLOADS = { count: Infinity, size: 32 << 20, stoppedMs: 200 };
+const SHORT_UPLOADS = { count: 2, size: 12 << 20, stoppedMs: 500 };
 
 /** Uploads one file after another by command, so slowly that each meets restarts. */
 export class Uploads {
@@ -21,11 +22,16 @@ export class Uploads {
   resumed = 0;
   #isUploading = true;
   #isSlow = true;
+  /** A command that is stopped while it connects would time out. */
+  #isConnected = false;
   #running;
 
-  /** The commands are those of `programs`, in turn. */
-  constructor(cluster, programs, clip) {
-    Object.assign(this, { cluster, programs, clip });
+  /**
+   * The commands are those of `programs`, in turn. With `isShort`, each uploads only once: on a busy machine, every
+   * further upload would add renders that slow the test down even more.
+   */
+  constructor(cluster, programs, clip, isShort) {
+    Object.assign(this, { cluster, programs, clip }, isShort ? SHORT_UPLOADS : UPLOADS);
   }
 
   begin() {
@@ -41,9 +47,9 @@ export class Uploads {
   }
 
   async #upload() {
-    for (let number = 1; this.#isUploading; number += 1) {
+    for (let number = 1; this.#isUploading && number <= this.count; number += 1) {
       const file = join(this.cluster.folder, `upload-${number}.mp4`);
-      const bytes = Buffer.concat([await readFile(this.clip), freeBox(randomBytes(UPLOAD_BYTES))]);
+      const bytes = Buffer.concat([await readFile(this.clip), freeBox(randomBytes(this.size))]);
       await writeFile(file, bytes);
       const program = this.programs[number % this.programs.length];
       const child = spawn(program, ["upload", "--json", "--config", this.cluster.config, file]);
@@ -52,7 +58,11 @@ export class Uploads {
       child.stderr.on("data", (text) => said.push(String(text)));
       createInterface({ input: child.stdout }).on("line", (line) => {
         const event = JSON.parse(line);
-        if (event.event === "retry" || event.event === "elsewhere") this.resumed += 1;
+        if (event.event === "opened") this.#isConnected = true;
+        if (event.event === "retry" || event.event === "elsewhere") {
+          this.resumed += 1;
+          this.#isConnected = false;
+        }
         if (event.event === "uploaded")
           this.done.push({ name: `upload-${number}.mp4`, video: event.video, hash: sha256(bytes) });
         if (event.error) said.push(line);
@@ -60,6 +70,7 @@ export class Uploads {
       const slow = this.#slow(child);
       const [code] = await ended;
       await slow;
+      this.#isConnected = false;
       forget();
       if (code !== 0) this.failed.push(`exit code ${code}: ${said.join("").slice(-600)}`);
       await rm(file);
@@ -71,9 +82,9 @@ export class Uploads {
     while (isRunning(child)) {
       child.kill("SIGCONT");
       await pause(20);
-      if (!this.#isSlow) continue;
+      if (!this.#isSlow || !this.#isConnected) continue;
       child.kill("SIGSTOP");
-      await pause(200);
+      await pause(this.stoppedMs);
     }
   }
 }
@@ -90,8 +101,8 @@ export class Player {
   #node = 0;
   #last = performance.now();
 
-  constructor(cluster, path, complain) {
-    Object.assign(this, { cluster, path, complain });
+  constructor(cluster, path, pauseMs, complain) {
+    Object.assign(this, { cluster, path, pauseMs, complain });
   }
 
   begin() {
@@ -141,7 +152,7 @@ export class Player {
           this.longest = Math.max(this.longest, now - this.#last);
           this.#last = now;
           this.segments += 1;
-          await pause(40);
+          await pause(this.pauseMs);
         }
       }
     }

@@ -10,7 +10,7 @@ const COMMENTS_PER_MARKER = 150;
 
 const numberIn = (text) => Number(/#(\d+)/.exec(text ?? "")?.[1] ?? 0);
 
-/** One writer: it owns a video, so nobody else changes what it notes. */
+/** One writer: it owns one property of a video, so no other writer changes what it notes. */
 class Writer {
   /** Number of the last acknowledged change. */
   acknowledged = 0;
@@ -91,7 +91,7 @@ class Subclips extends Writer {
   note = () => ({ names: new Map(this.#names) });
 }
 
-export const KINDS = [Renames, Tags, Comments, Subclips];
+const KINDS = [Renames, Tags, Comments, Subclips];
 
 export class Writers {
   /** Times of all acknowledged writes, with the request and what came of each attempt. */
@@ -104,13 +104,10 @@ export class Writers {
   #busy = 0;
   #running = [];
 
-  /** Each of `videos` gets one writer. `complain` is called with losses. */
-  constructor(cluster, videos, complain) {
-    Object.assign(this, { cluster, complain });
-    this.writers = videos.map((video, at) => {
-      const Kind = KINDS[at % KINDS.length];
-      return new Kind(this, video, at % cluster.nodes.length);
-    });
+  /** Each writer waits `pauseMs` between its changes to `video`. `complain` is called with losses. */
+  constructor(cluster, video, pauseMs, complain) {
+    Object.assign(this, { cluster, video, pauseMs, complain });
+    this.writers = KINDS.map((Kind, at) => new Kind(this, video, at % cluster.nodes.length));
   }
 
   begin() {
@@ -123,7 +120,7 @@ export class Writers {
         } finally {
           this.#busy -= 1;
         }
-        await pause(20);
+        await pause(this.pauseMs);
       }
     });
     // Awaited in `end`; until then a failure must not end the script.
@@ -206,10 +203,10 @@ export class Writers {
       await until(() => `${when}: ${node.name} answers ${path}: ${said}`, isAnswered, PATIENCE_MS / 1000);
       return JSON.parse(said.slice(4));
     };
+    const video = await get(`videos/${this.video}`);
+    const markers = await get(`videos/${this.video}/markers`);
     let all = 0;
     for (const [at, writer] of this.writers.entries()) {
-      const video = await get(`videos/${writer.video}`);
-      const markers = await get(`videos/${writer.video}/markers`);
       const lost = writer.lost(notes[at], { video, markers: markers.items ?? markers });
       if (lost > 0)
         this.complain(`${when}: ${node.name} lacks ${lost} acknowledged changes of ${writer.constructor.name}`);

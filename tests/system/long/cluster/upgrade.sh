@@ -1,0 +1,9 @@
+#!/usr/bin/env bash
+# Upgrades all nodes under heavy traffic, back and forth, and restores the older release's backup.
+#
+# @setup clip older
+# @build release
+set -euo pipefail
+
+export REELMESH_TEST_NORMAL_PRIORITY=0
+exec node tests/system/upgrade.mjs "$REELMESH" "${OLDER:-target/older/release}" "${CLIP:-target/clip.mp4}" "$@"
